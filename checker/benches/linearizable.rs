@@ -29,13 +29,13 @@ fn now() -> Instant {
 fn time_check(engine: Engine, limits: Limits, model: &str, init: &str, history: &History) -> (Duration, String) {
     let options = Options { engine, limits, ..Options::default() };
     let checker = by_name(model, Some(init), options).expect("a known model");
-    let (mut best, bench_start) = (Duration::MAX, now());
+    let (mut fastest_time, bench_start) = (Duration::MAX, now());
     loop {
-        let started = now();
+        let iteration_start = now();
         let verdict = checker.check(history);
-        best = best.min(started.elapsed());
+        fastest_time = fastest_time.min(iteration_start.elapsed());
         if bench_start.elapsed() > Duration::from_millis(1500) {
-            return (best, format_verdict(&verdict));
+            return (fastest_time, format_verdict(&verdict));
         }
     }
 }
@@ -59,21 +59,22 @@ fn peak_memory() -> String {
 /// thread.
 struct Row {
     name: &'static str,
-    target: &'static str,
+    /// The time or memory budget for this row, as printed in the table.
+    performance_target: &'static str,
     engine: Engine,
     limits: Limits,
-    plan: HistoryConfig,
+    history_config: HistoryConfig,
     compare_with_porcupine: bool,
 }
 
 impl Row {
     fn bench_builtin(&self) {
-        let history = self.plan.generate();
+        let history = self.history_config.generate();
         let memory_before = peak_memory();
         let (elapsed, verdict) = time_check(self.engine, self.limits, "register", "0", &history);
-        let (name, target) = (self.name, self.target);
+        let (name, performance_target) = (self.name, self.performance_target);
         println!(
-            "{name:<50} {:>10.3} ms  {verdict} (bar {target}; peak memory {memory_before} -> {})",
+            "{name:<50} {:>10.3} ms  {verdict} (bar {performance_target}; peak memory {memory_before} -> {})",
             millis(elapsed),
             peak_memory()
         );
@@ -81,7 +82,8 @@ impl Row {
 
     fn bench_porcupine(&self) {
         let limits = Limits { time: Duration::from_secs(10), ..self.limits };
-        let (elapsed, verdict) = time_check(Engine::Porcupine, limits, "register", "0", &self.plan.generate());
+        let (elapsed, verdict) =
+            time_check(Engine::Porcupine, limits, "register", "0", &self.history_config.generate());
         println!("porcupine-rs: {:<36} {:>10.3} ms  {verdict}", self.name, millis(elapsed));
     }
 }
@@ -107,59 +109,82 @@ fn bench_etcd_logs() {
         let limits = Limits { time: Duration::from_mins(1), ..Limits::default() };
         let options = Options { engine, limits, ..Options::default() };
         let checker = by_name("cas-register", Some("nil"), options).expect("a known model");
-        let started = now();
+        let start_time = now();
         let invalid_count = histories.iter().filter(|history| checker.check(history).is_invalid()).count();
-        let elapsed_ms = millis(started.elapsed());
+        let elapsed_ms = millis(start_time.elapsed());
         println!("etcd logs, {} of them, {name:<28} {elapsed_ms:>10.3} ms  {invalid_count} invalid", histories.len());
     }
 }
 
 fn main() {
     let default_limits = Limits::default();
-    let plan = HistoryConfig {
+    let history_config = HistoryConfig {
         operations: 1000,
         clients: 20,
         keys: 1,
         pending_permille: 0,
-        stale_at: None,
+        stale_read_after: None,
         repeat_values: false,
     };
-    let row =
-        |name, target, engine, limits, plan| Row { name, target, engine, limits, plan, compare_with_porcupine: false };
+    let row = |name, target, engine, limits, history_config| Row {
+        name,
+        performance_target: target,
+        engine,
+        limits,
+        history_config,
+        compare_with_porcupine: false,
+    };
     let with_porcupine = |row: Row| Row { compare_with_porcupine: true, ..row };
-    let pending = HistoryConfig { operations: 10_000, pending_permille: 180, ..plan };
-    let keys = HistoryConfig { operations: 800_000, keys: 40_000, ..plan };
-    let general = HistoryConfig { operations: 100_000, clients: 5, ..plan };
-    let general_stale = HistoryConfig { stale_at: Some(50_000), ..general };
-    let million = HistoryConfig { operations: 1_000_000, ..plan };
-    let million_stale = HistoryConfig { stale_at: Some(500_000), ..million };
-    let hard = HistoryConfig { pending_permille: 400, stale_at: Some(9_000), repeat_values: true, ..pending };
+    let pending_writes_config = HistoryConfig { operations: 10_000, pending_permille: 180, ..history_config };
+    let many_keys_config = HistoryConfig { operations: 800_000, keys: 40_000, ..history_config };
+    let general_engine_config = HistoryConfig { operations: 100_000, clients: 5, ..history_config };
+    let general_engine_stale_config = HistoryConfig { stale_read_after: Some(50_000), ..general_engine_config };
+    let million_ops_config = HistoryConfig { operations: 1_000_000, ..history_config };
+    let million_ops_stale_config = HistoryConfig { stale_read_after: Some(500_000), ..million_ops_config };
+    let worst_case_config = HistoryConfig {
+        pending_permille: 400,
+        stale_read_after: Some(9_000),
+        repeat_values: true,
+        ..pending_writes_config
+    };
     let time_limit = Limits { time: Duration::from_millis(500), ..default_limits };
     let memory_limit = Limits { bytes: 16 << 20, ..default_limits };
     let state_limit = Limits { states: 10_000, ..default_limits };
     let rows = [
-        with_porcupine(row("register, 1,000 operations, 20 clients", "1 ms", Engine::Own, default_limits, plan)),
+        with_porcupine(row(
+            "register, 1,000 operations, 20 clients",
+            "1 ms",
+            Engine::Own,
+            default_limits,
+            history_config,
+        )),
         with_porcupine(row(
             "register, 10,000 operations, 900 pending writes",
             "5 ms",
             Engine::Own,
             default_limits,
-            pending,
+            pending_writes_config,
         )),
-        row("bounded by 500 ms", "600 ms", Engine::General, time_limit, hard),
-        row("bounded by 16 MB", "16 MB", Engine::General, memory_limit, hard),
-        row("bounded by 10,000 states", "", Engine::General, state_limit, hard),
+        row("bounded by 500 ms", "600 ms", Engine::General, time_limit, worst_case_config),
+        row("bounded by 16 MB", "16 MB", Engine::General, memory_limit, worst_case_config),
+        row("bounded by 10,000 states", "", Engine::General, state_limit, worst_case_config),
         with_porcupine(row(
             "general, 100,000 operations, 5 clients",
             "200 ms",
             Engine::General,
             default_limits,
-            general,
+            general_engine_config,
         )),
-        with_porcupine(row("general, one stale read", "600 ms", Engine::General, default_limits, general_stale)),
-        row("register, 40,000 keys of 20 operations", "100 ms", Engine::Own, default_limits, keys),
-        row("register, 1,000,000 operations, 20 clients", "150 ms", Engine::Own, default_limits, million),
-        row("register, one stale read", "150 ms", Engine::Own, default_limits, million_stale),
+        with_porcupine(row(
+            "general, one stale read",
+            "600 ms",
+            Engine::General,
+            default_limits,
+            general_engine_stale_config,
+        )),
+        row("register, 40,000 keys of 20 operations", "100 ms", Engine::Own, default_limits, many_keys_config),
+        row("register, 1,000,000 operations, 20 clients", "150 ms", Engine::Own, default_limits, million_ops_config),
+        row("register, one stale read", "150 ms", Engine::Own, default_limits, million_ops_stale_config),
     ];
     // Skip flags, because cargo adds `--bench` to the arguments.
     let filters: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with("--")).collect();

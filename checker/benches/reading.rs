@@ -25,20 +25,20 @@ mod register;
 /// The number of times that each binary checks a file. The median is printed.
 const ROUNDS: usize = 5;
 
-/// Generates a history that adds `elements` elements to a set and then reads the whole set `polls` times.
-fn polled_set_history(elements: i64, polls: usize) -> History {
-    let full_set = Value::list((0..elements).map(Value::Int));
+/// Generates a history that adds `element_count` elements to a set and then reads the whole set `read_count` times.
+fn polled_set_history(element_count: i64, read_count: usize) -> History {
+    let full_set = Value::list((0..element_count).map(Value::Int));
     let mut events = Vec::new();
     let mut push = |process, kind, f: &str, value| {
         let (index, f) = (events.len() as u64, Arc::from(f));
         let (time, process) = (Duration::from_micros(index), Actor::Process(process));
         events.push(Event { index, time, process, node: None, kind, f, key: Value::Nil, value, error: None });
     };
-    for element in 0..elements {
+    for element in 0..element_count {
         push(0, Kind::Invoke, "add", Value::Int(element));
         push(0, Kind::Ok, "add", Value::Int(element));
     }
-    for _ in 0..polls {
+    for _ in 0..read_count {
         push(1, Kind::Invoke, "read", Value::Nil);
         push(1, Kind::Ok, "read", full_set.clone());
     }
@@ -60,14 +60,14 @@ fn to_csv_table(history: &History) -> Vec<u8> {
 
 /// Generates an EDN history in which each transaction appends to a list and then reads it. The key changes every 32
 /// transactions.
-fn list_append_edn(count: i64) -> Vec<u8> {
+fn list_append_edn(txn_count: i64) -> Vec<u8> {
     let mut lines = Vec::new();
     let mut list = String::new();
-    for number in 0..count {
-        let (key, element) = (number / 32, number % 32);
+    for txn_index in 0..txn_count {
+        let (key, element) = (txn_index / 32, txn_index % 32);
         list = if element == 0 { "0".to_owned() } else { format!("{list} {element}") };
         for (kind, read_value) in [("invoke", "nil".to_owned()), ("ok", format!("[{list}]"))] {
-            let process = number % 20;
+            let process = txn_index % 20;
             writeln!(
                 lines,
                 "{{:process {process}, :type :{kind}, :f :txn, :value [[:append {key} {element}] [:r {key} {read_value}]]}}"
@@ -84,19 +84,19 @@ fn millis(duration: Duration) -> f64 {
 
 fn bench_in_process(name: &str, model: &str, format: Format, bytes: &[u8]) {
     let limits = Limits { memory_bytes: u64::MAX, ..Limits::default() };
-    let started = ProcessTime::now();
+    let start_time = ProcessTime::now();
     let history = formats::read_with_limits(bytes, Some(format), limits).expect("the history was just written").history;
-    let read_time = started.elapsed();
+    let read_time = start_time.elapsed();
     let verdict = judge::judge(model, None, &history, Options::default()).expect("a known model").verdict;
-    let total_time = started.elapsed();
+    let total_time = start_time.elapsed();
     drop(history);
-    let started = ProcessTime::now();
+    let start_time = ProcessTime::now();
     let compact_history = formats::read_plain(bytes, Some(format), limits, DecompressionLimits::default())
         .expect("the history supports the fast reader");
-    let fast_read_time = started.elapsed();
+    let fast_read_time = start_time.elapsed();
     let fast_result = netsplit_checker::compact::judge(model, None, &compact_history, Options::default())
         .expect("the history supports the fast reader");
-    let fast_total_time = started.elapsed();
+    let fast_total_time = start_time.elapsed();
     assert_eq!(verdict, fast_result.verdict);
     println!(
         "{name:<42} {format:<6} {:>8.0} ms ({:>8.0} ms reading); fast reader {:>6.0} ms ({:>6.0} ms reading)",
@@ -108,10 +108,10 @@ fn bench_in_process(name: &str, model: &str, format: Format, bytes: &[u8]) {
 }
 
 /// The CPU time and peak memory (in KiB) of a child process.
-type Cost = (Duration, u64);
+type ResourceUsage = (Duration, u64);
 
 /// Runs `program` to check `file`, and returns the CPU time and peak memory that it used.
-fn measure_program(program: &Path, model: &str, file: &Path) -> Cost {
+fn measure_program(program: &Path, model: &str, file: &Path) -> ResourceUsage {
     let cpu_time_before = children_cpu_time();
     let mut child = Command::new(program)
         .args(["check", "--model", model])
@@ -143,7 +143,8 @@ fn compare_programs(old: &Path, new: &Path, model: &str, file: &Path) {
     };
     let samples: Vec<_> =
         (0..ROUNDS).map(|_| (measure_program(old, model, file), measure_program(new, model, file))).collect();
-    let median_of = |metric: &dyn Fn(&(Cost, Cost)) -> f64| median(samples.iter().map(metric).collect());
+    let median_of =
+        |metric: &dyn Fn(&(ResourceUsage, ResourceUsage)) -> f64| median(samples.iter().map(metric).collect());
     println!(
         "{:<42} old {:.2} s, new {:.2} s, {:.1} times as fast; peak memory {:.0} and {:.0} MiB",
         file.file_name().unwrap_or_default().to_string_lossy(),
@@ -156,20 +157,20 @@ fn compare_programs(old: &Path, new: &Path, model: &str, file: &Path) {
 }
 
 fn main() {
-    let plan = register::HistoryConfig {
+    let base_config = register::HistoryConfig {
         operations: 1_000_000,
         clients: 20,
         keys: 1,
         pending_permille: 0,
-        stale_at: None,
+        stale_read_after: None,
         repeat_values: false,
     };
-    let keys = register::HistoryConfig { keys: 5_000, ..plan };
+    let many_keys_config = register::HistoryConfig { keys: 5_000, ..base_config };
     let programs = ["NETSPLIT_OLD", "NETSPLIT_NEW"].map(|name| std::env::var_os(name).map(PathBuf::from));
     let dir = tempfile::tempdir().expect("the temporary directory is writable");
     let histories: [(&str, &str, &dyn Fn() -> History); 3] = [
-        ("register, 1,000,000 operations", "register", &|| plan.generate()),
-        ("register, 1,000,000 on 5,000 keys", "register", &|| keys.generate()),
+        ("register, 1,000,000 operations", "register", &|| base_config.generate()),
+        ("register, 1,000,000 on 5,000 keys", "register", &|| many_keys_config.generate()),
         ("set of 100,000, polled 500 times", "set-full", &|| polled_set_history(100_000, 500)),
     ];
     // Skip flags, because cargo adds `--bench` to the arguments.
@@ -177,25 +178,28 @@ fn main() {
     let is_selected = |name: &str| filters.is_empty() || filters.iter().any(|word| name.contains(word.as_str()));
     for (name, model, generate_history) in histories.into_iter().filter(|(name, ..)| is_selected(name)) {
         for format in [Format::Jsonl, Format::Edn] {
-            let mut bytes = Vec::new();
-            formats::write(format, &generate_history(), &mut bytes).expect("writing to a vector cannot fail");
-            bench_in_process(name, model, format, &bytes);
+            let mut generate_contents = Vec::new();
+            formats::write(format, &generate_history(), &mut generate_contents)
+                .expect("writing to a vector cannot fail");
+            bench_in_process(name, model, format, &generate_contents);
             if let [Some(old), Some(new)] = &programs {
                 let file = dir.path().join(format!("{name}.{format}"));
-                std::fs::write(&file, &bytes).expect("the file can be written");
-                drop(bytes);
+                std::fs::write(&file, &generate_contents).expect("the file can be written");
+                drop(generate_contents);
                 compare_programs(old, new, model, &file);
             }
         }
     }
     let [Some(old), Some(new)] = &programs else { return };
-    let compare_on_file = |name: &str, model: &str, bytes: &dyn Fn() -> Vec<u8>| {
+    let compare_on_file = |name: &str, model: &str, generate_contents: &dyn Fn() -> Vec<u8>| {
         if is_selected(name) {
             let file = dir.path().join(name);
-            std::fs::write(&file, bytes()).expect("the file can be written");
+            std::fs::write(&file, generate_contents()).expect("the file can be written");
             compare_programs(old, new, model, &file);
         }
     };
-    compare_on_file("a table of 1,000,000 on 5,000 keys.csv", "register", &|| to_csv_table(&keys.generate()));
+    compare_on_file("a table of 1,000,000 on 5,000 keys.csv", "register", &|| {
+        to_csv_table(&many_keys_config.generate())
+    });
     compare_on_file("1,000,000 transactions on lists.edn", "list-append", &|| list_append_edn(1_000_000));
 }

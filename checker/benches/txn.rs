@@ -11,9 +11,9 @@ const ACTIVE_KEYS: u64 = 10;
 const APPENDS_PER_KEY: usize = 64;
 const CLIENTS: u64 = 20;
 
-/// Generates the history of a serial system with concurrent clients. If `stale` is set, the reads of every thousandth
-/// transaction miss the last append to their key.
-fn generate_history(txn_count: usize, stale: bool) -> History {
+/// Generates the history of a serial system with concurrent clients. If `inject_stale_reads` is set, the reads of every
+/// thousandth transaction miss the last append to their key.
+fn generate_history(txn_count: usize, inject_stale_reads: bool) -> History {
     let mut rng_state = 0x9e37_79b9_7f4a_7c15_u64;
     let mut random_below = |bound: u64| {
         rng_state ^= rng_state << 13;
@@ -22,11 +22,11 @@ fn generate_history(txn_count: usize, stale: bool) -> History {
         rng_state % bound
     };
     let mut lists: Vec<(i64, Vec<Value>)> = (0..).take(10).map(|key| (key, Vec::new())).collect();
-    let (mut next_key, mut open, mut events) = (10, Vec::new(), Vec::new());
-    for number in 0..txn_count {
-        let client = number as u64 % CLIENTS;
-        if open.len() as u64 == CLIENTS {
-            let (client, value) = open.remove(0);
+    let (mut next_key, mut pending_txns, mut events) = (10, Vec::new(), Vec::new());
+    for txn_index in 0..txn_count {
+        let client = txn_index as u64 % CLIENTS;
+        if pending_txns.len() as u64 == CLIENTS {
+            let (client, value) = pending_txns.remove(0);
             push_event(&mut events, client, Kind::Ok, value);
         }
         let mut request_ops = Vec::new();
@@ -41,7 +41,11 @@ fn generate_history(txn_count: usize, stale: bool) -> History {
                 response_ops.push(micro_op("append", element.clone()));
                 list.push(element);
             } else {
-                let visible_len = if stale && number % 1000 == 999 { list.len().saturating_sub(1) } else { list.len() };
+                let visible_len = if inject_stale_reads && txn_index % 1000 == 999 {
+                    list.len().saturating_sub(1)
+                } else {
+                    list.len()
+                };
                 request_ops.push(micro_op("r", Value::Nil));
                 response_ops.push(micro_op("r", Value::list(list[..visible_len].to_vec())));
             }
@@ -51,9 +55,9 @@ fn generate_history(txn_count: usize, stale: bool) -> History {
             }
         }
         push_event(&mut events, client, Kind::Invoke, Value::list(request_ops));
-        open.push((client, Value::list(response_ops)));
+        pending_txns.push((client, Value::list(response_ops)));
     }
-    for (client, value) in open {
+    for (client, value) in pending_txns {
         push_event(&mut events, client, Kind::Ok, value);
     }
     History { events }
@@ -75,20 +79,20 @@ fn push_event(events: &mut Vec<Event>, client: u64, kind: Kind, value: Value) {
 
 #[expect(clippy::disallowed_methods, reason = "a benchmark measures real time")]
 fn main() {
-    for stale in [false, true] {
+    for inject_stale_reads in [false, true] {
         let mut baseline: Option<(u32, f64)> = None;
-        for size in [100_000, 300_000, 1_000_000] {
-            let history = generate_history(size as usize, stale);
+        for txn_count in [100_000, 300_000, 1_000_000] {
+            let history = generate_history(txn_count as usize, inject_stale_reads);
             let start = Instant::now();
             let analysis = txn::analyze_list_append(&history);
             let seconds = start.elapsed().as_secs_f64();
-            let (base_size, base_seconds) = *baseline.get_or_insert((size, seconds));
-            let names: Vec<String> = analysis.anomalies.keys().map(ToString::to_string).collect();
+            let (base_size, base_seconds) = *baseline.get_or_insert((txn_count, seconds));
+            let anomaly_names: Vec<String> = analysis.anomalies.keys().map(ToString::to_string).collect();
             println!(
-                "list-append {size} transactions, stale reads {stale}: {seconds:.2} s, {:.1} times the size in {:.1} times the time; {}",
-                f64::from(size) / f64::from(base_size),
+                "list-append {txn_count} transactions, stale reads {inject_stale_reads}: {seconds:.2} s, {:.1} times the size in {:.1} times the time; {}",
+                f64::from(txn_count) / f64::from(base_size),
                 seconds / base_seconds,
-                names.join(" "),
+                anomaly_names.join(" "),
             );
         }
     }

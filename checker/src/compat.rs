@@ -3,12 +3,12 @@
 //! The crate root re-exports the top-level items. Each `*_aliases` module is re-exported by the module that it names.
 
 pub use crate::history::{lint, stats, value};
-pub use crate::judge::fitting;
+pub use crate::judge::inference as fitting;
 pub use crate::objects::{
     auction, counter, fencing, final_set, kafka, leader, mailbox, pn_counter, presence, set_full, single_holder,
     total_queue, unique, unordered_queue, word_count,
 };
-pub use crate::registers::{causal, eventual, ladder, monotonic, sequential, session, timeline};
+pub use crate::registers::{causal, eventual, hierarchy as ladder, monotonic, sequential, session, timeline};
 pub use crate::txn::{bank, causal_reverse, long_fork, swap};
 
 /// Compact histories and their verdicts.
@@ -72,6 +72,11 @@ pub(crate) mod in_history_lint {
 /// Old names of items in `crate::judge`.
 pub(crate) mod in_judge {
     pub use crate::judge::{JudgeError as Unjudged, splits_by_key as takes_keys_apart, validate_model as knows};
+    pub use crate::judge::{
+        assumption_warnings as remarks, check_plain_sessions as plain_sessions, inference as fitting,
+        isolation_levels as levels, model_names as names, normalize_for_model as as_model,
+        parse_initial_value as initial, requires_paired_events as needs_pairs, strongest_levels as strongest,
+    };
 }
 
 /// Old names of items in `crate::judge::clocks`.
@@ -86,7 +91,8 @@ pub(crate) mod in_judge_compact {
 
 /// Old names of items in `crate::judge::fitting`.
 pub(crate) mod in_judge_fitting {
-    pub use crate::judge::fitting::infer_model as likeliest;
+    pub use crate::judge::inference::infer_model as likeliest;
+    pub use crate::judge::inference::matching_models as models;
 }
 
 /// Old names of items in `crate::models`.
@@ -101,12 +107,12 @@ pub(crate) mod in_models_multi_register {
 
 /// Old names of items in `crate::objects::growing`.
 pub(crate) mod in_objects_growing {
-    pub use crate::objects::growing::Monotonic as Growing;
+    pub use crate::objects::monotonic::Monotonic as Growing;
 }
 
 /// Old names of items in `crate::objects::growing_map`.
 pub(crate) mod in_objects_growing_map {
-    pub use crate::objects::growing_map::MonotonicMap as GrowingMap;
+    pub use crate::objects::monotonic_map::MonotonicMap as GrowingMap;
 }
 
 /// Old names of items in `crate::objects::mailbox`.
@@ -143,6 +149,11 @@ impl crate::history::stats::Stats {
 
 impl crate::CompactHistory {
     #[doc(hidden)]
+    pub fn history(&self) -> crate::History {
+        self.to_history()
+    }
+
+    #[doc(hidden)]
     pub fn reads_early(&self) -> bool {
         self.has_read_before_write()
     }
@@ -158,18 +169,28 @@ impl crate::objects::mailbox::Mailbox {
     }
 }
 
-impl crate::registers::ladder::Ladder {
+impl crate::registers::hierarchy::ModelVerdicts {
+    #[doc(hidden)]
+    pub fn strongest(&self) -> Option<&str> {
+        self.strongest_model()
+    }
+
+    #[doc(hidden)]
+    pub fn unknown(&self) -> Vec<&str> {
+        self.undecided_models()
+    }
+
     #[doc(hidden)]
     pub fn of(
         history: &crate::History,
         initial: &crate::Value,
         limits: &crate::Limits,
-    ) -> crate::registers::ladder::Ladder {
+    ) -> crate::registers::hierarchy::ModelVerdicts {
         Self::from_history(history, initial, limits)
     }
 }
 
-impl crate::txn::appends::Appends {
+impl crate::txn::appends::CompactAppendHistory {
     #[doc(hidden)]
     pub fn contradictory(self) -> Option<std::collections::BTreeSet<i64>> {
         self.anomalous_keys()
@@ -190,5 +211,75 @@ impl crate::txn::Model {
     #[doc(hidden)]
     pub fn is_decided(self) -> bool {
         self.is_decidable()
+    }
+}
+
+/// Old names of items in `crate::objects`.
+pub(crate) mod in_objects {
+    pub use crate::objects::{monotonic as growing, monotonic_map as growing_map, name_retention as kept_names};
+}
+
+/// Old names of items in `crate::objects::name_retention`.
+pub(crate) mod in_objects_name_retention {
+    pub use crate::objects::name_retention::NameRetention as KeptNames;
+}
+
+/// Old names of items in `crate::registers`.
+pub(crate) mod in_registers {
+    pub use crate::registers::hierarchy as ladder;
+}
+
+/// Old names of items in `crate::registers::hierarchy`.
+pub(crate) mod in_registers_hierarchy {
+    pub use crate::registers::hierarchy::{ModelVerdict as Rung, ModelVerdicts as Ladder, check_all_models as ladder};
+}
+
+/// Old names of items in `crate::txn`.
+pub(crate) mod in_txn {
+    pub use crate::txn::{
+        SESSION_LEVELS as LEVELS, UnwrittenValuePolicy as Unwritten, check_session_levels as levels,
+        compact_sessions as plain_sessions, models_ruled_out as ruled_out, strongest_models as strongest,
+    };
+}
+
+/// Old names of items in `crate::txn::appends`.
+pub(crate) mod in_txn_appends {
+    pub use crate::txn::appends::CompactAppendHistory as Appends;
+}
+
+/// Old names of items in `crate::txn::compact_sessions`.
+pub(crate) mod in_txn_compact_sessions {
+    pub use crate::txn::compact_sessions::CompactSessions as PlainSessions;
+}
+
+impl crate::registers::eventual::Eventual {
+    #[doc(hidden)]
+    pub fn converged_after(
+        &self,
+        history: &crate::History,
+        healed_at: std::time::Duration,
+    ) -> Option<std::time::Duration> {
+        self.convergence_time(history, healed_at)
+    }
+}
+
+impl crate::txn::Analysis {
+    #[doc(hidden)]
+    pub fn proven(&self, model: crate::txn::Model) -> crate::Verdict {
+        self.strict_verdict(model)
+    }
+}
+
+impl crate::txn::Model {
+    #[doc(hidden)]
+    pub fn implied(self) -> std::collections::BTreeSet<Self> {
+        self.implied_models()
+    }
+}
+
+impl crate::txn::RwRegister {
+    #[doc(hidden)]
+    pub fn expecting(expected: crate::txn::Model) -> crate::txn::RwRegister {
+        Self::for_model(expected)
     }
 }

@@ -62,18 +62,18 @@ pub fn json(document: &str) -> String {
     replace_command_brackets(&escaped, "\\u005b").into_owned()
 }
 
-fn replace_unprintable<'t>(text: &'t str, allowed: &[char], write: impl Fn(char, &mut String)) -> Cow<'t, str> {
-    let (mut out, mut copied) = (String::new(), 0);
+fn replace_unprintable<'t>(text: &'t str, allowed: &[char], write_escape: impl Fn(char, &mut String)) -> Cow<'t, str> {
+    let (mut out, mut copied_len) = (String::new(), 0);
     // Logs have megabytes of printable ASCII, so only the other bytes are decoded.
     for (index, _) in text.bytes().enumerate().filter(|(_, byte)| !matches!(byte, b' '..=b'~')) {
         let c = text.get(index..).and_then(|rest| rest.chars().next());
         if let Some(c) = c.filter(|c| is_unprintable(*c) && !allowed.contains(c)) {
-            out.push_str(&text[copied..index]);
-            write(c, &mut out);
-            copied = index + c.len_utf8();
+            out.push_str(&text[copied_len..index]);
+            write_escape(c, &mut out);
+            copied_len = index + c.len_utf8();
         }
     }
-    if copied == 0 { text.into() } else { (out + &text[copied..]).into() }
+    if copied_len == 0 { text.into() } else { (out + &text[copied_len..]).into() }
 }
 
 /// Replaces the bracket of every `##[` and `##name[`.
@@ -119,8 +119,8 @@ mod tests {
         #![proptest_config(ProptestConfig { cases: 2000, rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn escaped_text_is_inert_and_stable(original in hostile_text()) {
-            let escaped = text(&original, &['\n']);
+        fn escaped_text_is_inert_and_stable(input_text in hostile_text()) {
+            let escaped = text(&input_text, &['\n']);
             prop_assert!(is_inert(&escaped), "{escaped:?}");
             prop_assert_eq!(text(&escaped, &['\n']), escaped);
         }
@@ -136,8 +136,8 @@ mod tests {
 
     #[test]
     fn ordinary_text_is_unchanged() {
-        let ordinary = "## Findings\n  std::io::Error at [::1]:80, #[test] #3 [4] → größer 👩\u{200d}💻";
-        assert_eq!(text(ordinary, &['\n']), ordinary);
+        let ordinary_text = "## Findings\n  std::io::Error at [::1]:80, #[test] #3 [4] → größer 👩\u{200d}💻";
+        assert_eq!(text(ordinary_text, &['\n']), ordinary_text);
     }
 
     #[test]

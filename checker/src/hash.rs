@@ -20,9 +20,9 @@ impl Hasher for WordHasher {
         }
         let rest = words.remainder();
         if !rest.is_empty() {
-            let mut padded = [0; 8];
-            padded[..rest.len()].copy_from_slice(rest);
-            self.write_u64(u64::from_le_bytes(padded));
+            let mut padded_word = [0; 8];
+            padded_word[..rest.len()].copy_from_slice(rest);
+            self.write_u64(u64::from_le_bytes(padded_word));
         }
     }
 

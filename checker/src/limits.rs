@@ -26,7 +26,7 @@ impl Default for Limits {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Budget {
     pub(crate) limits: Limits,
-    started: Instant,
+    start_time: Instant,
     /// The number of objects that share the effort budget for explaining violations.
     pub(crate) object_count: u64,
 }
@@ -35,35 +35,38 @@ impl Budget {
     /// Creates a budget whose time limit starts now.
     #[expect(clippy::disallowed_methods, reason = "a time limit has to read the real clock")]
     pub(crate) fn start(limits: Limits) -> Budget {
-        Budget { limits, started: Instant::now(), object_count: 1 }
+        Budget { limits, start_time: Instant::now(), object_count: 1 }
     }
 
-    /// Returns the budget for one of `searches` concurrent searches over `objects` objects in total. The state and
-    /// memory limits are divided equally, and the deadline stays the same.
-    pub(crate) fn share(self, searches: usize, objects: usize) -> Budget {
-        let searches = searches.max(1) as u64;
-        let limits =
-            Limits { states: self.limits.states / searches, bytes: self.limits.bytes / searches, ..self.limits };
-        Budget { limits, object_count: objects.max(1) as u64, ..self }
+    /// Returns the budget for one of `search_count` concurrent searches over `object_count` objects in total. The state
+    /// and memory limits are divided equally, and the deadline stays the same.
+    pub(crate) fn split_among(self, search_count: usize, object_count: usize) -> Budget {
+        let search_count = search_count.max(1) as u64;
+        let limits = Limits {
+            states: self.limits.states / search_count,
+            bytes: self.limits.bytes / search_count,
+            ..self.limits
+        };
+        Budget { limits, object_count: object_count.max(1) as u64, ..self }
     }
 
     /// Returns the remaining time.
     pub(crate) fn time_left(&self) -> Duration {
-        self.limits.time.saturating_sub(self.started.elapsed())
+        self.limits.time.saturating_sub(self.start_time.elapsed())
     }
 
     /// Returns the cause for an unknown verdict if `bytes` exceeds the memory limit.
-    pub(crate) fn out_of_memory(&self, bytes: usize) -> Option<Cause> {
+    pub(crate) fn memory_limit_cause(&self, bytes: usize) -> Option<Cause> {
         (bytes as u64 > self.limits.bytes).then_some(Cause::Memory(self.limits.bytes))
     }
 
     /// Returns the cause for an unknown verdict if the time limit has passed.
-    pub(crate) fn out_of_time(&self) -> Option<Cause> {
+    pub(crate) fn time_limit_cause(&self) -> Option<Cause> {
         self.time_left().is_zero().then_some(Cause::Time(self.limits.time))
     }
 
     /// Returns an error if the time limit has passed.
     pub(crate) fn check_deadline(&self) -> Result<(), Cause> {
-        self.out_of_time().map_or(Ok(()), Err)
+        self.time_limit_cause().map_or(Ok(()), Err)
     }
 }

@@ -5,16 +5,16 @@ use std::cmp::Ordering;
 
 /// Sorts `items` like `slice::sort_by_key`.
 pub(crate) fn by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
-    let mut sources = sorted_indices(items.len(), &|a, b| key(&items[a]).cmp(&key(&items[b])));
+    let mut permutation = sorted_indices(items.len(), &|a, b| key(&items[a]).cmp(&key(&items[b])));
     // Apply the permutation in place, one cycle at a time.
-    for first in 0..items.len() {
-        let mut index = first;
-        while sources[index] != first {
-            let source = std::mem::replace(&mut sources[index], index);
+    for cycle_start in 0..items.len() {
+        let mut index = cycle_start;
+        while permutation[index] != cycle_start {
+            let source = std::mem::replace(&mut permutation[index], index);
             items.swap(index, source);
             index = source;
         }
-        sources[index] = index;
+        permutation[index] = index;
     }
 }
 
@@ -29,8 +29,9 @@ fn sorted_indices(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> V
 mod tests {
     #[test]
     fn matches_the_standard_sort_on_all_lists_of_six_keys() {
-        for digits in 0..6_u32.pow(6) {
-            let mut actual: Vec<(u32, u32)> = (0..6).map(|index| (digits / 6_u32.pow(index) % 6, index)).collect();
+        for encoded_keys in 0..6_u32.pow(6) {
+            let mut actual: Vec<(u32, u32)> =
+                (0..6).map(|index| (encoded_keys / 6_u32.pow(index) % 6, index)).collect();
             let mut expected = actual.clone();
             expected.sort_by_key(|(key, _)| *key);
             super::by_key(&mut actual, |(key, _)| *key);

@@ -159,7 +159,7 @@ pub trait Checker: Send + Sync {
     /// Returns the same verdict as [`Checker::check`] for a history in columnar form. Checkers can override this method
     /// to avoid the memory cost of building a [`History`].
     fn check_compact(&self, compact: &CompactHistory) -> Verdict {
-        self.check(&compact.history())
+        self.check(&compact.to_history())
     }
 }
 

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use cap::Cap;
 use cpu_time::ProcessTime;
-use netsplit_checker::causal::Causal;
 use netsplit_checker::linearizable::{Engine, Limits, Linearizable};
 use netsplit_checker::models::RegisterSpec;
-use netsplit_checker::sequential::Sequential;
+use netsplit_checker::registers::causal::Causal;
+use netsplit_checker::registers::sequential::Sequential;
 use netsplit_checker::{Cause, Checker, History, Value, Verdict};
 
 #[path = "../benches/drawn/register.rs"]
@@ -20,31 +20,35 @@ use register::HistoryConfig;
 #[global_allocator]
 static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 
-const BASE_PLAN: HistoryConfig = HistoryConfig {
+const BASE_CONFIG: HistoryConfig = HistoryConfig {
     operations: 10_000,
     clients: 20,
     keys: 1,
     pending_permille: 0,
-    stale_at: None,
+    stale_read_after: None,
     repeat_values: false,
 };
 
-fn linearizable(engine: Engine, limits: Limits) -> Box<dyn Checker> {
+fn linearizability_checker(engine: Engine, limits: Limits) -> Box<dyn Checker> {
     Box::new(Linearizable::new(RegisterSpec::new(Value::Int(0))).engine(engine).limits(limits))
 }
 
 /// Returns each checker with a history that it cannot decide in half a second or in 16 MB.
 fn hard_cases(limits: Limits) -> Vec<(&'static str, Box<dyn Checker>, History)> {
-    let initial = Value::Int(0);
+    let initial_value = Value::Int(0);
     let expensive_search =
-        HistoryConfig { pending_permille: 400, stale_at: Some(9_000), repeat_values: true, ..BASE_PLAN };
-    let sequential = HistoryConfig { operations: 400, stale_at: Some(390), ..expensive_search };
-    let many_operations = HistoryConfig { operations: 100_000, clients: 100, ..BASE_PLAN };
+        HistoryConfig { pending_permille: 400, stale_read_after: Some(9_000), repeat_values: true, ..BASE_CONFIG };
+    let sequential_config = HistoryConfig { operations: 400, stale_read_after: Some(390), ..expensive_search };
+    let many_operations = HistoryConfig { operations: 100_000, clients: 100, ..BASE_CONFIG };
     vec![
-        ("general", linearizable(Engine::General, limits), expensive_search.generate()),
-        ("own", linearizable(Engine::Own, limits), expensive_search.generate()),
-        ("sequential", Box::new(Sequential { initial: initial.clone(), limits }), sequential.generate()),
-        ("causal", Box::new(Causal { initial, limits, ..Causal::default() }), many_operations.generate()),
+        ("general", linearizability_checker(Engine::General, limits), expensive_search.generate()),
+        ("own", linearizability_checker(Engine::Own, limits), expensive_search.generate()),
+        ("sequential", Box::new(Sequential { initial: initial_value.clone(), limits }), sequential_config.generate()),
+        (
+            "causal",
+            Box::new(Causal { initial: initial_value, limits, ..Causal::default() }),
+            many_operations.generate(),
+        ),
     ]
 }
 
@@ -85,16 +89,21 @@ fn checkers_return_unknown_without_exceeding_their_limits() {
         let min_cpu_time = cpu_time.min().expect("three");
         assert!(min_cpu_time <= time_limit * 6 / 5, "{name} took {min_cpu_time:?}");
     }
-    evidence_takes_less_than_a_second();
+    assert_evidence_takes_less_than_a_second();
 }
 
 /// Repeated values make a counterexample expensive to minimize. The checker must then settle for a counterexample that
 /// is not minimal.
-fn evidence_takes_less_than_a_second() {
+fn assert_evidence_takes_less_than_a_second() {
     for (operations, clients) in [(1_000, 16), (1_000, 5), (10_000, 8)] {
-        let plan =
-            HistoryConfig { operations, clients, stale_at: Some(operations / 2), repeat_values: true, ..BASE_PLAN };
-        let (checker, history) = (linearizable(Engine::Own, Limits::default()), plan.generate());
+        let config = HistoryConfig {
+            operations,
+            clients,
+            stale_read_after: Some(operations / 2),
+            repeat_values: true,
+            ..BASE_CONFIG
+        };
+        let (checker, history) = (linearizability_checker(Engine::Own, Limits::default()), config.generate());
         let (verdict, cpu_time) = check_with_cpu_time(&*checker, &history);
         assert!(verdict.is_invalid(), "{verdict:?}");
         assert!(cpu_time < Duration::from_secs(1), "{operations} operations of {clients} clients took {cpu_time:?}");

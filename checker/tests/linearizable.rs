@@ -55,99 +55,99 @@ fn parse_json(text: &str) -> Value {
     convert(&serde_json::from_str(text).expect("JSON"))
 }
 
-fn verdict(model: &str, init: &str, shorthand: &str) -> Verdict {
+fn verdict_for(model: &str, init: &str, shorthand: &str) -> Verdict {
     by_name(model, Some(init), Options::default()).expect("a model").check(&parse_history(shorthand))
 }
 
-fn check(model: &str, init: &str, shorthand: &str, expect_valid: bool) {
-    let verdict = verdict(model, init, shorthand);
+fn assert_validity(model: &str, init: &str, shorthand: &str, expect_valid: bool) {
+    let verdict = verdict_for(model, init, shorthand);
     assert!(!matches!(verdict, Verdict::Unknown(_)), "{shorthand}: {verdict:?}");
     assert_eq!(!verdict.is_invalid(), expect_valid, "{shorthand}: {verdict:?}");
 }
 
 #[test]
 fn accepts_a_read_of_the_last_write() {
-    check("register", "nil", "0(write:1 0)write:1 1(read 1)read:1", true);
+    assert_validity("register", "nil", "0(write:1 0)write:1 1(read 1)read:1", true);
 }
 
 #[test]
 fn rejects_a_stale_read() {
-    check("register", "nil", "0(write:1 0)write:1 0(write:2 0)write:2 1(read 1)read:1", false);
+    assert_validity("register", "nil", "0(write:1 0)write:1 0(write:2 0)write:2 1(read 1)read:1", false);
 }
 
 #[test]
 fn accepts_either_value_while_a_write_is_in_flight() {
-    check("register", "0", "0(write:1 1(read 1)read:0 1(read 1)read:1 0)write:1", true);
+    assert_validity("register", "0", "0(write:1 1(read 1)read:0 1(read 1)read:1 0)write:1", true);
 }
 
 #[test]
 fn rejects_a_new_value_followed_by_the_old_one() {
-    check("register", "0", "0(write:1 1(read 1)read:1 1(read 1)read:0 0)write:1", false);
+    assert_validity("register", "0", "0(write:1 1(read 1)read:1 1(read 1)read:0 0)write:1", false);
 }
 
 #[test]
 fn a_pending_write_may_take_effect_late_or_never() {
-    check("register", "0", "0(write:1 0?write:1 1(read 1)read:0 1(read 1)read:1", true);
-    check("register", "0", "0(write:1 0?write:1 1(read 1)read:0 1(read 1)read:0", true);
-    check("register", "0", "0(write:1 0?write:1 1(read 1)read:1 1(read 1)read:0", false);
+    assert_validity("register", "0", "0(write:1 0?write:1 1(read 1)read:0 1(read 1)read:1", true);
+    assert_validity("register", "0", "0(write:1 0?write:1 1(read 1)read:0 1(read 1)read:0", true);
+    assert_validity("register", "0", "0(write:1 0?write:1 1(read 1)read:1 1(read 1)read:0", false);
 }
 
 #[test]
 fn rejects_a_read_of_a_failed_write() {
-    check("register", "0", "0(write:1 0!write:1 1(read 1)read:1", false);
+    assert_validity("register", "0", "0(write:1 0!write:1 1(read 1)read:1", false);
 }
 
 #[test]
 fn rejects_a_read_before_its_write() {
-    check("register", "0", "1(read 1)read:1 0(write:1 0)write:1", false);
+    assert_validity("register", "0", "1(read 1)read:1 0(write:1 0)write:1", false);
 }
 
 #[test]
 fn two_compare_and_sets_from_one_value_cannot_both_succeed() {
-    check("cas-register", "0", "0(cas:[0,1] 1(cas:[0,2] 0)cas:[0,1] 1!cas:[0,2]", true);
-    check("cas-register", "0", "0(cas:[0,1] 1(cas:[0,2] 0)cas:[0,1] 1)cas:[0,2]", false);
+    assert_validity("cas-register", "0", "0(cas:[0,1] 1(cas:[0,2] 0)cas:[0,1] 1!cas:[0,2]", true);
+    assert_validity("cas-register", "0", "0(cas:[0,1] 1(cas:[0,2] 0)cas:[0,1] 1)cas:[0,2]", false);
 }
 
 #[test]
 fn a_refusal_counts_as_a_read_of_the_value_it_reports() {
-    check("cas-register", "0", "0(cas:[1,2] 0)cas:refused:0", true);
-    check("cas-register", "0", "0(cas:[1,2] 0)cas:refused:3", false);
-    check("cas-register", "0", "0(cas:[0,2] 0)cas:refused:0", false);
+    assert_validity("cas-register", "0", "0(cas:[1,2] 0)cas:refused:0", true);
+    assert_validity("cas-register", "0", "0(cas:[1,2] 0)cas:refused:3", false);
+    assert_validity("cas-register", "0", "0(cas:[0,2] 0)cas:refused:0", false);
 }
 
 #[test]
 fn the_first_claim_wins() {
-    check("claim", "nil", "0(claim:1 1(claim:2 1)claim:2 0)claim:refused:2 0(read 0)read:2", true);
-    check("claim", "nil", "0(claim:1 1(claim:2 1)claim:2 0)claim:1", false);
-    check("claim", "nil", "0(claim:1 0)claim:1 1(claim:2 1)claim:refused:2", false);
+    assert_validity("claim", "nil", "0(claim:1 1(claim:2 1)claim:2 0)claim:refused:2 0(read 0)read:2", true);
+    assert_validity("claim", "nil", "0(claim:1 1(claim:2 1)claim:2 0)claim:1", false);
+    assert_validity("claim", "nil", "0(claim:1 0)claim:1 1(claim:2 1)claim:refused:2", false);
 }
 
 #[test]
 fn a_deleted_register_is_absent() {
-    check("register", "nil", "0(create:1 0)create:1 0(delete 0)delete 1(read 1)read", true);
-    let recreated = "0(claim:2 0)claim:2 0(write:5 1(write:1 0)write:5 0(create:1 0)create:1";
-    check("register", "nil", recreated, true);
-    check("register", "nil", &recreated.replace("1(write:1", "1(write:3"), false);
-    check("register", "nil", "0(create:1 0)create:1 0(delete 0)delete 1(read 1)read:1", false);
-    check("register", "nil", "0(delete 0)delete:refused:null", true);
-    check("register", "nil", "0(delete 0)delete", false);
+    assert_validity("register", "nil", "0(create:1 0)create:1 0(delete 0)delete 1(read 1)read", true);
+    let recreate_history = "0(claim:2 0)claim:2 0(write:5 1(write:1 0)write:5 0(create:1 0)create:1";
+    assert_validity("register", "nil", recreate_history, true);
+    assert_validity("register", "nil", &recreate_history.replace("1(write:1", "1(write:3"), false);
+    assert_validity("register", "nil", "0(create:1 0)create:1 0(delete 0)delete 1(read 1)read:1", false);
+    assert_validity("register", "nil", "0(delete 0)delete:refused:null", true);
+    assert_validity("register", "nil", "0(delete 0)delete", false);
 }
 
 #[test]
 fn a_nil_read_is_absence_unless_the_register_began_with_a_value() {
-    check("cas-register", "nil", "0(write:1 0)write:1 0(read 0)read", false);
-    check("cas-register", "0", "0(write:1 0)write:1 0(read 0)read", true);
+    assert_validity("cas-register", "nil", "0(write:1 0)write:1 0(read 0)read", false);
+    assert_validity("cas-register", "0", "0(write:1 0)write:1 0(read 0)read", true);
 }
 
 #[test]
 fn a_history_without_an_observation_is_vacuous() {
-    let verdict = verdict("register", "nil", "0(write:1 0)write:1 1(read 1!read");
+    let verdict = verdict_for("register", "nil", "0(write:1 0)write:1 1(read 1!read");
     assert!(matches!(verdict, Verdict::Valid { vacuous: Some(_) }), "{verdict:?}");
 }
 
 #[test]
 fn an_unsupported_operation_makes_the_verdict_unknown() {
-    let verdict = verdict("register", "nil", "0(jump 0)jump");
+    let verdict = verdict_for("register", "nil", "0(jump 0)jump");
     let Verdict::Unknown(cause) = verdict else { panic!("{verdict:?}") };
     assert!(cause.to_string().contains("no operation `jump`"), "{cause}");
 }
@@ -156,7 +156,7 @@ fn an_unsupported_operation_makes_the_verdict_unknown() {
 fn evidence_is_minimal_and_includes_the_culprit_and_legal_values() {
     let shorthand =
         "0(write:1 0)write:1 0(write:2 0)write:2 1(read 1)read:2 0(write:3 0)write:3 1(read 1)read:2 1(read 1)read:3";
-    let Verdict::Invalid(evidence) = verdict("register", "nil", shorthand) else { panic!("a stale read") };
+    let Verdict::Invalid(evidence) = verdict_for("register", "nil", shorthand) else { panic!("a stale read") };
     assert_eq!(evidence.len(), 1);
     assert_eq!(evidence[0].anomaly, "stale-read");
     assert_eq!(evidence[0].operations, [2, 6, 8]);
@@ -167,7 +167,7 @@ fn evidence_is_minimal_and_includes_the_culprit_and_legal_values() {
 #[test]
 fn evidence_keeps_the_writes_that_its_reads_observed() {
     let shorthand = "0(write:1 0)write:1 0(write:2 0)write:2 0(write:1 0)write:1 1(read 1)read:1 1(read 1)read:2";
-    let Verdict::Invalid(evidence) = verdict("register", "nil", shorthand) else { panic!("a stale read") };
+    let Verdict::Invalid(evidence) = verdict_for("register", "nil", shorthand) else { panic!("a stale read") };
     assert!(evidence[0].operations.contains(&2), "{evidence:?}");
     assert_eq!(evidence[0].culprit, Some(8));
 }
@@ -175,66 +175,66 @@ fn evidence_keeps_the_writes_that_its_reads_observed() {
 #[test]
 fn only_fifo_queues_must_preserve_order() {
     let out_of_order = "0(enqueue:1 0)enqueue:1 0(enqueue:2 0)enqueue:2 1(dequeue 1)dequeue:2";
-    check("fifo-queue", "[]", out_of_order, false);
-    check("unordered-queue", "[]", out_of_order, true);
-    check("unordered-queue", "[]", &format!("{out_of_order} 1(dequeue 1)dequeue:2"), false);
-    check("fifo-queue", "[]", "0(enqueue:1 0)enqueue:1 1(dequeue 1?dequeue 2(dequeue 2)dequeue", true);
-    check("fifo-queue", "[]", "0(enqueue:1 0)enqueue:1 2(dequeue 2)dequeue", false);
-    check("unordered-queue", "[]", "0(enqueue:1 0)enqueue:1 1(dequeue 1?dequeue 2(dequeue 2)dequeue", true);
+    assert_validity("fifo-queue", "[]", out_of_order, false);
+    assert_validity("unordered-queue", "[]", out_of_order, true);
+    assert_validity("unordered-queue", "[]", &format!("{out_of_order} 1(dequeue 1)dequeue:2"), false);
+    assert_validity("fifo-queue", "[]", "0(enqueue:1 0)enqueue:1 1(dequeue 1?dequeue 2(dequeue 2)dequeue", true);
+    assert_validity("fifo-queue", "[]", "0(enqueue:1 0)enqueue:1 2(dequeue 2)dequeue", false);
+    assert_validity("unordered-queue", "[]", "0(enqueue:1 0)enqueue:1 1(dequeue 1?dequeue 2(dequeue 2)dequeue", true);
 }
 
 #[test]
 fn accepts_a_pop_of_the_last_value_pushed() {
     let two_pushes = "0(push:1 0)push:1 0(push:2 0)push:2";
-    check("stack", "[]", &format!("{two_pushes} 1(pop 1)pop:2 1(pop 1)pop:1 1(pop 1)pop"), true);
-    check("stack", "[]", "0(push:1 1(push:2 0)push:1 1)push:2 1(pop 1)pop:1 1(pop 1)pop:2", true);
-    check("stack", "[]", "0(push:1 0)push:1 1(push:1 1)push:1 1(pop 1)pop:1 1(pop 1)pop:1", true);
+    assert_validity("stack", "[]", &format!("{two_pushes} 1(pop 1)pop:2 1(pop 1)pop:1 1(pop 1)pop"), true);
+    assert_validity("stack", "[]", "0(push:1 1(push:2 0)push:1 1)push:2 1(pop 1)pop:1 1(pop 1)pop:2", true);
+    assert_validity("stack", "[]", "0(push:1 0)push:1 1(push:1 1)push:1 1(pop 1)pop:1 1(pop 1)pop:1", true);
 }
 
 #[test]
 fn rejects_out_of_order_empty_and_duplicate_pops() {
     let one_push = "0(push:1 0)push:1";
-    check("stack", "[]", &format!("{one_push} 0(push:2 0)push:2 1(pop 1)pop:1"), false);
-    check("stack", "[]", &format!("{one_push} 1(pop 1)pop"), false);
-    check("stack", "[]", &format!("{one_push} 1(pop 1)pop:1 1(pop 1)pop:1"), false);
-    check("stack", "[]", &format!("{one_push} 1(pop 1)pop:2"), false);
-    check("stack", "[]", "1(pop 1)pop:1 0(push:1 0)push:1", false);
-    check("stack", "[]", "0(push:1 0!push:1 1(pop 1)pop:1", false);
+    assert_validity("stack", "[]", &format!("{one_push} 0(push:2 0)push:2 1(pop 1)pop:1"), false);
+    assert_validity("stack", "[]", &format!("{one_push} 1(pop 1)pop"), false);
+    assert_validity("stack", "[]", &format!("{one_push} 1(pop 1)pop:1 1(pop 1)pop:1"), false);
+    assert_validity("stack", "[]", &format!("{one_push} 1(pop 1)pop:2"), false);
+    assert_validity("stack", "[]", "1(pop 1)pop:1 0(push:1 0)push:1", false);
+    assert_validity("stack", "[]", "0(push:1 0!push:1 1(pop 1)pop:1", false);
 }
 
 #[test]
 fn rejects_a_stack_history_in_which_no_value_can_be_at_the_bottom() {
     let fifo_order = "0(push:1 0)push:1 1(push:2 1)push:2 0(pop 0)pop:1 1(pop 1)pop:2";
-    check("stack", "[]", fifo_order, false);
-    check("stack", "[]", "0(push:1 1(push:2 0)push:1 1)push:2 0(pop 0)pop:1 1(pop 1)pop:2", true);
+    assert_validity("stack", "[]", fifo_order, false);
+    assert_validity("stack", "[]", "0(push:1 1(push:2 0)push:1 1)push:2 0(pop 0)pop:1 1(pop 1)pop:2", true);
     // The operations on any two of these values are linearizable, but those on all three together are not.
     let three_values =
         "1(push:1 1)push:1 3(push:3 2(push:2 2)push:2 1(pop 3)push:3 2(pop 1)pop:1 2)pop:2 3(pop 3)pop:3";
-    check("stack", "[]", three_values, false);
+    assert_validity("stack", "[]", three_values, false);
     for process in ['1', '2', '3'] {
         let without_process: Vec<&str> = three_values.split(' ').filter(|token| !token.starts_with(process)).collect();
-        check("stack", "[]", &without_process.join(" "), true);
+        assert_validity("stack", "[]", &without_process.join(" "), true);
     }
 }
 
 #[test]
 fn an_indeterminate_push_or_pop_may_take_effect_late_or_never() {
     let indeterminate_pop = "0(push:1 0)push:1 0(push:2 0)push:2 1(pop 1?pop";
-    check("stack", "[]", &format!("{indeterminate_pop} 2(pop 2)pop:1 2(pop 2)pop"), true);
-    check("stack", "[]", &format!("{indeterminate_pop} 2(pop 2)pop:2 2(pop 2)pop"), true);
-    check("stack", "[]", &format!("{indeterminate_pop} 2(pop 2)pop"), false);
-    check("stack", "[]", "0(push:1 0?push:1 1(pop 1)pop 1(pop 1)pop:1", true);
-    check("stack", "[]", "0(push:1 0?push:1 1(pop 1)pop:1 1(pop 1)pop:1", false);
+    assert_validity("stack", "[]", &format!("{indeterminate_pop} 2(pop 2)pop:1 2(pop 2)pop"), true);
+    assert_validity("stack", "[]", &format!("{indeterminate_pop} 2(pop 2)pop:2 2(pop 2)pop"), true);
+    assert_validity("stack", "[]", &format!("{indeterminate_pop} 2(pop 2)pop"), false);
+    assert_validity("stack", "[]", "0(push:1 0?push:1 1(pop 1)pop 1(pop 1)pop:1", true);
+    assert_validity("stack", "[]", "0(push:1 0?push:1 1(pop 1)pop:1 1(pop 1)pop:1", false);
 }
 
 #[test]
 fn a_stack_begins_empty_and_has_no_enqueue() {
     assert!(by_name("stack", Some("1"), Options::default()).is_err());
-    let Verdict::Unknown(cause) = verdict("stack", "[]", "0(enqueue:1 0)enqueue:1") else {
+    let Verdict::Unknown(cause) = verdict_for("stack", "[]", "0(enqueue:1 0)enqueue:1") else {
         panic!("no such operation")
     };
     assert!(cause.to_string().contains("its operations are push, pop"), "{cause}");
-    let Verdict::Invalid(evidence) = verdict("stack", "[]", "0(push:1 0)push:1 1(pop 1)pop") else {
+    let Verdict::Invalid(evidence) = verdict_for("stack", "[]", "0(push:1 0)push:1 1(pop 1)pop") else {
         panic!("not empty")
     };
     assert_eq!(
@@ -246,47 +246,57 @@ fn a_stack_begins_empty_and_has_no_enqueue() {
 
 #[test]
 fn set_counter_and_kv_reads_reflect_all_completed_updates() {
-    check("set-lin", "#{}", "0(add:1 0)add:1 1(add:2 0(read 0)read:[1] 1)add:2", true);
-    check("set-lin", "#{}", "0(add:1 0)add:1 0(read 0)read:[]", false);
-    check("counter-lin", "0", "0(add:1 1(add:2 1)add:2 1(read 1)read:2 0)add:1", true);
-    check("counter-lin", "0", "0(add:1 0)add:1 1(read 1)read:0", false);
-    check("counter-lin", "0", "0(dec 0)dec 0(dec:2 0)dec:2 1(read 1)read:-3", true);
-    check("counter-lin", "0", "0(dec:2 0)dec:2 1(read 1)read:2", false);
-    check("kv", "\"\" per key", r#"0(append:"a" 0)append:"a" 0(append:"b" 0)append:"b" 1(get 1)get:"ab""#, true);
-    check("kv", "\"\" per key", r#"0(append:"a" 0)append:"a" 0(append:"b" 0)append:"b" 1(get 1)get:"ba""#, false);
+    assert_validity("set-lin", "#{}", "0(add:1 0)add:1 1(add:2 0(read 0)read:[1] 1)add:2", true);
+    assert_validity("set-lin", "#{}", "0(add:1 0)add:1 0(read 0)read:[]", false);
+    assert_validity("counter-lin", "0", "0(add:1 1(add:2 1)add:2 1(read 1)read:2 0)add:1", true);
+    assert_validity("counter-lin", "0", "0(add:1 0)add:1 1(read 1)read:0", false);
+    assert_validity("counter-lin", "0", "0(dec 0)dec 0(dec:2 0)dec:2 1(read 1)read:-3", true);
+    assert_validity("counter-lin", "0", "0(dec:2 0)dec:2 1(read 1)read:2", false);
+    assert_validity(
+        "kv",
+        "\"\" per key",
+        r#"0(append:"a" 0)append:"a" 0(append:"b" 0)append:"b" 1(get 1)get:"ab""#,
+        true,
+    );
+    assert_validity(
+        "kv",
+        "\"\" per key",
+        r#"0(append:"a" 0)append:"a" 0(append:"b" 0)append:"b" 1(get 1)get:"ba""#,
+        false,
+    );
 }
 
 #[test]
 fn a_transaction_is_atomic() {
     let write_both_keys = r#"0(txn:[["write","x",1],["write","y",1]] 0)txn:[["write","x",1],["write","y",1]]"#;
-    let read = |x: u8, y: u8| {
+    let history_with_read = |x: u8, y: u8| {
         format!(
             r#"{write_both_keys} 1(txn:[["read","x",null],["read","y",null]] 1)txn:[["read","x",{x}],["read","y",{y}]]"#
         )
     };
-    check("multi-register", "{:x 0 :y 0}", &read(1, 1), true);
-    check("multi-register", "{:x 0 :y 0}", &read(1, 0), false);
+    assert_validity("multi-register", "{:x 0 :y 0}", &history_with_read(1, 1), true);
+    assert_validity("multi-register", "{:x 0 :y 0}", &history_with_read(1, 0), false);
 }
 
 #[test]
 fn mutexes_are_exclusive_and_only_owner_mutex_checks_the_releaser() {
-    check("mutex", "unlocked", "0(acquire 0)acquire 1(acquire 1)acquire", false);
-    check("mutex", "unlocked", "0(acquire 0)acquire 1(release 1)release", true);
-    check("owner-mutex", "unlocked", "0(acquire 0)acquire 1(release 1)release", false);
+    assert_validity("mutex", "unlocked", "0(acquire 0)acquire 1(acquire 1)acquire", false);
+    assert_validity("mutex", "unlocked", "0(acquire 0)acquire 1(release 1)release", true);
+    assert_validity("owner-mutex", "unlocked", "0(acquire 0)acquire 1(release 1)release", false);
 }
 
 #[test]
 fn fencing_tokens_must_increase() {
     let delayed_acquire = "0(acquire 1(acquire 1)acquire:6 1(release 1)release 0)acquire";
-    check("fenced-mutex", "unlocked", &format!("{delayed_acquire}:7"), true);
-    check("fenced-mutex", "unlocked", &format!("{delayed_acquire}:5"), false);
-    check("fenced-mutex", "unlocked", &format!("{delayed_acquire}:6"), false);
-    check("fenced-mutex", "unlocked", "0(acquire 0)acquire:5 1(acquire 1)acquire:6", false);
-    check("fenced-mutex", "unlocked", "0(acquire 0)acquire:5 1(release 1)release", false);
+    assert_validity("fenced-mutex", "unlocked", &format!("{delayed_acquire}:7"), true);
+    assert_validity("fenced-mutex", "unlocked", &format!("{delayed_acquire}:5"), false);
+    assert_validity("fenced-mutex", "unlocked", &format!("{delayed_acquire}:6"), false);
+    assert_validity("fenced-mutex", "unlocked", "0(acquire 0)acquire:5 1(acquire 1)acquire:6", false);
+    assert_validity("fenced-mutex", "unlocked", "0(acquire 0)acquire:5 1(release 1)release", false);
     // A release without a completion may still have taken effect, so the next holder can acquire the lock with a larger
     // token.
-    check("fenced-mutex", "unlocked", "0(acquire 0)acquire:5 0(release 1(acquire 1)acquire:7", true);
-    let Verdict::Invalid(evidence) = verdict("fenced-mutex", "unlocked", &format!("{delayed_acquire}:5")) else {
+    assert_validity("fenced-mutex", "unlocked", "0(acquire 0)acquire:5 0(release 1(acquire 1)acquire:7", true);
+    let Verdict::Invalid(evidence) = verdict_for("fenced-mutex", "unlocked", &format!("{delayed_acquire}:5")) else {
         panic!("5 comes after 6")
     };
     assert!(
@@ -299,43 +309,58 @@ fn fencing_tokens_must_increase() {
 #[test]
 fn a_reentrant_lock_needs_one_release_per_acquire() {
     let acquired_twice_released_once = "0(acquire 0)acquire 0(acquire 0)acquire 0(release 0)release";
-    check("reentrant-mutex", "unlocked", &format!("{acquired_twice_released_once} 1(acquire 1)acquire"), false);
-    check(
+    assert_validity(
+        "reentrant-mutex",
+        "unlocked",
+        &format!("{acquired_twice_released_once} 1(acquire 1)acquire"),
+        false,
+    );
+    assert_validity(
         "reentrant-mutex",
         "unlocked",
         &format!("{acquired_twice_released_once} 0(release 0)release 1(acquire 1)acquire"),
         true,
     );
-    check("reentrant-mutex", "unlocked", "0(acquire 0)acquire 1(release 1)release", false);
-    check("owner-mutex", "unlocked", acquired_twice_released_once, false);
+    assert_validity("reentrant-mutex", "unlocked", "0(acquire 0)acquire 1(release 1)release", false);
+    assert_validity("owner-mutex", "unlocked", acquired_twice_released_once, false);
 }
 
 #[test]
 fn a_removed_element_is_absent_until_added_again() {
     let add_then_remove = "0(add:1 0)add:1 0(remove:1 0)remove:1";
-    check("set-lin", "nil", &format!("{add_then_remove} 1(read 1)read:[]"), true);
-    check("set-lin", "nil", &format!("{add_then_remove} 1(read 1)read:[1]"), false);
-    check("set-lin", "nil", &format!("{add_then_remove} 0(add:1 0)add:1 1(read 1)read:[1]"), true);
-    check("set-lin", "nil", "0(add:1 0)add:1 0(remove:1 1(read 1)read:[] 1(read 1)read:[1]", false);
+    assert_validity("set-lin", "nil", &format!("{add_then_remove} 1(read 1)read:[]"), true);
+    assert_validity("set-lin", "nil", &format!("{add_then_remove} 1(read 1)read:[1]"), false);
+    assert_validity("set-lin", "nil", &format!("{add_then_remove} 0(add:1 0)add:1 1(read 1)read:[1]"), true);
+    assert_validity("set-lin", "nil", "0(add:1 0)add:1 0(remove:1 1(read 1)read:[] 1(read 1)read:[1]", false);
 }
 
 #[test]
 fn rejects_a_set_read_with_a_duplicate_element() {
-    check("set-lin", "nil", "0(add:1 0)add:1 1(read 1)read:[1]", true);
-    check("set-lin", "nil", "0(add:1 0)add:1 1(read 1)read:[1,1]", false);
-    check("set-lin", "nil", "0(add:1 0)add:1 0(add:1 0)add:1 1(read 1)read:[1,1]", false);
+    assert_validity("set-lin", "nil", "0(add:1 0)add:1 1(read 1)read:[1]", true);
+    assert_validity("set-lin", "nil", "0(add:1 0)add:1 1(read 1)read:[1,1]", false);
+    assert_validity("set-lin", "nil", "0(add:1 0)add:1 0(add:1 0)add:1 1(read 1)read:[1,1]", false);
 }
 
 #[test]
 fn a_refused_operation_has_no_effect() {
-    for (model, put, take) in
+    for (model, insert_op, remove_op) in
         [("fifo-queue", "enqueue", "dequeue"), ("unordered-queue", "enqueue", "dequeue"), ("stack", "push", "pop")]
     {
-        check(model, "nil", &format!("0({put}:1 0){put}:refused:null 1({take} 1){take}"), true);
-        check(model, "nil", &format!("0({put}:1 0){put}:refused:null 1({take} 1){take}:1"), false);
+        assert_validity(
+            model,
+            "nil",
+            &format!("0({insert_op}:1 0){insert_op}:refused:null 1({remove_op} 1){remove_op}"),
+            true,
+        );
+        assert_validity(
+            model,
+            "nil",
+            &format!("0({insert_op}:1 0){insert_op}:refused:null 1({remove_op} 1){remove_op}:1"),
+            false,
+        );
     }
-    check("set-lin", "nil", "0(add:1 0)add:refused:[] 1(read 1)read:[]", true);
-    check("set-lin", "nil", "0(add:1 0)add:refused:[] 1(read 1)read:[1]", false);
-    check("counter-lin", "0", "0(add:1 0)add:refused:0 1(read 1)read:0", true);
-    check("counter-lin", "0", "0(add:1 0)add:refused:0 1(read 1)read:1", false);
+    assert_validity("set-lin", "nil", "0(add:1 0)add:refused:[] 1(read 1)read:[]", true);
+    assert_validity("set-lin", "nil", "0(add:1 0)add:refused:[] 1(read 1)read:[1]", false);
+    assert_validity("counter-lin", "0", "0(add:1 0)add:refused:0 1(read 1)read:0", true);
+    assert_validity("counter-lin", "0", "0(add:1 0)add:refused:0 1(read 1)read:1", false);
 }

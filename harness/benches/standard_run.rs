@@ -16,31 +16,32 @@ use netsplit::plan::case::Case;
 use netsplit::registry::Registry;
 
 fn main() {
-    let runs: u64 = std::env::var("NETSPLIT_BENCH_RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(50);
+    let run_count: u64 =
+        std::env::var("NETSPLIT_BENCH_RUNS").ok().and_then(|run_count| run_count.parse().ok()).unwrap_or(50);
     let mut cpu_times = Vec::new();
-    let mut simulated = Duration::ZERO;
+    let mut simulated_time = Duration::ZERO;
     let mut early_rss_kib = None;
-    for seed in 0..runs {
+    for seed in 0..run_count {
         let start_time = ProcessTime::now();
-        simulated += standard_run(seed);
+        simulated_time += standard_run(seed);
         cpu_times.push(start_time.elapsed());
-        if seed == runs / 10 {
+        if seed == run_count / 10 {
             early_rss_kib = resident_kib();
         }
     }
-    let total: Duration = cpu_times.iter().sum();
+    let total_cpu_time: Duration = cpu_times.iter().sum();
     cpu_times.sort_unstable();
     let percentile_ms = |percent: usize| cpu_times[(cpu_times.len() - 1) * percent / 100].as_secs_f64() * 1e3;
-    println!("standard run, {runs} seeds");
+    println!("standard run, {run_count} seeds");
     println!(
         "  CPU a run       median {:.1} ms, 95 % {:.1} ms, most {:.1} ms (bar: 150 ms)",
         percentile_ms(50),
         percentile_ms(95),
         percentile_ms(100)
     );
-    println!("  simulated s per CPU s   {:.0} (bar: 200)", simulated.as_secs_f64() / total.as_secs_f64());
-    if let (Some(early), Some(late)) = (early_rss_kib, resident_kib()) {
-        println!("  resident memory {early} KiB after a tenth of the runs, {late} KiB after all");
+    println!("  simulated s per CPU s   {:.0} (bar: 200)", simulated_time.as_secs_f64() / total_cpu_time.as_secs_f64());
+    if let (Some(early_kib), Some(final_kib)) = (early_rss_kib, resident_kib()) {
+        println!("  resident memory {early_kib} KiB after a tenth of the runs, {final_kib} KiB after all");
     }
 }
 

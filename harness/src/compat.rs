@@ -28,6 +28,9 @@ pub(crate) mod in_capsule {
         CapsuleError as BadCapsule, RequiredOperation as Needed, capsule_path as capsule_of, output_files as files,
         run_dir_name as name,
     };
+    pub use netsplit_core::capsule::{
+        OutputFiles as Files, update_latest_link as point_latest, write_run_dir as write,
+    };
 }
 
 /// Old names of items in `crate::cluster`.
@@ -36,16 +39,25 @@ pub(crate) mod in_cluster {
         ConfigFileError as BadFile, ConsistencyGuarantee as Promised, ProgramDigests as Programs,
         ProgramsNotAllowedError as NotAllowed,
     };
+    pub use netsplit_programs::cluster::{built_in as ready_made, line_protocol as lines};
 }
 
 /// Old names of items in `crate::judge`.
 pub(crate) mod in_judge {
+    pub use netsplit_core::judge::misconfiguration_hint as hint;
     pub use netsplit_core::judge::{CheckerResult as Judged, check_run as judge};
 }
 
 /// Old names of items in `crate::plan`.
 pub(crate) mod in_plan {
     pub use netsplit_core::plan::MANUAL_NEMESIS as BY_HAND;
+}
+
+/// Old names of items in `crate::recording`.
+pub(crate) mod in_recording {
+    pub use netsplit_core::recording::{
+        EarlyTermination as Panicked, MonotonicReading as Reading, NodeFailure as Mistake, StuckNode as Stuck,
+    };
 }
 
 /// Old names of items in `crate::report`.
@@ -56,22 +68,25 @@ pub(crate) mod in_report {
 /// Old names of items in `crate::shrink`.
 pub(crate) mod in_shrink {
     pub use netsplit_core::shrink::ShrinkError as Failed;
+    pub use netsplit_core::shrink::ShrinkResult as Shrunk;
 }
 
 /// Old names of items in `crate::simulate`.
 pub(crate) mod in_simulate {
+    pub use netsplit_core::simulate::{EarlyTermination as Panicked, StuckNode as Stuck, run_idle as idle};
     pub use netsplit_core::simulate::{ProgramError as NoPrograms, SimulationError as NoRun};
 }
 
 /// Old names of items in `crate::registry`.
 pub(crate) mod in_registry {
+    pub use netsplit_core::registry::UnknownNameError as Unknown;
     pub use netsplit_core::registry::UnsupportedWorkloadError as NotServed;
     pub use netsplit_systems::catalog::{BUGGY_VARIANTS as WEAKENED, BUGGY_VARIANTS as ZOO};
 }
 
 /// Old names of items in `crate::serve::folder`.
-pub(crate) mod in_serve_folder {
-    pub use crate::serve::folder::DirectoryDisk as Folder;
+pub(crate) mod in_serve_directory {
+    pub use crate::serve::directory::DirectoryDisk as Folder;
 }
 
 /// Old names of items in `crate::serve::layout`.
@@ -100,6 +115,11 @@ impl crate::browse::runs::Runs {
 
 impl crate::serve::layout::Layout {
     #[doc(hidden)]
+    pub fn names(&self) -> Vec<std::sync::Arc<str>> {
+        self.node_names()
+    }
+
+    #[doc(hidden)]
     pub fn free(nodes: u16) -> Result<crate::serve::layout::Layout, crate::serve::layout::LayoutError> {
         Self::on_free_ports(nodes)
     }
@@ -124,4 +144,14 @@ impl crate::serve::layout::Layout {
     pub fn book(&self) -> netsplit_runtime::net::AddressBook {
         self.address_book()
     }
+}
+
+/// Old names of items in `crate::browse::index`.
+pub(crate) mod in_browse_index {
+    pub use crate::browse::index::render_html as text;
+}
+
+/// Old names of items in `crate::serve`.
+pub(crate) mod in_serve {
+    pub use crate::serve::directory as folder;
 }

@@ -53,7 +53,7 @@ pub use cli::main;
 #[doc(hidden)]
 pub use compat::*;
 pub use netsplit_checker as checker;
-use netsplit_core::{date, notice, real_duration, rerun_command, unknown, untrusted};
+use netsplit_core::{date, notice, real_duration, rerun_command, suggestions, untrusted};
 pub use netsplit_nemesis as nemesis;
 pub use netsplit_runtime as runtime;
 pub use netsplit_runtime::drop_in;
@@ -117,12 +117,17 @@ pub mod plan {
 pub mod recording {
     #[doc(hidden)]
     pub use netsplit_core::recording::*;
-    pub use netsplit_core::recording::{EarlyEnd, Exit, Mistake, Panicked, Reading, Recording, Stuck};
+    pub use netsplit_core::recording::{
+        EarlyEnd, EarlyTermination, Exit, MonotonicReading, NodeFailure, Recording, StuckNode,
+    };
+
+    #[doc(hidden)]
+    pub use crate::compat::in_recording::*;
 }
 
 /// Looks up systems, workloads and nemeses by name.
 pub mod registry {
-    pub use netsplit_core::registry::{NEMESES, Registry, Unknown, UnsupportedWorkloadError, WORKLOADS};
+    pub use netsplit_core::registry::{NEMESES, Registry, UnknownNameError, UnsupportedWorkloadError, WORKLOADS};
     pub use netsplit_systems::catalog::{BUGGY_VARIANTS, SYSTEMS};
 
     #[doc(hidden)]
@@ -143,7 +148,7 @@ pub mod report {
 pub mod shrink {
     #[doc(hidden)]
     pub use netsplit_core::shrink::*;
-    pub use netsplit_core::shrink::{Options, ShrinkError, Shrunk, Size, shrink};
+    pub use netsplit_core::shrink::{Options, ShrinkError, ShrinkResult, Size, shrink};
 
     #[doc(hidden)]
     pub use crate::compat::in_shrink::*;

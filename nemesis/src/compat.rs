@@ -51,6 +51,7 @@ impl Fault {
 /// Old names of items in `crate`.
 pub(crate) mod in_root {
     pub use crate::DiskFaultKind as DiskTrouble;
+    pub use crate::{durations as lengths, idle_periods as lull, single_host as lone_host};
 }
 
 /// Old names of items in `crate::fault`.
@@ -60,21 +61,23 @@ pub(crate) mod in_fault {
 
 /// Old names of items in `crate::lengths`.
 pub(crate) mod in_lengths {
-    pub use crate::lengths::vary_durations as varied;
+    pub use crate::durations::vary_durations as varied;
 }
 
 /// Old names of items in `crate::lone_host`.
 pub(crate) mod in_lone_host {
-    pub use crate::lone_host::partition_from_clients as cut_from_clients;
+    pub use crate::single_host::partition_from_clients as cut_from_clients;
 }
 
 /// Old names of items in `crate::lull`.
 pub(crate) mod in_lull {
-    pub use crate::lull::generate_lulls as draw;
+    pub use crate::idle_periods::IDLE_PERIODS as LULL;
+    pub use crate::idle_periods::generate_idle_periods as draw;
 }
 
 /// Old names of items in `crate::swarm`.
 pub(crate) mod in_swarm {
+    pub use crate::swarm::SwarmMember as Member;
     pub use crate::swarm::generate_mix as draw;
 }
 
@@ -120,15 +123,15 @@ impl crate::Fault {
     }
 }
 
-impl crate::inject::Threads {
+impl crate::inject::ThreadControl {
     #[doc(hidden)]
     pub fn order(&self, seed: Option<u32>) {
-        self.set_order(seed);
+        self.set_order_seed(seed);
     }
 
     #[doc(hidden)]
     pub fn present_order(&self) -> Option<u32> {
-        self.current_order()
+        self.order_seed()
     }
 
     #[doc(hidden)]
@@ -151,6 +154,16 @@ impl crate::Cluster {
 
 impl crate::Step {
     #[doc(hidden)]
+    pub fn pulses(&self, phase_end_ms: u64) -> Vec<(u64, u64)> {
+        self.active_intervals(phase_end_ms)
+    }
+
+    #[doc(hidden)]
+    pub fn pulse_count(&self, phase_end_ms: u64) -> u64 {
+        self.active_interval_count(phase_end_ms)
+    }
+
+    #[doc(hidden)]
     pub fn begins_by_ms(&self, end_ms: u64) -> u64 {
         self.latest_start_ms(end_ms)
     }
@@ -158,11 +171,11 @@ impl crate::Step {
     #[doc(hidden)]
     #[must_use]
     pub fn begun(&self, at_ms: u64) -> crate::Step {
-        self.started_at(at_ms)
+        self.with_actual_start(at_ms)
     }
 }
 
-impl crate::swarm::Member {
+impl crate::swarm::SwarmMember {
     #[doc(hidden)]
     pub fn every_s(&self) -> u32 {
         self.mean_interval_secs()
@@ -174,4 +187,14 @@ impl crate::Target {
     pub fn is_of_message(&self) -> bool {
         self.is_message_endpoint()
     }
+}
+
+/// Old names of items in `crate::inject`.
+pub(crate) mod in_inject {
+    pub use crate::inject::ThreadControl as Threads;
+}
+
+/// Old names of items in `crate::message_faults`.
+pub(crate) mod in_message_faults {
+    pub use crate::message_faults::LATE_MESSAGES as LATE;
 }

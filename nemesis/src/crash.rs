@@ -16,17 +16,17 @@ pub const CRASH: Nemesis = Nemesis {
     about: "kills and restarts the processes on one host, the leader, a minority, a majority, all nodes, or Redis",
     families: &["crash"],
     schedule: |rng, cluster, phase| {
-        let specs = [
+        let target_specs = [
             TargetSpec::AnyHost,
             TargetSpec::AnyHost,
             TargetSpec::Leader,
             TargetSpec::MinorityThird,
             TargetSpec::Minority,
             TargetSpec::Majority,
-            TargetSpec::All,
+            TargetSpec::AllNodes,
         ];
         fault_per_episode_mid_sync(rng, phase, |rng| Fault::Crash {
-            hosts: TargetSpec::select_from_any(&specs, rng, cluster),
+            hosts: TargetSpec::select_from_any(&target_specs, rng, cluster),
         })
     },
 };
@@ -41,10 +41,10 @@ pub const ROLLING_RESTART: Nemesis = Nemesis {
         let mut faults = Vec::new();
         for Episode { at_ms, lasts_ms } in generate_episodes(rng, phase) {
             let slot_ms = lasts_ms / cluster.nodes.len() as u64;
-            for (node, slot) in cluster.nodes.iter().zip(0..) {
+            for (node, slot_index) in cluster.nodes.iter().zip(0..) {
                 let fault = Fault::Crash { hosts: vec![Target::Host(node.clone())] };
                 // A node is down for the first half of its slot and has the second half to recover.
-                faults.push((at_ms + slot * slot_ms, (slot_ms / 2).max(1), fault));
+                faults.push((at_ms + slot_index * slot_ms, (slot_ms / 2).max(1), fault));
             }
         }
         into_schedule(faults)
@@ -62,21 +62,21 @@ pub const FAST_RESTART: Nemesis = Nemesis {
         let mut faults = Vec::new();
         let mut at_ms = 0;
         loop {
-            at_ms += rng.random_range(INTERVAL_MS);
-            let lasts_ms = rng.random_range(DOWNTIME_MS);
+            at_ms += rng.random_range(FAST_RESTART_INTERVAL_MS);
+            let lasts_ms = rng.random_range(FAST_RESTART_DOWNTIME_MS);
             if at_ms + lasts_ms > length_ms {
                 return into_schedule(faults);
             }
-            faults.push((at_ms, lasts_ms, Fault::Crash { hosts: TargetSpec::One.select(rng, cluster) }));
+            faults.push((at_ms, lasts_ms, Fault::Crash { hosts: TargetSpec::OneNode.select(rng, cluster) }));
         }
     },
 };
 
 /// The downtime of a fast restart.
-const DOWNTIME_MS: RangeInclusive<u64> = 5..=60;
+const FAST_RESTART_DOWNTIME_MS: RangeInclusive<u64> = 5..=60;
 
 /// The interval between fast restarts. It is long enough for the process to serve requests again.
-const INTERVAL_MS: RangeInclusive<u64> = 300..=1500;
+const FAST_RESTART_INTERVAL_MS: RangeInclusive<u64> = 300..=1500;
 
 /// Kills all nodes so that no in-memory state survives, then restarts them with one link partitioned.
 ///
@@ -105,8 +105,8 @@ pub const STAGGERED_RESTART: Nemesis = Nemesis {
                 let hosts = vec![Target::Host(node.clone())];
                 faults.push((at_ms, all_down_ms + restart_delay_ms - at_ms, Fault::Crash { hosts }));
             }
-            if let [a, b] = sample_hosts(rng, &cluster.nodes, 2).as_slice() {
-                let partition = Fault::CutLinks { kind: CutKind::Drop, links: vec![(a.clone(), b.clone())] };
+            if let [node_a, node_b] = sample_hosts(rng, &cluster.nodes, 2).as_slice() {
+                let partition = Fault::CutLinks { kind: CutKind::Drop, links: vec![(node_a.clone(), node_b.clone())] };
                 faults.push((all_down_ms, round_end_ms - all_down_ms, partition));
             }
         }

@@ -36,7 +36,7 @@ pub const DEPOSE: Nemesis = Nemesis {
 };
 
 /// The fault-free time between two bursts. It is scaled down for phases shorter than ten seconds.
-const STABLE_LEADER_MS: RangeInclusive<u64> = 2000..=5000;
+const BURST_GAP_MS: RangeInclusive<u64> = 2000..=5000;
 
 /// The nodes that a burst targets.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -50,7 +50,7 @@ enum BurstTarget {
 }
 
 /// The parameters of a burst of faults.
-struct Burst {
+struct BurstConfig {
     /// The number of faults in the burst.
     fault_count: RangeInclusive<u32>,
     /// The time from the start of one fault to the start of the next.
@@ -61,23 +61,27 @@ struct Burst {
 }
 
 /// Faults about as frequent as elections. Some leaders return before a successor is elected.
-const SHORT_BURST: Burst =
-    Burst { fault_count: 5..=10, interval_ms: 500..=900, duration_ms: 350..=900, target: BurstTarget::Any };
+const SHORT_BURST: BurstConfig =
+    BurstConfig { fault_count: 5..=10, interval_ms: 500..=900, duration_ms: 350..=900, target: BurstTarget::Any };
 
 /// Faults that outlast any lease. A deposed leader's pending write may arrive after its successor has written.
-const LONG_BURST: Burst =
-    Burst { fault_count: 3..=5, interval_ms: 1500..=2500, duration_ms: 1000..=2200, target: BurstTarget::Leader };
+const LONG_BURST: BurstConfig =
+    BurstConfig { fault_count: 3..=5, interval_ms: 1500..=2500, duration_ms: 1000..=2200, target: BurstTarget::Leader };
 
 /// Faults that stop each leader after its first entries. An earlier leader may then have more entries than the nodes
 /// that elect the next leader.
-const RAPID_BURST: Burst =
-    Burst { fault_count: 5..=10, interval_ms: 250..=450, duration_ms: 700..=1100, target: BurstTarget::NextLeader };
+const RAPID_BURST: BurstConfig = BurstConfig {
+    fault_count: 5..=10,
+    interval_ms: 250..=450,
+    duration_ms: 700..=1100,
+    target: BurstTarget::NextLeader,
+};
 
 /// Generates bursts of faults as `(start_ms, duration_ms, fault)` tuples.
 fn generate_bursts(rng: &mut ChaCha8Rng, cluster: &Cluster, length_ms: u64) -> Vec<(u64, u64, Fault)> {
     let (mut faults, mut at_ms) = (Vec::new(), 0);
     loop {
-        at_ms += rng.random_range(STABLE_LEADER_MS) * length_ms.min(10_000) / 10_000;
+        at_ms += rng.random_range(BURST_GAP_MS) * length_ms.min(10_000) / 10_000;
         let burst = [SHORT_BURST, LONG_BURST, RAPID_BURST].into_iter().choose(rng).expect("the list is not empty");
         for _ in 0..rng.random_range(burst.fault_count) {
             at_ms += rng.random_range(burst.interval_ms.clone());
@@ -102,8 +106,8 @@ fn generate_bursts(rng: &mut ChaCha8Rng, cluster: &Cluster, length_ms: u64) -> V
 fn random_fault(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     match rng.random_range(0..100) {
         0..35 => {
-            let side = TargetSpec::Minority.select(rng, cluster).iter().map(Target::to_string).collect();
-            partition_from_rest(rng, cluster, side)
+            let minority_hosts = TargetSpec::Minority.select(rng, cluster).iter().map(Target::to_string).collect();
+            partition_from_rest(rng, cluster, minority_hosts)
         }
         35..50 => Fault::Pause { hosts: TargetSpec::Leader.select(rng, cluster) },
         _ => isolate_leader(rng, cluster),

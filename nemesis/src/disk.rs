@@ -72,7 +72,7 @@ pub const BIT_FLIP: Nemesis = Nemesis {
     families: &["bit-flip", "crash"],
     schedule: |rng, cluster, phase| {
         fault_per_episode(rng, phase, |rng| {
-            let hosts = TargetSpec::select_from_any(&[TargetSpec::One, TargetSpec::Redis], rng, cluster);
+            let hosts = TargetSpec::select_from_any(&[TargetSpec::OneNode, TargetSpec::Redis], rng, cluster);
             Fault::FlipBit { hosts, at_permille: rng.random_range(0..1000), bit: rng.random_range(0..8) }
         })
     },
@@ -84,10 +84,10 @@ fn disk_fault_schedule(
     rng: &mut ChaCha8Rng,
     cluster: &Cluster,
     phase: Phase,
-    generate_fault: fn(&mut ChaCha8Rng) -> DiskFaultKind,
+    generate_fault_kind: fn(&mut ChaCha8Rng) -> DiskFaultKind,
 ) -> Schedule {
     fault_per_episode(rng, phase, |rng| {
         let hosts = TargetSpec::select_from_any(TARGET_SPECS, rng, cluster);
-        Fault::Disk { hosts, trouble: generate_fault(rng) }
+        Fault::Disk { hosts, trouble: generate_fault_kind(rng) }
     })
 }

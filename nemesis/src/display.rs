@@ -95,8 +95,8 @@ impl fmt::Display for Delay {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Delay::Constant(ms) => write!(f, "{ms} ms more"),
-            Delay::Uniform(min, max) => write!(f, "{min} to {max} ms more"),
-            Delay::Exponential(mean) => write!(f, "{mean} ms more on average, sometimes much more"),
+            Delay::Uniform(min_ms, max_ms) => write!(f, "{min_ms} to {max_ms} ms more"),
+            Delay::Exponential(mean_ms) => write!(f, "{mean_ms} ms more on average, sometimes much more"),
         }
     }
 }

@@ -8,7 +8,9 @@ use crate::{Fault, Phase, Schedule, Step};
 /// The time interval of one fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Episode {
+    /// The start time, in milliseconds.
     pub(crate) at_ms: u64,
+    /// The duration, in milliseconds.
     pub(crate) lasts_ms: u64,
 }
 
@@ -47,11 +49,11 @@ const BURST_ONE_IN: u32 = 3;
 /// Appends short episodes between `from_ms` and `to_ms`. If the unit is one second, each episode and each gap lasts 50
 /// to 800 ms.
 fn add_burst(rng: &mut ChaCha8Rng, (from_ms, to_ms): (u64, u64), unit_ms: u64, episodes: &mut Vec<Episode>) {
-    let short_ms = (unit_ms / 20).max(1)..=(unit_ms * 4 / 5).max(1);
+    let short_range_ms = (unit_ms / 20).max(1)..=(unit_ms * 4 / 5).max(1);
     let mut at_ms = from_ms;
     loop {
-        at_ms += rng.random_range(short_ms.clone());
-        let lasts_ms = rng.random_range(short_ms.clone());
+        at_ms += rng.random_range(short_range_ms.clone());
+        let lasts_ms = rng.random_range(short_range_ms.clone());
         if at_ms + lasts_ms >= to_ms {
             return;
         }
@@ -97,16 +99,19 @@ mod tests {
 
     #[test]
     fn episodes_are_disjoint_vary_in_length_and_fit_the_phase() {
-        for length in [1, 30, 300] {
+        for phase_secs in [1, 30, 300] {
             let mut all_episodes = Vec::new();
             for seed in 0..50 {
-                let episodes = generate_episodes(&mut rng(seed), seconds(length));
-                let ends: Vec<u64> = episodes.iter().map(|episode| episode.at_ms + episode.lasts_ms).collect();
-                assert!(episodes.iter().skip(1).zip(&ends).all(|(next, end)| next.at_ms > *end), "{episodes:?}");
-                assert!(ends.iter().all(|end| *end <= length * 1000), "{episodes:?}");
+                let episodes = generate_episodes(&mut rng(seed), seconds(phase_secs));
+                let end_times_ms: Vec<u64> = episodes.iter().map(|episode| episode.at_ms + episode.lasts_ms).collect();
+                assert!(
+                    episodes.iter().skip(1).zip(&end_times_ms).all(|(next, end)| next.at_ms > *end),
+                    "{episodes:?}"
+                );
+                assert!(end_times_ms.iter().all(|end| *end <= phase_secs * 1000), "{episodes:?}");
                 all_episodes.extend(episodes);
             }
-            let unit_ms = 100 * length.min(10);
+            let unit_ms = 100 * phase_secs.min(10);
             let long_count = all_episodes.iter().filter(|episode| episode.lasts_ms >= unit_ms).count();
             assert!(all_episodes.iter().all(|episode| (1..=5 * unit_ms).contains(&episode.lasts_ms)));
             assert!(

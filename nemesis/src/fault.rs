@@ -47,7 +47,7 @@ pub enum Delay {
     Exponential(u64),
 }
 
-/// What the network does to single messages (see `netsplit_runtime::net::conditions`).
+/// A fault that the network applies to individual messages (see `netsplit_runtime::net::conditions`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum MessageFault {
@@ -322,15 +322,15 @@ impl Fault {
     pub fn resolve_targets_with_message(
         &self,
         leader: Option<&str>,
-        message: Option<&(String, String)>,
+        message_endpoints: Option<&(String, String)>,
     ) -> Vec<String> {
-        let resolve = |target: &Target| match target {
-            Target::Host(resolve) => Some(resolve.clone()),
+        let host_name = |target: &Target| match target {
+            Target::Host(host_name) => Some(host_name.clone()),
             Target::Leader | Target::NextLeader => leader.map(ToOwned::to_owned),
-            Target::Sender => message.map(|(from, _)| from.clone()),
-            Target::Receiver => message.map(|(_, to)| to.clone()),
+            Target::Sender => message_endpoints.map(|(from, _)| from.clone()),
+            Target::Receiver => message_endpoints.map(|(_, to)| to.clone()),
         };
-        self.targets().iter().filter_map(resolve).collect()
+        self.targets().iter().filter_map(host_name).collect()
     }
 
     /// Returns `true` if the fault blocks messages from `from` to `to` while it is active. `hosts` are the fault's
@@ -427,8 +427,8 @@ impl Fault {
     pub(crate) fn duty_cycle_ms(&self) -> Option<(u64, u64)> {
         match self {
             Fault::Flap { period_ms, .. } | Fault::Skew { clock: Skew::Strobe(_, period_ms), .. } => {
-                let half_ms = (period_ms / 2).max(1);
-                Some((half_ms, 2 * half_ms))
+                let half_period_ms = (period_ms / 2).max(1);
+                Some((half_period_ms, 2 * half_period_ms))
             }
             Fault::Slow { delay: Delay::Uniform(..) | Delay::Exponential(_), .. } => {
                 Some((RESAMPLE_INTERVAL_MS, RESAMPLE_INTERVAL_MS))

@@ -18,12 +18,12 @@ pub const FLAPPING: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| {
         fault_per_episode(rng, phase, |rng| {
             let hosts = cluster.hosts();
-            let size = rng.random_range(1..=(hosts.len() / 2).max(1));
-            let side = sample_hosts(rng, &hosts, size);
-            let rest = hosts.into_iter().filter(|host| !side.contains(host)).collect();
+            let side_size = rng.random_range(1..=(hosts.len() / 2).max(1));
+            let partitioned_hosts = sample_hosts(rng, &hosts, side_size);
+            let remaining_hosts = hosts.into_iter().filter(|host| !partitioned_hosts.contains(host)).collect();
             Fault::Flap {
                 kind: random_cut_kind(rng),
-                sides: vec![side, rest],
+                sides: vec![partitioned_hosts, remaining_hosts],
                 period_ms: 100 * rng.random_range(2..=20),
             }
         })

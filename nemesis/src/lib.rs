@@ -12,13 +12,13 @@
 //! | `episodes` | Schedules consecutive faults with healthy periods between them. |
 //! | [`partition`], [`one_way`], [`flapping`], [`swizzle`] | Partition the network. |
 //! | [`mid_write`], [`mid_message`] | Time a fault to a disk write or to a message in flight. |
-//! | [`lone_host`] | Partitions the clients from a cluster that has only one host. |
+//! | [`single_host`] | Partitions the clients from a cluster that has only one host. |
 //! | [`crash`], [`power`], [`pause`], [`leader`] | Kill or pause processes, and power off machines. |
 //! | [`depose`] | Deposes one leader after another. |
 //! | [`interleave`] | Varies the thread schedule of real programs. |
 //! | [`skew`], [`slow`], [`message_faults`], [`disk`] | Inject clock skew, latency, message faults and disk faults. |
-//! | [`uneven_disks`], [`lull`] | Vary disk speeds and add idle periods. These conditions are not faults. |
-//! | [`lengths`] | Stretches faults so that real servers have time to react. |
+//! | [`uneven_disks`], [`idle_periods`] | Vary disk speeds and add idle periods. These conditions are not faults. |
+//! | [`durations`] | Stretches faults so that real servers have time to react. |
 //! | [`swarm`] | Selects a different mix of fault families for each seed. |
 //! | [`inject`] | Starts and ends the steps of a schedule in a running simulation. |
 //!
@@ -40,6 +40,8 @@ pub mod depose;
 pub mod disk;
 #[deny(clippy::wildcard_enum_match_arm)]
 mod display;
+#[doc(hidden)]
+pub mod durations;
 mod episodes;
 #[deny(clippy::wildcard_enum_match_arm)]
 #[doc(hidden)]
@@ -49,6 +51,8 @@ pub mod family;
 pub mod fault;
 #[doc(hidden)]
 pub mod flapping;
+#[doc(hidden)]
+pub mod idle_periods;
 #[deny(clippy::wildcard_enum_match_arm)]
 #[doc(hidden)]
 pub mod inject;
@@ -56,15 +60,8 @@ pub mod inject;
 pub mod interleave;
 #[doc(hidden)]
 pub mod leader;
-#[doc(hidden)]
-pub mod lengths;
 #[deny(clippy::wildcard_enum_match_arm)]
 mod limits;
-#[deny(clippy::wildcard_enum_match_arm)]
-#[doc(hidden)]
-pub mod lone_host;
-#[doc(hidden)]
-pub mod lull;
 #[doc(hidden)]
 pub mod message_faults;
 #[doc(hidden)]
@@ -79,6 +76,9 @@ pub mod partition;
 pub mod pause;
 #[doc(hidden)]
 pub mod power;
+#[deny(clippy::wildcard_enum_match_arm)]
+#[doc(hidden)]
+pub mod single_host;
 #[doc(hidden)]
 pub mod skew;
 #[doc(hidden)]

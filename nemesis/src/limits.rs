@@ -18,15 +18,15 @@ impl Fault {
     }
 
     fn host_error(&self, cluster: &Cluster) -> Option<String> {
-        let network_only = self.class().is_network_only();
-        let valid_hosts = if network_only { cluster.hosts_with_clients() } else { cluster.hosts() };
+        let is_network_only = self.class().is_network_only();
+        let valid_hosts = if is_network_only { cluster.hosts_with_clients() } else { cluster.hosts() };
         let groups = self.partition_groups();
         let named_hosts = groups.iter().flatten().chain(self.targets().iter().filter_map(|target| match target {
             Target::Host(name) => Some(name),
             Target::Leader | Target::NextLeader | Target::Sender | Target::Receiver => None,
         }));
         for host in named_hosts {
-            if host == CLIENTS && !network_only {
+            if host == CLIENTS && !is_network_only {
                 return Some(format!("targets `{host}`, which supports only network faults"));
             }
             if !valid_hosts.contains(host) {

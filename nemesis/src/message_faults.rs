@@ -5,6 +5,8 @@
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
+#[doc(hidden)]
+pub use crate::compat::in_message_faults::*;
 use crate::episodes::fault_per_episode;
 use crate::target::TargetSpec;
 use crate::{Cluster, Fault, MessageFault, Nemesis, Phase, Schedule};
@@ -45,7 +47,7 @@ pub const CORRUPTION: Nemesis = Nemesis {
 ///
 /// A late message can belong to an earlier term or a finished transaction, and reach a node that has since moved on.
 /// Swapping two adjacent messages rarely has that effect.
-pub const LATE: Nemesis = Nemesis {
+pub const LATE_MESSAGES: Nemesis = Nemesis {
     name: "late",
     about: "delays individual messages between nodes by up to 2.5 seconds, or delivers a late duplicate",
     families: &["reordering", "duplication"],

@@ -38,7 +38,7 @@ const GAP_MS: RangeInclusive<u64> = 100..=1200;
 
 /// The three ranges of fault durations: shorter than a missed heartbeat, about as long as an election, and longer than
 /// any lease.
-const DURATIONS_MS: [RangeInclusive<u64>; 3] = [60..=200, 200..=900, 1200..=2500];
+const DURATION_RANGES_MS: [RangeInclusive<u64>; 3] = [60..=200, 200..=900, 1200..=2500];
 
 /// Generates a sequence of faults, each of which waits for a message to be in flight.
 fn mid_message_schedule(rng: &mut ChaCha8Rng, phase: Phase, generate_fault: fn(&mut ChaCha8Rng) -> Fault) -> Schedule {
@@ -46,7 +46,7 @@ fn mid_message_schedule(rng: &mut ChaCha8Rng, phase: Phase, generate_fault: fn(&
     let (mut faults, mut end_ms) = (Vec::new(), 0);
     loop {
         let at_ms = end_ms + rng.random_range(GAP_MS);
-        let range_ms = DURATIONS_MS.choose(rng).expect("the list is not empty").clone();
+        let range_ms = DURATION_RANGES_MS.choose(rng).expect("the list is not empty").clone();
         let lasts_ms = rng.random_range(range_ms);
         end_ms = at_ms + lasts_ms;
         if end_ms > length_ms {
@@ -90,8 +90,10 @@ mod tests {
             let all_wait_for_message =
                 schedule.iter().all(|step| step.mid_sync && step.fault.targets()[0].is_message_endpoint());
             assert!(all_wait_for_message, "{schedule:?}");
-            let crashes = (MID_MESSAGE_CRASH.schedule)(&mut rng(seed), &cluster(5), seconds(30));
-            assert!(crashes.len() > 8 && crashes.iter().all(|step| matches!(step.fault, Fault::Crash { .. })));
+            let crash_schedule = (MID_MESSAGE_CRASH.schedule)(&mut rng(seed), &cluster(5), seconds(30));
+            assert!(
+                crash_schedule.len() > 8 && crash_schedule.iter().all(|step| matches!(step.fault, Fault::Crash { .. }))
+            );
         }
     }
 }

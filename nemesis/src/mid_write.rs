@@ -21,13 +21,13 @@ pub const MID_WRITE: Nemesis = Nemesis {
     about: "partitions one node, the leader, a minority or Redis in the middle of a write, usually briefly",
     families: &["partition"],
     schedule: |rng, cluster, phase| {
-        let specs = if cluster.redis.is_some() { REDIS_TARGETS } else { NODE_TARGETS };
+        let target_specs = if cluster.redis.is_some() { REDIS_TARGETS } else { NODE_TARGETS };
         let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
         let (mut faults, mut end_ms) = (Vec::new(), 0);
         loop {
             let at_ms = end_ms + rng.random_range(GAP_MS);
-            let is_long = rng.random_ratio(1, LONG_ONE_IN);
-            let lasts_ms = rng.random_range(if is_long { LONG_MS } else { SHORT_MS });
+            let is_long = rng.random_ratio(1, LONG_PARTITION_ONE_IN);
+            let lasts_ms = rng.random_range(if is_long { LONG_PARTITION_MS } else { SHORT_PARTITION_MS });
             end_ms = at_ms + lasts_ms;
             if end_ms > length_ms {
                 break;
@@ -35,7 +35,10 @@ pub const MID_WRITE: Nemesis = Nemesis {
             faults.push((
                 at_ms,
                 lasts_ms,
-                Fault::Isolate { kind: random_cut_kind(rng), hosts: TargetSpec::select_from_any(&specs, rng, cluster) },
+                Fault::Isolate {
+                    kind: random_cut_kind(rng),
+                    hosts: TargetSpec::select_from_any(&target_specs, rng, cluster),
+                },
             ));
         }
         let mut schedule = into_schedule(faults);
@@ -47,36 +50,38 @@ pub const MID_WRITE: Nemesis = Nemesis {
 };
 
 /// The targets when the nodes write to their own disks.
-const NODE_TARGETS: [TargetSpec; 4] = [TargetSpec::One, TargetSpec::One, TargetSpec::Leader, TargetSpec::Minority];
+const NODE_TARGETS: [TargetSpec; 4] =
+    [TargetSpec::OneNode, TargetSpec::OneNode, TargetSpec::Leader, TargetSpec::Minority];
 
 /// The targets when Redis does the writing. Isolating Redis applies a write but loses its response. Redis is chosen
 /// only sometimes, because no request can complete while it is isolated.
-const REDIS_TARGETS: [TargetSpec; 4] = [TargetSpec::Redis, TargetSpec::One, TargetSpec::One, TargetSpec::Minority];
+const REDIS_TARGETS: [TargetSpec; 4] =
+    [TargetSpec::Redis, TargetSpec::OneNode, TargetSpec::OneNode, TargetSpec::Minority];
 
 /// The gap between two partitions.
 const GAP_MS: RangeInclusive<u64> = 100..=900;
 
 /// The duration of most partitions, ranging from less than a timeout to about the length of an election.
-const SHORT_MS: RangeInclusive<u64> = 50..=800;
+const SHORT_PARTITION_MS: RangeInclusive<u64> = 50..=800;
 
-/// The duration of one in [`LONG_ONE_IN`] partitions, so that some nodes return far behind the others.
-const LONG_MS: RangeInclusive<u64> = 1000..=3000;
-const LONG_ONE_IN: u32 = 4;
+/// The duration of one in [`LONG_PARTITION_ONE_IN`] partitions, so that some nodes return far behind the others.
+const LONG_PARTITION_MS: RangeInclusive<u64> = 1000..=3000;
+const LONG_PARTITION_ONE_IN: u32 = 4;
 
 #[cfg(test)]
 mod tests {
-    use super::{LONG_MS, MID_WRITE};
+    use super::{LONG_PARTITION_MS, MID_WRITE};
     use crate::Target;
     use crate::tests::{cluster, rng, seconds};
 
     #[test]
     fn sometimes_isolates_redis_in_a_cluster_with_redis() {
         let schedule = (MID_WRITE.schedule)(&mut rng(1), &cluster(5), seconds(300));
-        let redis_faults =
+        let redis_fault_count =
             schedule.iter().filter(|step| step.fault.targets() == [Target::Host("redis".into())]).count();
         assert!(
-            (schedule.len() / 8..schedule.len() / 2).contains(&redis_faults),
-            "{redis_faults} of {}",
+            (schedule.len() / 8..schedule.len() / 2).contains(&redis_fault_count),
+            "{redis_fault_count} of {}",
             schedule.len()
         );
     }
@@ -86,7 +91,7 @@ mod tests {
         let schedules = (0..20).map(|seed| (MID_WRITE.schedule)(&mut rng(seed), &cluster(5), seconds(30)));
         let steps: Vec<_> = schedules.flatten().collect();
         assert!(steps.iter().all(|step| step.mid_sync));
-        let long_count = steps.iter().filter(|step| LONG_MS.contains(&step.lasts_ms)).count();
+        let long_count = steps.iter().filter(|step| LONG_PARTITION_MS.contains(&step.lasts_ms)).count();
         assert!((steps.len() / 8..steps.len() / 2).contains(&long_count), "{long_count} of {} are long", steps.len());
     }
 }

@@ -18,10 +18,14 @@ pub const ONE_WAY: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| {
         fault_per_episode(rng, phase, |rng| {
             let hosts = cluster.hosts();
-            let size = if rng.random() { 1 } else { hosts.len() / 2 };
-            let side = sample_hosts(rng, &hosts, size);
-            let rest = hosts.into_iter().filter(|host| !side.contains(host)).collect();
-            if rng.random() { Fault::OneWay { from: side, to: rest } } else { Fault::OneWay { from: rest, to: side } }
+            let side_size = if rng.random() { 1 } else { hosts.len() / 2 };
+            let chosen_hosts = sample_hosts(rng, &hosts, side_size);
+            let remaining_hosts = hosts.into_iter().filter(|host| !chosen_hosts.contains(host)).collect();
+            if rng.random() {
+                Fault::OneWay { from: chosen_hosts, to: remaining_hosts }
+            } else {
+                Fault::OneWay { from: remaining_hosts, to: chosen_hosts }
+            }
         })
     },
 };
@@ -34,8 +38,8 @@ pub const ONE_WAY_LINK: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| {
         fault_per_episode(rng, phase, |rng| {
             let from = sample_hosts(rng, &cluster.nodes, 1);
-            let others: Vec<String> = cluster.hosts().into_iter().filter(|host| *host != from[0]).collect();
-            Fault::OneWay { from, to: sample_hosts(rng, &others, 1) }
+            let other_hosts: Vec<String> = cluster.hosts().into_iter().filter(|host| *host != from[0]).collect();
+            Fault::OneWay { from, to: sample_hosts(rng, &other_hosts, 1) }
         })
     },
 };

@@ -23,16 +23,16 @@ pub const PARTITION: Nemesis = Nemesis {
     name: "partition",
     about: "partitions the network in varied shapes, or isolates the leader, Redis or the clients; messages are held \
          or dropped",
-    families: FAMILIES,
+    families: PARTITION_FAMILIES,
     schedule: |rng, cluster, phase| {
-        let shapes: &[Shape] = &[
-            halves,
+        let shapes: &[PartitionGenerator] = &[
+            split_in_halves,
             isolate_one,
             isolate_leader,
             isolate_redis,
-            halves_with_clients,
-            uniform_size,
-            bridge,
+            split_in_halves_with_clients,
+            split_with_uniform_size,
+            split_with_bridge,
             majorities_ring,
         ];
         fault_per_episode(rng, phase, |rng| shapes.choose(rng).expect("the list of shapes is not empty")(rng, cluster))
@@ -43,15 +43,15 @@ pub const PARTITION: Nemesis = Nemesis {
 pub const HALVES: Nemesis = Nemesis {
     name: "halves",
     about: "partitions the hosts into two random halves",
-    families: FAMILIES,
-    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, halves),
+    families: PARTITION_FAMILIES,
+    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, split_in_halves),
 };
 
 /// Isolates one random node.
 pub const ISOLATE_ONE: Nemesis = Nemesis {
     name: "isolate-one",
     about: "isolates one node from the rest of the cluster",
-    families: FAMILIES,
+    families: PARTITION_FAMILIES,
     schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, isolate_one),
 };
 
@@ -59,40 +59,40 @@ pub const ISOLATE_ONE: Nemesis = Nemesis {
 pub const UNIFORM_SIZE: Nemesis = Nemesis {
     name: "uniform-size",
     about: "partitions off a random set of hosts, with every set size equally likely",
-    families: FAMILIES,
-    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, uniform_size),
+    families: PARTITION_FAMILIES,
+    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, split_with_uniform_size),
 };
 
 /// Partitions the hosts into two or more random groups.
 pub const UNIFORM_BLOCK: Nemesis = Nemesis {
     name: "uniform-block",
     about: "partitions the hosts into two or more groups, assigning each host at random",
-    families: FAMILIES,
-    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, uniform_block),
+    families: PARTITION_FAMILIES,
+    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, split_into_random_groups),
 };
 
 /// Partitions the hosts into two halves, with one node connected to both.
 pub const BRIDGE: Nemesis = Nemesis {
     name: "bridge",
     about: "partitions the hosts into two halves, with one node connected to both",
-    families: FAMILIES,
-    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, bridge),
+    families: PARTITION_FAMILIES,
+    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, split_with_bridge),
 };
 
 /// Partitions the network so that every host reaches a different majority.
 pub const MAJORITIES_RING: Nemesis = Nemesis {
     name: "majorities-ring",
     about: "partitions the network so that every host reaches a different majority",
-    families: FAMILIES,
+    families: PARTITION_FAMILIES,
     schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, majorities_ring),
 };
 
-const FAMILIES: &[&str] = &["partition"];
+const PARTITION_FAMILIES: &[&str] = &["partition"];
 
 /// A function that generates a random partition of one shape.
-type Shape = fn(&mut ChaCha8Rng, &Cluster) -> Fault;
+type PartitionGenerator = fn(&mut ChaCha8Rng, &Cluster) -> Fault;
 
-fn schedule_with_shape(rng: &mut ChaCha8Rng, cluster: &Cluster, phase: Phase, shape: Shape) -> Schedule {
+fn schedule_with_shape(rng: &mut ChaCha8Rng, cluster: &Cluster, phase: Phase, shape: PartitionGenerator) -> Schedule {
     fault_per_episode(rng, phase, |rng| shape(rng, cluster))
 }
 
@@ -103,19 +103,19 @@ pub(crate) fn random_cut_kind(rng: &mut ChaCha8Rng) -> CutKind {
 
 /// Partitions `side` from all other hosts of the system.
 pub(crate) fn partition_from_rest(rng: &mut ChaCha8Rng, cluster: &Cluster, side: Vec<String>) -> Fault {
-    let rest = cluster.hosts().into_iter().filter(|host| !side.contains(host)).collect();
-    Fault::Cut { kind: random_cut_kind(rng), sides: vec![side, rest] }
+    let remaining_hosts = cluster.hosts().into_iter().filter(|host| !side.contains(host)).collect();
+    Fault::Cut { kind: random_cut_kind(rng), sides: vec![side, remaining_hosts] }
 }
 
 /// Splits the hosts into two sides whose sizes differ by at most one.
-fn halves(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
+fn split_in_halves(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let hosts = cluster.hosts();
     let side = sample_hosts(rng, &hosts, hosts.len() / 2);
     partition_from_rest(rng, cluster, side)
 }
 
 fn isolate_one(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
-    Fault::Isolate { kind: random_cut_kind(rng), hosts: TargetSpec::One.select(rng, cluster) }
+    Fault::Isolate { kind: random_cut_kind(rng), hosts: TargetSpec::OneNode.select(rng, cluster) }
 }
 
 /// Isolates the leader, or a random node if the system has no leader.
@@ -130,28 +130,28 @@ fn isolate_redis(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
 
 /// Splits the hosts into halves and puts the clients on one side. Nodes on the other side receive no requests during
 /// the partition.
-fn halves_with_clients(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
+fn split_in_halves_with_clients(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let hosts = cluster.hosts();
     let side = sample_hosts(rng, &hosts, hosts.len() / 2);
-    let mut rest: Vec<String> = hosts.into_iter().filter(|host| !side.contains(host)).collect();
-    rest.push(CLIENTS.to_owned());
-    Fault::Cut { kind: random_cut_kind(rng), sides: vec![side, rest] }
+    let mut client_side: Vec<String> = hosts.into_iter().filter(|host| !side.contains(host)).collect();
+    client_side.push(CLIENTS.to_owned());
+    Fault::Cut { kind: random_cut_kind(rng), sides: vec![side, client_side] }
 }
 
-fn uniform_size(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
+fn split_with_uniform_size(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let hosts = cluster.hosts();
-    let count = rng.random_range(1..hosts.len().max(2));
-    let side = sample_hosts(rng, &hosts, count);
+    let side_size = rng.random_range(1..hosts.len().max(2));
+    let side = sample_hosts(rng, &hosts, side_size);
     partition_from_rest(rng, cluster, side)
 }
 
-fn uniform_block(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
+fn split_into_random_groups(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let hosts = cluster.hosts();
-    let blocks = rng.random_range(2..=hosts.len().max(2));
+    let group_count = rng.random_range(2..=hosts.len().max(2));
     loop {
-        let mut sides = vec![Vec::new(); blocks];
+        let mut sides = vec![Vec::new(); group_count];
         for host in &hosts {
-            sides[rng.random_range(0..blocks)].push(host.clone());
+            sides[rng.random_range(0..group_count)].push(host.clone());
         }
         sides.retain(|side| !side.is_empty());
         // Retry if all hosts ended up in the same block, because that is not a partition.
@@ -162,12 +162,12 @@ fn uniform_block(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
 }
 
 /// Splits the hosts into halves, except for one bridge node. The bridge is on neither side, so it can reach every host.
-fn bridge(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
+fn split_with_bridge(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let bridge_node = sample_hosts(rng, &cluster.nodes, 1);
     let mut hosts: Vec<String> = cluster.hosts().into_iter().filter(|host| !bridge_node.contains(host)).collect();
     hosts.shuffle(rng);
-    let rest = hosts.split_off(hosts.len() / 2);
-    Fault::Cut { kind: random_cut_kind(rng), sides: vec![hosts, rest] }
+    let second_half = hosts.split_off(hosts.len() / 2);
+    Fault::Cut { kind: random_cut_kind(rng), sides: vec![hosts, second_half] }
 }
 
 /// Arranges the hosts in a random ring. Each host keeps links only to its nearest neighbors, up to about a quarter of
@@ -175,24 +175,24 @@ fn bridge(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
 fn majorities_ring(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let mut ring_order = cluster.hosts();
     ring_order.shuffle(rng);
-    let size = ring_order.len();
+    let ring_size = ring_order.len();
     // A host needs `size / 2` peers for a majority. Take half of them from each direction, rounding up.
-    let reach = (size / 2).div_ceil(2);
-    let mut links = Vec::new();
-    for a in 0..size {
-        for b in a + 1..size {
-            let distance = (b - a).min(size - (b - a));
-            if distance > reach {
-                links.push((ring_order[a].clone(), ring_order[b].clone()));
+    let max_neighbor_distance = (ring_size / 2).div_ceil(2);
+    let mut blocked_links = Vec::new();
+    for a in 0..ring_size {
+        for b in a + 1..ring_size {
+            let distance = (b - a).min(ring_size - (b - a));
+            if distance > max_neighbor_distance {
+                blocked_links.push((ring_order[a].clone(), ring_order[b].clone()));
             }
         }
     }
-    if let ([a, b, ..], true) = (ring_order.as_slice(), links.is_empty()) {
+    if let ([a, b, ..], true) = (ring_order.as_slice(), blocked_links.is_empty()) {
         // The ring is too small to lose any link, so remove one. With three hosts, each still reaches a majority. Two
         // hosts lose contact.
-        links.push((a.clone(), b.clone()));
+        blocked_links.push((a.clone(), b.clone()));
     }
-    Fault::CutLinks { kind: random_cut_kind(rng), links }
+    Fault::CutLinks { kind: random_cut_kind(rng), links: blocked_links }
 }
 
 #[cfg(test)]
@@ -203,7 +203,7 @@ mod tests {
     use crate::tests::{cluster, rng, seconds};
 
     /// Returns the sides of the partition that `shape` generates from `seed`.
-    fn sides(shape: Shape, seed: u64) -> Vec<Vec<String>> {
+    fn generate_sides(shape: PartitionGenerator, seed: u64) -> Vec<Vec<String>> {
         match shape(&mut rng(seed), &cluster(5)) {
             Fault::Cut { sides, .. } => sides,
             other => panic!("{other} has no sides"),
@@ -213,28 +213,29 @@ mod tests {
     #[test]
     fn full_partitions_contain_every_host_exactly_once() {
         for seed in 0..200 {
-            for shape in [halves, uniform_size, uniform_block] {
-                let mut hosts = sides(shape, seed).concat();
+            for shape in [split_in_halves, split_with_uniform_size, split_into_random_groups] {
+                let mut hosts = generate_sides(shape, seed).concat();
                 hosts.sort();
                 assert_eq!(hosts, cluster(5).hosts(), "seed {seed}");
             }
-            assert_eq!(sides(uniform_size, seed).len(), 2);
-            assert!(sides(uniform_block, seed).len() >= 2, "seed {seed} generates no partition");
-            assert!(sides(uniform_size, seed).iter().all(|side| !side.is_empty()));
+            assert_eq!(generate_sides(split_with_uniform_size, seed).len(), 2);
+            assert!(generate_sides(split_into_random_groups, seed).len() >= 2, "seed {seed} generates no partition");
+            assert!(generate_sides(split_with_uniform_size, seed).iter().all(|side| !side.is_empty()));
         }
     }
 
     #[test]
     fn uniform_size_covers_every_size_and_uniform_block_can_exceed_two_sides() {
-        let sizes: BTreeSet<usize> = (0..200).map(|seed| sides(uniform_size, seed)[0].len()).collect();
+        let sizes: BTreeSet<usize> =
+            (0..200).map(|seed| generate_sides(split_with_uniform_size, seed)[0].len()).collect();
         assert_eq!(sizes, (1..=5).collect());
-        assert!((0..200).any(|seed| sides(uniform_block, seed).len() > 2));
+        assert!((0..200).any(|seed| generate_sides(split_into_random_groups, seed).len() > 2));
     }
 
     #[test]
     fn a_bridge_leaves_exactly_one_node_on_no_side() {
         for seed in 0..50 {
-            let sides = sides(bridge, seed);
+            let sides = generate_sides(split_with_bridge, seed);
             assert_eq!(sides.iter().map(Vec::len).collect::<Vec<_>>(), [2, 3]);
         }
     }

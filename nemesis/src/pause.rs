@@ -13,16 +13,16 @@ pub const PAUSE: Nemesis = Nemesis {
     about: "pauses and resumes the processes on one host, the leader, a minority, a majority, all nodes, or Redis",
     families: &["pause"],
     schedule: |rng, cluster, phase| {
-        let specs = [
+        let target_specs = [
             TargetSpec::AnyHost,
             TargetSpec::AnyHost,
             TargetSpec::Leader,
             TargetSpec::Minority,
             TargetSpec::Majority,
-            TargetSpec::All,
+            TargetSpec::AllNodes,
         ];
         fault_per_episode_mid_sync(rng, phase, |rng| Fault::Pause {
-            hosts: TargetSpec::select_from_any(&specs, rng, cluster),
+            hosts: TargetSpec::select_from_any(&target_specs, rng, cluster),
         })
     },
 };

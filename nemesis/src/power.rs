@@ -15,17 +15,17 @@ pub const POWER_LOSS: Nemesis = Nemesis {
     about: "cuts the power of one host, a minority or all hosts; unsynced data is lost or partly written",
     families: &["power-loss"],
     schedule: |rng, cluster, phase| {
-        let specs =
+        let target_specs =
             [TargetSpec::Redis, TargetSpec::AnyHost, TargetSpec::AnyHost, TargetSpec::Minority, TargetSpec::AllHosts];
         fault_per_episode_mid_sync(rng, phase, |rng| {
-            let hosts = TargetSpec::select_from_any(&specs, rng, cluster);
-            power_loss(rng, hosts)
+            let hosts = TargetSpec::select_from_any(&target_specs, rng, cluster);
+            random_power_loss(rng, hosts)
         })
     },
 };
 
 /// Generates a power loss. Half of the time all unsynced data is lost, and otherwise a random prefix survives.
-fn power_loss(rng: &mut ChaCha8Rng, hosts: Vec<Target>) -> Fault {
+fn random_power_loss(rng: &mut ChaCha8Rng, hosts: Vec<Target>) -> Fault {
     let torn_permille = if rng.random() { 0 } else { rng.random_range(1..1000) };
     Fault::PowerLoss { hosts, torn_permille }
 }
@@ -50,7 +50,7 @@ pub const BLACKOUT: Nemesis = Nemesis {
             }
             let hosts =
                 if rng.random() { TargetSpec::AllHosts.select(rng, cluster) } else { random_majority(rng, cluster) };
-            faults.push((at_ms, lasts_ms, power_loss(rng, hosts)));
+            faults.push((at_ms, lasts_ms, random_power_loss(rng, hosts)));
         }
         let mut schedule = into_schedule(faults);
         for step in &mut schedule {
@@ -69,9 +69,9 @@ const OUTAGE_MS: RangeInclusive<u64> = 200..=900;
 /// Selects a random set of nodes, ranging in size from a bare majority to all but one.
 fn random_majority(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Vec<Target> {
     let node_count = cluster.nodes.len();
-    let majority = node_count / 2 + 1;
-    let count = rng.random_range(majority..=majority.max(node_count - 1));
-    sample_hosts(rng, &cluster.nodes, count).into_iter().map(Target::Host).collect()
+    let majority_size = node_count / 2 + 1;
+    let target_count = rng.random_range(majority_size..=majority_size.max(node_count - 1));
+    sample_hosts(rng, &cluster.nodes, target_count).into_iter().map(Target::Host).collect()
 }
 
 /// Replaces a machine with a new machine that has an empty disk.
@@ -80,9 +80,9 @@ pub const AMNESIA: Nemesis = Nemesis {
     about: "erases the disk of one node or Redis and restarts it",
     families: &["amnesia"],
     schedule: |rng, cluster, phase| {
-        let specs = [TargetSpec::One, TargetSpec::Redis];
+        let target_specs = [TargetSpec::OneNode, TargetSpec::Redis];
         fault_per_episode_mid_sync(rng, phase, |rng| Fault::Amnesia {
-            hosts: TargetSpec::select_from_any(&specs, rng, cluster),
+            hosts: TargetSpec::select_from_any(&target_specs, rng, cluster),
         })
     },
 };

@@ -16,9 +16,9 @@ pub const SKEW: Nemesis = Nemesis {
     about: "makes the clocks of one node, a minority, a majority or all nodes jump, drift or oscillate",
     families: &["skew"],
     schedule: |rng, cluster, phase| {
-        let specs = [TargetSpec::One, TargetSpec::Minority, TargetSpec::Majority, TargetSpec::All];
+        let target_specs = [TargetSpec::OneNode, TargetSpec::Minority, TargetSpec::Majority, TargetSpec::AllNodes];
         fault_per_episode(rng, phase, |rng| {
-            let hosts = TargetSpec::select_from_any(&specs, rng, cluster);
+            let hosts = TargetSpec::select_from_any(&target_specs, rng, cluster);
             Fault::Skew { hosts, clock: random_skew(rng) }
         })
     },
@@ -26,16 +26,16 @@ pub const SKEW: Nemesis = Nemesis {
 
 fn random_skew(rng: &mut ChaCha8Rng) -> Skew {
     match rng.random_range(0..3) {
-        0 => Skew::Jump(random_signed(rng, 3, 100_000)),
+        0 => Skew::Jump(random_signed_value(rng, 3, 100_000)),
         // Drift by up to 20%. That is far more than a real oscillator drifts, so the effect appears within seconds.
-        1 => Skew::Drift(random_signed(rng, 1000, 200_000)),
-        _ => Skew::Strobe(random_signed(rng, 3, 10_000), 10 * rng.random_range(2..=100)),
+        1 => Skew::Drift(random_signed_value(rng, 1000, 200_000)),
+        _ => Skew::Strobe(random_signed_value(rng, 3, 10_000), 10 * rng.random_range(2..=100)),
     }
 }
 
 /// Returns a value with a random sign and a magnitude between `min` and `max`. The order of magnitude is chosen first,
 /// so both small and large values occur.
-fn random_signed(rng: &mut ChaCha8Rng, min: i64, max: i64) -> i64 {
+fn random_signed_value(rng: &mut ChaCha8Rng, min: i64, max: i64) -> i64 {
     let mut magnitude = min;
     while magnitude * 10 <= max && rng.random() {
         magnitude *= 10;

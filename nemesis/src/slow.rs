@@ -14,9 +14,9 @@ pub const SLOW: Nemesis = Nemesis {
     about: "adds constant, uniform or exponential latency to the messages of one host, a minority or all hosts",
     families: &["slow"],
     schedule: |rng, cluster, phase| {
-        let specs = [TargetSpec::AnyHost, TargetSpec::AnyHost, TargetSpec::Minority, TargetSpec::AllHosts];
+        let target_specs = [TargetSpec::AnyHost, TargetSpec::AnyHost, TargetSpec::Minority, TargetSpec::AllHosts];
         fault_per_episode(rng, phase, |rng| {
-            let hosts = TargetSpec::select_from_any(&specs, rng, cluster);
+            let hosts = TargetSpec::select_from_any(&target_specs, rng, cluster);
             Fault::Slow { hosts, delay: random_delay(rng) }
         })
     },

@@ -30,17 +30,17 @@ pub struct Step {
 pub type Schedule = Vec<Step>;
 
 impl Step {
-    /// Returns the latest possible start time in milliseconds, for a main phase that ends at `end_ms`.
+    /// Returns the latest possible start time in milliseconds, for a main phase that ends at `phase_end_ms`.
     #[doc(hidden)]
-    pub fn latest_start_ms(&self, end_ms: u64) -> u64 {
-        if self.mid_sync { self.at_ms.midpoint(self.clamped_end_ms(end_ms)) } else { self.at_ms }
+    pub fn latest_start_ms(&self, phase_end_ms: u64) -> u64 {
+        if self.mid_sync { self.at_ms.midpoint(self.clamped_end_ms(phase_end_ms)) } else { self.at_ms }
     }
 
     /// Returns a copy that starts at `at_ms`, the time at which the step actually began in a run. The end time is
     /// unchanged.
     #[must_use]
     #[doc(hidden)]
-    pub fn started_at(&self, at_ms: u64) -> Step {
+    pub fn with_actual_start(&self, at_ms: u64) -> Step {
         Step { at_ms, lasts_ms: self.ends_ms().saturating_sub(at_ms), mid_sync: false, ..self.clone() }
     }
 
@@ -50,29 +50,29 @@ impl Step {
     }
 
     /// Returns the `(start, end)` intervals in milliseconds during which the fault is active, for a main phase that
-    /// ends at `end_ms`.
+    /// ends at `phase_end_ms`.
     ///
     /// Most faults have a single interval. A fault that flaps or is resampled has one interval per period.
     #[doc(hidden)]
-    pub fn pulses(&self, end_ms: u64) -> Vec<(u64, u64)> {
-        let until_ms = self.clamped_end_ms(end_ms);
+    pub fn active_intervals(&self, phase_end_ms: u64) -> Vec<(u64, u64)> {
+        let until_ms = self.clamped_end_ms(phase_end_ms);
         let Some((active_ms, period_ms)) = self.fault.duty_cycle_ms() else { return vec![(self.at_ms, until_ms)] };
-        let period = usize::try_from(period_ms).unwrap_or(usize::MAX);
+        let period_step = usize::try_from(period_ms).unwrap_or(usize::MAX);
         (self.at_ms..until_ms)
-            .step_by(period)
+            .step_by(period_step)
             .map(|start_ms| (start_ms, (start_ms + active_ms).min(until_ms)))
             .collect()
     }
 
-    /// Returns the number of intervals in [`Step::pulses`].
+    /// Returns the number of intervals in [`Step::active_intervals`].
     #[doc(hidden)]
-    pub fn pulse_count(&self, end_ms: u64) -> u64 {
-        let lasts_ms = self.clamped_end_ms(end_ms) - self.at_ms;
+    pub fn active_interval_count(&self, phase_end_ms: u64) -> u64 {
+        let lasts_ms = self.clamped_end_ms(phase_end_ms) - self.at_ms;
         self.fault.duty_cycle_ms().map_or(1, |(_, period_ms)| lasts_ms.div_ceil(period_ms))
     }
 
-    /// Returns the end time, capped at `end_ms`. The fault always lasts at least one millisecond.
-    fn clamped_end_ms(&self, end_ms: u64) -> u64 {
-        self.ends_ms().min(end_ms).max(self.at_ms.saturating_add(1))
+    /// Returns the end time, capped at `phase_end_ms`. The fault always lasts at least one millisecond.
+    fn clamped_end_ms(&self, phase_end_ms: u64) -> u64 {
+        self.ends_ms().min(phase_end_ms).max(self.at_ms.saturating_add(1))
     }
 }

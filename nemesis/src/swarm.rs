@@ -27,19 +27,19 @@ pub const SWARM: Nemesis = Nemesis {
 
 /// The range for the fault-free time between faults of one family, in thousandths of the default. It favors long gaps
 /// because several families are active at once.
-const CALM_PERMILLE: std::ops::RangeInclusive<u32> = 500..=5000;
+const GAP_SCALE_PERMILLE: std::ops::RangeInclusive<u32> = 500..=5000;
 
 /// One nemesis in a swarm, and its fault rate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Member {
+pub struct SwarmMember {
     /// The name of the nemesis.
     pub nemesis: String,
     /// The scale of the fault-free periods between its faults, in thousandths of the default.
     pub calm_permille: u32,
 }
 
-impl Member {
+impl SwarmMember {
     /// Returns the approximate number of seconds from one fault to the next: a mean duration of 3 s plus a scaled mean
     /// gap of 2.5 s.
     pub fn mean_interval_secs(&self) -> u32 {
@@ -47,50 +47,51 @@ impl Member {
     }
 }
 
-/// Enables a random subset of the `allowed` families. For each enabled family, chooses a nemesis from `nemeses` that
-/// generates only faults of enabled families.
-pub fn generate_mix(rng: &mut ChaCha8Rng, allowed: &BTreeSet<&str>, nemeses: &[&Nemesis]) -> Vec<Member> {
-    let enabled = choose_families(rng, allowed);
+/// Enables a random subset of the `allowed_families` families. For each enabled family, chooses a nemesis from
+/// `nemeses` that generates only faults of enabled families.
+pub fn generate_mix(rng: &mut ChaCha8Rng, allowed_families: &BTreeSet<&str>, nemeses: &[&Nemesis]) -> Vec<SwarmMember> {
+    let enabled_families = choose_families(rng, allowed_families);
     let mut members = Vec::new();
-    for family in &enabled {
+    for family in &enabled_families {
         let candidates: Vec<&Nemesis> = nemeses
             .iter()
             .copied()
             .filter(|nemesis| nemesis.families.first() == Some(family))
-            .filter(|nemesis| nemesis.families.iter().all(|family| enabled.contains(family)))
+            .filter(|nemesis| nemesis.families.iter().all(|family| enabled_families.contains(family)))
             .collect();
-        let calm_permille = rng.random_range(CALM_PERMILLE);
-        members
-            .extend(candidates.choose(rng).map(|nemesis| Member { nemesis: nemesis.name.to_owned(), calm_permille }));
+        let calm_permille = rng.random_range(GAP_SCALE_PERMILLE);
+        members.extend(
+            candidates.choose(rng).map(|nemesis| SwarmMember { nemesis: nemesis.name.to_owned(), calm_permille }),
+        );
     }
     members
 }
 
 /// With at least this many allowed families, a mix contains either a few of them or most of them.
-const BIMODAL_THRESHOLD: usize = 5;
+const MIN_FAMILIES_FOR_BIMODAL_MIX: usize = 5;
 
 /// The maximum number of families in a small mix.
-const MAX_SMALL_MIX: usize = 3;
+const MAX_SMALL_MIX_FAMILIES: usize = 3;
 
 /// Chooses the enabled families, so that each family is enabled for about half of the seeds.
 ///
 /// With many families, independent coin flips would almost always enable about half of them, and the system would do
 /// little but restart. A mix therefore contains either a few families or most of them.
-fn choose_families<'f>(rng: &mut ChaCha8Rng, allowed: &BTreeSet<&'f str>) -> BTreeSet<&'f str> {
-    let candidates: Vec<&str> = allowed.iter().copied().collect();
+fn choose_families<'f>(rng: &mut ChaCha8Rng, allowed_families: &BTreeSet<&'f str>) -> BTreeSet<&'f str> {
+    let candidates: Vec<&str> = allowed_families.iter().copied().collect();
     if candidates.len() <= 1 {
         return candidates.into_iter().collect();
     }
-    if candidates.len() < BIMODAL_THRESHOLD {
+    if candidates.len() < MIN_FAMILIES_FOR_BIMODAL_MIX {
         return candidates.into_iter().filter(|_| rng.random()).collect();
     }
     if rng.random() {
-        let count = rng.random_range(1..=MAX_SMALL_MIX);
+        let count = rng.random_range(1..=MAX_SMALL_MIX_FAMILIES);
         return candidates.choose_multiple(rng, count).copied().collect();
     }
     // A small mix has two families on average. This rate enables each family for 45% of all seeds.
-    let percent = 90 - 200 / u32::try_from(candidates.len()).unwrap_or(u32::MAX);
-    candidates.into_iter().filter(|_| rng.random_ratio(percent, 100)).collect()
+    let enable_percent = 90 - 200 / u32::try_from(candidates.len()).unwrap_or(u32::MAX);
+    candidates.into_iter().filter(|_| rng.random_ratio(enable_percent, 100)).collect()
 }
 
 #[cfg(test)]
@@ -102,39 +103,39 @@ mod tests {
 
     #[test]
     fn each_allowed_family_appears_in_about_half_of_the_seeds() {
-        let small_set: BTreeSet<&str> = ["partition", "crash", "pause", "skew", "loss"].into();
+        let few_families: BTreeSet<&str> = ["partition", "crash", "pause", "skew", "loss"].into();
         // Exclude families whose nemeses all generate faults of a second family, because they appear less often.
-        let full_set: BTreeSet<&str> = ALL_NEMESES
+        let many_families: BTreeSet<&str> = ALL_NEMESES
             .iter()
             .filter(|nemesis| nemesis.families.len() == 1)
             .map(|nemesis| nemesis.families[0])
             .collect();
-        assert!(full_set.len() > 12);
-        for allowed in [small_set, full_set] {
-            assert_each_family_in_about_half(&allowed);
+        assert!(many_families.len() > 12);
+        for allowed_families in [few_families, many_families] {
+            assert_each_family_is_enabled_for_about_half_of_seeds(&allowed_families);
         }
     }
 
     #[test]
-    fn the_only_family_is_never_absent() {
-        let halves = |seed| generate_mix(&mut rng(seed), &["partition"].into(), &[&crate::partition::HALVES]);
-        assert!((0..20).all(|seed| halves(seed).len() == 1));
+    fn single_allowed_family_is_always_enabled() {
+        let mix_for_seed = |seed| generate_mix(&mut rng(seed), &["partition"].into(), &[&crate::partition::HALVES]);
+        assert!((0..20).all(|seed| mix_for_seed(seed).len() == 1));
     }
 
-    fn assert_each_family_in_about_half(allowed: &BTreeSet<&str>) {
+    fn assert_each_family_is_enabled_for_about_half_of_seeds(allowed_families: &BTreeSet<&str>) {
         let family = |name: &str| {
             ALL_NEMESES.iter().find(|nemesis| nemesis.name == name).expect("the family was selected").families
         };
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
         for seed in 0..1000 {
-            let members = generate_mix(&mut rng(seed), allowed, &ALL_NEMESES.iter().collect::<Vec<_>>());
+            let members = generate_mix(&mut rng(seed), allowed_families, &ALL_NEMESES.iter().collect::<Vec<_>>());
             let families: BTreeSet<&str> = members.iter().flat_map(|member| family(&member.nemesis)).copied().collect();
-            assert!(families.is_subset(allowed), "{families:?}");
+            assert!(families.is_subset(allowed_families), "{families:?}");
             for family in families {
                 *counts.entry(family).or_default() += 1;
             }
         }
-        for family in allowed {
+        for family in allowed_families {
             assert!((400..=600).contains(&counts[family]), "{family} appears in {} of 1000 mixes", counts[family]);
         }
     }

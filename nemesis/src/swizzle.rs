@@ -19,16 +19,16 @@ pub const SWIZZLE: Nemesis = Nemesis {
     schedule: |rng, cluster, phase| {
         let mut faults = Vec::new();
         for Episode { at_ms, lasts_ms } in generate_episodes(rng, phase) {
-            let size = rng.random_range(1..=cluster.nodes.len());
-            let clogged = sample_hosts(rng, &cluster.nodes, size);
-            let (kind, count) = (random_cut_kind(rng), clogged.len() as u64);
+            let isolated_count = rng.random_range(1..=cluster.nodes.len());
+            let isolated_nodes = sample_hosts(rng, &cluster.nodes, isolated_count);
+            let (kind, count) = (random_cut_kind(rng), isolated_nodes.len() as u64);
             let mut reconnect_order: Vec<u64> = (0..count).collect();
             reconnect_order.shuffle(rng);
             // Nodes are isolated in the first half of the episode and reconnected in the second half.
             let interval_ms = lasts_ms / (2 * count);
-            for ((node, isolate_order), returns) in clogged.into_iter().zip(0..).zip(reconnect_order) {
+            for ((node, isolate_index), reconnect_index) in isolated_nodes.into_iter().zip(0..).zip(reconnect_order) {
                 let fault = Fault::Isolate { kind, hosts: vec![Target::Host(node)] };
-                let (start_ms, end_ms) = (isolate_order * interval_ms, lasts_ms / 2 + returns * interval_ms);
+                let (start_ms, end_ms) = (isolate_index * interval_ms, lasts_ms / 2 + reconnect_index * interval_ms);
                 faults.push((at_ms + start_ms, (end_ms - start_ms).max(1), fault));
             }
         }

@@ -80,7 +80,7 @@ impl fmt::Display for Target {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TargetSpec {
     /// One random node.
-    One,
+    OneNode,
     /// The largest minority of the nodes, but at least one node.
     Minority,
     /// Fewer than a third of the nodes, but at least one node. This is the number of failures that a Byzantine quorum
@@ -89,7 +89,7 @@ pub(crate) enum TargetSpec {
     /// The smallest majority of the nodes.
     Majority,
     /// Every node.
-    All,
+    AllNodes,
     /// The leader, or one random node if the system has no leader.
     Leader,
     /// Redis, or one random node if the system has no Redis.
@@ -108,9 +108,9 @@ impl TargetSpec {
             TargetSpec::Minority => sample_hosts(rng, &cluster.nodes, (node_count.saturating_sub(1) / 2).max(1)),
             TargetSpec::MinorityThird => sample_hosts(rng, &cluster.nodes, (node_count.saturating_sub(1) / 3).max(1)),
             TargetSpec::Majority => sample_hosts(rng, &cluster.nodes, node_count / 2 + 1),
-            TargetSpec::All => cluster.nodes.clone(),
+            TargetSpec::AllNodes => cluster.nodes.clone(),
             TargetSpec::Leader if cluster.leads => return vec![Target::Leader],
-            TargetSpec::One | TargetSpec::Leader => sample_hosts(rng, &cluster.nodes, 1),
+            TargetSpec::OneNode | TargetSpec::Leader => sample_hosts(rng, &cluster.nodes, 1),
             TargetSpec::Redis => {
                 cluster.redis.clone().map_or_else(|| sample_hosts(rng, &cluster.nodes, 1), |redis| vec![redis])
             }
@@ -142,13 +142,19 @@ mod tests {
 
     #[test]
     fn every_spec_selects_the_expected_number_of_hosts() {
-        let count = |spec: TargetSpec| spec.select(&mut rng(1), &cluster(5)).len();
+        let selected_count = |spec: TargetSpec| spec.select(&mut rng(1), &cluster(5)).len();
         assert_eq!(
-            [TargetSpec::One, TargetSpec::Minority, TargetSpec::MinorityThird, TargetSpec::Majority, TargetSpec::All]
-                .map(count),
+            [
+                TargetSpec::OneNode,
+                TargetSpec::Minority,
+                TargetSpec::MinorityThird,
+                TargetSpec::Majority,
+                TargetSpec::AllNodes
+            ]
+            .map(selected_count),
             [1, 2, 1, 3, 5]
         );
-        assert_eq!(count(TargetSpec::AllHosts), 6, "five nodes and Redis");
+        assert_eq!(selected_count(TargetSpec::AllHosts), 6, "five nodes and Redis");
         assert_eq!(TargetSpec::Redis.select(&mut rng(1), &cluster(3)), [Target::Host("redis".into())]);
         assert_eq!(TargetSpec::Leader.select(&mut rng(1), &cluster(3)), [Target::Leader]);
     }

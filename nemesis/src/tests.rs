@@ -15,9 +15,10 @@ pub(crate) fn seconds(seconds: u64) -> Phase {
     Phase { length: Duration::from_secs(seconds), calm_permille: 1000 }
 }
 
-/// Returns a cluster with nodes `n1` to `n<nodes>`, a leader and a Redis host.
-pub(crate) fn cluster(nodes: usize) -> Cluster {
-    Cluster { nodes: (1..=nodes).map(|n| format!("n{n}")).collect(), redis: Some("redis".into()), leads: true }
+/// Returns a cluster with the given number of nodes, a leader and a Redis host. The nodes are named `n1`, `n2` and so
+/// on.
+pub(crate) fn cluster(node_count: usize) -> Cluster {
+    Cluster { nodes: (1..=node_count).map(|n| format!("n{n}")).collect(), redis: Some("redis".into()), leads: true }
 }
 
 pub(crate) const ALL_NEMESES: &[Nemesis] = &[
@@ -59,9 +60,9 @@ pub(crate) const ALL_NEMESES: &[Nemesis] = &[
 #[test]
 fn every_nemesis_generates_valid_faults_for_any_cluster() {
     for nemesis in ALL_NEMESES {
-        for nodes in [1, 2, 3, 5, 7] {
+        for node_count in [1, 2, 3, 5, 7] {
             for redis in [None, Some("redis".to_owned())] {
-                let cluster = Cluster { leads: redis.is_none(), redis, ..cluster(nodes) };
+                let cluster = Cluster { leads: redis.is_none(), redis, ..cluster(node_count) };
                 let schedules = (0..10).map(|seed| (nemesis.schedule)(&mut rng(seed), &cluster, seconds(30)));
                 let steps: Vec<_> = schedules.flatten().collect();
                 assert!(!steps.is_empty(), "{} generates no faults", nemesis.name);

@@ -35,23 +35,24 @@ pub const BUSY_DISKS: Nemesis = Nemesis {
     ..UNEVEN_DISKS
 };
 
-/// Generates the sync time in milliseconds for each host with a slow disk. `disks` is [`UNEVEN_DISKS`] or
+/// Generates the sync time in milliseconds for each host with a slow disk. `disk_nemesis` is [`UNEVEN_DISKS`] or
 /// [`BUSY_DISKS`].
 ///
 /// The smallest majority of the nodes gets slow disks, with sync times below the timeouts between peers. All nodes
 /// depend on the Redis disk, so that disk is only slightly slower: enough for a reader to see a write that is not yet
 /// durable.
-pub fn generate_sync_times(rng: &mut ChaCha8Rng, cluster: &Cluster, disks: &Nemesis) -> BTreeMap<String, u64> {
-    let tens_ms = if disks.name == BUSY_DISKS.name { BUSY_TENS_MS } else { 5..=20 };
+pub fn generate_sync_times(rng: &mut ChaCha8Rng, cluster: &Cluster, disk_nemesis: &Nemesis) -> BTreeMap<String, u64> {
+    let sync_range_10ms = if disk_nemesis.name == BUSY_DISKS.name { BUSY_SYNC_RANGE_10MS } else { 5..=20 };
     let slow_nodes = sample_hosts(rng, &cluster.nodes, cluster.nodes.len() / 2 + 1);
     let mut sync_times_ms: BTreeMap<String, u64> =
-        slow_nodes.into_iter().map(|node| (node, 10 * rng.random_range(tens_ms.clone()))).collect();
-    sync_times_ms.extend(cluster.redis.iter().map(|redis| (redis.clone(), 10 * rng.random_range(BUSY_TENS_MS))));
+        slow_nodes.into_iter().map(|node| (node, 10 * rng.random_range(sync_range_10ms.clone()))).collect();
+    sync_times_ms
+        .extend(cluster.redis.iter().map(|redis| (redis.clone(), 10 * rng.random_range(BUSY_SYNC_RANGE_10MS))));
     sync_times_ms
 }
 
 /// The sync time of a slightly slow disk, in units of 10 ms.
-const BUSY_TENS_MS: RangeInclusive<u64> = 3..=6;
+const BUSY_SYNC_RANGE_10MS: RangeInclusive<u64> = 3..=6;
 
 #[cfg(test)]
 mod tests {
@@ -60,9 +61,9 @@ mod tests {
 
     #[test]
     fn every_majority_includes_a_slow_disk() {
-        for (nodes, slow_count) in [(1, 1), (3, 2), (4, 3), (5, 3)] {
-            for (disks, range_ms) in [(UNEVEN_DISKS, 50..=200), (BUSY_DISKS, 30..=60)] {
-                let mut sync_times_ms = generate_sync_times(&mut rng(1), &cluster(nodes), &disks);
+        for (node_count, slow_count) in [(1, 1), (3, 2), (4, 3), (5, 3)] {
+            for (disk_nemesis, range_ms) in [(UNEVEN_DISKS, 50..=200), (BUSY_DISKS, 30..=60)] {
+                let mut sync_times_ms = generate_sync_times(&mut rng(1), &cluster(node_count), &disk_nemesis);
                 let redis_ms = sync_times_ms.remove("redis").expect("Redis writes, too");
                 assert!((30..=60).contains(&redis_ms), "{redis_ms} ms");
                 assert_eq!(sync_times_ms.len(), slow_count, "{sync_times_ms:?}");

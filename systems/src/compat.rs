@@ -2,7 +2,7 @@
 //!
 //! The crate root re-exports the top-level items. Each `*_aliases` module is re-exported by the module that it names.
 
-use crate::membership::Members;
+use crate::membership::Membership;
 
 pub use netsplit_runtime::{
     call, clock, dice, disk, gate, http, journal, json, monitor, peers, redis_host, rpc, story, weather, wire,
@@ -18,7 +18,7 @@ pub(crate) mod cached_aliases {
     pub use crate::hash_ring as ring;
 }
 
-impl Members {
+impl Membership {
     /// Its name in version 0.1.0.
     #[doc(hidden)]
     #[deprecated(since = "0.2.0", note = "renamed to `incarnation_of`")]
@@ -30,16 +30,18 @@ impl Members {
 /// Old names of items in `crate::membership`.
 pub(crate) mod in_membership {
     pub use crate::membership::{HEARTBEAT_TIMEOUT as DEADLINE, Heartbeat as Beat};
+    pub use crate::membership::{Membership as Members, MembershipEvent as Event};
 }
 
 /// Old names of items in `crate::planted`.
 pub(crate) mod in_planted {
-    pub use crate::planted::EXHAUSTS_MEMORY as HOGS;
+    pub use crate::broken_nodes::EXHAUSTS_MEMORY as HOGS;
 }
 
 /// Old names of items in `crate::shortener`.
 pub(crate) mod in_shortener {
     pub use crate::shortener::{FencedWriteResult as Fenced, TransactionResult as Committed, WriteResult as Answer};
+    pub use crate::shortener::{LockResult as Lock, short_code as code};
 }
 
 /// Old names of items in `crate::shortener::api`.
@@ -50,16 +52,19 @@ pub(crate) mod in_shortener_api {
 /// Old names of items in `crate::system`.
 pub(crate) mod in_system {
     pub use crate::system::description as story;
+    pub use crate::system::{
+        BASELINE_FAULTS as MINIMUM, FsyncPolicy as Fsync, baseline_faults_without as minimum_without,
+    };
 }
 
-impl crate::hash_ring::Ring {
+impl crate::hash_ring::HashRing {
     #[doc(hidden)]
-    pub fn of(nodes: &[std::sync::Arc<str>]) -> crate::hash_ring::Ring {
+    pub fn of(nodes: &[std::sync::Arc<str>]) -> crate::hash_ring::HashRing {
         Self::new(nodes)
     }
 }
 
-impl crate::membership::Members {
+impl crate::membership::Membership {
     #[doc(hidden)]
     pub fn heard(
         &self,
@@ -78,4 +83,64 @@ impl crate::membership::Members {
     pub fn known(&self) -> std::collections::BTreeSet<std::sync::Arc<str>> {
         self.known_nodes()
     }
+}
+
+/// Old names of items in `crate`.
+pub(crate) mod in_root {
+    pub use crate::broken_nodes as planted;
+}
+
+/// Old names of items in `crate::hash_ring`.
+pub(crate) mod in_hash_ring {
+    pub use crate::hash_ring::HashRing as Ring;
+}
+
+/// Old names of items in `crate::leader`.
+pub(crate) mod in_leader {
+    pub use crate::leader::{JobRun as Act, buggy as weakened};
+}
+
+/// Old names of items in `crate::mailbox`.
+pub(crate) mod in_mailbox {
+    pub use crate::mailbox::ReceivedMessage as Letter;
+}
+
+/// Old names of items in `crate::map_reduce`.
+pub(crate) mod in_map_reduce {
+    pub use crate::map_reduce::WordCounts as Counts;
+}
+
+/// Old names of items in `crate::raft`.
+pub(crate) mod in_raft {
+    pub use crate::raft::buggy as weakened;
+}
+
+/// Old names of items in `crate::shortener::atomic_commit`.
+pub(crate) mod in_shortener_atomic_commit {
+    pub use crate::shortener::atomic_commit::buggy as weakened;
+}
+
+/// Old names of items in `crate::shortener::crdt`.
+pub(crate) mod in_shortener_crdt {
+    pub use crate::shortener::crdt::buggy as weakened;
+}
+
+/// Old names of items in `crate::shortener::quorum`.
+pub(crate) mod in_shortener_quorum {
+    pub use crate::shortener::quorum::buggy as weakened;
+}
+
+/// Old names of items in `crate::shortener::redis`.
+pub(crate) mod in_shortener_redis {
+    pub use crate::shortener::redis::buggy as weakened;
+}
+
+/// Old names of items in `crate::shortener::tables`.
+pub(crate) mod in_shortener_tables {
+    pub use crate::shortener::tables::buggy as weakened;
+}
+
+/// Old names of items in `crate::supervisor`.
+pub(crate) mod in_supervisor {
+    pub use crate::supervisor::buggy as weakened;
 }

@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+#[doc(hidden)]
+pub use crate::compat::in_hash_ring::*;
 use md5::{Digest, Md5};
 
 /// The number of points that each node has on the ring.
@@ -10,20 +12,20 @@ const POINTS_PER_NODE: usize = 512;
 
 /// A consistent hash ring.
 #[derive(Clone, Debug)]
-pub struct Ring {
+pub struct HashRing {
     /// Each point on the ring and the node that owns it, sorted by point.
     points: Vec<(u64, Arc<str>)>,
 }
 
-impl Ring {
+impl HashRing {
     /// Builds the ring for `nodes`. Point `i` of a node is the hash of the node's name followed by `i`.
-    pub fn new(nodes: &[Arc<str>]) -> Ring {
+    pub fn new(nodes: &[Arc<str>]) -> HashRing {
         let mut points: Vec<(u64, Arc<str>)> = nodes
             .iter()
             .flat_map(|node| (0..POINTS_PER_NODE).map(move |i| (hash(&format!("{node}{i}")), node.clone())))
             .collect();
         points.sort();
-        Ring { points }
+        HashRing { points }
     }
 
     /// Returns the node that owns the first point strictly greater than the key's hash, wrapping around the ring.
@@ -36,8 +38,9 @@ impl Ring {
     /// Returns the node that would own `key` if `removed_node` left the ring, or `None` if the ring has no other node.
     pub fn next_owner(&self, key: &str, removed_node: &str) -> Option<&Arc<str>> {
         let hash = hash(key);
-        let (before, after) = self.points.split_at(self.points.partition_point(|(point, _)| *point <= hash));
-        after.iter().chain(before).map(|(_, node)| node).find(|node| ***node != *removed_node)
+        let (points_before, points_after) =
+            self.points.split_at(self.points.partition_point(|(point, _)| *point <= hash));
+        points_after.iter().chain(points_before).map(|(_, node)| node).find(|node| ***node != *removed_node)
     }
 }
 
@@ -51,11 +54,11 @@ fn hash(key: &str) -> u64 {
 mod tests {
     use std::sync::Arc;
 
-    use super::{Ring, hash};
+    use super::{HashRing, hash};
 
-    fn reference_ring() -> (Vec<Arc<str>>, Ring) {
+    fn reference_ring() -> (Vec<Arc<str>>, HashRing) {
         let nodes: Vec<Arc<str>> = (1..=3).map(|n| format!("shortener{n}@127.0.0.1").into()).collect();
-        let ring = Ring::new(&nodes);
+        let ring = HashRing::new(&nodes);
         (nodes, ring)
     }
 
@@ -63,8 +66,8 @@ mod tests {
     fn hashes_and_owners_match_the_published_values() {
         assert_eq!(hash("a"), 7_000_413_967_451_013_937);
         let (nodes, ring) = reference_ring();
-        for (key, owner) in [("a", 3), ("b", 1), ("c", 2), ("d", 3), ("e", 2), ("f", 1)] {
-            assert_eq!(*ring.owner(key), nodes[owner - 1], "{key}");
+        for (key, owner_number) in [("a", 3), ("b", 1), ("c", 2), ("d", 3), ("e", 2), ("f", 1)] {
+            assert_eq!(*ring.owner(key), nodes[owner_number - 1], "{key}");
         }
     }
 
@@ -82,7 +85,7 @@ mod tests {
     #[test]
     fn removing_a_node_moves_only_its_keys() {
         let (nodes, ring) = reference_ring();
-        let smaller_ring = Ring::new(&nodes[..2]);
+        let smaller_ring = HashRing::new(&nodes[..2]);
         for key in (0..1000).map(|key| key.to_string()).filter(|key| *ring.owner(key) != nodes[2]) {
             assert_eq!(ring.owner(&key), smaller_ring.owner(&key));
         }
@@ -91,10 +94,10 @@ mod tests {
     #[test]
     fn next_owner_predicts_the_owner_after_removal() {
         let (nodes, ring) = reference_ring();
-        let smaller_ring = Ring::new(&nodes[..2]);
+        let smaller_ring = HashRing::new(&nodes[..2]);
         for key in (0..1000).map(|key| key.to_string()) {
             assert_eq!(ring.next_owner(&key, &nodes[2]), Some(smaller_ring.owner(&key)));
         }
-        assert_eq!(Ring::new(&nodes[..1]).next_owner("a", &nodes[0]), None);
+        assert_eq!(HashRing::new(&nodes[..1]).next_owner("a", &nodes[0]), None);
     }
 }

@@ -27,11 +27,13 @@
 //! | [`groups`], [`registry`] | Process groups and a global name registry |
 //! | [`supervisor`] | Named processes that run once in the cluster and restart elsewhere if their node fails |
 //! | [`catalog`] | The list of all systems, which is registered at link time |
-//! | [`planted`] | Deliberately broken systems that test netsplit itself |
+//! | [`broken_nodes`] | Deliberately broken systems that test netsplit itself |
 //!
 //! **Architecture invariant:** a node knows nothing about tests, seeds or faults. It accesses randomness, the clock,
 //! the disk and the network only through [`node::Node`].
 
+#[doc(hidden)]
+pub mod broken_nodes;
 pub mod catalog;
 mod compat;
 pub mod groups;
@@ -41,14 +43,14 @@ pub mod mailbox;
 pub mod map_reduce;
 pub mod membership;
 pub mod ping_pong;
-#[doc(hidden)]
-pub mod planted;
 pub mod raft;
 pub mod registry;
 pub mod shortener;
 pub mod supervisor;
 pub mod system;
 
+#[doc(hidden)]
+pub use crate::compat::in_root::*;
 #[doc(hidden)]
 pub use compat::*;
 #[cfg(test)]

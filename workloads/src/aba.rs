@@ -12,7 +12,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{KeyRotation, generate_scripts, read_all_keys};
 use crate::register::invoke;
-use crate::{Op, Script, Shape, Workload, over_http};
+use crate::{Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `aba` workload.
 pub const ABA: Workload = Workload {
@@ -23,28 +23,28 @@ pub const ABA: Workload = Workload {
     setup: |_| Vec::new(),
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| promise.register_checkers(models::register::cas_register()),
+    checkers: |guarantee| guarantee.register_checkers(models::register::cas_register()),
     pure: |op| op.f == "read",
 };
 
 /// Each alias gets only a few operations, because long histories with repeated values are slow to check.
-const ALIASES: KeyRotation = KeyRotation { active_keys: 2, ops_per_key: 20 };
+const ALIAS_ROTATION: KeyRotation = KeyRotation { active_keys: 2, ops_per_key: 20 };
 
 /// The number of distinct URLs that each alias can point to.
 const URLS_PER_ALIAS: usize = 3;
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
     generate_scripts(rng, shape, |rng| {
-        let alias = format!("a{}", ALIASES.next_key(rng, op_count));
+        let alias = format!("a{}", ALIAS_ROTATION.next_key(rng, op_count));
         op_count += 1;
-        let url = |number: usize| format!("https://example.com/{alias}/{}", number % URLS_PER_ALIAS);
+        let url_for = |url_number: usize| format!("https://example.com/{alias}/{}", url_number % URLS_PER_ALIAS);
         let url_index = rng.random_range(0..URLS_PER_ALIAS);
         match rng.random_range(0..100) {
             0..30 => Op::on(&alias, "read", &[]),
-            30..50 => Op::on(&alias, "claim", &[&url(url_index)]),
-            50..60 => Op::on(&alias, "write", &[&url(url_index)]),
-            60..80 => Op::on(&alias, "cas", &[&url(url_index), &url(url_index + 1)]),
+            30..50 => Op::on(&alias, "claim", &[&url_for(url_index)]),
+            50..60 => Op::on(&alias, "write", &[&url_for(url_index)]),
+            60..80 => Op::on(&alias, "cas", &[&url_for(url_index), &url_for(url_index + 1)]),
             _ => Op::on(&alias, "delete", &[]),
         }
     })

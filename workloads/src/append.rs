@@ -21,19 +21,19 @@ pub use crate::compat::in_append::*;
 use crate::load::KeyDistribution;
 use crate::op::generate_scripts;
 use crate::transaction::{self, TXN, step};
-use crate::{Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `append` workload.
 pub const APPEND: Workload = Workload {
     name: "append",
     about: "run transactions that append to and read several lists; checks for Adya's isolation anomalies",
     needs: &[Offer::Transactions],
-    generate: |rng, shape| generate_with_keys(rng, shape, DEFAULT_KEYS),
+    generate: |rng, shape| generate_with_keys(rng, shape, DEFAULT_KEY_DISTRIBUTION),
     setup: |_| Vec::new(),
-    finale,
+    finale: final_reads,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| -> Vec<Box<dyn Checker>> {
-        vec![Box::new(ListAppend { expected: promise.transaction_model() })]
+    checkers: |guarantee| -> Vec<Box<dyn Checker>> {
+        vec![Box::new(ListAppend { expected: guarantee.transaction_model() })]
     },
     pure: is_read_only,
 };
@@ -45,56 +45,60 @@ pub const APPEND: Workload = Workload {
 pub const REVISIT: Workload = Workload {
     name: "revisit",
     about: "like `append`, but also reread lists long after their last append; checks that no element disappears",
-    generate: |rng, shape| generate_transactions(rng, shape, DEFAULT_KEYS, pick_retired_list),
+    generate: |rng, shape| generate_transactions(rng, shape, DEFAULT_KEY_DISTRIBUTION, pick_retired_list),
     ..APPEND
 };
 
-const DEFAULT_KEYS: KeyDistribution = KeyDistribution::DEFAULT_FOR_TRANSACTIONS;
+const DEFAULT_KEY_DISTRIBUTION: KeyDistribution = KeyDistribution::DEFAULT_FOR_TRANSACTIONS;
 
-/// Generates the transactions of the `append` workload for the given lists.
-pub fn generate_with_keys(rng: &mut ChaCha8Rng, shape: &Shape, lists: KeyDistribution) -> Vec<Script> {
-    generate_transactions(rng, shape, lists, |_, _| None)
+/// Generates the transactions of the `append` workload with the given key distribution.
+pub fn generate_with_keys(
+    rng: &mut ChaCha8Rng,
+    shape: &WorkloadShape,
+    key_distribution: KeyDistribution,
+) -> Vec<Script> {
+    generate_transactions(rng, shape, key_distribution, |_, _| None)
 }
 
-/// Chooses one of the `retired` lists half of the time. Returns `None` otherwise, or if no list has been retired.
-fn pick_retired_list(rng: &mut ChaCha8Rng, retired: usize) -> Option<usize> {
-    (retired > 0 && rng.random()).then(|| rng.random_range(0..retired))
+/// Chooses one of the retired lists half of the time. Returns `None` otherwise, or if no list has been retired.
+fn pick_retired_list(rng: &mut ChaCha8Rng, retired_count: usize) -> Option<usize> {
+    (retired_count > 0 && rng.random()).then(|| rng.random_range(0..retired_count))
 }
 
-/// Generates transactions on a rotating set of lists. Given the number of retired lists, `redirect_read` may redirect a
-/// read to one of them.
+/// Generates transactions on a rotating set of lists. Given the number of retired lists, `pick_read_target` may
+/// redirect a read to one of them.
 fn generate_transactions(
     rng: &mut ChaCha8Rng,
-    shape: &Shape,
-    lists: KeyDistribution,
-    redirect_read: fn(&mut ChaCha8Rng, usize) -> Option<usize>,
+    shape: &WorkloadShape,
+    key_distribution: KeyDistribution,
+    pick_read_target: fn(&mut ChaCha8Rng, usize) -> Option<usize>,
 ) -> Vec<Script> {
     let (mut op_count, mut last_value) = (0, 0);
     generate_scripts(rng, shape, |rng| {
         let op_index = op_count;
         op_count += 1;
-        let args = (0..rng.random_range(1..=lists.steps)).map(|_| {
-            let list = format!("h{}", lists.next_key(rng, op_index));
+        let args = (0..rng.random_range(1..=key_distribution.steps)).map(|_| {
+            let list_key = format!("h{}", key_distribution.next_key(rng, op_index));
             if rng.random() {
-                let list =
-                    redirect_read(rng, lists.retired_key_count(op_index)).map_or(list, |number| format!("h{number}"));
-                return step("r", &list, Json::Null);
+                let list_key = pick_read_target(rng, key_distribution.retired_key_count(op_index))
+                    .map_or(list_key, |number| format!("h{number}"));
+                return step("r", &list_key, Json::Null);
             }
             last_value += 1;
-            step("append", &list, last_value)
+            step("append", &list_key, last_value)
         });
         Op::new(TXN, args)
     })
 }
 
 /// Returns the final reads, which cover every list in groups of one transaction each.
-fn finale(scripts: &[Script]) -> Vec<Op> {
-    let steps = scripts.iter().flatten().flat_map(|planned| &planned.op.args);
-    let mut lists: Vec<&str> = steps.filter_map(|step| step[1].as_str()).collect();
-    lists.sort_unstable();
-    lists.dedup();
-    let read = |lists: &[&str]| Op::new(TXN, lists.iter().map(|list| step("r", list, Json::Null)));
-    lists.chunks(DEFAULT_KEYS.in_use).map(read).collect()
+fn final_reads(scripts: &[Script]) -> Vec<Op> {
+    let steps = scripts.iter().flatten().flat_map(|planned_op| &planned_op.op.args);
+    let mut list_keys: Vec<&str> = steps.filter_map(|step| step[1].as_str()).collect();
+    list_keys.sort_unstable();
+    list_keys.dedup();
+    let read_transaction = |list_keys: &[&str]| Op::new(TXN, list_keys.iter().map(|list| step("r", list, Json::Null)));
+    list_keys.chunks(DEFAULT_KEY_DISTRIBUTION.in_use).map(read_transaction).collect()
 }
 
 /// Returns `true` if the transaction is read-only.
@@ -126,13 +130,14 @@ mod tests {
     /// Returns, for each list, the indexes of the last transaction that appended to it and the last transaction that
     /// read it.
     fn last_accesses(workload: &Workload) -> BTreeMap<String, (usize, usize)> {
-        let shape = Shape { nodes: vec!["n1".to_owned()], clients: 1, length: Duration::from_secs(10), rate: 80 };
+        let shape =
+            WorkloadShape { nodes: vec!["n1".to_owned()], clients: 1, length: Duration::from_secs(10), rate: 80 };
         let scripts = (workload.generate)(&mut ChaCha8Rng::seed_from_u64(1), &shape);
         let mut accesses: BTreeMap<String, (usize, usize)> = BTreeMap::new();
-        for (index, planned) in scripts[0].iter().enumerate() {
-            for step in &planned.op.args {
-                let (append, read) = accesses.entry(step[1].to_string()).or_default();
-                *(if step[0] == "r" { read } else { append }) = index;
+        for (index, planned_op) in scripts[0].iter().enumerate() {
+            for step in &planned_op.op.args {
+                let (last_append_index, last_read_index) = accesses.entry(step[1].to_string()).or_default();
+                *(if step[0] == "r" { last_read_index } else { last_append_index }) = index;
             }
         }
         accesses
@@ -142,7 +147,12 @@ mod tests {
     fn revisit_reads_lists_long_after_their_last_append() {
         let count_late_reads = |workload: &Workload| {
             let accesses = last_accesses(workload);
-            accesses.values().filter(|(append, read)| *read > append + 2 * DEFAULT_KEYS.lifetime).count()
+            accesses
+                .values()
+                .filter(|(last_append_index, last_read_index)| {
+                    *last_read_index > last_append_index + 2 * DEFAULT_KEY_DISTRIBUTION.lifetime
+                })
+                .count()
         };
         assert_eq!(count_late_reads(&APPEND), 0);
         assert!(count_late_reads(&REVISIT) > 20, "{} of 50 lists", count_late_reads(&REVISIT));

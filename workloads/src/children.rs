@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use netsplit_checker::objects::runs_once::RunsOnce;
-use netsplit_checker::set_full::SetFull;
+use netsplit_checker::objects::set_full::SetFull;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::supervisor::{completed_jobs, nodes, start, submit_job};
 use netsplit_runtime::net::call::CallError;
@@ -16,7 +16,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{KeyRotation, generate_scripts, keys};
 use crate::ping::u64_to_value;
-use crate::{Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `children` workload.
 pub const CHILDREN: Workload = Workload {
@@ -25,11 +25,16 @@ pub const CHILDREN: Workload = Workload {
     needs: &[Offer::Children],
     generate,
     setup: |scripts| keys(scripts).iter().map(|child| Op::on(child, "start", &[])).collect(),
-    finale: |scripts| keys(scripts).iter().flat_map(|child| ["read", "where"].map(|f| Op::on(child, f, &[]))).collect(),
+    finale: |scripts| {
+        keys(scripts).iter().flat_map(|child| ["read", "where"].map(|op_name| Op::on(child, op_name, &[]))).collect()
+    },
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| -> Vec<Box<dyn Checker>> {
-        let (linearizable, settled_from) = (promise.level == Level::Linearizable, promise.settled_from);
-        vec![Box::new(SetFull { linearizable, settled_from: Some(settled_from) }), Box::new(RunsOnce { settled_from })]
+    checkers: |guarantee| -> Vec<Box<dyn Checker>> {
+        let (is_linearizable, settled_from) = (guarantee.level == Level::Linearizable, guarantee.settled_from);
+        vec![
+            Box::new(SetFull { linearizable: is_linearizable, settled_from: Some(settled_from) }),
+            Box::new(RunsOnce { settled_from }),
+        ]
     },
     pure: |op| op.f == "read" || op.f == "where",
 };
@@ -37,7 +42,7 @@ pub const CHILDREN: Workload = Workload {
 /// Each child receives jobs for longer than most faults last, so that it gets jobs from both sides of a partition.
 const CHILD_ROTATION: KeyRotation = KeyRotation { active_keys: 4, ops_per_key: 150 };
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
     generate_scripts(rng, shape, |rng| {
         let child = format!("c{}", CHILD_ROTATION.next_key(rng, op_count));
@@ -65,7 +70,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                 Ok(Value::list(completed_jobs.into_iter().map(u64_to_value).collect::<Result<Vec<_>, _>>()?))
             }
             "where" => Ok(Value::list(nodes(client, node, op.key()).await?.into_iter().map(Value::text))),
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()

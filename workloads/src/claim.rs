@@ -8,7 +8,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, read_all_keys};
 use crate::register::invoke;
-use crate::{Op, Script, Shape, Workload, over_http};
+use crate::{Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `claim` workload.
 pub const CLAIM: Workload = Workload {
@@ -19,21 +19,21 @@ pub const CLAIM: Workload = Workload {
     setup: |_| Vec::new(),
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| promise.register_checkers(models::register::claim()),
+    checkers: |guarantee| guarantee.register_checkers(models::register::claim()),
     pure: |op| op.f == "read",
 };
 
 /// The number of claims and reads on each alias before the workload moves to the next alias.
 const OPERATIONS_PER_ALIAS: usize = 12;
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
     generate_scripts(rng, shape, |rng| {
         let alias = format!("a{}", op_count / OPERATIONS_PER_ALIAS);
-        let position = op_count % OPERATIONS_PER_ALIAS;
+        let index_in_alias = op_count % OPERATIONS_PER_ALIAS;
         op_count += 1;
-        if position == 0 || rng.random_range(0..100) < 60 {
-            Op::on(&alias, "claim", &[&format!("https://example.com/{alias}/{position}")])
+        if index_in_alias == 0 || rng.random_range(0..100) < 60 {
+            Op::on(&alias, "claim", &[&format!("https://example.com/{alias}/{index_in_alias}")])
         } else {
             Op::on(&alias, "read", &[])
         }

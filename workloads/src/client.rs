@@ -27,7 +27,7 @@ pub trait Client {
 
     /// Raises the timeout for later calls, if the client supports that. Reading all of the data can take longer than
     /// other operations.
-    fn wait_longer(&mut self, _deadline: Duration) {}
+    fn wait_longer(&mut self, _timeout: Duration) {}
 
     /// Waits until a scripted operation can be invoked. Returns `false` to skip the operation, for example the release
     /// of a lock that the client did not acquire.
@@ -49,8 +49,8 @@ pub trait Client {
 pub type HttpInvokeFn = for<'a> fn(&'a mut http::Client, &'a Arc<str>, &'a Op) -> Invocation<'a>;
 
 /// Creates a client that performs operations over HTTP by calling `invoke`.
-pub fn over_http(net: Net, deadline: Duration, invoke: HttpInvokeFn) -> Box<dyn Client> {
-    Box::new(HttpWorkloadClient { client: http::Client::new(net, deadline), invoke })
+pub fn over_http(net: Net, timeout: Duration, invoke: HttpInvokeFn) -> Box<dyn Client> {
+    Box::new(HttpWorkloadClient { client: http::Client::new(net, timeout), invoke })
 }
 
 struct HttpWorkloadClient {

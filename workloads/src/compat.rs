@@ -3,6 +3,7 @@
 /// Old names of items in `crate`.
 pub(crate) mod in_root {
     pub use crate::ConsistencyGuarantee as Promise;
+    pub use crate::{PlannedOp as Planned, WorkloadShape as Shape, guarantee as promise};
 }
 
 /// Old names of items in `crate::append`.
@@ -18,6 +19,7 @@ pub(crate) mod in_client {
 /// Old names of items in `crate::load`.
 pub(crate) mod in_load {
     pub use crate::load::KeyDistribution as Keys;
+    pub use crate::load::random_clients_and_rate as clients_and_rate;
 }
 
 /// Old names of items in `crate::objects`.
@@ -29,12 +31,13 @@ pub(crate) mod in_objects {
 
 /// Old names of items in `crate::op`.
 pub(crate) mod in_op {
+    pub use crate::op::PlannedOp as Planned;
     pub use crate::op::{generate_scripts as deal, read_all_keys as reads_of_all};
 }
 
 /// Old names of items in `crate::promise`.
 pub(crate) mod in_promise {
-    pub use crate::promise::ConsistencyGuarantee as Promise;
+    pub use crate::guarantee::ConsistencyGuarantee as Promise;
 }
 
 /// Old names of items in `crate::read_write`.

@@ -6,10 +6,10 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::counter::Counter;
+use netsplit_checker::objects::counter::Counter;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::{WriteResult, code};
+use netsplit_runtime::clients::shortener::{WriteResult, short_code};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::{Level, Offer};
@@ -19,7 +19,7 @@ use rand_chacha::ChaCha8Rng;
 use crate::op::{DEFAULT_ROTATION, generate_scripts, generate_scripts_with_bursts, read_all_keys};
 use crate::ping::u64_to_value;
 use crate::retarget::{initial_url, setup};
-use crate::{ConsistencyGuarantee, Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `counter` workload, which follows links and reads their click counts.
 pub const COUNTER: Workload = Workload {
@@ -39,23 +39,23 @@ pub const COUNTER_RETARGET: Workload = Workload {
     name: "counter-retarget",
     about: "like `counter`, with concurrent link updates and occasional bursts of requests",
     needs: &[Offer::Links, Offer::Count, Offer::Retarget],
-    generate: generate_mixed,
+    generate: generate_with_retargets,
     ..COUNTER
 };
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
     generate_scripts(rng, shape, |rng| {
-        let key = code(&initial_url(DEFAULT_ROTATION.next_key(rng, op_count)));
+        let key = short_code(&initial_url(DEFAULT_ROTATION.next_key(rng, op_count)));
         op_count += 1;
         Op::on(&key, if rng.random_range(0..100) < 60 { "increment" } else { "read" }, &[])
     })
 }
 
-fn generate_mixed(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate_with_retargets(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
     generate_scripts_with_bursts(rng, shape, |rng| {
-        let key = code(&initial_url(DEFAULT_ROTATION.next_key(rng, op_count)));
+        let key = short_code(&initial_url(DEFAULT_ROTATION.next_key(rng, op_count)));
         op_count += 1;
         match rng.random_range(0..100) {
             0..55 => Op::on(&key, "increment", &[]),
@@ -67,9 +67,9 @@ fn generate_mixed(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
 
 /// Returns the counter checker. If the consistency model allows stale reads, a count may lag but must never exceed the
 /// number of attempted increments. After the quiet period, the count must be exact.
-fn checkers(promise: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
-    let may_lag = !matches!(promise.level, Level::Linearizable | Level::Serializable);
-    vec![Box::new(Counter { initial: 0, settled_from: Some(promise.settled_from), may_lag })]
+fn checkers(guarantee: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
+    let may_lag = !matches!(guarantee.level, Level::Linearizable | Level::Serializable);
+    vec![Box::new(Counter { initial: 0, settled_from: Some(guarantee.settled_from), may_lag })]
 }
 
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
@@ -81,7 +81,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                 // A request for a missing link is not counted.
                 None => Err(CallError::Refused("the link does not exist".into())),
             },
-            "read" => u64_to_value(client.redirects(node, op.key()).await?),
+            "read" => u64_to_value(client.redirect_count(node, op.key()).await?),
             "write" => match client.retarget(node, op.key(), op.arg(0)).await? {
                 WriteResult::Done => Ok(op.value()),
                 refusal => Err(CallError::Refused(format!("{refusal:?}"))),
@@ -90,7 +90,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                 WriteResult::Done => Ok(op.value()),
                 refusal => Err(CallError::Refused(format!("{refusal:?}"))),
             },
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::leader::Leader;
+use netsplit_checker::objects::leader::Leader;
 use netsplit_checker::{Checker, Value};
-use netsplit_runtime::clients::leader::act;
+use netsplit_runtime::clients::leader::run_job;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -37,10 +37,10 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
     async move {
         match op.f.as_str() {
             "act" => {
-                let act = act(client, node).await?;
-                Ok(Value::list([u64_to_value(act.token)?, u64_to_value(act.number)?, Value::text(act.by)]))
+                let action = run_job(client, node).await?;
+                Ok(Value::list([u64_to_value(action.token)?, u64_to_value(action.number)?, Value::text(action.by)]))
             }
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()

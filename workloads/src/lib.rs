@@ -7,11 +7,11 @@
 //!
 //! | Item | Purpose |
 //! |---|---|
-//! | [`Workload`], [`Shape`] | Describe a workload and the size of a run. |
+//! | [`Workload`], [`WorkloadShape`] | Describe a workload and the size of a run. |
 //! | [`op`] | Defines operations and client scripts. |
 //! | [`load`] | Varies the number of clients, the request rate and the keys by seed. |
 //! | [`client`] | Sends an operation to a node. |
-//! | [`promise`] | Defines the consistency model that a history is checked against. |
+//! | [`guarantee`] | Defines the consistency model that a history is checked against. |
 //! | [`outcome()`] | Converts the result of a call to an outcome in the history. |
 //!
 //! The modules [`read_write`], [`objects`], [`mutex`] and [`queue`] build workloads for a client that you provide. The
@@ -48,6 +48,7 @@ mod compat;
 pub mod counter;
 #[doc(hidden)]
 pub mod crowd;
+pub mod guarantee;
 #[doc(hidden)]
 pub mod job;
 #[doc(hidden)]
@@ -67,7 +68,6 @@ pub mod op;
 pub mod ping;
 #[doc(hidden)]
 pub mod presence;
-pub mod promise;
 pub mod queue;
 pub mod read_write;
 #[doc(hidden)]
@@ -97,12 +97,12 @@ use rand_chacha::ChaCha8Rng;
 #[doc(hidden)]
 pub use crate::compat::in_root::*;
 pub use client::{Client, Invocation, over_http};
-pub use op::{Op, Planned, Script};
-pub use promise::ConsistencyGuarantee;
+pub use guarantee::ConsistencyGuarantee;
+pub use op::{Op, PlannedOp, Script};
 
 /// The size of the run that a workload generates operations for.
 #[derive(Clone, Debug)]
-pub struct Shape {
+pub struct WorkloadShape {
     /// The names of the nodes.
     pub nodes: Vec<String>,
     /// The number of clients.
@@ -140,7 +140,7 @@ pub struct Workload {
     /// The features that a system must support to run this workload.
     pub needs: &'static [Offer],
     /// Generates every client's script before the run starts.
-    pub generate: fn(&mut ChaCha8Rng, &Shape) -> Vec<Script>,
+    pub generate: fn(&mut ChaCha8Rng, &WorkloadShape) -> Vec<Script>,
     /// Returns the operations that must be acknowledged before the main phase and its faults begin.
     pub setup: fn(&[Script]) -> Vec<Op>,
     /// Returns the final reads, which are sent to every node after all faults have healed.

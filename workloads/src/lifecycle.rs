@@ -10,7 +10,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{KeyRotation, generate_scripts, read_all_keys};
 use crate::register::invoke;
-use crate::{Op, Script, Shape, Workload, over_http};
+use crate::{Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `lifecycle` workload, which repeatedly claims and deletes aliases.
 pub const LIFECYCLE: Workload = Workload {
@@ -21,14 +21,14 @@ pub const LIFECYCLE: Workload = Workload {
     setup: |_| Vec::new(),
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| promise.register_checkers(models::register::register()),
+    checkers: |guarantee| guarantee.register_checkers(models::register::register()),
     pure: |op| op.f == "read",
 };
 
 /// Each alias gets only a few operations, so that the final reads observe the last operations of many aliases.
 const ALIAS_ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 20 };
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
     generate_scripts(rng, shape, |rng| {
         let alias = format!("l{}", ALIAS_ROTATION.next_key(rng, op_count));

@@ -47,22 +47,27 @@ impl KeyDistribution {
     pub fn randomized(self, rng: &mut ChaCha8Rng) -> KeyDistribution {
         let hot_percent = choose_from(rng, &[0, 0, 25, 50]);
         if self.steps == 1 {
-            let in_use = choose_from(rng, &[1, 3, 3, 6]);
+            let active_keys = choose_from(rng, &[1, 3, 3, 6]);
             return KeyDistribution {
-                in_use,
-                lifetime: in_use * choose_from(rng, &[10, 20, 40]),
+                in_use: active_keys,
+                lifetime: active_keys * choose_from(rng, &[10, 20, 40]),
                 hot_percent,
                 steps: 1,
             };
         }
-        let (in_use, lifetime) = (choose_from(rng, &[3, 5, 8]), choose_from(rng, &[6, 12, 12, 80]));
-        KeyDistribution { in_use, lifetime, hot_percent, steps: choose_from(rng, &[2, 4, 6, 8]) }
+        let (active_keys, lifetime_ops) = (choose_from(rng, &[3, 5, 8]), choose_from(rng, &[6, 12, 12, 80]));
+        KeyDistribution {
+            in_use: active_keys,
+            lifetime: lifetime_ops,
+            hot_percent,
+            steps: choose_from(rng, &[2, 4, 6, 8]),
+        }
     }
 
-    /// Returns a uniform distribution over `in_use` keys that are never replaced.
+    /// Returns a uniform distribution over `active_keys` keys that are never replaced.
     #[must_use]
-    pub fn with_fixed_keys(self, in_use: usize) -> KeyDistribution {
-        KeyDistribution { in_use, lifetime: usize::MAX, hot_percent: 0, ..self }
+    pub fn with_fixed_keys(self, active_keys: usize) -> KeyDistribution {
+        KeyDistribution { in_use: active_keys, lifetime: usize::MAX, hot_percent: 0, ..self }
     }
 
     /// Chooses the index of the next key, given the number of operations generated so far.
@@ -91,9 +96,9 @@ impl fmt::Display for KeyDistribution {
             1 => f.write_str("operations")?,
             _ => write!(f, "transactions of up to {steps} steps")?,
         }
-        let hot = hot_percent as usize;
-        if hot > 0 && in_use > 1 {
-            write!(f, ", {} % on one key", hot + (100 - hot) / in_use)?;
+        let hot_percentage = hot_percent as usize;
+        if hot_percentage > 0 && in_use > 1 {
+            write!(f, ", {} % on one key", hot_percentage + (100 - hot_percentage) / in_use)?;
         }
         Ok(())
     }
@@ -101,9 +106,10 @@ impl fmt::Display for KeyDistribution {
 
 /// Chooses a random client count and a total rate in operations per second. The rate is between one seventh of the
 /// default rate and twice the default rate.
-pub fn clients_and_rate(rng: &mut ChaCha8Rng, default_rate: u32) -> (usize, u32) {
-    let (clients, sevenths) = choose_from(rng, &[(2, 1), (3, 2), (5, 2), (5, 4), (10, 4), (10, 7), (20, 7), (20, 14)]);
-    (clients, default_rate.saturating_mul(sevenths).div_ceil(7))
+pub fn random_clients_and_rate(rng: &mut ChaCha8Rng, default_rate: u32) -> (usize, u32) {
+    let (client_count, rate_in_sevenths) =
+        choose_from(rng, &[(2, 1), (3, 2), (5, 2), (5, 4), (10, 4), (10, 7), (20, 7), (20, 14)]);
+    (client_count, default_rate.saturating_mul(rate_in_sevenths).div_ceil(7))
 }
 
 fn choose_from<T: Copy>(rng: &mut ChaCha8Rng, choices: &[T]) -> T {
@@ -118,19 +124,19 @@ mod tests {
 
     #[test]
     fn key_usage_matches_the_description() {
-        let (keys, rng) =
+        let (distribution, rng) =
             (KeyDistribution { in_use: 5, lifetime: 12, hot_percent: 50, steps: 6 }, &mut ChaCha8Rng::seed_from_u64(1));
-        assert_eq!(keys.to_string(), "5 new keys every 12 transactions of up to 6 steps, 60 % on one key");
-        let key_indices: Vec<usize> = (0..6000).map(|op_count| keys.next_key(rng, op_count)).collect();
+        assert_eq!(distribution.to_string(), "5 new keys every 12 transactions of up to 6 steps, 60 % on one key");
+        let key_indices: Vec<usize> = (0..6000).map(|op_count| distribution.next_key(rng, op_count)).collect();
         assert!(
             key_indices
                 .chunks(12)
                 .enumerate()
-                .all(|(round, round_keys)| round_keys.iter().all(|number| number / 5 == round))
+                .all(|(round, round_keys)| round_keys.iter().all(|key_index| key_index / 5 == round))
         );
-        let hot_key_count = key_indices.iter().filter(|number| *number % 5 == 0).count();
+        let hot_key_count = key_indices.iter().filter(|key_index| *key_index % 5 == 0).count();
         assert!((3450..3750).contains(&hot_key_count), "{hot_key_count}");
-        assert_eq!(keys.with_fixed_keys(2).to_string(), "2 keys for all transactions of up to 6 steps");
-        assert_eq!((0..6000).map(|op_count| keys.with_fixed_keys(2).next_key(rng, op_count)).max(), Some(1));
+        assert_eq!(distribution.with_fixed_keys(2).to_string(), "2 keys for all transactions of up to 6 steps");
+        assert_eq!((0..6000).map(|op_count| distribution.with_fixed_keys(2).next_key(rng, op_count)).max(), Some(1));
     }
 }

@@ -11,11 +11,11 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::fencing::Fencing;
 use netsplit_checker::models::fenced_mutex::FencedMutexSpec;
+use netsplit_checker::objects::fencing::Fencing;
 use netsplit_checker::{Checker, Linearizable, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::{FencedWriteResult, Lock, WriteResult, code};
+use netsplit_runtime::clients::shortener::{FencedWriteResult, LockResult, WriteResult, short_code};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -24,7 +24,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, generate_scripts_with_bursts, keys, read_all_keys};
 use crate::ping::u64_to_value;
-use crate::{Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `lock` workload, which checks mutual exclusion and fencing.
 pub const LOCK: Workload = Workload {
@@ -46,7 +46,7 @@ pub const LOCK_DELETE: Workload = Workload {
     name: "lock-delete",
     about: "like `lock`, but the guarded links are also deleted, recreated and updated without a token",
     needs: &[Offer::Links, Offer::Locks, Offer::Retarget, Offer::Delete],
-    generate: generate_mixed,
+    generate: generate_with_deletes,
     ..LOCK
 };
 
@@ -60,16 +60,17 @@ const MIXED_LOCK_SEQUENCES: [&[&str]; 4] = [
     &["acquire", "write", "retarget", "write", "release", "write"],
 ];
 
-/// The number of locks in use at a time, followed by how long each set of locks stays in use.
+/// The number of locks in use at a time.
 const ACTIVE_LOCKS: u64 = 3;
+/// How long each set of locks stays in use.
 const LOCK_LIFETIME_MS: u64 = 4000;
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let scripts = generate_scripts(rng, shape, |_| Op::on("", "", &[]));
     assign_lock_sequences(rng, scripts, |_| LOCK_SEQUENCE)
 }
 
-fn generate_mixed(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate_with_deletes(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let scripts = generate_scripts_with_bursts(rng, shape, |_| Op::on("", "", &[]));
     assign_lock_sequences(rng, scripts, |rng| MIXED_LOCK_SEQUENCES[rng.random_range(0..MIXED_LOCK_SEQUENCES.len())])
 }
@@ -82,23 +83,23 @@ fn assign_lock_sequences(
 ) -> Vec<Script> {
     let mut write_count = 0;
     for script in &mut scripts {
-        let (mut lock, mut sequence) = (String::new(), [].iter());
-        for planned in script {
+        let (mut lock_name, mut sequence) = (String::new(), [].iter());
+        for planned_op in script {
             let op_name = sequence.next().unwrap_or_else(|| {
                 sequence = next_sequence(rng).iter();
                 sequence.next().expect("there is something to do")
             });
             if *op_name == "acquire" {
-                let round = planned.at_ms / LOCK_LIFETIME_MS;
-                lock = format!("l{}", round * ACTIVE_LOCKS + rng.random_range(0..ACTIVE_LOCKS));
+                let round = planned_op.at_ms / LOCK_LIFETIME_MS;
+                lock_name = format!("l{}", round * ACTIVE_LOCKS + rng.random_range(0..ACTIVE_LOCKS));
             }
-            planned.op = match *op_name {
+            planned_op.op = match *op_name {
                 "write" | "retarget" => {
                     write_count += 1;
-                    Op::on(&lock, op_name, &[&format!("https://example.com/{lock}/{write_count}")])
+                    Op::on(&lock_name, op_name, &[&format!("https://example.com/{lock_name}/{write_count}")])
                 }
-                "create" => Op::on(&lock, op_name, &[&initial_url(&lock)]),
-                _ => Op::on(&lock, op_name, &[]),
+                "create" => Op::on(&lock_name, op_name, &[&initial_url(&lock_name)]),
+                _ => Op::on(&lock_name, op_name, &[]),
             };
         }
     }
@@ -106,17 +107,17 @@ fn assign_lock_sequences(
 }
 
 /// Returns the initial URL of the link that a lock guards.
-fn initial_url(lock: &str) -> String {
-    format!("https://example.com/{lock}")
+fn initial_url(lock_name: &str) -> String {
+    format!("https://example.com/{lock_name}")
 }
 
-fn guarded_link_code(lock: &str) -> String {
-    code(&initial_url(lock))
+fn guarded_link_code(lock_name: &str) -> String {
+    short_code(&initial_url(lock_name))
 }
 
 /// Returns the operations that create the guarded links.
 fn setup(scripts: &[Script]) -> Vec<Op> {
-    keys(scripts).iter().map(|lock| Op::on(lock, "create", &[&initial_url(lock)])).collect()
+    keys(scripts).iter().map(|lock_name| Op::on(lock_name, "create", &[&initial_url(lock_name)])).collect()
 }
 
 /// Performs an operation. If its outcome is unknown, the logical process ends, so its tokens are discarded.
@@ -134,32 +135,34 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
 async fn send_request(client: &mut Client, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
     let saved_token = client.notes.get(op.key()).copied();
     let saved_token = saved_token.ok_or_else(|| CallError::NotSent("this process never held the lock".into()));
-    let mut links = LinkClient::new(client);
+    let mut link_client = LinkClient::new(client);
     match op.f.as_str() {
-        "acquire" => match links.lock(node, op.key()).await? {
-            Lock::Granted(token) => {
+        "acquire" => match link_client.lock(node, op.key()).await? {
+            LockResult::Granted(token) => {
                 client.notes.insert(op.key().to_owned(), token);
                 u64_to_value(token)
             }
-            Lock::Held => Ok(Value::refused(Value::Nil)),
+            LockResult::Held => Ok(Value::refused(Value::Nil)),
         },
-        "release" => match links.unlock(node, op.key(), saved_token?).await? {
+        "release" => match link_client.unlock(node, op.key(), saved_token?).await? {
             WriteResult::Done => Ok(Value::Nil),
             WriteResult::Absent | WriteResult::Refused(None) => Ok(Value::refused(Value::Nil)),
             WriteResult::Refused(Some(holder)) => Ok(Value::refused(Value::text(holder))),
         },
-        "write" => match links.retarget_fenced(node, &guarded_link_code(op.key()), saved_token?, op.arg(0)).await? {
-            FencedWriteResult::Done => Ok(op.value()),
-            FencedWriteResult::Stale(newest_token) => Ok(Value::refused(u64_to_value(newest_token)?)),
-            FencedWriteResult::Absent => Err(CallError::Refused("the link does not exist".into())),
-        },
-        "read" => {
-            Ok(links.follow(node, &guarded_link_code(op.key())).await?.as_deref().map_or(Value::Nil, Value::from))
+        "write" => {
+            match link_client.retarget_fenced(node, &guarded_link_code(op.key()), saved_token?, op.arg(0)).await? {
+                FencedWriteResult::Done => Ok(op.value()),
+                FencedWriteResult::Stale(newest_token) => Ok(Value::refused(u64_to_value(newest_token)?)),
+                FencedWriteResult::Absent => Err(CallError::Refused("the link does not exist".into())),
+            }
         }
-        "create" => require_success(&links.create(node, op.arg(0)).await?, op),
-        "delete" => require_success(&links.delete(node, &guarded_link_code(op.key())).await?, op),
-        "retarget" => require_success(&links.retarget(node, &guarded_link_code(op.key()), op.arg(0)).await?, op),
-        other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+        "read" => {
+            Ok(link_client.follow(node, &guarded_link_code(op.key())).await?.as_deref().map_or(Value::Nil, Value::from))
+        }
+        "create" => require_success(&link_client.create(node, op.arg(0)).await?, op),
+        "delete" => require_success(&link_client.delete(node, &guarded_link_code(op.key())).await?, op),
+        "retarget" => require_success(&link_client.retarget(node, &guarded_link_code(op.key()), op.arg(0)).await?, op),
+        unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
     }
 }
 

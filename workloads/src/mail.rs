@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::mailbox::Mailbox;
+use netsplit_checker::objects::mailbox::Mailbox;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::mailbox::{list_received, send};
 use netsplit_runtime::net::call::CallError;
@@ -15,7 +15,7 @@ use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::generate_scripts;
-use crate::{Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `mail` workload, which checks the order of messages between nodes.
 pub const MAIL: Workload = Workload {
@@ -32,7 +32,7 @@ pub const MAIL: Workload = Workload {
 };
 
 /// Generates sends and reads. The key of a send is the receiving node.
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut send_count = 0;
     generate_scripts(rng, shape, |rng| {
         if rng.random_range(0..100) < 10 {
@@ -54,7 +54,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                     messages.map(|message| Value::list([Value::text(message.from), Value::text(message.text)])),
                 ))
             }
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()

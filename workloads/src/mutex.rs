@@ -13,7 +13,7 @@ use netsplit_runtime::system::Offer;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{DEFAULT_ROTATION, generate_scripts};
-use crate::{Client, Op, Planned, Script, Shape, Workload};
+use crate::{Client, Op, PlannedOp, Script, Workload, WorkloadShape};
 
 /// The operations that this workload requires: `acquire` and `release` on a key. Both carry the same number, which is
 /// unique to the holder.
@@ -35,17 +35,17 @@ pub const fn mutex(client: fn(Net, Duration) -> Box<dyn Client>) -> Workload {
     }
 }
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
-    let acquisitions = generate_scripts(rng, &Shape { rate: shape.rate.div_ceil(2), ..shape.clone() }, |rng| {
+    let acquisitions = generate_scripts(rng, &WorkloadShape { rate: shape.rate.div_ceil(2), ..shape.clone() }, |rng| {
         let key = format!("l{}", DEFAULT_ROTATION.next_key(rng, op_count));
         op_count += 1;
         Op { key: Some(key), ..Op::new("acquire", [op_count]) }
     });
-    let with_release = |acquire: Planned| {
-        let mut release = acquire.clone();
-        release.op.f = "release".into();
-        [acquire, release]
+    let with_release = |acquire_op: PlannedOp| {
+        let mut release_op = acquire_op.clone();
+        release_op.op.f = "release".into();
+        [acquire_op, release_op]
     };
     acquisitions.into_iter().map(|script| script.into_iter().flat_map(with_release).collect()).collect()
 }
@@ -69,54 +69,56 @@ impl Checker for MutualExclusion {
     fn check(&self, history: &History) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
         let locks = acquisitions_by_lock(&operations);
-        let pairs = || locks.iter().flat_map(|(key, holds)| holds.windows(2).map(move |pair| (*key, pair)));
-        if !pairs().any(|(_, pair)| pair[0].released_at.is_some()) {
+        let consecutive_pairs =
+            || locks.iter().flat_map(|(key, acquisitions)| acquisitions.windows(2).map(move |pair| (*key, pair)));
+        if !consecutive_pairs().any(|(_, pair)| pair[0].released_at.is_some()) {
             return Verdict::vacuous("no lock was acquired a second time");
         }
         let violations: Vec<Evidence> =
-            pairs().filter_map(|(key, pair)| find_overlap(key, &pair[0], &pair[1])).collect();
+            consecutive_pairs().filter_map(|(key, pair)| find_overlap(key, &pair[0], &pair[1])).collect();
         if violations.is_empty() { Verdict::VALID } else { Verdict::Invalid(violations) }
     }
 }
 
 /// Returns the acquisitions of each lock, in the order in which they were granted.
 fn acquisitions_by_lock<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value, Vec<Acquisition>> {
-    let operations_named = |f| operations.iter().filter(move |operation| operation.f() == f);
-    let releases: BTreeMap<_, _> =
+    let operations_named = |op_name| operations.iter().filter(move |operation| operation.f() == op_name);
+    let release_indexes: BTreeMap<_, _> =
         operations_named("release").map(|operation| (&operation.invocation.value, operation.index())).collect();
     let mut locks: BTreeMap<_, Vec<Acquisition>> = BTreeMap::new();
     for acquire in operations_named("acquire") {
         if let (Outcome::Ok(_), Some(completion)) = (acquire.outcome(), acquire.completion) {
-            let release = releases.get(&acquire.invocation.value).copied();
-            let hold = Acquisition { invoked_at: acquire.index(), granted_at: completion.index, released_at: release };
-            locks.entry(&acquire.invocation.key).or_default().push(hold);
+            let release_index = release_indexes.get(&acquire.invocation.value).copied();
+            let acquisition =
+                Acquisition { invoked_at: acquire.index(), granted_at: completion.index, released_at: release_index };
+            locks.entry(&acquire.invocation.key).or_default().push(acquisition);
         }
     }
-    for holds in locks.values_mut() {
-        holds.sort_by_key(|hold| hold.granted_at);
+    for acquisitions in locks.values_mut() {
+        acquisitions.sort_by_key(|acquisition| acquisition.granted_at);
     }
     locks
 }
 
 /// Returns evidence of a violation if `second` was granted before the holder of `first` invoked its release.
 fn find_overlap(key: &Value, first: &Acquisition, second: &Acquisition) -> Option<Evidence> {
-    let release = first.released_at.filter(|release| second.granted_at < *release)?;
+    let release_index = first.released_at.filter(|release_index| second.granted_at < *release_index)?;
     let (first, second) = (first.invoked_at, second.invoked_at);
     Some(Evidence {
         anomaly: "two-holders".into(),
         summary: format!(
             "Acquire #{first} obtained lock {key}. Acquire #{second} obtained the same lock while the first client \
-             still held it. The first client started its release #{release} only afterward"
+             still held it. The first client started its release #{release_index} only afterward"
         ),
         steps: vec![
             format!("#{first} acquired the lock"),
             format!("#{second} also acquired the lock"),
-            format!("#{release}, which releases the lock acquired in #{first}, started only afterward"),
+            format!("#{release_index}, which releases the lock acquired in #{first}, started only afterward"),
         ],
-        operations: vec![first.min(second), first.max(second), release],
+        operations: vec![first.min(second), first.max(second), release_index],
         culprit: Some(second),
         key: key.to_string(),
         ..Evidence::default()

@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::eventual::Eventual;
-use netsplit_checker::objects::kept_names::KeptNames;
-use netsplit_checker::single_holder::SingleHolder;
+use netsplit_checker::objects::name_retention::NameRetention;
+use netsplit_checker::objects::single_holder::SingleHolder;
+use netsplit_checker::registers::eventual::Eventual;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::registry::{call, register};
 use netsplit_runtime::net::call::CallError;
@@ -17,7 +17,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, read_all_keys};
 use crate::presence::FATAL_EVENTS;
-use crate::{ConsistencyGuarantee, Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `names` workload, which checks that each global name has one holder.
 pub const NAMES: Workload = Workload {
@@ -38,7 +38,7 @@ const ACTIVE_NAMES: usize = 5;
 /// The number of operations on a name before it is replaced. This is enough to span several faults.
 const OPERATIONS_PER_NAME: usize = 100;
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
     generate_scripts(rng, shape, |rng| {
         let round = op_count / (ACTIVE_NAMES * OPERATIONS_PER_NAME);
@@ -54,9 +54,9 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
 
 /// Returns the checkers. In a linearizable system, a name must never have two holders. Otherwise, all nodes must agree
 /// on one holder after the quiet period. In both cases, a live process must not lose its name.
-fn checkers(promise: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
-    let retention_checker = |settled_from| Box::new(KeptNames { deadly: FATAL_EVENTS, settled_from });
-    let ConsistencyGuarantee { level, settled_from } = promise;
+fn checkers(guarantee: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
+    let retention_checker = |settled_from| Box::new(NameRetention { deadly: FATAL_EVENTS, settled_from });
+    let ConsistencyGuarantee { level, settled_from } = guarantee;
     match level {
         Level::Linearizable => vec![Box::new(SingleHolder { deadly: FATAL_EVENTS }), retention_checker(None)],
         // A process dies with its node, which frees its name.
@@ -78,7 +78,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                 Ok(if holder == op.arg(0) { holder_value } else { Value::refused(holder_value) })
             }
             "read" => Ok(call(client, node, op.key()).await?.as_deref().map_or(Value::Nil, Value::from)),
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()

@@ -21,7 +21,7 @@ use crate::op::{generate_scripts, read_all_keys};
 use crate::read_write::read_write;
 use crate::set::SET;
 use crate::transaction::{TXN, step};
-use crate::{Client, Op, Script, Shape, Workload};
+use crate::{Client, Op, Script, Workload, WorkloadShape};
 
 /// The operations that [`set`] requires. `add` inserts a number, and `read` returns a list of the set's elements. The
 /// arguments of `read` are all the numbers that the plan adds.
@@ -60,7 +60,7 @@ pub const fn set(client: ClientFactory) -> Workload {
                 Op::new("add", [add_count])
             })
         },
-        finale: |scripts| vec![Op::new("read", arguments(scripts).cloned())],
+        finale: |scripts| vec![Op::new("read", all_arguments(scripts).cloned())],
         client,
         ..SET
     }
@@ -95,15 +95,19 @@ pub const fn lists(client: ClientFactory) -> Workload {
 }
 
 /// Generates the operations of [`counter`] with the given key distribution.
-pub fn generate_increments(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistribution) -> Vec<Script> {
-    generate_keyed_ops(rng, shape, keys, |rng, key, _| {
+pub fn generate_increments(
+    rng: &mut ChaCha8Rng,
+    shape: &WorkloadShape,
+    key_distribution: KeyDistribution,
+) -> Vec<Script> {
+    generate_keyed_ops(rng, shape, key_distribution, |rng, key, _| {
         Op::on(key, if rng.random_range(0..100) < 60 { "increment" } else { "read" }, &[])
     })
 }
 
 /// Generates the operations of [`lists`] with the given key distribution.
-pub fn generate_appends(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistribution) -> Vec<Script> {
-    generate_keyed_ops(rng, shape, keys, |rng, key, new_value| {
+pub fn generate_appends(rng: &mut ChaCha8Rng, shape: &WorkloadShape, key_distribution: KeyDistribution) -> Vec<Script> {
+    generate_keyed_ops(rng, shape, key_distribution, |rng, key, new_value| {
         let step = if rng.random() { step("append", key, new_value) } else { step("r", key, Json::Null) };
         Op::new(TXN, [step])
     })
@@ -112,13 +116,13 @@ pub fn generate_appends(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistributi
 /// Generates operations on rotating keys. `make_op` builds each operation from a key and a unique number.
 fn generate_keyed_ops(
     rng: &mut ChaCha8Rng,
-    shape: &Shape,
-    keys: KeyDistribution,
+    shape: &WorkloadShape,
+    key_distribution: KeyDistribution,
     mut make_op: impl FnMut(&mut ChaCha8Rng, &str, usize) -> Op,
 ) -> Vec<Script> {
     let mut op_count = 0;
     generate_scripts(rng, shape, |rng| {
-        let key = format!("k{}", keys.next_key(rng, op_count));
+        let key = format!("k{}", key_distribution.next_key(rng, op_count));
         op_count += 1;
         make_op(rng, &key, op_count)
     })
@@ -126,31 +130,31 @@ fn generate_keyed_ops(
 
 /// Generates the operations of [`registers_with_cas`] with the given key distribution. Each compare-and-set expects the
 /// value of the previous write in planned order.
-pub fn generate_cas_ops(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistribution) -> Vec<Script> {
-    let mut last_written: BTreeMap<String, usize> = BTreeMap::new();
-    generate_keyed_ops(rng, shape, keys, |rng, key, new_value| {
+pub fn generate_cas_ops(rng: &mut ChaCha8Rng, shape: &WorkloadShape, key_distribution: KeyDistribution) -> Vec<Script> {
+    let mut last_written_values: BTreeMap<String, usize> = BTreeMap::new();
+    generate_keyed_ops(rng, shape, key_distribution, |rng, key, new_value| {
         let with_key = |op: Op| Op { key: Some(key.to_owned()), ..op };
-        let percentile = rng.random_range(0..100);
-        if percentile < 50 {
+        let random_percent = rng.random_range(0..100);
+        if random_percent < 50 {
             return with_key(Op::on(key, "read", &[]));
         }
-        match last_written.insert(key.to_owned(), new_value) {
-            Some(old_value) if percentile < 70 => with_key(Op::new("cas", [old_value, new_value])),
+        match last_written_values.insert(key.to_owned(), new_value) {
+            Some(old_value) if random_percent < 70 => with_key(Op::new("cas", [old_value, new_value])),
             _ => with_key(Op::new("write", [new_value])),
         }
     })
 }
 
-fn arguments(scripts: &[Script]) -> impl Iterator<Item = &Json> {
-    scripts.iter().flatten().flat_map(|planned| &planned.op.args)
+fn all_arguments(scripts: &[Script]) -> impl Iterator<Item = &Json> {
+    scripts.iter().flatten().flat_map(|planned_op| &planned_op.op.args)
 }
 
 /// Returns a single-read transaction for each list.
 fn read_all_lists(scripts: &[Script]) -> Vec<Op> {
-    let mut lists: Vec<&str> = arguments(scripts).filter_map(|step| step[1].as_str()).collect();
-    lists.sort_unstable();
-    lists.dedup();
-    lists.into_iter().map(|list| Op::new(TXN, [step("r", list, Json::Null)])).collect()
+    let mut list_keys: Vec<&str> = all_arguments(scripts).filter_map(|step| step[1].as_str()).collect();
+    list_keys.sort_unstable();
+    list_keys.dedup();
+    list_keys.into_iter().map(|list| Op::new(TXN, [step("r", list, Json::Null)])).collect()
 }
 
 #[cfg(test)]
@@ -161,26 +165,29 @@ mod tests {
 
     use super::*;
 
-    fn operations(workload: &Workload) -> Vec<Op> {
-        let shape = Shape { nodes: vec!["n1".to_owned()], clients: 1, length: Duration::from_secs(10), rate: 50 };
+    fn generate_operations(workload: &Workload) -> Vec<Op> {
+        let shape =
+            WorkloadShape { nodes: vec!["n1".to_owned()], clients: 1, length: Duration::from_secs(10), rate: 50 };
         let scripts = (workload.generate)(&mut ChaCha8Rng::seed_from_u64(1), &shape);
         assert!(!(workload.finale)(&scripts).is_empty());
-        scripts.into_iter().flatten().map(|planned| planned.op).collect()
+        scripts.into_iter().flatten().map(|planned_op| planned_op.op).collect()
     }
 
-    fn no_client(_: Net, _: Duration) -> Box<dyn Client> {
+    fn unused_client_factory(_: Net, _: Duration) -> Box<dyn Client> {
         unreachable!("this test does not run the client")
     }
 
     #[test]
     fn written_values_are_unique() {
-        for workload in [registers_with_cas(no_client), set(no_client), lists(no_client)] {
-            let operations = operations(&workload);
+        for workload in
+            [registers_with_cas(unused_client_factory), set(unused_client_factory), lists(unused_client_factory)]
+        {
+            let operations = generate_operations(&workload);
             let written_values: Vec<i64> =
                 operations.iter().filter(|op| !(workload.pure)(op)).filter_map(written_value).collect();
-            let distinct: BTreeSet<&i64> = written_values.iter().collect();
+            let distinct_values: BTreeSet<&i64> = written_values.iter().collect();
             assert!(
-                written_values.len() > 100 && distinct.len() == written_values.len(),
+                written_values.len() > 100 && distinct_values.len() == written_values.len(),
                 "{}: {written_values:?}",
                 workload.name
             );
@@ -194,10 +201,12 @@ mod tests {
 
     #[test]
     fn cas_expects_the_previous_write() {
-        let mut last_written = BTreeMap::new();
+        let mut last_written_values = BTreeMap::new();
         let mut cas_count = 0;
-        for op in operations(&registers_with_cas(no_client)).into_iter().filter(|op| op.f != "read") {
-            let previous_value = last_written.insert(op.key.clone(), written_value(&op));
+        for op in
+            generate_operations(&registers_with_cas(unused_client_factory)).into_iter().filter(|op| op.f != "read")
+        {
+            let previous_value = last_written_values.insert(op.key.clone(), written_value(&op));
             if op.f == "cas" {
                 cas_count += 1;
                 assert_eq!(previous_value, Some(op.number(0)));

@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use netsplit_checker::Value;
-use netsplit_runtime::clients::shortener::code;
+use netsplit_runtime::clients::shortener::short_code;
 use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use crate::Shape;
+use crate::WorkloadShape;
 #[doc(hidden)]
 pub use crate::compat::in_op::*;
 use crate::transaction::TXN;
@@ -31,13 +31,13 @@ pub struct Op {
 
 impl Op {
     /// Creates an operation on `key` with string arguments.
-    pub fn on(key: &str, f: &str, args: &[&str]) -> Op {
-        Op { key: Some(key.into()), ..Op::new(f, args.iter().copied()) }
+    pub fn on(key: &str, op_name: &str, args: &[&str]) -> Op {
+        Op { key: Some(key.into()), ..Op::new(op_name, args.iter().copied()) }
     }
 
     /// Creates an operation without a key. Either the system is a single object, or the arguments identify the object.
-    pub fn new<A: Into<Json>>(f: &str, args: impl IntoIterator<Item = A>) -> Op {
-        Op { f: f.into(), key: None, args: args.into_iter().map(Into::into).collect() }
+    pub fn new<A: Into<Json>>(op_name: &str, args: impl IntoIterator<Item = A>) -> Op {
+        Op { f: op_name.into(), key: None, args: args.into_iter().map(Into::into).collect() }
     }
 
     /// Returns the key as a history value.
@@ -60,12 +60,12 @@ impl Op {
         self.key.as_deref().unwrap_or_default()
     }
 
-    /// Returns the string argument at index `index`, or an empty string if there is none.
+    /// Returns the string argument at `index`, or an empty string if there is none.
     pub fn arg(&self, index: usize) -> &str {
         self.args.get(index).and_then(Json::as_str).unwrap_or_default()
     }
 
-    /// Returns the integer argument at index `index`, if there is one.
+    /// Returns the integer argument at `index`, if there is one.
     pub fn number(&self, index: usize) -> Option<i64> {
         self.args.get(index)?.as_i64()
     }
@@ -80,8 +80,8 @@ impl Op {
 pub(crate) fn json_to_value(arg: &Json) -> Value {
     match arg {
         Json::Null => Value::Nil,
-        Json::Bool(b) => Value::Bool(*b),
-        Json::Number(n) => n.as_i64().map_or_else(|| Value::Number(n.to_string().into()), Value::Int),
+        Json::Bool(flag) => Value::Bool(*flag),
+        Json::Number(number) => number.as_i64().map_or_else(|| Value::Number(number.to_string().into()), Value::Int),
         Json::String(text) => Value::from(text.as_str()),
         Json::Array(items) => Value::list(items.iter().map(json_to_value)),
         Json::Object(fields) => {
@@ -93,7 +93,7 @@ pub(crate) fn json_to_value(arg: &Json) -> Value {
 /// An operation with its planned time and target node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Planned {
+pub struct PlannedOp {
     /// The earliest time at which the operation is invoked, in milliseconds of simulated time.
     pub at_ms: u64,
     /// The name of the node that receives the request.
@@ -103,7 +103,7 @@ pub struct Planned {
 }
 
 /// The operations of one client, in order.
-pub type Script = Vec<Planned>;
+pub type Script = Vec<PlannedOp>;
 
 /// A rotating set of keys. Only a few keys are in use at a time, so that clients contend for them. The keys are
 /// replaced periodically to keep each key's history short.
@@ -140,7 +140,7 @@ const BURST_SIZE: u64 = 40;
 /// time.
 pub fn generate_scripts(
     rng: &mut ChaCha8Rng,
-    shape: &Shape,
+    shape: &WorkloadShape,
     make_op: impl FnMut(&mut ChaCha8Rng) -> Op,
 ) -> Vec<Script> {
     generate_batches(rng, shape, |_| BATCH_SIZE, make_op)
@@ -149,7 +149,7 @@ pub fn generate_scripts(
 /// Like [`generate_scripts`], but with occasional bursts of operations.
 pub(crate) fn generate_scripts_with_bursts(
     rng: &mut ChaCha8Rng,
-    shape: &Shape,
+    shape: &WorkloadShape,
     make_op: impl FnMut(&mut ChaCha8Rng) -> Op,
 ) -> Vec<Script> {
     generate_batches(rng, shape, |rng| if rng.random_ratio(1, BURST_ONE_IN) { BURST_SIZE } else { BATCH_SIZE }, make_op)
@@ -157,22 +157,22 @@ pub(crate) fn generate_scripts_with_bursts(
 
 fn generate_batches(
     rng: &mut ChaCha8Rng,
-    shape: &Shape,
+    shape: &WorkloadShape,
     batch_size: fn(&mut ChaCha8Rng) -> u64,
     mut make_op: impl FnMut(&mut ChaCha8Rng) -> Op,
 ) -> Vec<Script> {
     let mut scripts = vec![Script::new(); shape.clients];
     let interval = Duration::from_secs(1) / shape.rate.max(1);
-    let length_us = u64::try_from(shape.length.as_micros()).unwrap_or(u64::MAX);
+    let duration_us = u64::try_from(shape.length.as_micros()).unwrap_or(u64::MAX);
     let interval_us = u64::try_from(interval.as_micros()).unwrap_or(u64::MAX).max(1);
     let mut batch_start_us = 0;
-    while batch_start_us < length_us {
+    while batch_start_us < duration_us {
         let batch_size = batch_size(rng);
-        let operations = (length_us - batch_start_us).div_ceil(interval_us).min(batch_size);
-        for at_us in batch_start_times(rng, operations, batch_start_us, interval_us) {
-            let client = rng.random_range(0..shape.clients);
+        let op_count = (duration_us - batch_start_us).div_ceil(interval_us).min(batch_size);
+        for at_us in batch_start_times(rng, op_count, batch_start_us, interval_us) {
+            let client_index = rng.random_range(0..shape.clients);
             let node = shape.nodes.choose(rng).expect("a cluster has a node").clone();
-            scripts[client].push(Planned { at_ms: at_us / 1000, node, op: make_op(rng) });
+            scripts[client_index].push(PlannedOp { at_ms: at_us / 1000, node, op: make_op(rng) });
         }
         batch_start_us = batch_start_us.saturating_add(batch_size.saturating_mul(interval_us));
     }
@@ -182,13 +182,13 @@ fn generate_batches(
 /// Returns the sorted start times, in microseconds, of a batch of operations that begins at `start_us`.
 fn batch_start_times(rng: &mut ChaCha8Rng, op_count: u64, start_us: u64, interval_us: u64) -> Vec<u64> {
     let spread_us = if op_count <= BATCH_SIZE && rng.random() { interval_us } else { 0 };
-    let mut times: Vec<u64> = (0..op_count)
+    let mut start_times_us: Vec<u64> = (0..op_count)
         .map(|index| {
             start_us.saturating_add(spread_us.saturating_mul(index)).saturating_add(rng.random_range(0..interval_us))
         })
         .collect();
-    times.sort_unstable();
-    times
+    start_times_us.sort_unstable();
+    start_times_us
 }
 
 /// Returns a `read` of every key in the scripts. Workloads that read all objects in the same way use these as their
@@ -199,7 +199,7 @@ pub fn read_all_keys(scripts: &[Script]) -> Vec<Op> {
 
 /// Returns the distinct keys of all scripts, sorted.
 pub fn keys(scripts: &[Script]) -> Vec<String> {
-    let mut keys: Vec<String> = scripts.iter().flatten().filter_map(|planned| planned.op.key.clone()).collect();
+    let mut keys: Vec<String> = scripts.iter().flatten().filter_map(|planned_op| planned_op.op.key.clone()).collect();
     keys.sort();
     keys.dedup();
     keys
@@ -213,7 +213,7 @@ const MAX_URLS: usize = 300_000;
 /// bounded by the operation count, because a shrunk plan has few operations but keeps its original keys.
 pub(crate) fn create_link_ops(scripts: &[Script], url: fn(usize) -> String) -> Vec<Op> {
     let script_keys = keys(scripts);
-    let urls = (0..MAX_URLS).map(url).map(|url| (code(&url), url));
+    let urls = (0..MAX_URLS).map(url).map(|url| (short_code(&url), url));
     let links = urls.filter(|(key, _)| script_keys.binary_search(key).is_ok()).take(script_keys.len());
     links.map(|(key, url)| Op::on(&key, "create", &[&url])).collect()
 }
@@ -227,22 +227,23 @@ mod tests {
     #[test]
     fn operations_are_ordered_match_the_rate_and_sometimes_cluster() {
         let nodes = vec!["n1".to_owned()];
-        let shape = Shape { nodes, clients: 1, rate: 50, length: Duration::from_secs(10) };
+        let shape = WorkloadShape { nodes, clients: 1, rate: 50, length: Duration::from_secs(10) };
         let scripts = generate_scripts(&mut ChaCha8Rng::seed_from_u64(1), &shape, |_| Op::on("k", "read", &[]));
-        let times: Vec<u64> = scripts[0].iter().map(|planned| planned.at_ms).collect();
-        assert!(times.len() == 500 && times.is_sorted(), "{} operations", times.len());
-        let close_pair_count = times.windows(2).filter(|pair| pair[1] - pair[0] < 5).count();
+        let start_times_ms: Vec<u64> = scripts[0].iter().map(|planned_op| planned_op.at_ms).collect();
+        assert!(start_times_ms.len() == 500 && start_times_ms.is_sorted(), "{} operations", start_times_ms.len());
+        let close_pair_count = start_times_ms.windows(2).filter(|pair| pair[1] - pair[0] < 5).count();
         assert!((100..200).contains(&close_pair_count), "{close_pair_count} of 499 come within 5 ms of the one before");
     }
 
     #[test]
     fn creates_links_regardless_of_operation_count() {
-        let url = |number: usize| format!("https://example.com/{number}");
-        let read = |number| Planned { at_ms: 0, node: "n1".into(), op: Op::on(&code(&url(number)), "read", &[]) };
-        let scripts = [vec![read(140)], vec![read(7), read(140)]];
-        let expected_ops = [7, 140].map(|number| Op::on(&code(&url(number)), "create", &[&url(number)]));
+        let url_for = |number: usize| format!("https://example.com/{number}");
+        let planned_read =
+            |number| PlannedOp { at_ms: 0, node: "n1".into(), op: Op::on(&short_code(&url_for(number)), "read", &[]) };
+        let scripts = [vec![planned_read(140)], vec![planned_read(7), planned_read(140)]];
+        let expected_ops = [7, 140].map(|number| Op::on(&short_code(&url_for(number)), "create", &[&url_for(number)]));
         assert_eq!(create_link_ops(&scripts, |number| format!("https://example.com/{number}")), expected_ops);
-        let unknown_key_read = Planned { op: Op::on("strange", "read", &[]), ..read(0) };
+        let unknown_key_read = PlannedOp { op: Op::on("strange", "read", &[]), ..planned_read(0) };
         assert_eq!(create_link_ops(&[vec![unknown_key_read]], |number| format!("https://example.com/{number}")), []);
     }
 
@@ -251,7 +252,7 @@ mod tests {
         let mut rng = ChaCha8Rng::seed_from_u64(1);
         let key_indices: Vec<usize> = (0..360).map(|op_count| DEFAULT_ROTATION.next_key(&mut rng, op_count)).collect();
         for (round, key_indices) in key_indices.chunks(120).enumerate() {
-            assert!(key_indices.iter().all(|number| number / 3 == round), "{key_indices:?}");
+            assert!(key_indices.iter().all(|key_index| key_index / 3 == round), "{key_indices:?}");
         }
     }
 }

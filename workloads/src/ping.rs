@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::counter::Counter;
-use netsplit_checker::monotonic::Monotonic;
+use netsplit_checker::objects::counter::Counter;
+use netsplit_checker::registers::monotonic::Monotonic;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::ping_pong::PingClient;
 use netsplit_runtime::net::call::CallError;
@@ -15,7 +15,7 @@ use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::generate_scripts;
-use crate::{ConsistencyGuarantee, Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{ConsistencyGuarantee, Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `ping` workload, which checks the ping counts that consumers report.
 pub const PING: Workload = Workload {
@@ -34,20 +34,20 @@ pub const PING: Workload = Workload {
 const STATE_LOSING_FAULTS: &[&str] = &["crash", "power-loss"];
 
 /// Generates pings and reads. The key of each operation is the name of a producer.
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut scripts = generate_scripts(rng, shape, |rng| {
         let producer = shape.nodes.choose(rng).expect("a cluster has a node");
         Op::on(producer, if rng.random() { "add" } else { "read" }, &[])
     });
-    for planned in scripts.iter_mut().flatten().filter(|planned| planned.op.f == "add") {
-        planned.op.key = Some(planned.node.clone());
+    for planned_op in scripts.iter_mut().flatten().filter(|planned_op| planned_op.op.f == "add") {
+        planned_op.op.key = Some(planned_op.node.clone());
     }
     scripts
 }
 
 /// Returns a read of each producer's count. Every read is sent to every node.
 fn final_reads(scripts: &[Script]) -> Vec<Op> {
-    let mut nodes: Vec<&str> = scripts.iter().flatten().map(|planned| planned.node.as_str()).collect();
+    let mut nodes: Vec<&str> = scripts.iter().flatten().map(|planned_op| planned_op.node.as_str()).collect();
     nodes.sort_unstable();
     nodes.dedup();
     nodes.into_iter().map(|node| Op::on(node, "read", &[])).collect()
@@ -55,8 +55,8 @@ fn final_reads(scripts: &[Script]) -> Vec<Op> {
 
 /// Returns the checkers. A consumer's count may lag, but it must never include an unsent ping or decrease while the
 /// node is up. After the quiet period, every consumer must report each producer's exact count.
-fn checkers(promise: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
-    let counter_checker = Counter { initial: 0, settled_from: Some(promise.settled_from), may_lag: true };
+fn checkers(guarantee: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
+    let counter_checker = Counter { initial: 0, settled_from: Some(guarantee.settled_from), may_lag: true };
     vec![Box::new(counter_checker), Box::new(Monotonic { forgetful: STATE_LOSING_FAULTS })]
 }
 
@@ -76,7 +76,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                     .collect();
                 entries.map(Value::map)
             }
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::presence::Presence;
+use netsplit_checker::objects::presence::Presence;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::groups::{join, leave, members};
 use netsplit_runtime::net::call::CallError;
@@ -15,7 +15,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, read_all_keys};
-use crate::{Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `presence` workload, which checks group membership.
 pub const PRESENCE: Workload = Workload {
@@ -26,8 +26,8 @@ pub const PRESENCE: Workload = Workload {
     setup: |_| Vec::new(),
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| -> Vec<Box<dyn Checker>> {
-        vec![Box::new(Presence { settled_from: promise.settled_from, deadly: FATAL_EVENTS })]
+    checkers: |guarantee| -> Vec<Box<dyn Checker>> {
+        vec![Box::new(Presence { settled_from: guarantee.settled_from, deadly: FATAL_EVENTS })]
     },
     pure: |op| op.f == "read",
 };
@@ -41,7 +41,7 @@ const GROUP_COUNT: usize = 5;
 /// A `leave` picks one of this many most recently joined members.
 const RECENT_MEMBER_WINDOW: usize = 20;
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut current_members: Vec<(String, String)> = Vec::new();
     let mut join_count = 0;
     let mut scripts = generate_scripts(rng, shape, |rng| {
@@ -68,11 +68,11 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
 
 /// Sends each member's `leave` to the node where the member joined.
 fn route_leaves_to_home_nodes(scripts: &mut [Script]) {
-    let joins = scripts.iter().flatten().filter(|planned| planned.op.f == "join");
+    let joins = scripts.iter().flatten().filter(|planned_op| planned_op.op.f == "join");
     let home_nodes: BTreeMap<String, String> =
-        joins.map(|planned| (planned.op.arg(0).to_owned(), planned.node.clone())).collect();
-    for planned in scripts.iter_mut().flatten().filter(|planned| planned.op.f == "leave") {
-        planned.node.clone_from(&home_nodes[planned.op.arg(0)]);
+        joins.map(|planned_op| (planned_op.op.arg(0).to_owned(), planned_op.node.clone())).collect();
+    for planned_op in scripts.iter_mut().flatten().filter(|planned_op| planned_op.op.f == "leave") {
+        planned_op.node.clone_from(&home_nodes[planned_op.op.arg(0)]);
     }
 }
 
@@ -82,7 +82,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
             "join" => join(client, node, op.key(), op.arg(0)).await.map(Value::Bool),
             "leave" => leave(client, node, op.key(), op.arg(0)).await.map(Value::Bool),
             "read" => Ok(Value::list(members(client, node, op.key()).await?.into_iter().map(Value::text))),
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()

@@ -14,7 +14,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{generate_scripts, keys};
-use crate::{Client, Op, Script, Shape, Workload};
+use crate::{Client, Op, Script, Workload, WorkloadShape};
 
 /// The operations that this workload requires, each on a key. `enqueue` adds a number. `dequeue` returns a number or
 /// nil. `drain` removes all remaining numbers and returns them as a list.
@@ -47,7 +47,7 @@ pub const fn exactly_once(client: fn(Net, Duration) -> Box<dyn Client>) -> Workl
 
 /// Generates enqueues and dequeues. Each dequeue with an unknown outcome can explain one lost value, and faults cause
 /// many such dequeues. Queue `q1` is therefore only drained, never dequeued.
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut enqueue_count = 0;
     generate_scripts(rng, shape, |rng| {
         let key = match rng.random_range(0..5) {
@@ -78,13 +78,13 @@ impl Checker for DeliveryChecker {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
         let mut queue_findings = Vec::new();
         let mut violations = match TotalQueue.check_with_findings(history, &mut queue_findings) {
             Verdict::Invalid(violations) => violations,
             Verdict::Unknown(_) => Vec::new(),
-            valid @ Verdict::Valid { .. } => return valid,
+            valid_verdict @ Verdict::Valid { .. } => return valid_verdict,
         };
         let drains: Vec<_> = operations.iter().filter(|operation| operation.f() == "drain").collect();
         let is_drained = |evidence: &Evidence| {
@@ -93,20 +93,20 @@ impl Checker for DeliveryChecker {
         };
         violations.retain(|evidence| !(self.allows_duplicates && evidence.anomaly == "duplicated"));
         // A value is certainly lost only if a successful drain should have returned it.
-        let (confirmed, unconfirmed): (Vec<_>, Vec<_>) =
+        let (confirmed_violations, unconfirmed_violations): (Vec<_>, Vec<_>) =
             violations.into_iter().partition(|evidence| evidence.anomaly != "lost" || is_drained(evidence));
-        if !confirmed.is_empty() {
+        if !confirmed_violations.is_empty() {
             // The findings and the evidence are in the same order, so one pass matches them.
-            let mut remaining_evidence = confirmed.iter().peekable();
+            let mut remaining_evidence = confirmed_violations.iter().peekable();
             findings.extend(
                 queue_findings
                     .into_iter()
                     .filter(|finding| remaining_evidence.next_if_eq(&finding.evidence()).is_some()),
             );
-            return Verdict::Invalid(confirmed);
+            return Verdict::Invalid(confirmed_violations);
         }
         let has_missing_values = TotalQueue.counts(history).is_ok_and(|counts| counts.lost > 0);
-        if !unconfirmed.is_empty()
+        if !unconfirmed_violations.is_empty()
             || has_missing_values && drains.iter().any(|drain| matches!(drain.outcome(), Outcome::Info))
         {
             let reason = "some values were never dequeued, but their queue was not drained or a drain got no response";
@@ -120,5 +120,5 @@ impl Checker for DeliveryChecker {
 fn drain_covers_enqueue(drain: &Operation<'_>, enqueue: &Operation<'_>) -> bool {
     matches!(drain.outcome(), Outcome::Ok(_))
         && drain.invocation.key == enqueue.invocation.key
-        && enqueue.completed_at.is_some_and(|end| end < drain.invoked_at)
+        && enqueue.completed_at.is_some_and(|enqueue_end| enqueue_end < drain.invoked_at)
 }

@@ -15,7 +15,7 @@ use rand_chacha::ChaCha8Rng;
 pub use crate::compat::in_read_write::*;
 use crate::load::KeyDistribution;
 use crate::op::{generate_scripts, read_all_keys};
-use crate::{Client, Op, Script, Shape, Workload};
+use crate::{Client, Op, Script, Workload, WorkloadShape};
 
 /// The operations that this workload requires. `read` returns a number or nil. `write` stores its first argument (see
 /// [`Op::number`]).
@@ -31,16 +31,20 @@ pub const fn read_write(client: fn(Net, Duration) -> Box<dyn Client>) -> Workloa
         setup: |_| Vec::new(),
         finale: read_all_keys,
         client,
-        checkers: |promise| promise.register_checkers(models::register::cas_register()),
+        checkers: |guarantee| guarantee.register_checkers(models::register::cas_register()),
         pure: |op| op.f == "read",
     }
 }
 
 /// Generates reads and writes with the given key distribution.
-pub fn generate_with_keys(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistribution) -> Vec<Script> {
+pub fn generate_with_keys(
+    rng: &mut ChaCha8Rng,
+    shape: &WorkloadShape,
+    key_distribution: KeyDistribution,
+) -> Vec<Script> {
     let mut op_count: usize = 0;
     generate_scripts(rng, shape, |rng| {
-        let key_index = keys.next_key(rng, op_count);
+        let key_index = key_distribution.next_key(rng, op_count);
         op_count += 1;
         let op = if rng.random() { Op::new("write", [op_count]) } else { Op::on("", "read", &[]) };
         Op { key: Some(format!("k{key_index}")), ..op }

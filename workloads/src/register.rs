@@ -16,7 +16,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{DEFAULT_ROTATION, generate_scripts, read_all_keys};
-use crate::{Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `register` workload, which checks each link as a separate register.
 pub const REGISTER: Workload = Workload {
@@ -27,19 +27,19 @@ pub const REGISTER: Workload = Workload {
     setup: |_| Vec::new(),
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| promise.register_checkers(models::register::cas_register()),
+    checkers: |guarantee| guarantee.register_checkers(models::register::cas_register()),
     pure: |op| op.f == "read",
 };
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
-    let mut targets: BTreeMap<String, (usize, String)> = BTreeMap::new();
+    let mut write_state_by_key: BTreeMap<String, (usize, String)> = BTreeMap::new();
     generate_scripts(rng, shape, |rng| {
         let key = format!("k{}", DEFAULT_ROTATION.next_key(rng, op_count));
         op_count += 1;
-        let Some((write_count, target)) = targets.get_mut(&key) else {
+        let Some((write_count, target)) = write_state_by_key.get_mut(&key) else {
             let url = target_url(&key, 0);
-            targets.insert(key.clone(), (0, url.clone()));
+            write_state_by_key.insert(key.clone(), (0, url.clone()));
             return Op::on(&key, "claim", &[&url]);
         };
         match rng.random_range(0..100) {
@@ -74,7 +74,7 @@ pub(crate) fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op)
             "cas" => {
                 Ok(write_response_to_value(client.compare_and_set(node, op.key(), op.arg(0), op.arg(1)).await?, op))
             }
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()
@@ -86,6 +86,6 @@ pub(crate) fn write_response_to_value(response: WriteResult, op: &Op) -> Value {
     match response {
         WriteResult::Done => op.value(),
         WriteResult::Absent | WriteResult::Refused(None) => Value::refused(Value::Nil),
-        WriteResult::Refused(Some(current)) => Value::refused(current.as_str().into()),
+        WriteResult::Refused(Some(current_url)) => Value::refused(current_url.as_str().into()),
     }
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use futures::FutureExt;
 use netsplit_checker::{Value, models};
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::code;
+use netsplit_runtime::clients::shortener::short_code;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -18,7 +18,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{DEFAULT_ROTATION, create_link_ops, generate_scripts, read_all_keys};
 use crate::register::write_response_to_value;
-use crate::{Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `retarget` workload, which reads and unconditionally updates links.
 pub const RETARGET: Workload = Workload {
@@ -29,7 +29,7 @@ pub const RETARGET: Workload = Workload {
     setup,
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| promise.register_checkers(models::register::cas_register()),
+    checkers: |guarantee| guarantee.register_checkers(models::register::cas_register()),
     pure: |op| op.f == "read",
 };
 
@@ -40,16 +40,16 @@ const READS_PERCENT: u32 = 72;
 /// The percentage of operations that create an existing link again.
 const CREATES_PERCENT: u32 = 4;
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
     generate_scripts(rng, shape, |rng| {
         let link_index = DEFAULT_ROTATION.next_key(rng, op_count);
         op_count += 1;
-        let key = code(&initial_url(link_index));
-        let percentile = rng.random_range(0..100);
-        if percentile < READS_PERCENT {
+        let key = short_code(&initial_url(link_index));
+        let random_percent = rng.random_range(0..100);
+        if random_percent < READS_PERCENT {
             Op::on(&key, "read", &[])
-        } else if percentile < READS_PERCENT + CREATES_PERCENT {
+        } else if random_percent < READS_PERCENT + CREATES_PERCENT {
             Op::on(&key, "create", &[&initial_url(link_index)])
         } else {
             Op::on(&key, "write", &[&format!("https://example.com/{link_index}/{op_count}")])
@@ -74,7 +74,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
             "read" => Ok(client.follow(node, op.key()).await?.as_deref().map_or(Value::Nil, Value::from)),
             "write" => Ok(write_response_to_value(client.retarget(node, op.key(), op.arg(0)).await?, op)),
             "create" => Ok(write_response_to_value(client.create(node, op.arg(0)).await?, op)),
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()

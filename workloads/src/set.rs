@@ -5,16 +5,17 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use futures::future::try_join_all;
-use netsplit_checker::{Checker, Value, set_full};
+use netsplit_checker::objects::set_full;
+use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::{WriteResult, code};
+use netsplit_runtime::clients::shortener::{WriteResult, short_code};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::{Level, Offer};
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::generate_scripts;
-use crate::{Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `set` workload, which checks for lost writes.
 pub const SET: Workload = Workload {
@@ -25,14 +26,14 @@ pub const SET: Workload = Workload {
     setup: |_| Vec::new(),
     finale: final_reads,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| -> Vec<Box<dyn Checker>> {
-        let linearizable = promise.level == Level::Linearizable;
-        vec![Box::new(set_full::SetFull { linearizable, settled_from: Some(promise.settled_from) })]
+    checkers: |guarantee| -> Vec<Box<dyn Checker>> {
+        let is_linearizable = guarantee.level == Level::Linearizable;
+        vec![Box::new(set_full::SetFull { linearizable: is_linearizable, settled_from: Some(guarantee.settled_from) })]
     },
     pure: |op| op.f == "read",
 };
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut link_count = 0;
     generate_scripts(rng, shape, |_| {
         link_count += 1;
@@ -43,7 +44,7 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
 
 /// Returns a single read of all the links that the scripts try to create.
 fn final_reads(scripts: &[Script]) -> Vec<Op> {
-    let mut urls: Vec<&str> = scripts.iter().flatten().map(|planned| planned.op.arg(0)).collect();
+    let mut urls: Vec<&str> = scripts.iter().flatten().map(|planned_op| planned_op.op.arg(0)).collect();
     urls.sort_unstable();
     vec![Op::new("read", urls)]
 }
@@ -56,7 +57,7 @@ async fn find_existing_links(mut client: Client, node: &Arc<str>, urls: &[&str])
     let mut client = LinkClient::new(&mut client);
     let mut targets = Vec::new();
     for url in urls {
-        targets.extend(client.follow(node, &code(url)).await?.as_deref().map(Value::from));
+        targets.extend(client.follow(node, &short_code(url)).await?.as_deref().map(Value::from));
     }
     Ok(targets)
 }
@@ -72,10 +73,12 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
             "read" => {
                 let urls = op.string_args();
                 let chunk_size = urls.len().div_ceil(MAX_CONCURRENT_LOOKUPS).max(1);
-                let lookups = urls.chunks(chunk_size).map(|urls| find_existing_links(client.fork(), node, urls));
+                let lookups = urls
+                    .chunks(chunk_size)
+                    .map(|urls| find_existing_links(client.clone_without_connections(), node, urls));
                 Ok(Value::list(try_join_all(lookups).await?.concat()))
             }
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()

@@ -10,9 +10,10 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::{Checker, Value, set_full};
+use netsplit_checker::objects::set_full;
+use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::{WriteResult, code};
+use netsplit_runtime::clients::shortener::{WriteResult, short_code};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -20,7 +21,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{create_link_ops, generate_scripts, read_all_keys};
-use crate::{Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `set-rmw` workload, which demonstrates lost updates in read-modify-write cycles.
 pub const SET_RMW: Workload = Workload {
@@ -31,8 +32,8 @@ pub const SET_RMW: Workload = Workload {
     setup,
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| -> Vec<Box<dyn Checker>> {
-        vec![Box::new(set_full::SetFull { linearizable: false, settled_from: Some(promise.settled_from) })]
+    checkers: |guarantee| -> Vec<Box<dyn Checker>> {
+        vec![Box::new(set_full::SetFull { linearizable: false, settled_from: Some(guarantee.settled_from) })]
     },
     pure: |op| op.f == "read",
 };
@@ -41,13 +42,13 @@ pub const SET_RMW: Workload = Workload {
 const ELEMENTS_PER_SET: u128 = 350;
 
 /// Generates the `add` operations. Every set is in use for the whole run, so every fault can affect every set.
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let element_count = shape.length.as_millis() * u128::from(shape.rate) / 1000;
     let set_count = element_count / ELEMENTS_PER_SET + 1;
     let mut op_count = 0;
     generate_scripts(rng, shape, |rng| {
         op_count += 1;
-        Op::on(&code(&empty_set_url(rng.random_range(0..set_count))), "add", &[&op_count.to_string()])
+        Op::on(&short_code(&empty_set_url(rng.random_range(0..set_count))), "add", &[&op_count.to_string()])
     })
 }
 
@@ -58,7 +59,7 @@ fn empty_set_url(set_index: u128) -> String {
 
 /// Returns the operations that create every set used in the scripts.
 fn setup(scripts: &[Script]) -> Vec<Op> {
-    create_link_ops(scripts, |number| empty_set_url(number as u128))
+    create_link_ops(scripts, |set_index| empty_set_url(set_index as u128))
 }
 
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
@@ -75,7 +76,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                     refusal => Err(CallError::Refused(format!("{refusal:?}"))),
                 }
             }
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()

@@ -8,7 +8,8 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::{Checker, Value, set_full};
+use netsplit_checker::objects::set_full;
+use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
@@ -18,7 +19,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::{KeyRotation, generate_scripts, read_all_keys};
 use crate::register::write_response_to_value;
-use crate::{Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `siblings` workload, which checks that concurrent claims are all kept.
 pub const SIBLINGS: Workload = Workload {
@@ -30,9 +31,9 @@ pub const SIBLINGS: Workload = Workload {
     setup: |_| Vec::new(),
     finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| -> Vec<Box<dyn Checker>> {
-        let linearizable = promise.level == Level::Linearizable;
-        vec![Box::new(set_full::SetFull { linearizable, settled_from: Some(promise.settled_from) })]
+    checkers: |guarantee| -> Vec<Box<dyn Checker>> {
+        let is_linearizable = guarantee.level == Level::Linearizable;
+        vec![Box::new(set_full::SetFull { linearizable: is_linearizable, settled_from: Some(guarantee.settled_from) })]
     },
     pure: |op| op.f == "read",
 };
@@ -41,7 +42,7 @@ pub const SIBLINGS: Workload = Workload {
 /// node, which counts a redirect and may wait for a slow disk.
 const ALIAS_ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 16 };
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut op_count = 0;
     generate_scripts(rng, shape, |rng| {
         let alias = format!("s{}", ALIAS_ROTATION.next_key(rng, op_count));
@@ -60,7 +61,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
         match op.f.as_str() {
             "add" => Ok(write_response_to_value(client.claim(node, op.key(), op.arg(0)).await?, op)),
             "read" => Ok(Value::list(client.targets(node, op.key()).await?.into_iter().map(Value::text))),
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()

@@ -7,10 +7,10 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::swap::Swaps;
+use netsplit_checker::txn::swap::Swaps;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::{WriteResult, code};
+use netsplit_runtime::clients::shortener::{WriteResult, short_code};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -21,7 +21,7 @@ use serde_json::Value as Json;
 
 use crate::op::{generate_scripts, keys};
 use crate::transaction::{self, step};
-use crate::{Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `swap` workload, which checks that transactions are atomic.
 pub const SWAP: Workload = Workload {
@@ -41,13 +41,13 @@ const GROUP_COUNT: usize = 3;
 const LINKS_PER_GROUP: usize = 4;
 
 /// Generates swaps and snapshots. Every group is in use for the whole run, so every fault can affect every group.
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     generate_scripts(rng, shape, |rng| {
         let group = format!("g{}", rng.random_range(0..GROUP_COUNT));
         if rng.random_range(0..100) < 60 {
-            let links = link_codes(&group);
-            let pair_indices = sample(rng, links.len(), 2);
-            Op::on(&group, "swap", &[&links[pair_indices.index(0)], &links[pair_indices.index(1)]])
+            let group_codes = link_codes(&group);
+            let pair_indices = sample(rng, group_codes.len(), 2);
+            Op::on(&group, "swap", &[&group_codes[pair_indices.index(0)], &group_codes[pair_indices.index(1)]])
         } else {
             snapshot_op(&group)
         }
@@ -61,11 +61,11 @@ fn snapshot_op(group: &str) -> Op {
 /// Returns the initial URLs of a group. Each link is created under its URL's code, and keeps that code when its target
 /// changes.
 fn initial_urls(group: &str) -> impl Iterator<Item = String> {
-    (0..LINKS_PER_GROUP).map(move |number| format!("https://example.com/{group}/{number}"))
+    (0..LINKS_PER_GROUP).map(move |link_index| format!("https://example.com/{group}/{link_index}"))
 }
 
 fn link_codes(group: &str) -> Vec<String> {
-    initial_urls(group).map(|url| code(&url)).collect()
+    initial_urls(group).map(|url| short_code(&url)).collect()
 }
 
 /// Returns the operations that create the links of every group used in the scripts.
@@ -83,16 +83,17 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                 refusal => Err(CallError::Refused(format!("{refusal:?}"))),
             },
             "swap" => {
-                let swap = [step("swap", op.arg(0), op.arg(1))];
-                client.transact(node, transaction::request_body(&swap)).await.map(|_| op.value())
+                let swap_steps = [step("swap", op.arg(0), op.arg(1))];
+                client.transact(node, transaction::request_body(&swap_steps)).await.map(|_| op.value())
             }
             "read" => {
-                let reads: Vec<Json> = op.string_args().iter().map(|link| step("r", link, Json::Null)).collect();
+                let read_steps: Vec<Json> =
+                    op.string_args().iter().map(|link_code| step("r", link_code, Json::Null)).collect();
                 parse_targets(&transaction::parse_response(
-                    &client.transact(node, transaction::request_body(&reads)).await?,
+                    &client.transact(node, transaction::request_body(&read_steps)).await?,
                 )?)
             }
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()
@@ -100,10 +101,10 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
 
 /// Converts the response of a read transaction to a map from each link to its target.
 fn parse_targets(response: &Value) -> Result<Value, CallError> {
-    let to_pair = |read: &Value| match read.as_list()? {
+    let to_link_and_target = |read_step: &Value| match read_step.as_list()? {
         [_, link, target] => Some((link.clone(), target.clone())),
         _ => None,
     };
-    let pairs = response.as_list().and_then(|reads| reads.iter().map(to_pair).collect::<Option<Vec<_>>>());
+    let pairs = response.as_list().and_then(|reads| reads.iter().map(to_link_and_target).collect::<Option<Vec<_>>>());
     pairs.map(Value::map).ok_or_else(|| CallError::Lost(format!("the answer {response} shows no targets")))
 }

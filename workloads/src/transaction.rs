@@ -11,11 +11,11 @@ use crate::op;
 pub(crate) const TXN: &str = "txn";
 
 /// Builds the argument for one micro-operation.
-pub(crate) fn step(f: &str, key: &str, value: impl Into<Json>) -> Json {
-    json!([f, key, value.into()])
+pub(crate) fn step(op_name: &str, key: &str, value: impl Into<Json>) -> Json {
+    json!([op_name, key, value.into()])
 }
 
-/// Returns the body of a request that runs `steps` as one transaction.
+/// Returns the body of a request that runs the micro-operations in `steps` as one transaction.
 pub(crate) fn request_body(steps: &[Json]) -> String {
     json!(steps).to_string()
 }
@@ -38,8 +38,8 @@ mod tests {
         let args = [step("r", "a", Json::Null), step("append", "b", 7)];
         assert_eq!(request_body(&args), r#"[["r","a",null],["append","b",7]]"#);
         assert_eq!(Op::new(TXN, args.clone()).value().to_string(), r#"[["r" "a" nil] ["append" "b" 7]]"#);
-        let [read, _] = args;
-        assert_eq!(Op::new(TXN, [read]).value().to_string(), r#"[["r" "a" nil]]"#);
+        let [read_step, _] = args;
+        assert_eq!(Op::new(TXN, [read_step]).value().to_string(), r#"[["r" "a" nil]]"#);
         assert_eq!(
             parse_response(r#"[["r","a",[1,2]]]"#).map(|value| value.to_string()),
             Ok(r#"[["r" "a" [1 2]]]"#.to_owned())

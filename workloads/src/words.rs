@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use netsplit_checker::word_count::WordCount;
+use netsplit_checker::objects::word_count::WordCount;
 use netsplit_checker::{Checker, Value};
-use netsplit_runtime::clients::map_reduce::{result, submit};
+use netsplit_runtime::clients::map_reduce::{job_result, submit};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -15,7 +15,7 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::op::generate_scripts;
 use crate::ping::u64_to_value;
-use crate::{Invocation, Op, Script, Shape, Workload, over_http};
+use crate::{Invocation, Op, Script, Workload, WorkloadShape, over_http};
 
 /// The `words` workload, which checks that word counts are exact and that no job is lost.
 pub const WORDS: Workload = Workload {
@@ -38,16 +38,16 @@ const RECENT_JOB_WINDOW: usize = 6;
 
 const VOCABULARY: [&str; 10] = ["the", "net", "split", "node", "link", "and", "of", "map", "word", "again"];
 
-fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let reduced_shape = Shape { rate: shape.rate.div_ceil(JOB_COST_IN_OPS), ..shape.clone() };
+fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
+    let reduced_shape = WorkloadShape { rate: shape.rate.div_ceil(JOB_COST_IN_OPS), ..shape.clone() };
     let mut job_count = 0_usize;
     generate_scripts(rng, &reduced_shape, |rng| {
         if job_count == 0 || rng.random() {
             job_count += 1;
             return Op::on(&format!("j{job_count}"), "submit", &[&random_text(rng)]);
         }
-        let job = rng.random_range(job_count.saturating_sub(RECENT_JOB_WINDOW)..job_count) + 1;
-        Op::on(&format!("j{job}"), "read", &[])
+        let job_number = rng.random_range(job_count.saturating_sub(RECENT_JOB_WINDOW)..job_count) + 1;
+        Op::on(&format!("j{job_number}"), "read", &[])
     })
 }
 
@@ -60,22 +60,22 @@ fn random_text(rng: &mut ChaCha8Rng) -> String {
 
 /// Returns a read of every job's counts. The read is repeated if the job has not finished.
 fn final_reads(scripts: &[Script]) -> Vec<Op> {
-    let submits = scripts.iter().flatten().filter(|planned| planned.op.f == "submit");
-    submits.map(|planned| Op::on(planned.op.key(), "read", &[])).collect()
+    let submissions = scripts.iter().flatten().filter(|planned_op| planned_op.op.f == "submit");
+    submissions.map(|planned_op| Op::on(planned_op.op.key(), "read", &[])).collect()
 }
 
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
     async move {
         match op.f.as_str() {
             "submit" => submit(client, node, op.key(), op.arg(0)).await.map(|_| Value::Nil),
-            "read" => match result(client, node, op.key()).await? {
+            "read" => match job_result(client, node, op.key()).await? {
                 None => Ok(Value::Nil),
                 Some(counts) => {
                     let counts = counts.into_iter().map(|(word, count)| Ok((Value::text(word), u64_to_value(count)?)));
                     Ok(Value::map(counts.collect::<Result<Vec<_>, CallError>>()?))
                 }
             },
-            other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
+            unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }
     .boxed_local()

@@ -14,7 +14,7 @@ pub(crate) struct HistoryConfig {
     /// The number of writes per thousand that never return.
     pub(crate) pending_permille: u64,
     /// If set, the first read to complete after this many invocations returns a stale value.
-    pub(crate) stale_at: Option<u64>,
+    pub(crate) stale_read_after: Option<u64>,
     /// Whether written values repeat, which rules out the zone-based checker.
     pub(crate) repeat_values: bool,
 }
@@ -50,24 +50,24 @@ impl HistoryConfig {
         let keys: Vec<Value> = (0..self.keys)
             .map(|key| if self.keys == 1 { Value::Nil } else { Value::text(format!("k{key}")) })
             .collect();
-        let mut state = vec![0_i64; keys.len()];
-        let mut open: Vec<Option<PendingOp>> = vec![None; usize::try_from(self.clients).expect("few")];
-        let mut process: Vec<u64> = (0..self.clients).collect();
-        let (mut invoked_count, mut last_value, mut stale_at) = (0, 0, self.stale_at);
-        while invoked_count < self.operations || open.iter().any(Option::is_some) {
+        let mut registers = vec![0_i64; keys.len()];
+        let mut pending_ops: Vec<Option<PendingOp>> = vec![None; usize::try_from(self.clients).expect("few")];
+        let mut process_ids: Vec<u64> = (0..self.clients).collect();
+        let (mut invoked_count, mut last_value, mut stale_read_after) = (0, 0, self.stale_read_after);
+        while invoked_count < self.operations || pending_ops.iter().any(Option::is_some) {
             let client = usize::try_from(rng.next_below(self.clients)).expect("few");
-            let event = |kind, open: &PendingOp, process: u64, value: Value| Event {
+            let event = |kind, op: &PendingOp, process_ids: u64, value: Value| Event {
                 index: 0,
                 time: Duration::ZERO,
-                process: Actor::Process(process),
+                process: Actor::Process(process_ids),
                 node: None,
                 kind,
-                f: if open.written_value.is_some() { Arc::clone(&write) } else { Arc::clone(&read) },
-                key: keys[open.key].clone(),
+                f: if op.written_value.is_some() { Arc::clone(&write) } else { Arc::clone(&read) },
+                key: keys[op.key].clone(),
                 value,
                 error: None,
             };
-            match &mut open[client] {
+            match &mut pending_ops[client] {
                 None if invoked_count < self.operations => {
                     let key = usize::try_from(invoked_count % self.keys).expect("few");
                     let is_write = rng.next_below(2) == 0;
@@ -77,30 +77,32 @@ impl HistoryConfig {
                     events.push(event(
                         Kind::Invoke,
                         &new_op,
-                        process[client],
+                        process_ids[client],
                         new_op.written_value.map_or(Value::Nil, Value::Int),
                     ));
-                    open[client] = Some(new_op);
+                    pending_ops[client] = Some(new_op);
                     invoked_count += 1;
                 }
                 None => {}
                 Some(op) if op.observed_value.is_none() => {
                     if let Some(value) = op.written_value {
-                        state[op.key] = value;
+                        registers[op.key] = value;
                     }
-                    op.observed_value = Some(state[op.key]);
+                    op.observed_value = Some(registers[op.key]);
                 }
                 Some(op) => {
                     let mut value = op.observed_value.expect("the operation took effect");
                     let is_lost = op.written_value.is_some() && rng.next_below(1000) < self.pending_permille;
-                    if op.written_value.is_none() && stale_at.is_some_and(|at| invoked_count >= at) {
-                        stale_at = None;
+                    if op.written_value.is_none()
+                        && stale_read_after.is_some_and(|threshold| invoked_count >= threshold)
+                    {
+                        stale_read_after = None;
                         value = if self.repeat_values { (value + 25) % 50 } else { value - 100 };
                     }
                     let kind = if is_lost { Kind::Info } else { Kind::Ok };
-                    events.push(event(kind, op, process[client], Value::Int(value)));
-                    process[client] += u64::from(is_lost) * self.clients;
-                    open[client] = None;
+                    events.push(event(kind, op, process_ids[client], Value::Int(value)));
+                    process_ids[client] += u64::from(is_lost) * self.clients;
+                    pending_ops[client] = None;
                 }
             }
         }

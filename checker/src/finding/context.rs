@@ -14,8 +14,8 @@ pub(super) const MAX_LISTED: usize = 8;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Context<'a> {
     operations: &'a [Operation<'a>],
-    object: Option<&'a str>,
-    element: Option<&'a str>,
+    object_noun: Option<&'a str>,
+    element_noun: Option<&'a str>,
 }
 
 impl<'a> Context<'a> {
@@ -28,21 +28,21 @@ impl<'a> Context<'a> {
     /// Sets the noun for the object that a key identifies, such as `alias`.
     #[must_use]
     pub fn with_object(self, noun: &'a str) -> Context<'a> {
-        Context { object: Some(noun), ..self }
+        Context { object_noun: Some(noun), ..self }
     }
 
     /// Sets the noun for an element of a set, such as `job`.
     #[must_use]
     pub fn with_element(self, noun: &'a str) -> Context<'a> {
-        Context { element: Some(noun), ..self }
+        Context { element_noun: Some(noun), ..self }
     }
 
     pub(super) fn object_noun(&self, default_noun: &'a str) -> &'a str {
-        self.object.unwrap_or(default_noun)
+        self.object_noun.unwrap_or(default_noun)
     }
 
     pub(super) fn element_noun(&self) -> &'a str {
-        self.element.unwrap_or("element")
+        self.element_noun.unwrap_or("element")
     }
 
     /// Formats the object that `key` identifies, such as `alias "a1"`. An empty key gives just the noun, such as
@@ -57,7 +57,7 @@ impl<'a> Context<'a> {
     }
 
     /// Formats an operation and the node that received it, such as `#4 at n1`. Omits the node if it is unknown.
-    pub(super) fn op(&self, index: u64) -> String {
+    pub(super) fn format_op(&self, index: u64) -> String {
         match self.operation(index).and_then(|operation| operation.invocation.node.as_deref()) {
             Some(node) => format!("#{index} at {node}"),
             None => format!("#{index}"),

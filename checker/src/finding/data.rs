@@ -17,9 +17,9 @@ pub(crate) struct SetAnomaly {
 /// The ways in which a read can be wrong about an element of a set.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum SetProblem {
-    /// The read omits the element. `known` is the operation that completed before the read and proves that the element
-    /// was stored: either `add` itself or an operation that observed the element.
-    Missing { add: u64, known: u64, reappears: bool },
+    /// The read omits the element. `confirmed_by` is the operation that completed before the read and proves that the
+    /// element was stored: either `add` itself or an operation that observed the element.
+    Missing { add: u64, confirmed_by: u64, reappears: bool },
     /// The read contains the element, but no client had tried to add it.
     Phantom,
     /// The read contains the element, although the operation that tried to add it failed.
@@ -34,7 +34,7 @@ impl Anomaly for SetAnomaly {
             SetProblem::Missing { reappears: true, .. } => {
                 Title::new("Missing write", "left a completed write out of a read")
             }
-            SetProblem::Missing { add, known, .. } if add == known => {
+            SetProblem::Missing { add, confirmed_by: known, .. } if add == known => {
                 Title::new("Lost write", "dropped an acknowledged write")
             }
             SetProblem::Missing { .. } => Title::new("Lost write", "dropped a write that a client had already seen"),
@@ -48,19 +48,19 @@ impl Anomaly for SetAnomaly {
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
         let element = format!("{} {}", context.element_noun(), truncate_text(self.element.clone()));
-        let set_phrase = |preposition: &str| {
+        let format_set_phrase = |preposition: &str| {
             if key.is_empty() { String::new() } else { format!(" {preposition} {}", context.format_object("set", key)) }
         };
-        let read = context.op(self.read);
+        let read = context.format_op(self.read);
         match self.problem {
-            SetProblem::Missing { add, known, reappears } => {
-                let (write, destination) = (context.op(add), set_phrase("to"));
+            SetProblem::Missing { add, confirmed_by: known, reappears } => {
+                let (write, destination) = (context.format_op(add), format_set_phrase("to"));
                 let write_sentence = if add == known {
                     format!("Write {write} added {element}{destination} and was acknowledged")
                 } else {
                     format!(
                         "Write {write} tried to add {element}{destination}, and {} showed that it was stored",
-                        context.op(known)
+                        context.format_op(known)
                     )
                 };
                 let reappearance_note = if reappears { ". A read that started after that did include it" } else { "" };
@@ -70,15 +70,20 @@ impl Anomaly for SetAnomaly {
                 )
             }
             SetProblem::Phantom => {
-                format!("Read {read} returned {element}{} before any client had tried to add it", set_phrase("from"))
+                format!(
+                    "Read {read} returned {element}{} before any client had tried to add it",
+                    format_set_phrase("from")
+                )
             }
             SetProblem::Failed { add } => format!(
                 "Write {} tried to add {element}{} and failed, so it should have had no effect. Read {read} returned \
                  it anyway",
-                context.op(add),
-                set_phrase("to")
+                context.format_op(add),
+                format_set_phrase("to")
             ),
-            SetProblem::Duplicated => format!("Read {read} returned {element}{} more than once", set_phrase("from")),
+            SetProblem::Duplicated => {
+                format!("Read {read} returned {element}{} more than once", format_set_phrase("from"))
+            }
         }
     }
 }
@@ -91,9 +96,9 @@ pub(crate) enum CounterAnomaly {
     /// `read` returned more than the upper `bound`, which is the initial value plus `updates`.
     TooHigh { read: u64, value: i128, bound: i128, updates: Updates },
     /// No subset of the updates with unknown outcomes gives the value of a final read.
-    NoSuchSum { read: u64, value: i128, updates: Updates },
+    ImpossibleSum { read: u64, value: i128, updates: Updates },
     /// A node returned a lower value than in an earlier read, although it did not restart between the two reads.
-    WentBack { node: String, reads: [(u64, i64); 2] },
+    NonMonotonicRead { node: String, reads: [(u64, i64); 2] },
 }
 
 /// The updates that determine the lower or upper bound on the value of a read.
@@ -120,8 +125,10 @@ impl Anomaly for CounterAnomaly {
         match self {
             CounterAnomaly::TooLow { updates, .. }
             | CounterAnomaly::TooHigh { updates, .. }
-            | CounterAnomaly::NoSuchSum { updates, .. } => updates.indices.iter().copied().take(MAX_LISTED).collect(),
-            CounterAnomaly::WentBack { .. } => Vec::new(),
+            | CounterAnomaly::ImpossibleSum { updates, .. } => {
+                updates.indices.iter().copied().take(MAX_LISTED).collect()
+            }
+            CounterAnomaly::NonMonotonicRead { .. } => Vec::new(),
         }
     }
 
@@ -129,15 +136,17 @@ impl Anomaly for CounterAnomaly {
         match self {
             CounterAnomaly::TooLow { .. } => Title::new("Undercount", "counted less than it had acknowledged"),
             CounterAnomaly::TooHigh { .. } => Title::new("Overcount", "counted more than clients had added"),
-            CounterAnomaly::NoSuchSum { .. } => Title::new("Wrong count", "returned a total that no updates add up to"),
-            CounterAnomaly::WentBack { .. } => Title::new("Non-monotonic read", "let a counter go backward"),
+            CounterAnomaly::ImpossibleSum { .. } => {
+                Title::new("Wrong count", "returned a total that no updates add up to")
+            }
+            CounterAnomaly::NonMonotonicRead { .. } => Title::new("Non-monotonic read", "let a counter go backward"),
         }
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
         let counter = context.format_object("counter", key);
         let describe_read =
-            |read: &u64, value: &i128| format!("Read {} returned {value} for {counter}", context.op(*read));
+            |read: &u64, value: &i128| format!("Read {} returned {value} for {counter}", context.format_op(*read));
         match self {
             CounterAnomaly::TooLow { read, value, bound, updates } if updates.has_decrements => format!(
                 "{}. The value must be at least {bound}, even in the worst case for {}",
@@ -154,13 +163,13 @@ impl Anomaly for CounterAnomaly {
                 describe_read(read, value),
                 updates.describe()
             ),
-            CounterAnomaly::NoSuchSum { read, value, updates } => format!(
+            CounterAnomaly::ImpossibleSum { read, value, updates } => format!(
                 "{} after the settle time. Clients had sent {}. These cannot add up to {value} if each acknowledged \
                  update counts once and each other update counts at most once",
                 describe_read(read, value),
                 updates.describe()
             ),
-            CounterAnomaly::WentBack { node, reads: [(first, high), (second, low)] } => format!(
+            CounterAnomaly::NonMonotonicRead { node, reads: [(first, high), (second, low)] } => format!(
                 "Read #{first} at {node} returned {high} for {counter}. Read #{second} at the same node started {} but \
                  returned {low}, although {node} had not restarted",
                 context.format_delay(*first, *second)
@@ -174,11 +183,12 @@ impl Anomaly for CounterAnomaly {
 pub(crate) struct QueueAnomaly {
     pub(crate) message: Value,
     /// The indices of the enqueues that succeeded.
-    pub(crate) acknowledged: Vec<u64>,
+    pub(crate) acknowledged_enqueues: Vec<u64>,
     /// The indices of the enqueues with an unknown outcome.
-    pub(crate) unknown: Vec<u64>,
+    pub(crate) indeterminate_enqueues: Vec<u64>,
     /// The indices of the enqueues that failed.
-    pub(crate) failed: Vec<u64>,
+    pub(crate) failed_enqueues: Vec<u64>,
+    /// The indices of the dequeues that returned the message.
     pub(crate) dequeues: Vec<u64>,
     /// The index of the last successful drain of the queue.
     pub(crate) drain: Option<u64>,
@@ -190,9 +200,9 @@ impl Anomaly for QueueAnomaly {
     }
 
     fn title(&self, _: &Context<'_>) -> Title {
-        if self.acknowledged.len() > self.dequeues.len() {
+        if self.acknowledged_enqueues.len() > self.dequeues.len() {
             Title::new("Lost message", "never delivered an acknowledged message")
-        } else if self.acknowledged.is_empty() && self.unknown.is_empty() {
+        } else if self.acknowledged_enqueues.is_empty() && self.indeterminate_enqueues.is_empty() {
             Title::new("Unexpected message", "delivered a message that was never successfully enqueued")
         } else {
             Title::new("Duplicate delivery", "delivered a message more often than it was enqueued")
@@ -202,12 +212,15 @@ impl Anomaly for QueueAnomaly {
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
         let (message, queue) = (format_value(&self.message), context.format_object("queue", key));
         let format_ops =
-            |indices: &[u64]| format_list(&indices.iter().map(|index| context.op(*index)).collect::<Vec<_>>());
-        let possible_enqueues = [&self.acknowledged[..], &self.unknown[..]].concat();
-        let enqueue_sentence = match (&self.acknowledged[..], &self.unknown[..]) {
-            ([], []) if self.failed.is_empty() => format!("No client enqueued message {message} in {queue}"),
+            |indices: &[u64]| format_list(&indices.iter().map(|index| context.format_op(*index)).collect::<Vec<_>>());
+        let possible_enqueues = [&self.acknowledged_enqueues[..], &self.indeterminate_enqueues[..]].concat();
+        let enqueue_sentence = match (&self.acknowledged_enqueues[..], &self.indeterminate_enqueues[..]) {
+            ([], []) if self.failed_enqueues.is_empty() => format!("No client enqueued message {message} in {queue}"),
             ([], []) => {
-                format!("Every attempt to enqueue message {message} in {queue} failed ({})", format_ops(&self.failed))
+                format!(
+                    "Every attempt to enqueue message {message} in {queue} failed ({})",
+                    format_ops(&self.failed_enqueues)
+                )
             }
             ([_], []) => format!(
                 "Enqueue {} put message {message} in {queue} and was acknowledged",
@@ -223,7 +236,7 @@ impl Anomaly for QueueAnomaly {
         };
         let delivery_sentence = match (self.dequeues.len(), self.drain) {
             (0, Some(drain)) => {
-                format!("No dequeue returned it, and neither did the final drain {}", context.op(drain))
+                format!("No dequeue returned it, and neither did the final drain {}", context.format_op(drain))
             }
             (0, None) => "No dequeue returned it".to_owned(),
             (count, _) => {
@@ -244,16 +257,16 @@ pub(crate) enum SnapshotAnomaly {
     Torn {
         read: u64,
         /// A repeated value and the objects that hold it.
-        repeated: Option<(Value, Vec<Value>)>,
+        repeated_value: Option<(Value, Vec<Value>)>,
         /// A missing value and the operation that created it.
-        missing: Option<(Value, u64)>,
+        missing_value: Option<(Value, u64)>,
         /// A swap between the objects that hold the repeated value, and whether that swap was acknowledged.
         swap: Option<(u64, bool)>,
         /// The recent swaps that involve at least one of the objects that hold the repeated value. Only used if `swap`
         /// is `None`.
-        related: Vec<u64>,
+        related_swaps: Vec<u64>,
         /// The index of a later snapshot that is consistent, if there is any.
-        recovered: Option<u64>,
+        later_consistent_read: Option<u64>,
     },
 }
 
@@ -263,32 +276,37 @@ impl Anomaly for SnapshotAnomaly {
             SnapshotAnomaly::Unexpected { .. } => {
                 Title::new("Unexpected value", "returned a value that no client had written")
             }
-            SnapshotAnomaly::Torn { recovered: Some(_), .. } => {
+            SnapshotAnomaly::Torn { later_consistent_read: Some(_), .. } => {
                 Title::new("Fractured read", "returned an inconsistent snapshot")
             }
             // A swap that was still in progress during the snapshot may have completed correctly afterward.
             SnapshotAnomaly::Torn { read, swap: Some((swap, true)), .. } if context.are_concurrent(*read, *swap) => {
                 Title::new("Fractured read", "returned an inconsistent snapshot")
             }
-            SnapshotAnomaly::Torn { repeated: None, .. } => Title::new("Torn swap", "lost a value"),
+            SnapshotAnomaly::Torn { repeated_value: None, .. } => Title::new("Torn swap", "lost a value"),
             SnapshotAnomaly::Torn { .. } => Title::new("Torn swap", "duplicated a value instead of swapping it"),
         }
     }
 
     fn describe(&self, _: &str, context: &Context<'_>) -> String {
-        let (read, repeated, missing, swap, related, recovered) = match self {
+        let (read, repeated_value, missing_value, swap, related_swaps, later_consistent_read) = match self {
             SnapshotAnomaly::Unexpected { read, value } => {
                 return format!(
                     "Snapshot {} contains {}, which no client had created",
-                    context.op(*read),
+                    context.format_op(*read),
                     format_value(value)
                 );
             }
-            SnapshotAnomaly::Torn { read, repeated, missing, swap, related, recovered } => {
-                (read, repeated, missing, swap, related, recovered)
-            }
+            SnapshotAnomaly::Torn {
+                read,
+                repeated_value,
+                missing_value,
+                swap,
+                related_swaps,
+                later_consistent_read,
+            } => (read, repeated_value, missing_value, swap, related_swaps, later_consistent_read),
         };
-        let objects = repeated.as_ref().map_or_else(String::new, |(_, holders)| {
+        let objects = repeated_value.as_ref().map_or_else(String::new, |(_, holders)| {
             format!(
                 "{}s {}",
                 context.object_noun("key"),
@@ -298,14 +316,16 @@ impl Anomaly for SnapshotAnomaly {
         let mut sentences = vec!["Clients only swap values, so every snapshot must contain each value once".to_owned()];
         let mut problems = Vec::new();
         problems.extend(
-            repeated.iter().map(|(value, _)| format!("shows the same value {} for {objects}", format_value(value))),
+            repeated_value
+                .iter()
+                .map(|(value, _)| format!("shows the same value {} for {objects}", format_value(value))),
         );
         problems.extend(
-            missing
+            missing_value
                 .iter()
                 .map(|(value, create)| format!("is missing {}, which #{create} created", format_value(value))),
         );
-        sentences.push(format!("Snapshot {} {}", context.op(*read), problems.join(", and ")));
+        sentences.push(format!("Snapshot {} {}", context.format_op(*read), problems.join(", and ")));
         sentences.extend(swap.iter().map(|(swap, is_acknowledged)| {
             let outcome = match (is_acknowledged, context.are_concurrent(*read, *swap)) {
                 (true, true) => "ran concurrently with the snapshot",
@@ -314,21 +334,26 @@ impl Anomaly for SnapshotAnomaly {
             };
             format!(
                 "Transaction {} was a swap between these {}s and {outcome}",
-                context.op(*swap),
+                context.format_op(*swap),
                 context.object_noun("key")
             )
         }));
-        if (1..=MAX_LISTED).contains(&related.len()) {
-            let (swaps, noun) = (if related.len() == 1 { "Swap" } else { "Swaps" }, context.object_noun("key"));
-            let timing = match related[..] {
+        if (1..=MAX_LISTED).contains(&related_swaps.len()) {
+            let (swap_noun, noun) =
+                (if related_swaps.len() == 1 { "Swap" } else { "Swaps" }, context.object_noun("key"));
+            let timing = match related_swaps[..] {
                 [first, second] if context.are_concurrent(first, second) => "ran concurrently and each ",
                 _ => "",
             };
-            let related = format_list(&related.iter().map(|swap| context.op(*swap)).collect::<Vec<_>>());
-            sentences.push(format!("{swaps} {related} {timing}involved at least one of these {noun}s"));
+            let related_swaps =
+                format_list(&related_swaps.iter().map(|swap| context.format_op(*swap)).collect::<Vec<_>>());
+            sentences.push(format!("{swap_noun} {related_swaps} {timing}involved at least one of these {noun}s"));
         }
-        sentences
-            .extend(recovered.iter().map(|later| format!("The later snapshot {} is consistent", context.op(*later))));
+        sentences.extend(
+            later_consistent_read
+                .iter()
+                .map(|later| format!("The later snapshot {} is consistent", context.format_op(*later))),
+        );
         sentences.join(". ")
     }
 }
@@ -359,7 +384,7 @@ impl Anomaly for AuctionAnomaly {
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
         let item = context.format_object("item", key);
         let describe_announcement = |(index, amount): &IndexedAmount| {
-            format!("Announcement {} named the bid of {amount} as the winner of {item}", context.op(*index))
+            format!("Announcement {} named the bid of {amount} as the winner of {item}", context.format_op(*index))
         };
         match self {
             AuctionAnomaly::Phantom(winner) => {
@@ -368,12 +393,12 @@ impl Anomaly for AuctionAnomaly {
             AuctionAnomaly::TwoWinners([first, (second, amount)]) => format!(
                 "{}. Announcement {} named the bid of {amount} instead. An item must have only one winner",
                 describe_announcement(first),
-                context.op(*second)
+                context.format_op(*second)
             ),
             AuctionAnomaly::Outbid { bid: (bid, amount), winner } => format!(
                 "Bid {} offered {amount} and was acknowledged before any announcement started. {}, although that bid is \
                  lower",
-                context.op(*bid),
+                context.format_op(*bid),
                 describe_announcement(winner)
             ),
         }

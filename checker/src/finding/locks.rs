@@ -1,7 +1,7 @@
 //! Anomalies of locks, fencing tokens and leader election.
 
 use super::context::format_node;
-use super::order::{counterexample, precedes};
+use super::order::{counterexample_ops, precedes};
 use super::{Anomaly, Context, Title};
 use crate::{Evidence, Operation, Outcome, Value};
 
@@ -14,7 +14,7 @@ pub(crate) enum LockAnomaly {
     /// Two acquires succeeded, and neither client started a release before both had completed.
     TwoHolders([u64; 2]),
     /// The lock holder's `release` was rejected as if the client did not hold the lock.
-    Forgotten { acquire: u64, release: u64 },
+    HolderForgotten { acquire: u64, release: u64 },
     /// `acquire` was rejected after the last holder's `release` had succeeded.
     StillHeld { holder: u64, release: u64, acquire: u64 },
     /// The guarded resource treated `stale` as the newest token after it had seen `newest`.
@@ -28,14 +28,14 @@ pub(crate) enum LockAnomaly {
 /// Classifies a linearizability counterexample for a lock that tracks its owner. Returns `None` if the counterexample
 /// matches no known kind of anomaly.
 pub(crate) fn classify(operations: &[Operation<'_>], evidence: &Evidence) -> Option<LockAnomaly> {
-    let involved_ops = counterexample(operations, evidence);
+    let involved_ops = counterexample_ops(operations, evidence);
     let culprit = involved_ops.iter().find(|operation| Some(operation.index()) == evidence.culprit)?;
     // For an `ok` operation, returns whether the request was granted, and the fencing token if the response has one.
-    let result = |operation: &Operation<'_>| match operation.outcome() {
-        Outcome::Ok(result) => Some((result.as_refused().is_none(), result.as_int())),
+    let grant_result = |operation: &Operation<'_>| match operation.outcome() {
+        Outcome::Ok(response) => Some((response.as_refused().is_none(), response.as_int())),
         Outcome::Fail | Outcome::Info => None,
     };
-    let is_rejected = |operation: &Operation<'_>| matches!(result(operation), Some((false, _)));
+    let is_rejected = |operation: &Operation<'_>| matches!(grant_result(operation), Some((false, _)));
     let other_ops_named = |op_name: &'static str| {
         involved_ops
             .iter()
@@ -47,15 +47,15 @@ pub(crate) fn classify(operations: &[Operation<'_>], evidence: &Evidence) -> Opt
     };
     let is_held = |acquire: &&Operation<'_>| {
         let is_unreleased = release_of(acquire).is_none_or(|release| precedes(culprit, release));
-        result(acquire).is_some() && acquire.completed_at < culprit.completed_at && is_unreleased
+        grant_result(acquire).is_some() && acquire.completed_at < culprit.completed_at && is_unreleased
     };
     let index = culprit.index();
-    match (culprit.f(), result(culprit)?) {
+    match (culprit.f(), grant_result(culprit)?) {
         ("acquire", (true, token)) => match other_ops_named("acquire").find(is_held) {
             Some(holder) => Some(LockAnomaly::TwoHolders([holder.index(), index])),
             None => other_ops_named("acquire").filter(|earlier| earlier.completed_at < culprit.completed_at).find_map(
                 |earlier| {
-                    let (first, second) = ((earlier.index(), result(earlier)?.1?), (index, token?));
+                    let (first, second) = ((earlier.index(), grant_result(earlier)?.1?), (index, token?));
                     (first.1 >= second.1).then_some(LockAnomaly::TokenReused { first, second })
                 },
             ),
@@ -74,7 +74,7 @@ pub(crate) fn classify(operations: &[Operation<'_>], evidence: &Evidence) -> Opt
         ("release", (false, _)) => {
             let acquire =
                 other_ops_named("acquire").filter(is_held).find(|acquire| acquire.process() == culprit.process())?;
-            Some(LockAnomaly::Forgotten { acquire: acquire.index(), release: index })
+            Some(LockAnomaly::HolderForgotten { acquire: acquire.index(), release: index })
         }
         _ => None,
     }
@@ -84,7 +84,7 @@ impl Anomaly for LockAnomaly {
     fn title(&self, _: &Context<'_>) -> Title {
         match self {
             LockAnomaly::TwoHolders(_) => Title::new("Two lock holders", "granted a lock that was already held"),
-            LockAnomaly::Forgotten { .. } => Title::new("Lost lock", "forgot who held a lock"),
+            LockAnomaly::HolderForgotten { .. } => Title::new("Lost lock", "forgot who held a lock"),
             LockAnomaly::StillHeld { .. } => Title::new("Lost release", "refused to grant a lock that was free"),
             LockAnomaly::StaleToken { .. } => Title::new("Stale fencing token", "went back to an outdated token"),
             LockAnomaly::TokenReused { .. } => {
@@ -95,45 +95,45 @@ impl Anomaly for LockAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let (lock, op) = (context.format_object("lock", key), |index: &u64| context.op(*index));
+        let (lock, format_op) = (context.format_object("lock", key), |index: &u64| context.format_op(*index));
         match self {
             LockAnomaly::TwoHolders([first, second]) => format!(
                 "Acquire {} obtained {lock}. Acquire {} obtained the same lock before the first holder had released it",
-                op(first),
-                op(second)
+                format_op(first),
+                format_op(second)
             ),
-            LockAnomaly::Forgotten { acquire, release } => format!(
+            LockAnomaly::HolderForgotten { acquire, release } => format!(
                 "Acquire {} obtained {lock}. The same client started release {} {}, but the release was rejected as \
                  if the client did not hold the lock",
-                op(acquire),
-                op(release),
+                format_op(acquire),
+                format_op(release),
                 context.format_delay(*acquire, *release)
             ),
             LockAnomaly::StillHeld { holder, release, acquire } => format!(
                 "Acquire {} obtained {lock}, and release {} freed it. Acquire {} started {} but was rejected, although \
                  no client held the lock",
-                op(holder),
-                op(release),
-                op(acquire),
+                format_op(holder),
+                format_op(release),
+                format_op(acquire),
                 context.format_delay(*release, *acquire)
             ),
             LockAnomaly::StaleToken { newest: (first, newest), stale: (second, stale) } => format!(
                 "Write {} showed that the resource guarded by {lock} had seen fencing token {newest}. Write {} started \
                  {}, but the resource treated the older token {stale} as the newest",
-                op(first),
-                op(second),
+                format_op(first),
+                format_op(second),
                 context.format_delay(*first, *second)
             ),
-            LockAnomaly::TokenReused { first: (first, a), second: (second, b) } => format!(
-                "Acquire {} obtained {lock} with fencing token {a}. Acquire {} obtained it with token {b}. Each new \
+            LockAnomaly::TokenReused { first: (first, first_token), second: (second, second_token) } => format!(
+                "Acquire {} obtained {lock} with fencing token {first_token}. Acquire {} obtained it with token {second_token}. Each new \
                  holder must receive a greater token than all earlier holders",
-                op(first),
-                op(second)
+                format_op(first),
+                format_op(second)
             ),
             LockAnomaly::WronglyRejected { write: (write, token), newest } => format!(
                 "Write {} carried fencing token {token} for {lock} and was rejected, although the response reported \
                  {newest} as the newest token",
-                op(write)
+                format_op(write)
             ),
         }
     }
@@ -147,16 +147,16 @@ pub(crate) struct JobRun {
     /// The fencing token that the leader used.
     pub(crate) token: i64,
     /// The sequence number that the job issued.
-    pub(crate) number: i64,
+    pub(crate) sequence_number: i64,
 }
 
 /// The ways in which the second of two job runs can contradict the first.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Conflict {
+pub(crate) enum JobRunConflict {
     /// The second run used an older token, although it started after the first run had completed.
     OlderToken,
     /// The second run used an older token but issued a higher sequence number.
-    Overtaken,
+    OlderTokenHigherNumber,
     /// The two runs used the same token on different nodes.
     SameToken,
     /// The two runs issued the same sequence number.
@@ -168,30 +168,34 @@ pub(crate) enum Conflict {
 /// Two runs of the leader's job that contradict each other.
 #[derive(Debug)]
 pub(crate) struct LeaderAnomaly {
-    pub(crate) conflict: Conflict,
+    pub(crate) conflict: JobRunConflict,
     pub(crate) runs: [JobRun; 2],
 }
 
 impl Anomaly for LeaderAnomaly {
     fn title(&self, _: &Context<'_>) -> Title {
         match (self.conflict, self.runs[0].leader == self.runs[1].leader) {
-            (Conflict::OlderToken | Conflict::Overtaken, false) => {
+            (JobRunConflict::OlderToken | JobRunConflict::OlderTokenHigherNumber, false) => {
                 Title::new("Two leaders", "let an old leader run the job after a new leader had taken over")
             }
-            (Conflict::OlderToken | Conflict::Overtaken, true) => {
+            (JobRunConflict::OlderToken | JobRunConflict::OlderTokenHigherNumber, true) => {
                 Title::new("Stale fencing token", "ran the job with an outdated token")
             }
-            (Conflict::SameToken, _) => Title::new("Two leaders", "gave the same fencing token to two nodes"),
-            (Conflict::SameNumber, false) => Title::new("Two leaders", "let two nodes issue the same sequence number"),
-            (Conflict::SameNumber, true) => Title::new("Duplicate number", "issued the same sequence number twice"),
-            (Conflict::LowerNumber, _) => Title::new("Number went back", "issued sequence numbers out of order"),
+            (JobRunConflict::SameToken, _) => Title::new("Two leaders", "gave the same fencing token to two nodes"),
+            (JobRunConflict::SameNumber, false) => {
+                Title::new("Two leaders", "let two nodes issue the same sequence number")
+            }
+            (JobRunConflict::SameNumber, true) => {
+                Title::new("Duplicate number", "issued the same sequence number twice")
+            }
+            (JobRunConflict::LowerNumber, _) => Title::new("Number went back", "issued sequence numbers out of order"),
         }
     }
 
     fn describe(&self, _: &str, _: &Context<'_>) -> String {
         let [first, second] = &self.runs;
         let describe_run = |run: &JobRun| {
-            let JobRun { index, leader, token, number } = run;
+            let JobRun { index, leader, token, sequence_number: number } = run;
             let leader = format_node(leader);
             format!(
                 "request #{index}, {leader} ran the job with fencing token {token} and issued sequence number {number}"
@@ -199,25 +203,25 @@ impl Anomaly for LeaderAnomaly {
         };
         let (new_leader, old_leader) = (format_node(&first.leader), format_node(&second.leader));
         let leaders_sentence = match self.conflict {
-            Conflict::LowerNumber => String::new(),
+            JobRunConflict::LowerNumber => String::new(),
             _ if first.leader == second.leader => String::new(),
             _ => format!("Two leaders ran the job: {new_leader} and {old_leader}. "),
         };
         let (first_index, second_index) = (first.index, second.index);
         let problem = match self.conflict {
-            Conflict::OlderToken => {
+            JobRunConflict::OlderToken => {
                 format!(
                     "#{second_index} started after #{first_index} had completed, so its older token should have been rejected"
                 )
             }
-            Conflict::Overtaken => {
+            JobRunConflict::OlderTokenHigherNumber => {
                 format!(
                     "The higher number shows that #{second_index} ran after #{first_index}, so its older token should have been rejected"
                 )
             }
-            Conflict::SameToken => format!("Token {} must belong to only one leader", first.token),
-            Conflict::SameNumber => "Each number must be issued only once".to_owned(),
-            Conflict::LowerNumber => {
+            JobRunConflict::SameToken => format!("Token {} must belong to only one leader", first.token),
+            JobRunConflict::SameNumber => "Each number must be issued only once".to_owned(),
+            JobRunConflict::LowerNumber => {
                 format!("#{second_index} started after #{first_index} had completed, so its number must be higher")
             }
         };

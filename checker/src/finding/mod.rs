@@ -137,7 +137,7 @@ impl Finding {
 }
 
 /// Appends `new_findings` to `findings` and returns the evidence of the appended findings, for use in the verdict.
-pub(crate) fn record(new_findings: Vec<Finding>, findings: &mut Vec<Finding>) -> Vec<Evidence> {
+pub(crate) fn append_findings(new_findings: Vec<Finding>, findings: &mut Vec<Finding>) -> Vec<Evidence> {
     let evidence = new_findings.iter().map(|finding| finding.evidence.clone()).collect();
     findings.extend(new_findings);
     evidence

@@ -5,7 +5,7 @@ use super::{Anomaly, Context, Title};
 use crate::{Evidence, Operation, Outcome};
 
 /// Maximum number of allowed results that the description lists.
-const MAX_ALLOWED: usize = 3;
+const MAX_LISTED_RESULTS: usize = 3;
 
 /// A violation in which no order of the operations explains the result of the culprit (the offending operation).
 #[derive(Debug)]
@@ -13,14 +13,14 @@ pub(crate) struct NoValidOrder {
     /// The index of the offending operation, and its description in the model's terms.
     culprit: (u64, String),
     /// The index and description of every other operation in the counterexample.
-    others: Vec<(u64, String)>,
+    other_ops: Vec<(u64, String)>,
     /// The values that the culprit could have returned, if it returns a value.
-    allowed: Vec<String>,
+    allowed_results: Vec<String>,
 }
 
 /// Looks up the operations that `evidence` lists. Returns an empty vector if any of them is missing. `operations` must
 /// be in invocation order.
-pub(crate) fn counterexample<'h>(operations: &[Operation<'h>], evidence: &Evidence) -> Vec<Operation<'h>> {
+pub(crate) fn counterexample_ops<'h>(operations: &[Operation<'h>], evidence: &Evidence) -> Vec<Operation<'h>> {
     let find_operation =
         |index| operations.binary_search_by_key(index, Operation::index).ok().map(|position| operations[position]);
     evidence.operations.iter().map(find_operation).collect::<Option<_>>().unwrap_or_default()
@@ -39,17 +39,17 @@ impl NoValidOrder {
         evidence: &Evidence,
         describe_op: &dyn Fn(&Operation<'_>) -> Option<String>,
     ) -> Option<NoValidOrder> {
-        let involved_ops = counterexample(operations, evidence);
+        let involved_ops = counterexample_ops(operations, evidence);
         let index_and_description = |operation: &Operation<'_>| Some((operation.index(), describe_op(operation)?));
         let culprit = involved_ops.iter().find(|operation| Some(operation.index()) == evidence.culprit)?;
         Some(NoValidOrder {
             culprit: index_and_description(culprit)?,
-            others: involved_ops
+            other_ops: involved_ops
                 .iter()
                 .filter(|other| other.index() != culprit.index())
                 .filter_map(index_and_description)
                 .collect(),
-            allowed: if matches!(culprit.f(), "read" | "get" | "dequeue" | "pop") {
+            allowed_results: if matches!(culprit.f(), "read" | "get" | "dequeue" | "pop") {
                 evidence.legal.clone()
             } else {
                 Vec::new()
@@ -66,19 +66,23 @@ impl Anomaly for NoValidOrder {
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
         let key_phrase =
             if key.is_empty() { String::new() } else { format!(" on {}", context.format_object("key", key)) };
-        let format_op = |(index, description): &(u64, String)| format!("{} ({description})", context.op(*index));
+        let format_op = |(index, description): &(u64, String)| format!("{} ({description})", context.format_op(*index));
         let mut sentences =
             vec![format!("No order of the operations{key_phrase} explains {}", format_op(&self.culprit))];
-        let recent_ops = &self.others[self.others.len().saturating_sub(MAX_LISTED)..];
+        let recent_ops = &self.other_ops[self.other_ops.len().saturating_sub(MAX_LISTED)..];
         let op_list = format_list(&recent_ops.iter().map(format_op).collect::<Vec<_>>());
-        sentences.push(match self.others.len() {
+        sentences.push(match self.other_ops.len() {
             0 => "That result is impossible even without any other operation".to_owned(),
             1 => format!("The only other operation involved is {op_list}"),
             2..=MAX_LISTED => format!("The other operations involved are {op_list}"),
             count => format!("The last of the {count} other operations involved are {op_list}"),
         });
-        if (1..=MAX_ALLOWED).contains(&self.allowed.len()) {
-            sentences.push(format!("The expected result of #{} is {}", self.culprit.0, self.allowed.join(" or ")));
+        if (1..=MAX_LISTED_RESULTS).contains(&self.allowed_results.len()) {
+            sentences.push(format!(
+                "The expected result of #{} is {}",
+                self.culprit.0,
+                self.allowed_results.join(" or ")
+            ));
         }
         sentences.join(". ")
     }

@@ -7,10 +7,10 @@ use crate::Value;
 /// The period during which a process held a name, given by the first and last operation that observed the process
 /// holding it.
 #[derive(Debug)]
-pub(crate) struct Tenure {
+pub(crate) struct HoldingPeriod {
     pub(crate) process: Value,
-    pub(crate) first: u64,
-    pub(crate) last: u64,
+    pub(crate) first_seen_by: u64,
+    pub(crate) last_seen_by: u64,
 }
 
 /// A violation of the guarantees of a name registry, which maps each name to at most one live process.
@@ -18,19 +18,23 @@ pub(crate) struct Tenure {
 pub(crate) enum NameAnomaly {
     /// Two processes held the name at the same time: each process held it before the other process was last seen
     /// holding it.
-    TwoHolders([Tenure; 2]),
-    /// `read` returned a process after its node had been stopped. The operation `seen` had observed the process before
+    TwoHolders([HoldingPeriod; 2]),
+    /// `read` returned a process after its node had been stopped. The operation `observed_by` had observed the process
+    /// before
     /// the node stopped.
-    DeadHolder { process: Value, node: String, seen: u64, read: u64 },
-    /// The operation `seen` observed `process` holding the name. While that process was still alive, the operation
-    /// `later` returned `found`, which is nil or another process.
-    Lost { process: Value, seen: u64, later: u64, found: Value },
+    DeadHolder { process: Value, node: String, observed_by: u64, read: u64 },
+    /// The operation `observed_by` observed `process` holding the name. While that process was still alive, the
+    /// operation
+    /// `later_op` returned `returned_holder`, which is nil or another process.
+    Lost { process: Value, observed_by: u64, later_op: u64, returned_holder: Value },
 }
 
 impl Anomaly for NameAnomaly {
     fn title(&self, _: &Context<'_>) -> Title {
         match self {
-            NameAnomaly::Lost { found: Value::Nil, .. } => Title::new("Lost name", "forgot the name of a live process"),
+            NameAnomaly::Lost { returned_holder: Value::Nil, .. } => {
+                Title::new("Lost name", "forgot the name of a live process")
+            }
             NameAnomaly::TwoHolders(_) | NameAnomaly::Lost { .. } => {
                 Title::new("Two name holders", "gave the same name to two processes")
             }
@@ -39,35 +43,36 @@ impl Anomaly for NameAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let (name, op) = (context.format_object("name", key), |index: &u64| context.op(*index));
+        let (name, format_op) = (context.format_object("name", key), |index: &u64| context.format_op(*index));
         match self {
-            NameAnomaly::TwoHolders([a, b]) => {
-                let describe_tenure = |Tenure { process, first, last }: &Tenure| {
-                    let mut observations = vec![op(first.min(last)), op(first.max(last))];
-                    observations.dedup();
-                    format!("Process {} held it in {}", format_value(process), format_list(&observations))
-                };
+            NameAnomaly::TwoHolders([first_period, second_period]) => {
+                let describe_period =
+                    |HoldingPeriod { process, first_seen_by: first, last_seen_by: last }: &HoldingPeriod| {
+                        let mut observing_ops = vec![format_op(first.min(last)), format_op(first.max(last))];
+                        observing_ops.dedup();
+                        format!("Process {} held it in {}", format_value(process), format_list(&observing_ops))
+                    };
                 format!(
                     "Two processes held {name} at the same time. {}. {}. A process never regains a name, so they cannot \
                      have taken turns",
-                    describe_tenure(a),
-                    describe_tenure(b)
+                    describe_period(first_period),
+                    describe_period(second_period)
                 )
             }
-            NameAnomaly::DeadHolder { process, node, seen: observations, read } => format!(
+            NameAnomaly::DeadHolder { process, node, observed_by, read } => format!(
                 "Operation {} showed that process {} held {name}. The process then died when {node} was stopped. \
                  Operation {} started after that but still returned the dead process",
-                op(observations),
+                format_op(observed_by),
                 format_value(process),
-                op(read)
+                format_op(read)
             ),
-            NameAnomaly::Lost { process, seen: observations, later, found } => format!(
+            NameAnomaly::Lost { process, observed_by, later_op: later, returned_holder: found } => format!(
                 "Operation {} showed that process {} held {name}. Operation {} started {} but {}, although the node of \
                  {} had not been stopped",
-                op(observations),
+                format_op(observed_by),
                 format_value(process),
-                op(later),
-                context.format_delay(*observations, *later),
+                format_op(later),
+                context.format_delay(*observed_by, *later),
                 if found.is_nil() {
                     "found no holder".to_owned()
                 } else {
@@ -99,8 +104,8 @@ pub(crate) enum MemberProblem {
     Left { join: u64, leave: u64 },
     /// The read lists a member whose node was stopped.
     Died { join: u64, node: String },
-    /// The read and the `other` read disagree about whether the member is in the group.
-    Disputed { other: u64, is_in_other: bool },
+    /// The read and the `other_read` read disagree about whether the member is in the group.
+    ReadsDisagree { other_read: u64, is_in_other_read: bool },
 }
 
 impl Anomaly for MemberAnomaly {
@@ -110,7 +115,7 @@ impl Anomaly for MemberAnomaly {
             MemberProblem::Missing { .. } => Title::new("Lost member", "dropped a live member from its group"),
             MemberProblem::Left { .. } => Title::new("Stale member", "kept listing a member that had left"),
             MemberProblem::Died { .. } => Title::new("Dead member", "kept listing a member that had died"),
-            MemberProblem::Disputed { .. } => {
+            MemberProblem::ReadsDisagree { .. } => {
                 Title::new("Divergence", "still gave different results after the settle time")
             }
         }
@@ -118,8 +123,8 @@ impl Anomaly for MemberAnomaly {
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
         let (member, group) = (format_value(&self.member), context.format_object("group", key));
-        let describe_join = |join: &u64| format!("Member {member} joined {group} in {}", context.op(*join));
-        let read = format!("Read {} started after the settle time", context.op(self.read));
+        let describe_join = |join: &u64| format!("Member {member} joined {group} in {}", context.format_op(*join));
+        let read = format!("Read {} started after the settle time", context.format_op(self.read));
         match &self.problem {
             MemberProblem::NeverJoined { attempts } if attempts.is_empty() => {
                 format!("{read} and listed {member} in {group}, but that member never joined")
@@ -134,19 +139,19 @@ impl Anomaly for MemberAnomaly {
                 leave.map_or_else(|| "It never left".to_owned(), |leave| format!("Its leave #{leave} had no effect"))
             ),
             MemberProblem::Left { join, leave } => {
-                format!("{} and left in {}. {read} but still listed it", describe_join(join), context.op(*leave))
+                format!("{} and left in {}. {read} but still listed it", describe_join(join), context.format_op(*leave))
             }
             MemberProblem::Died { join, node } => {
                 format!("{}. The member died when {node} was stopped. {read} but still listed it", describe_join(join))
             }
-            MemberProblem::Disputed { other, is_in_other } => {
+            MemberProblem::ReadsDisagree { other_read: other, is_in_other_read: is_in_other } => {
                 let (read_with_member, read_without_member) =
                     if *is_in_other { (*other, self.read) } else { (self.read, *other) };
                 format!(
                     "Read {} listed {member} in {group}, but read {} did not. Both started after the settle time, when \
                      all nodes must agree",
-                    context.op(read_with_member),
-                    context.op(read_without_member)
+                    context.format_op(read_with_member),
+                    context.format_op(read_without_member)
                 )
             }
         }
@@ -161,7 +166,7 @@ pub(crate) enum PlacementAnomaly {
     /// The process runs on several nodes.
     RunsTwice { lookup: u64, nodes: Vec<Value> },
     /// Two lookups returned different nodes.
-    Disputed([(u64, Vec<Value>); 2]),
+    LookupsDisagree([(u64, Vec<Value>); 2]),
 }
 
 impl Anomaly for PlacementAnomaly {
@@ -171,7 +176,7 @@ impl Anomaly for PlacementAnomaly {
             PlacementAnomaly::RunsTwice { .. } => {
                 Title::new("Duplicate process", "kept a process running on several nodes")
             }
-            PlacementAnomaly::Disputed(_) => Title::new("Divergence", "disagreed about where a process runs"),
+            PlacementAnomaly::LookupsDisagree(_) => Title::new("Divergence", "disagreed about where a process runs"),
         }
     }
 
@@ -184,21 +189,21 @@ impl Anomaly for PlacementAnomaly {
         match self {
             PlacementAnomaly::NotRunning { start, lookup } => format!(
                 "Request {} started {process} and was acknowledged. After the settle time, lookup {} found it on no node",
-                context.op(*start),
-                context.op(*lookup)
+                context.format_op(*start),
+                context.format_op(*lookup)
             ),
             PlacementAnomaly::RunsTwice { lookup, nodes } => format!(
                 "After the settle time, lookup {} found {process} running on {}. It must run on only one node by then",
-                context.op(*lookup),
+                context.format_op(*lookup),
                 format_nodes(nodes)
             ),
-            PlacementAnomaly::Disputed([(first, a), (second, b)]) => format!(
+            PlacementAnomaly::LookupsDisagree([(first, first_nodes), (second, second_nodes)]) => format!(
                 "Lookup {} found {process} on {}, but lookup {} found it on {}. Both started after the settle time, when \
                  all nodes must agree",
-                context.op(*first),
-                format_nodes(a),
-                context.op(*second),
-                format_nodes(b)
+                context.format_op(*first),
+                format_nodes(first_nodes),
+                context.format_op(*second),
+                format_nodes(second_nodes)
             ),
         }
     }
@@ -234,11 +239,11 @@ impl Anomaly for MailboxAnomaly {
                  to {owner}",
                 format_value(message)
             ),
-            MailboxAnomaly::Reordered { read, sender, sends: [(first, a), (second, b)] } => {
-                let (a, b) = (format_value(a), format_value(b));
+            MailboxAnomaly::Reordered { read, sender, sends: [(first, first_message), (second, second_message)] } => {
+                let (first_message, second_message) = (format_value(first_message), format_value(second_message));
                 format!(
-                    "Node {sender} sent {a} to {owner} (#{first}). After that send was acknowledged, {sender} sent {b} \
-                     (#{second}). Read #{read} found {b} before {a} in the mailbox of {owner}"
+                    "Node {sender} sent {first_message} to {owner} (#{first}). After that send was acknowledged, {sender} sent {second_message} \
+                     (#{second}). Read #{read} found {second_message} before {first_message} in the mailbox of {owner}"
                 )
             }
         }
@@ -250,11 +255,11 @@ impl Anomaly for MailboxAnomaly {
 pub(crate) enum WordCountAnomaly {
     /// `read` returned counts for a job that no client had submitted.
     Phantom { read: u64 },
-    /// `read` did not find the job. `seen` is an earlier read that returned the job, or `None` if `submit` was
+    /// `read` did not find the job. `earlier_read` is an earlier read that returned the job, or `None` if `submit` was
     /// acknowledged before `read` started.
-    Lost { submit: u64, seen: Option<u64>, read: u64 },
+    Lost { submit: u64, earlier_read: Option<u64>, read: u64 },
     /// `read` returned a wrong count for a word.
-    Miscounted { submit: u64, read: u64, word: String, expected: i64, counted: i64 },
+    Miscounted { submit: u64, read: u64, word: String, expected_count: i64, actual_count: i64 },
 }
 
 impl Anomaly for WordCountAnomaly {
@@ -264,7 +269,9 @@ impl Anomaly for WordCountAnomaly {
                 Title::new("Unexpected job", "returned a job that no client had submitted")
             }
             WordCountAnomaly::Lost { .. } => Title::new("Lost job", "dropped a job that it had accepted"),
-            WordCountAnomaly::Miscounted { expected, counted, .. } if counted > expected => {
+            WordCountAnomaly::Miscounted { expected_count: expected, actual_count: counted, .. }
+                if counted > expected =>
+            {
                 Title::new("Overcount", "counted a word more often than it occurs")
             }
             WordCountAnomaly::Miscounted { .. } => Title::new("Undercount", "counted a word less often than it occurs"),
@@ -272,29 +279,34 @@ impl Anomaly for WordCountAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let (job, op) = (context.format_object("job", key), |index: &u64| context.op(*index));
+        let (job, format_op) = (context.format_object("job", key), |index: &u64| context.format_op(*index));
         match self {
             WordCountAnomaly::Phantom { read } => {
-                format!("Read {} returned word counts for {job}, which no client had submitted successfully", op(read))
+                format!(
+                    "Read {} returned word counts for {job}, which no client had submitted successfully",
+                    format_op(read)
+                )
             }
-            WordCountAnomaly::Lost { submit, seen, read } => format!(
+            WordCountAnomaly::Lost { submit, earlier_read, read } => format!(
                 "Request {} submitted {job}{}. Read {} started {} but did not find the job",
-                op(submit),
-                seen.map_or_else(
+                format_op(submit),
+                earlier_read.map_or_else(
                     || " and was acknowledged".to_owned(),
-                    |seen| format!(", and read #{seen} returned it")
+                    |earlier_read| format!(", and read #{earlier_read} returned it")
                 ),
-                op(read),
-                context.format_delay(seen.unwrap_or(*submit), *read)
+                format_op(read),
+                context.format_delay(earlier_read.unwrap_or(*submit), *read)
             ),
-            WordCountAnomaly::Miscounted { submit, read, word, expected, counted } => format!(
-                "Request {} submitted {job}, whose text contains the word {} {}. Read {} returned a count of {counted} \
+            WordCountAnomaly::Miscounted { submit, read, word, expected_count: expected, actual_count: counted } => {
+                format!(
+                    "Request {} submitted {job}, whose text contains the word {} {}. Read {} returned a count of {counted} \
                  for that word",
-                op(submit),
-                truncate_text(format!("{word:?}")),
-                format_times(*expected),
-                op(read)
-            ),
+                    format_op(submit),
+                    truncate_text(format!("{word:?}")),
+                    format_times(*expected),
+                    format_op(read)
+                )
+            }
         }
     }
 }

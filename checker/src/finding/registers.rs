@@ -21,27 +21,29 @@ pub(crate) struct Access {
 /// A known kind of linearizability violation of a register.
 #[derive(Debug)]
 pub(crate) enum RegisterAnomaly {
-    /// `read` observed the `old` value after `new` had replaced it. `old` is `None` for the initial value. `after` is
+    /// `read` observed the `old` value after `new` had replaced it. `old` is `None` for the initial value.
+    /// `old_value_op` is
     /// the index of the operation on the old value that completed before the new value was observed.
-    Stale { old: Option<Version>, new: Version, after: Option<u64>, read: Access },
+    Stale { old: Option<AppliedWrite>, new: AppliedWrite, old_value_op: Option<u64>, read: Access },
     /// Two reads returned different values after the writes of both values were acknowledged.
     ReadsDisagree { writes: [Access; 2], reads: [Access; 2] },
     /// Two claims took effect, although no delete could have happened between them.
-    DoubleClaim([Version; 2]),
+    DoubleClaim([AppliedWrite; 2]),
     /// `read` observed the result of `chain`, a series of compare-and-sets that started from the value of `base`.
     /// `write` came between `base` and `read`, so it should have broken the chain or replaced its result.
     IgnoredWrite { base: Access, chain: Vec<Access>, write: Access, read: Access },
     /// Two compare-and-sets replaced the same value, which only `write` had written.
-    DoubleCas { write: Option<Access>, winners: [Version; 2] },
-    /// `read` observed a value that no operation wrote. `denied`, if present, tried to write that value but failed or
+    DoubleCas { write: Option<Access>, winners: [AppliedWrite; 2] },
+    /// `read` observed a value that no operation wrote. `unsuccessful_write`, if present, tried to write that value but
+    /// failed or
     /// was rejected.
-    NeverWritten { read: Access, denied: Option<Access> },
+    NeverWritten { read: Access, unsuccessful_write: Option<Access> },
 }
 
 /// A write that took effect. If the write's own response does not prove when it took effect, `observed_by` is a read
-/// that does.
+/// that proves it.
 #[derive(Debug)]
-pub(crate) struct Version {
+pub(crate) struct AppliedWrite {
     write: Access,
     observed_by: Option<Access>,
 }
@@ -74,7 +76,7 @@ impl Access {
             RegisterOp::Claim(_) => "Claim",
             RegisterOp::Create(_) => "Create",
         };
-        format!("{name} {}", context.op(self.index))
+        format!("{name} {}", context.format_op(self.index))
     }
 
     /// Describes the effect and outcome of a write, such as `set key "k" to 1 and was acknowledged`.
@@ -108,7 +110,7 @@ impl Access {
 impl Anomaly for RegisterAnomaly {
     fn supporting_operations(&self) -> Vec<u64> {
         match self {
-            RegisterAnomaly::NeverWritten { denied: Some(write), .. } => vec![write.index],
+            RegisterAnomaly::NeverWritten { unsuccessful_write: Some(write), .. } => vec![write.index],
             _ => Vec::new(),
         }
     }
@@ -118,7 +120,7 @@ impl Anomaly for RegisterAnomaly {
             RegisterAnomaly::Stale { read, .. } if read.written_value().is_some() => {
                 Title::new("Lost update", "accepted an update based on an outdated value")
             }
-            RegisterAnomaly::Stale { new: Version { observed_by: Some(_), .. }, .. } => {
+            RegisterAnomaly::Stale { new: AppliedWrite { observed_by: Some(_), .. }, .. } => {
                 Title::new("Stale read", "went back to an old value after returning a newer value")
             }
             RegisterAnomaly::Stale { new, .. } if new.write.written_value() == Some(&Value::Nil) => {
@@ -140,7 +142,7 @@ impl Anomaly for RegisterAnomaly {
             RegisterAnomaly::DoubleCas { .. } => {
                 Title::new("Lost update", "let two compare-and-sets replace the same value")
             }
-            RegisterAnomaly::NeverWritten { denied: Some(_), .. } => {
+            RegisterAnomaly::NeverWritten { unsuccessful_write: Some(_), .. } => {
                 Title::new("Aborted read", "applied a write that it had reported as unsuccessful")
             }
             RegisterAnomaly::NeverWritten { .. } => {
@@ -151,61 +153,61 @@ impl Anomaly for RegisterAnomaly {
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
         let object = context.format_object(if key.is_empty() { "register" } else { "key" }, key);
-        let subject = |access: &Access| access.format_subject(context);
+        let format_subject = |access: &Access| access.format_subject(context);
         let format_written_value = |write: &Access| write.op.written_value().map_or_else(String::new, format_value);
         match self {
-            RegisterAnomaly::Stale { old, new, after, read } => {
+            RegisterAnomaly::Stale { old, new, old_value_op: after, read } => {
                 describe_stale(old.as_ref(), new, *after, read, &object, context)
             }
-            RegisterAnomaly::ReadsDisagree { writes: [a, b], reads: [first, second] } => format!(
+            RegisterAnomaly::ReadsDisagree { writes: [first_write, second_write], reads: [first, second] } => format!(
                 "Two concurrent writes set {object} to {} ({}) and to {} ({}). Both were acknowledged before the \
                  following reads started. {} {}. {} {}. Either write may win, but both reads must see the same winner",
-                format_written_value(a),
-                context.op(a.index),
-                format_written_value(b),
-                context.op(b.index),
-                subject(first),
+                format_written_value(first_write),
+                context.format_op(first_write.index),
+                format_written_value(second_write),
+                context.format_op(second_write.index),
+                format_subject(first),
                 first.describe_observation(""),
-                subject(second),
+                format_subject(second),
                 second.describe_observation(""),
             ),
-            RegisterAnomaly::DoubleClaim([a, b]) => format!(
+            RegisterAnomaly::DoubleClaim([first_write, second_write]) => format!(
                 "{}. {}. {}. One of the two claims should have been rejected",
-                if a.observed_by.is_none() && b.observed_by.is_none() {
+                if first_write.observed_by.is_none() && second_write.observed_by.is_none() {
                     format!("Two clients both won {object}")
                 } else {
                     format!("Two claims of {object} both took effect")
                 },
-                a.describe("it", context),
-                b.describe("it", context),
+                first_write.describe("it", context),
+                second_write.describe("it", context),
             ),
-            RegisterAnomaly::DoubleCas { write, winners: [a, b] } => format!(
+            RegisterAnomaly::DoubleCas { write, winners: [first_write, second_write] } => format!(
                 "{}. Two compare-and-sets both expected that value. {}. {}. One of the two should have been \
                  rejected, because the other had already changed the value",
                 match write {
-                    Some(write) => format!("{} {}", subject(write), write.describe_effect(&object)),
+                    Some(write) => format!("{} {}", format_subject(write), write.describe_effect(&object)),
                     None => format!("At first, {object} had its initial value"),
                 },
-                a.describe("it", context),
-                b.describe("it", context),
+                first_write.describe("it", context),
+                second_write.describe("it", context),
             ),
             RegisterAnomaly::IgnoredWrite { base, chain, write, read } => format!(
                 "{} {}. {} then {}. {} started {} but {}. That value came from the value of #{} through \
                  compare-and-set {}. Either #{} should have made a compare-and-set fail, or it should have replaced \
                  the result",
-                subject(base),
+                format_subject(base),
                 base.describe_effect(&object),
-                subject(write),
+                format_subject(write),
                 write.describe_effect("it"),
-                subject(read),
+                format_subject(read),
                 context.format_delay(write.index, read.index),
                 read.describe_observation(""),
                 base.index,
-                format_list(&chain.iter().map(|cas| context.op(cas.index)).collect::<Vec<_>>()),
+                format_list(&chain.iter().map(|cas| context.format_op(cas.index)).collect::<Vec<_>>()),
                 write.index,
             ),
-            RegisterAnomaly::NeverWritten { read, denied } => {
-                let read_sentence = format!("{} {} for {object}", subject(read), read.describe_observation(""));
+            RegisterAnomaly::NeverWritten { read, unsuccessful_write: denied } => {
+                let read_sentence = format!("{} {} for {object}", format_subject(read), read.describe_observation(""));
                 match denied {
                     None => format!("{read_sentence}. No successful or pending write had stored that value"),
                     Some(write) if write.index == read.index => {
@@ -215,10 +217,10 @@ impl Anomaly for RegisterAnomaly {
                     }
                     Some(write) => format!(
                         "{} tried to set {object} to {} and {}, so it should have had no effect. {} {} anyway",
-                        subject(write),
+                        format_subject(write),
                         format_written_value(write),
                         if write.is_rejected() { "was rejected" } else { "failed" },
-                        subject(read),
+                        format_subject(read),
                         read.describe_observation(""),
                     ),
                 }
@@ -227,14 +229,14 @@ impl Anomaly for RegisterAnomaly {
     }
 }
 
-impl Version {
+impl AppliedWrite {
     fn describe(&self, object: &str, context: &Context<'_>) -> String {
         let write = format!("{} {}", self.write.format_subject(context), self.write.describe_effect(object));
         match &self.observed_by {
-            Some(seen) => format!(
+            Some(confirming_read) => format!(
                 "{write}. {} {}, so #{} took effect",
-                seen.format_subject(context),
-                seen.describe_observation(""),
+                confirming_read.format_subject(context),
+                confirming_read.describe_observation(""),
                 self.write.index
             ),
             None => write,
@@ -244,9 +246,9 @@ impl Version {
 
 /// Describes a stale read. The arguments correspond to the fields of [`RegisterAnomaly::Stale`].
 fn describe_stale(
-    old: Option<&Version>,
-    new: &Version,
-    after: Option<u64>,
+    old: Option<&AppliedWrite>,
+    new: &AppliedWrite,
+    old_value_op: Option<u64>,
     read: &Access,
     object: &str,
     context: &Context<'_>,
@@ -256,13 +258,14 @@ fn describe_stale(
         (new.write.format_subject(context), new.write.describe_effect(if old.is_some() { "it" } else { object }));
     match &new.observed_by {
         None => sentences.push(format!("{writer}{} {effect}", if old.is_some() { " then" } else { "" })),
-        Some(seen) => {
-            let after = after.map_or_else(String::new, |old| format!(" started after #{old} had completed and"));
+        Some(confirming_read) => {
+            let order_clause =
+                old_value_op.map_or_else(String::new, |old| format!(" started after #{old} had completed and"));
             sentences.push(format!("{writer} {effect}"));
             sentences.push(format!(
-                "{}{after} {}",
-                seen.format_subject(context),
-                seen.describe_observation("the new value ")
+                "{}{order_clause} {}",
+                confirming_read.format_subject(context),
+                confirming_read.describe_observation("the new value ")
             ));
         }
     }

@@ -57,46 +57,46 @@ impl Anomaly for ReplicaAnomaly {
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
         let object = context.format_object(if key.is_empty() { "register" } else { "key" }, key);
-        let op = |index: &u64| context.op(*index);
+        let format_op = |index: &u64| context.format_op(*index);
         match self {
-            ReplicaAnomaly::Diverged { reads: [(first, a), (second, b)], writes } => format!(
+            ReplicaAnomaly::Diverged { reads: [(first, first_value), (second, second_value)], writes } => format!(
                 "{}Read {} returned {} for {object}, but read {} returned {}. Both started after the settle time, when \
                  all nodes must agree",
                 writes.map_or_else(String::new, |[write_a, write_b]| {
-                    let (write_a, write_b, a, b) = (op(&write_a), op(&write_b), format_value(a), format_value(b));
-                    format!("Operation {write_a} wrote {a}, and {write_b} wrote {b}. Both writes were acknowledged. ")
+                    let (write_a, write_b, first_value, second_value) = (format_op(&write_a), format_op(&write_b), format_value(first_value), format_value(second_value));
+                    format!("Operation {write_a} wrote {first_value}, and {write_b} wrote {second_value}. Both writes were acknowledged. ")
                 }),
-                op(first),
-                format_nullable_value(a),
-                op(second),
-                format_nullable_value(b)
+                format_op(first),
+                format_nullable_value(first_value),
+                format_op(second),
+                format_nullable_value(second_value)
             ),
-            ReplicaAnomaly::Lost { write: (write, value), read: (read, seen) } => format!(
+            ReplicaAnomaly::Lost { write: (write, value), read: (read, read_value) } => format!(
                 "Write {} {} and was acknowledged, and no later operation removed that value. Read {} started after the \
                  settle time but returned {}",
-                op(write),
+                format_op(write),
                 describe_effect(&object, value),
-                op(read),
-                format_nullable_value(seen)
+                format_op(read),
+                format_nullable_value(read_value)
             ),
-            ReplicaAnomaly::Overwritten { old: (old, value), new: (new, newer), read } => format!(
+            ReplicaAnomaly::Overwritten { old: (old, value), new: (new, new_value), read } => format!(
                 "Operation {} {}. Operation #{new} then {} on the same node, and both were acknowledged. Read {} \
                  started after the settle time but returned the old value {}",
-                op(old),
+                format_op(old),
                 describe_effect(&object, value),
-                describe_effect("it", newer),
-                op(read),
+                describe_effect("it", new_value),
+                format_op(read),
                 format_value(value)
             ),
             ReplicaAnomaly::NeverWritten { read, value } => format!(
                 "Operation {} returned {} for {object}. No successful or pending write had stored that value",
-                op(read),
+                format_op(read),
                 format_value(value)
             ),
             ReplicaAnomaly::WronglyRejected { write, current } => format!(
                 "Operation {} on {object} was rejected, and the response reported {}. That is the state that the \
                  operation expected, so it should have succeeded",
-                op(write),
+                format_op(write),
                 format_nullable_value(current)
             ),
         }

@@ -218,7 +218,14 @@ fn an_inconsistent_snapshot_mentions_concurrent_swaps() {
         (None, vec![0, 1], "Torn swap", "#0 and #1 ran concurrently and each involved at least one of these keys"),
     ] {
         let repeated = Some((Value::Int(1), vec![Value::text("a"), Value::text("b")]));
-        let anomaly = SnapshotAnomaly::Torn { read: 3, repeated, missing: None, swap, related, recovered: None };
+        let anomaly = SnapshotAnomaly::Torn {
+            read: 3,
+            repeated_value: repeated,
+            missing_value: None,
+            swap,
+            related_swaps: related,
+            later_consistent_read: None,
+        };
         let description = anomaly.describe("g", &context);
         assert_eq!(anomaly.title(&context).name, name);
         assert!(description.ends_with(ending), "{description}");

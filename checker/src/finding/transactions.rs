@@ -24,8 +24,8 @@ pub(crate) enum TransactionAnomaly {
     NeverAppended { reader: u64, element: Value },
     /// `reader` read an element appended by `writer`, a transaction that failed.
     AbortedRead { reader: u64, writer: u64, element: Value },
-    /// The `committed` append follows an element that the `failed` transaction appended.
-    DirtyUpdate { committed: (u64, Value), failed: (u64, Value) },
+    /// The `committed_append` follows `failed_append`, an element that a failed transaction appended.
+    DirtyUpdate { committed_append: (u64, Value), failed_append: (u64, Value) },
     /// `reader` saw one append of `writer`, but not its append of `element` to `other_key`.
     FracturedRead { reader: u64, writer: u64, other_key: Value, element: Value },
     /// All `writers` read the same `version` of the key and then wrote the key.
@@ -60,7 +60,7 @@ impl TransactionAnomaly {
             | Self::AbortedRead { reader, writer, .. }
             | Self::FracturedRead { reader, writer, .. } => vec![*writer, *reader],
             Self::IncompatibleOrder([(culprit, _), (other, _)])
-            | Self::DirtyUpdate { committed: (culprit, _), failed: (other, _) } => vec![*other, *culprit],
+            | Self::DirtyUpdate { committed_append: (culprit, _), failed_append: (other, _) } => vec![*other, *culprit],
             Self::LostUpdate { writers, .. } => writers.clone(),
         }
     }
@@ -84,46 +84,51 @@ impl Anomaly for TransactionAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let op = |index: &u64| context.op(*index);
+        let format_op = |index: &u64| context.format_op(*index);
         match self {
             Self::FutureRead { reader, element } => {
-                format!("{} read {element} from {key} before appending that element itself", op(reader))
+                format!("{} read {element} from {key} before appending that element itself", format_op(reader))
             }
             Self::Internal { reader, list } => {
-                format!("{} read {list} from {key}, which contradicts its own earlier reads and appends", op(reader))
+                format!(
+                    "{} read {list} from {key}, which contradicts its own earlier reads and appends",
+                    format_op(reader)
+                )
             }
-            Self::IncompatibleOrder([(first, a), (second, b)]) => format!(
-                "{} read {a} from {key} and {} read {b}, but neither list is a prefix of the other",
-                op(first),
-                op(second)
+            Self::IncompatibleOrder([(first, first_list), (second, second_list)]) => format!(
+                "{} read {first_list} from {key} and {} read {second_list}, but neither list is a prefix of the other",
+                format_op(first),
+                format_op(second)
             ),
             Self::IntermediateRead { reader, writer, element } => format!(
                 "{} read {key} up to {element}, an intermediate state: {} appended {element} and further elements in \
                  one transaction",
-                op(reader),
-                op(writer)
+                format_op(reader),
+                format_op(writer)
             ),
-            Self::Duplicate { reader, element } => format!("{} read {element} twice from {key}", op(reader)),
+            Self::Duplicate { reader, element } => format!("{} read {element} twice from {key}", format_op(reader)),
             Self::NeverAppended { reader, element } => {
-                format!("{} read {element} from {key}, but that element was never appended", op(reader))
+                format!("{} read {element} from {key}, but that element was never appended", format_op(reader))
             }
             Self::AbortedRead { reader, writer, element } => format!(
                 "{} read {element} from {key}, but {}, which appended that element, failed",
-                op(reader),
-                op(writer)
+                format_op(reader),
+                format_op(writer)
             ),
-            Self::DirtyUpdate { committed: (writer, element), failed: (failed, aborted_element) } => format!(
-                "{} appended {element} to {key} after {aborted_element}, but {}, which appended {aborted_element}, failed",
-                op(writer),
-                op(failed)
-            ),
+            Self::DirtyUpdate { committed_append: (writer, element), failed_append: (failed_txn, aborted_element) } => {
+                format!(
+                    "{} appended {element} to {key} after {aborted_element}, but {}, which appended {aborted_element}, failed",
+                    format_op(writer),
+                    format_op(failed_txn)
+                )
+            }
             Self::FracturedRead { reader, writer, other_key, element } => format!(
                 "{} saw the append of {} to {key}, but not its append of {element} to {other_key}",
-                op(reader),
-                op(writer)
+                format_op(reader),
+                format_op(writer)
             ),
             Self::LostUpdate { writers, version } => {
-                let writers: Vec<String> = writers.iter().map(op).collect();
+                let writers: Vec<String> = writers.iter().map(format_op).collect();
                 format!("{} each read {version} from {key} and then wrote {key}", writers.join(" and "))
             }
         }
@@ -172,7 +177,7 @@ impl Anomaly for DependencyCycle {
     fn describe(&self, _: &str, context: &Context<'_>) -> String {
         let closing_label = self.edges.first().map(|edge| format!("#{}", edge.from));
         let cycle_labels: Vec<String> =
-            self.edges.iter().map(|edge| context.op(edge.from)).chain(closing_label).collect();
+            self.edges.iter().map(|edge| context.format_op(edge.from)).chain(closing_label).collect();
         let mut sentences = vec![format!(
             "These transactions have no valid order, because their dependencies form a cycle: {}",
             cycle_labels.join(" → ")

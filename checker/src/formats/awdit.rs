@@ -10,7 +10,7 @@ use super::transactions::{MICRO_OP_BYTES, MicroOp, Transaction, build_history, p
 use crate::History;
 use crate::excerpt::truncate_for_display;
 
-pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
     let mut sessions: Vec<(u64, Vec<Transaction>)> = vec![(0, Vec::new())];
     let mut transaction = Transaction::default();
     let mut record = Vec::new();
@@ -24,22 +24,22 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
         if text.is_empty() {
             continue;
         }
-        let fail = |reason| FormatError { line, reason };
+        let error_at_line = |reason| FormatError { line, reason };
         let is_separator = |separator: u8| text.bytes().all(|byte| byte == separator);
         if is_separator(b'-') {
             finish_transaction(&mut sessions, &mut transaction);
         } else if is_separator(b'=') {
             finish_transaction(&mut sessions, &mut transaction);
             let next_session = sessions.last().map_or(0, |(session, _)| session + 1);
-            shared.charge_memory(MICRO_OP_BYTES).map_err(fail)?;
+            context.charge_memory(MICRO_OP_BYTES).map_err(error_at_line)?;
             sessions.push((next_session, Vec::new()));
         } else {
-            shared.charge_memory(MICRO_OP_BYTES).map_err(fail)?;
-            transaction.steps.push(parse_micro_op(text, shared).map_err(fail)?);
+            context.charge_memory(MICRO_OP_BYTES).map_err(error_at_line)?;
+            transaction.steps.push(parse_micro_op(text, context).map_err(error_at_line)?);
         }
     }
     finish_transaction(&mut sessions, &mut transaction);
-    let history = build_history(sessions, shared).map_err(|reason| FormatError { line: input.line, reason })?;
+    let history = build_history(sessions, context).map_err(|reason| FormatError { line: input.line, reason })?;
     Ok((history, Vec::new()))
 }
 
@@ -54,16 +54,16 @@ fn finish_transaction(sessions: &mut [(u64, Vec<Transaction>)], transaction: &mu
     }
 }
 
-fn parse_micro_op(text: &str, shared: &mut ReadContext) -> Result<MicroOp, String> {
+fn parse_micro_op(text: &str, context: &mut ReadContext) -> Result<MicroOp, String> {
     let mut tokens = text.split_ascii_whitespace();
-    let write = match tokens.next() {
+    let is_write = match tokens.next() {
         Some("r") => Some(false),
         Some("w") => Some(true),
         _ => None,
     };
-    match (write, tokens.next(), tokens.next(), tokens.next()) {
-        (Some(write), Some(key), Some(value), None) => {
-            Ok(MicroOp { write, key: parse_token(key, shared), value: parse_token(value, shared) })
+    match (is_write, tokens.next(), tokens.next(), tokens.next()) {
+        (Some(is_write), Some(key), Some(value), None) => {
+            Ok(MicroOp { is_write, key: parse_token(key, context), value: parse_token(value, context) })
         }
         _ => Err(format!(
             "expected `r KEY VALUE`, `w KEY VALUE` or a separator line, found `{}`",

@@ -53,15 +53,15 @@ pub(super) fn number_named_clients(events: &mut [Event]) -> Option<String> {
 }
 
 fn format_renaming_warning(names: &[Arc<str>], numbers: &BTreeMap<Arc<str>, u64>) -> Option<String> {
-    let renamed: Vec<&Arc<str>> = names.iter().filter(|name| name.parse() != Ok(numbers[*name])).collect();
-    let mappings = renamed.iter().take(MAX_LISTED_CLIENTS).map(|name| {
+    let renamed_clients: Vec<&Arc<str>> = names.iter().filter(|name| name.parse() != Ok(numbers[*name])).collect();
+    let mappings = renamed_clients.iter().take(MAX_LISTED_CLIENTS).map(|name| {
         let short_name = truncate_for_display(&name.escape_debug().to_string());
         format!("`{short_name}` is process {}", numbers[*name])
     });
     let mappings = mappings.collect::<Vec<_>>().join(", ");
-    let omitted_count = renamed.len().saturating_sub(MAX_LISTED_CLIENTS);
+    let omitted_count = renamed_clients.len().saturating_sub(MAX_LISTED_CLIENTS);
     let suffix = if omitted_count > 0 { format!(", and {omitted_count} more") } else { String::new() };
-    (!renamed.is_empty()).then(|| format!("named clients were given process numbers: {mappings}{suffix}"))
+    (!renamed_clients.is_empty()).then(|| format!("named clients were given process numbers: {mappings}{suffix}"))
 }
 
 fn as_number(process: &Actor) -> Option<u64> {
@@ -79,7 +79,7 @@ pub(super) fn is_client(name: &str, kind: Kind) -> bool {
 /// Maps operations that each have their own process onto as few processes as possible. No process runs two operations
 /// at once.
 pub(super) fn reuse_processes(events: &mut [Event]) {
-    let (mut idle_processes, mut open, mut next_process) = (BTreeSet::new(), BTreeMap::new(), 0);
+    let (mut idle_processes, mut pending_ops, mut next_process) = (BTreeSet::new(), BTreeMap::new(), 0);
     for event in events {
         let Actor::Process(original_process) = event.process else { continue };
         let process = if event.kind == Kind::Invoke {
@@ -87,10 +87,10 @@ pub(super) fn reuse_processes(events: &mut [Event]) {
                 next_process += 1;
                 next_process - 1
             });
-            open.insert(original_process, process);
+            pending_ops.insert(original_process, process);
             process
         } else {
-            let Some(process) = open.remove(&original_process) else { continue };
+            let Some(process) = pending_ops.remove(&original_process) else { continue };
             // After `info`, the operation may still be running, so its process is never reused.
             if event.kind != Kind::Info {
                 idle_processes.insert(process);
@@ -109,19 +109,21 @@ const MAX_OPEN_OPS: usize = 256;
 /// An invocation gets the lowest free process number. A completion is paired with the most similar open invocation, and
 /// the oldest invocation wins a tie.
 pub(super) fn infer_processes(events: &mut [Event]) -> Result<(), String> {
-    let mut open: Vec<(u64, usize)> = Vec::new();
+    let mut pending_ops: Vec<(u64, usize)> = Vec::new();
     let mut retired_processes = BTreeSet::new();
     for index in 0..events.len() {
         if matches!(events[index].process, Actor::Other(_)) {
             continue;
         }
         let process = if events[index].kind == Kind::Invoke {
-            let is_free =
-                |process: &u64| !open.iter().any(|(open, _)| open == process) && !retired_processes.contains(process);
+            let is_free = |process: &u64| {
+                !pending_ops.iter().any(|(pending_process, _)| pending_process == process)
+                    && !retired_processes.contains(process)
+            };
             let max_process = u64::try_from(MAX_OPEN_OPS).expect("a small constant");
             let free_process = (0..=max_process).find(is_free).expect("the range has more numbers than can be in use");
-            open.push((free_process, index));
-            if open.len() + retired_processes.len() > MAX_OPEN_OPS {
+            pending_ops.push((free_process, index));
+            if pending_ops.len() + retired_processes.len() > MAX_OPEN_OPS {
                 return Err(format!(
                     "no event has a `process`, and more than {MAX_OPEN_OPS} operations are open at once; add a \
                      `process` field"
@@ -130,15 +132,16 @@ pub(super) fn infer_processes(events: &mut [Event]) -> Result<(), String> {
             free_process
         } else {
             let match_score = |&(_, invoke_index): &(u64, usize)| match_score(&events[invoke_index], &events[index]);
-            let best_score = open.iter().map(match_score).max().unwrap_or(0);
-            let Some(match_index) = open.iter().position(|open| best_score > 0 && match_score(open) == best_score)
+            let best_score = pending_ops.iter().map(match_score).max().unwrap_or(0);
+            let Some(match_index) =
+                pending_ops.iter().position(|pending_op| best_score > 0 && match_score(pending_op) == best_score)
             else {
                 return Err(format!(
                     "no event has a `process`, and event {index} does not match any open invocation; add a `process` \
                      field"
                 ));
             };
-            let (process, _) = open.remove(match_index);
+            let (process, _) = pending_ops.remove(match_index);
             if events[index].kind == Kind::Info {
                 retired_processes.insert(process);
             }
@@ -157,14 +160,15 @@ fn match_score(invocation: &Event, completion: &Event) -> u8 {
         3
     } else {
         match (invocation.value.as_list(), completion.value.as_list()) {
-            (Some(before), Some(after)) if have_same_steps(before, after) => 2,
+            (Some(invoked_steps), Some(completed_steps)) if have_same_steps(invoked_steps, completed_steps) => 2,
             _ => 1,
         }
     }
 }
 
 /// Returns whether two transactions perform the same operations on the same keys, ignoring the values.
-fn have_same_steps(before: &[crate::Value], after: &[crate::Value]) -> bool {
+fn have_same_steps(invoked_steps: &[crate::Value], completed_steps: &[crate::Value]) -> bool {
     let step = |value: &crate::Value| value.as_list().map(|step| step.iter().take(2).cloned().collect::<Vec<_>>());
-    before.len() == after.len() && before.iter().zip(after).all(|(a, b)| step(a).is_some() && step(a) == step(b))
+    invoked_steps.len() == completed_steps.len()
+        && invoked_steps.iter().zip(completed_steps).all(|(a, b)| step(a).is_some() && step(a) == step(b))
 }

@@ -14,8 +14,11 @@ pub(super) enum Column {
     /// The operation's duration, used if the start or end time is missing.
     Duration,
     Process,
+    /// The node that received the request.
     Node,
+    /// The event type: `invoke`, `ok`, `fail` or `info`.
     Kind,
+    /// The name of the operation (Jepsen's `f`), such as `read` or `write`.
     F,
     Key,
     Value,
@@ -167,17 +170,17 @@ const TIME_UNITS: [(&str, i32); 13] = [
 ///
 /// If the name of a time column ends in a unit, also returns the power of ten that converts the unit to nanoseconds.
 pub(super) fn parse_column(name: &str) -> Option<(Column, Option<i32>)> {
-    let normalized: String = name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
-    let lookup = |normalized: &str| {
-        COLUMN_NAMES.iter().find(|(_, names)| names.contains(&normalized)).map(|(column, _)| *column)
+    let normalized_name: String = name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
+    let lookup = |normalized_name: &str| {
+        COLUMN_NAMES.iter().find(|(_, names)| names.contains(&normalized_name)).map(|(column, _)| *column)
     };
-    let with_unit = || {
-        let (unit, power) = TIME_UNITS.iter().find(|(unit, _)| normalized.ends_with(unit))?;
-        let column = lookup(normalized.strip_suffix(unit)?)?;
+    let lookup_with_unit = || {
+        let (unit, power) = TIME_UNITS.iter().find(|(unit, _)| normalized_name.ends_with(unit))?;
+        let column = lookup(normalized_name.strip_suffix(unit)?)?;
         matches!(column, Column::Time | Column::Start | Column::End | Column::Duration)
             .then_some((column, Some(*power)))
     };
-    lookup(&normalized).map(|column| (column, None)).or_else(with_unit)
+    lookup(&normalized_name).map(|column| (column, None)).or_else(lookup_with_unit)
 }
 
 /// Returns the canonical name of a column.
@@ -215,8 +218,8 @@ pub(super) fn parse_kind(name: &str) -> Option<Kind> {
     if let Some(standard_kind) = super::native::parse_kind(name) {
         return Some(standard_kind);
     }
-    let normalized: String = name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
-    KIND_NAMES.iter().find(|(_, names)| names.contains(&&*normalized)).map(|(kind, _)| *kind)
+    let normalized_name: String = name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
+    KIND_NAMES.iter().find(|(_, names)| names.contains(&&*normalized_name)).map(|(kind, _)| *kind)
 }
 
 #[cfg(test)]

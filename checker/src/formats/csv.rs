@@ -24,7 +24,7 @@ use crate::{Actor, Event, History, Value, escape};
 /// Reads a CSV file. Returns the history, the warnings, and whether the file is in netsplit's native format.
 pub(super) fn read(
     input: &mut Input<'_>,
-    shared: &mut ReadContext,
+    context: &mut ReadContext,
 ) -> Result<(History, Vec<String>, bool), FormatError> {
     input.skip_byte_order_mark()?;
     let prefix = String::from_utf8_lossy(input.prefix()?).into_owned();
@@ -34,34 +34,34 @@ pub(super) fn read(
     }
     match Header::detect(prefix) {
         Some(header) if header.is_native() => {
-            read_native(input, shared).map(|(history, warnings)| (history, warnings, true))
+            read_native(input, context).map(|(history, warnings)| (history, warnings, true))
         }
-        Some(header) => table::read(input, &header, shared).map(|(history, warnings)| (history, warnings, false)),
+        Some(header) => table::read(input, &header, context).map(|(history, warnings)| (history, warnings, false)),
         None => Err(FormatError { line: 1, reason: format!("expected a header such as {}", FIELDS.join(",")) }),
     }
 }
 
-fn read_native(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+fn read_native(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
     let mut records = RecordReader::new(input, b',');
     let mut record = Record::default();
-    let (mut events, mut precision_check) = (Vec::new(), RoundingDetector::default());
-    while records.next(&mut record)? {
-        let fail = |reason| FormatError { line: record.line, reason };
+    let (mut events, mut rounding_detector) = (Vec::new(), RoundingDetector::default());
+    while records.read_record(&mut record)? {
+        let error_at_line = |reason| FormatError { line: record.line, reason };
         if record.line == 1 || record.is_empty() {
             continue;
         }
         if record.len() != FIELDS.len() {
-            return Err(fail(format!("expected {} cells, found {}", FIELDS.len(), record.len())));
+            return Err(error_at_line(format!("expected {} cells, found {}", FIELDS.len(), record.len())));
         }
-        let event = parse_event(&record, shared).map_err(fail)?;
-        precision_check.observe(&event.key, record.line);
-        precision_check.observe(&event.value, record.line);
+        let event = parse_event(&record, context).map_err(error_at_line)?;
+        rounding_detector.observe(&event.key, record.line);
+        rounding_detector.observe(&event.value, record.line);
         events.push(event);
     }
-    Ok((History { events }, precision_check.warning().into_iter().collect()))
+    Ok((History { events }, rounding_detector.warning().into_iter().collect()))
 }
 
-fn parse_event(record: &Record, shared: &mut ReadContext) -> Result<Event, String> {
+fn parse_event(record: &Record, context: &mut ReadContext) -> Result<Event, String> {
     let mut fields = Fields::default();
     let kind = record.cells().nth(FIELDS.iter().position(|field| *field == "type").unwrap_or(0));
     // A type that is not spelled as netsplit writes it means that the row was edited or saved by another program. In
@@ -79,24 +79,24 @@ fn parse_event(record: &Record, shared: &mut ReadContext) -> Result<Event, Strin
         };
         let value = match text {
             "" => continue,
-            _ if is_json => match parse_json_cell(text, shared) {
+            _ if is_json => match parse_json_cell(text, context) {
                 Ok(number @ Value::Number(_)) if matches!(name, "index" | "time") => normalize_integer(number),
                 Ok(value) => value,
                 // Hand-written text has no quotes, and spreadsheets write booleans in uppercase.
-                Err(_) if !text.starts_with('"') => table::parse_cell(text, shared)?,
+                Err(_) if !text.starts_with('"') => table::parse_cell(text, context)?,
                 Err(error) => return Err(format!("`{name}`: {}", error.reason)),
             },
             _ if name == "type" && !is_native => {
                 columns::parse_kind(text).map_or_else(|| Value::from(text), |kind| Value::from(kind_name(kind)))
             }
             _ => {
-                shared.charge_memory(text.len())?;
-                Value::Text(shared.intern(text))
+                context.charge_memory(text.len())?;
+                Value::Text(context.intern(text))
             }
         };
-        fields.set(name, value).inspect_err(|_| shared.has_rejected_field = true)?;
+        fields.set(name, value).inspect_err(|_| context.has_rejected_field = true)?;
     }
-    fields.into_event(shared)
+    fields.into_event(context)
 }
 
 /// Converts an integer that a spreadsheet wrote with a decimal point or an exponent back to an integer.

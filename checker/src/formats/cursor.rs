@@ -21,7 +21,7 @@ pub(super) struct ReadContext {
     /// The EDN type with which each short string first appeared.
     first_text_kinds: HashMap<Arc<str>, EdnTextKind, BuildWordHasher>,
     /// The index of the first operation that is marked as final.
-    pub(super) final_from: Option<u64>,
+    pub(super) first_final_index: Option<u64>,
     /// Whether the events were sorted by timestamp.
     pub(super) sorted_by_time: bool,
     /// The unrecognized columns and fields that were ignored.
@@ -55,7 +55,7 @@ impl ReadContext {
             interned_strings: vec![None; INTERN_SLOTS],
             interned_lists: Vec::new(),
             first_text_kinds: HashMap::default(),
-            final_from: None,
+            first_final_index: None,
             sorted_by_time: false,
             ignored_fields: IgnoredFields::default(),
             has_real_time_order: true,
@@ -134,13 +134,14 @@ pub(super) struct Cursor<'t, 's> {
     pub(super) decode_escapes: bool,
     /// Whether the next value is user data (an argument or a result) rather than a name that the format defines.
     pub(super) is_data: bool,
-    pub(super) shared: &'s mut ReadContext,
+    /// The limits and interning tables that all records of the file share.
+    pub(super) context: &'s mut ReadContext,
     depth: usize,
 }
 
 impl<'t, 's> Cursor<'t, 's> {
-    pub(super) fn new(text: &'t str, shared: &'s mut ReadContext) -> Cursor<'t, 's> {
-        Cursor { text, offset: 0, decode_escapes: false, is_data: false, shared, depth: 0 }
+    pub(super) fn new(text: &'t str, context: &'s mut ReadContext) -> Cursor<'t, 's> {
+        Cursor { text, offset: 0, decode_escapes: false, is_data: false, context, depth: 0 }
     }
 
     #[inline]
@@ -174,13 +175,13 @@ impl<'t, 's> Cursor<'t, 's> {
         const MAX_DIGITS: usize = 18;
         let rest = self.rest();
         let digits_start = usize::from(rest.first() == Some(&b'-'));
-        let (mut end, mut n) = (digits_start, 0_i64);
+        let (mut end, mut magnitude) = (digits_start, 0_i64);
         while let Some(chunk) = rest.get(end..end + 8).and_then(parse_eight_digits).filter(|_| end < MAX_DIGITS) {
-            n = n.wrapping_mul(100_000_000).wrapping_add(chunk);
+            magnitude = magnitude.wrapping_mul(100_000_000).wrapping_add(chunk);
             end += 8;
         }
         while let Some(digit) = rest.get(end).map(|byte| byte.wrapping_sub(b'0')).filter(|digit| *digit < 10) {
-            n = n.wrapping_mul(10).wrapping_add(digit.into());
+            magnitude = magnitude.wrapping_mul(10).wrapping_add(digit.into());
             end += 1;
         }
         let has_leading_zero = end > digits_start + 1 && rest[digits_start] == b'0';
@@ -192,7 +193,7 @@ impl<'t, 's> Cursor<'t, 's> {
             return None;
         }
         self.offset += end;
-        Some(if digits_start == 1 { -n } else { n })
+        Some(if digits_start == 1 { -magnitude } else { magnitude })
     }
 
     pub(super) fn fail<T>(&self, reason: impl Into<String>) -> Result<T, ParseError> {
@@ -210,10 +211,10 @@ impl<'t, 's> Cursor<'t, 's> {
     /// Increases the nesting depth after an opening bracket. Fails if the depth limit is exceeded.
     pub(super) fn enter_nested(&mut self) -> Result<(), ParseError> {
         self.depth += 1;
-        if self.depth > self.shared.limits.depth {
+        if self.depth > self.context.limits.depth {
             return self.fail(format!(
                 "a value is nested more than {} levels deep; raise the limit with --max-depth",
-                self.shared.limits.depth
+                self.context.limits.depth
             ));
         }
         Ok(())
@@ -224,12 +225,12 @@ impl<'t, 's> Cursor<'t, 's> {
     }
 
     pub(super) fn charge_memory(&mut self, bytes: usize) -> Result<(), ParseError> {
-        self.shared.charge_memory(bytes).map_err(|reason| ParseError { offset: self.offset, reason })
+        self.context.charge_memory(bytes).map_err(|reason| ParseError { offset: self.offset, reason })
     }
 
     pub(super) fn text_value(&mut self, text: &str) -> Result<Value, ParseError> {
         self.charge_memory(text.len())?;
-        Ok(Value::Text(self.shared.intern(text)))
+        Ok(Value::Text(self.context.intern(text)))
     }
 
     /// Builds the value for an EDN keyword, string or symbol.
@@ -241,12 +242,12 @@ impl<'t, 's> Cursor<'t, 's> {
         if !self.is_data || text.len() > MAX_INTERNED_BYTES {
             return self.text_value(text);
         }
-        let first_kind = if let Some(first_kind) = self.shared.first_text_kinds.get(text) {
+        let first_kind = if let Some(first_kind) = self.context.first_text_kinds.get(text) {
             *first_kind
         } else {
             self.charge_memory(size_of::<(Arc<str>, EdnTextKind)>() + ALLOCATION_OVERHEAD_BYTES)?;
-            let text = self.shared.intern(text);
-            *self.shared.first_text_kinds.entry(text).or_insert(text_kind)
+            let text = self.context.intern(text);
+            *self.context.first_text_kinds.entry(text).or_insert(text_kind)
         };
         match text_kind {
             current_kind if current_kind == first_kind => self.text_value(text),
@@ -259,13 +260,13 @@ impl<'t, 's> Cursor<'t, 's> {
     /// Builds a list value. The caller must already have charged the memory for the items.
     pub(super) fn list_value(&mut self, items: Vec<Value>) -> Result<Value, ParseError> {
         let is_step = matches!(&items[..], [Value::Text(_), _, value] if value.as_list().is_none());
-        if is_step && let Some(cached) = self.shared.lookup_list(&items) {
+        if is_step && let Some(cached) = self.context.lookup_list(&items) {
             return Ok(Value::List(cached));
         }
         self.charge_memory(ALLOCATION_OVERHEAD_BYTES)?;
         let list: Arc<[Value]> = items.into();
         if is_step {
-            self.shared.intern_list(&list);
+            self.context.intern_list(&list);
         }
         Ok(Value::List(list))
     }
@@ -297,16 +298,17 @@ impl<'t, 's> Cursor<'t, 's> {
 /// Parses eight ASCII digits at once with word arithmetic (SWAR). Returns `None` if any byte is not a digit.
 #[inline]
 fn parse_eight_digits(bytes: &[u8]) -> Option<i64> {
-    const ZEROS: u64 = 0x3030_3030_3030_3030;
+    const ASCII_ZEROS: u64 = 0x3030_3030_3030_3030;
     const HIGH_BITS: u64 = 0x8080_8080_8080_8080;
-    let digits = u64::from_le_bytes(bytes.try_into().ok()?) ^ ZEROS;
+    let digits = u64::from_le_bytes(bytes.try_into().ok()?) ^ ASCII_ZEROS;
     // Adding 0x76 sets the high bit of any byte that is greater than 9.
     if (digits.wrapping_add(0x7676_7676_7676_7676) | digits) & HIGH_BITS != 0 {
         return None;
     }
-    let pairs = digits.wrapping_mul(10).wrapping_add(digits >> 8) & 0x00ff_00ff_00ff_00ff;
-    let fours = pairs.wrapping_mul(100).wrapping_add(pairs >> 16) & 0x0000_ffff_0000_ffff;
-    Some((fours.wrapping_mul(10_000).wrapping_add(fours >> 32) & 0xffff_ffff).cast_signed())
+    let two_digit_groups = digits.wrapping_mul(10).wrapping_add(digits >> 8) & 0x00ff_00ff_00ff_00ff;
+    let four_digit_groups =
+        two_digit_groups.wrapping_mul(100).wrapping_add(two_digit_groups >> 16) & 0x0000_ffff_0000_ffff;
+    Some((four_digit_groups.wrapping_mul(10_000).wrapping_add(four_digit_groups >> 32) & 0xffff_ffff).cast_signed())
 }
 
 /// Decodes a record that starts at `line` as UTF-8.
@@ -319,8 +321,8 @@ pub(super) fn decode_utf8(record: &[u8], line: u64) -> Result<&str, FormatError>
 
 /// Converts a parse error in a record that starts at `line` to an error with a line number.
 pub(super) fn to_format_error(error: ParseError, text: &str, line: u64) -> FormatError {
-    let before = &text.as_bytes()[..error.offset.min(text.len())];
-    FormatError { line: line + count_newlines(before), reason: error.reason }
+    let bytes_before_error = &text.as_bytes()[..error.offset.min(text.len())];
+    FormatError { line: line + count_newlines(bytes_before_error), reason: error.reason }
 }
 
 fn count_newlines(bytes: &[u8]) -> u64 {

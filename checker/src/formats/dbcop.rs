@@ -24,13 +24,13 @@ pub(super) fn is_dbcop_history(prefix: &str) -> bool {
     (is_object || without_whitespace.starts_with("[[{")) && without_whitespace.contains("\"events\":[")
 }
 
-pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
-    shared.has_real_time_order = false;
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+    context.has_real_time_order = false;
     let mut sessions: Vec<(u64, Vec<Transaction>)> = Vec::new();
     if input.next_token(Syntax::Json)? == Some(b'{') {
         find_array(input, &[SESSIONS_FIELD])?;
     }
-    let mut form = Vec::new();
+    let mut transaction_json = Vec::new();
     // The parser is either in the outer array of sessions or in one session's array of transactions.
     let mut in_session = false;
     loop {
@@ -44,8 +44,8 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
             Some(b']') if !in_session => break,
             Some(b']') => in_session = false,
             Some(b'{') if in_session => {
-                input.read_form(b'{', Syntax::Json, &mut form)?;
-                let transaction = parse_transaction(&form, line, shared)?;
+                input.read_form(b'{', Syntax::Json, &mut transaction_json)?;
+                let transaction = parse_transaction(&transaction_json, line, context)?;
                 sessions.last_mut().expect("a session was started").1.push(transaction);
             }
             _ => {
@@ -56,20 +56,25 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
     }
     let mut warnings = vec!["read as a dbcop history, which has sessions but no timestamps".to_owned()];
     warnings.extend(assume_initial_zero(&mut sessions));
-    let history = build_history(sessions, shared).map_err(|reason| FormatError { line: input.line, reason })?;
+    let history = build_history(sessions, context).map_err(|reason| FormatError { line: input.line, reason })?;
     Ok((history, warnings))
 }
 
-fn parse_transaction(form: &[u8], line: u64, shared: &mut ReadContext) -> Result<Transaction, FormatError> {
-    let text = decode_utf8(form, line)?;
-    let memory_before = shared.memory_used();
+fn parse_transaction(
+    transaction_json: &[u8],
+    line: u64,
+    context: &mut ReadContext,
+) -> Result<Transaction, FormatError> {
+    let text = decode_utf8(transaction_json, line)?;
+    let memory_before = context.memory_used();
     let value =
-        parse_single_value(&mut Cursor::new(text, shared)).map_err(|error| to_format_error(error, text, line))?;
-    shared.restore_memory_used(memory_before);
-    let fail = |reason: String| FormatError { line, reason };
-    let transaction = transaction_from_value(&value)
-        .ok_or_else(|| fail("expected a transaction whose `events` are each a `Read` or a `Write`".to_owned()))?;
-    shared.charge_memory(MICRO_OP_BYTES * transaction.steps.len()).map_err(fail)?;
+        parse_single_value(&mut Cursor::new(text, context)).map_err(|error| to_format_error(error, text, line))?;
+    context.restore_memory_used(memory_before);
+    let error_at_line = |reason: String| FormatError { line, reason };
+    let transaction = transaction_from_value(&value).ok_or_else(|| {
+        error_at_line("expected a transaction whose `events` are each a `Read` or a `Write`".to_owned())
+    })?;
+    context.charge_memory(MICRO_OP_BYTES * transaction.steps.len()).map_err(error_at_line)?;
     Ok(transaction)
 }
 
@@ -80,7 +85,7 @@ fn transaction_from_value(value: &Value) -> Option<Transaction> {
     let steps = events.iter().map(event_to_micro_ops).collect::<Option<Vec<_>>>()?;
     Some(Transaction {
         steps: steps.into_iter().flatten().collect(),
-        aborted: has_flag("committed", false) || has_flag("success", false),
+        is_aborted: has_flag("committed", false) || has_flag("success", false),
     })
 }
 
@@ -88,16 +93,17 @@ fn transaction_from_value(value: &Value) -> Option<Transaction> {
 /// event is malformed.
 fn event_to_micro_ops(event: &Value) -> Option<Vec<MicroOp>> {
     let fields = event.as_map()?;
-    let field = |fields: &std::collections::BTreeMap<Value, Value>, name: &str| fields.get(&Value::from(name)).cloned();
-    let (write, fields) = match (field(fields, "Write"), field(fields, "Read")) {
-        (Some(write), None) => (true, write),
+    let get_field =
+        |fields: &std::collections::BTreeMap<Value, Value>, name: &str| fields.get(&Value::from(name)).cloned();
+    let (is_write, fields) = match (get_field(fields, "Write"), get_field(fields, "Read")) {
+        (Some(is_write), None) => (true, is_write),
         (None, Some(read)) => (false, read),
-        _ => (field(fields, "write")? == Value::Bool(true), event.clone()),
+        _ => (get_field(fields, "write")? == Value::Bool(true), event.clone()),
     };
     let fields = fields.as_map()?;
-    if field(fields, "success") == Some(Value::Bool(false)) {
+    if get_field(fields, "success") == Some(Value::Bool(false)) {
         return Some(Vec::new());
     }
-    let value = field(fields, "version").or_else(|| field(fields, "value"))?;
-    Some(vec![MicroOp { write, key: field(fields, "variable")?, value }])
+    let value = get_field(fields, "version").or_else(|| get_field(fields, "value"))?;
+    Some(vec![MicroOp { is_write, key: get_field(fields, "variable")?, value }])
 }

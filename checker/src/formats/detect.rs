@@ -11,25 +11,25 @@ use crate::excerpt::truncate_for_display;
 pub fn detect(prefix: &[u8]) -> Option<Format> {
     let prefix = prefix.strip_prefix(b"\xef\xbb\xbf").unwrap_or(prefix);
     let text = String::from_utf8_lossy(prefix);
-    let uncommented = strip_edn_comments(&text);
-    let has_comments = uncommented.len() < text.trim_start().len();
-    let mut chars = uncommented.chars().filter(|c| !c.is_whitespace());
+    let text_after_comments = strip_edn_comments(&text);
+    let has_comments = text_after_comments.len() < text.trim_start().len();
+    let mut chars = text_after_comments.chars().filter(|c| !c.is_whitespace());
     if strip_json_preamble(&text).is_some_and(|rest| rest.starts_with("{\"")) {
         return Some(Format::Ndjson);
     }
     if dbcop::is_dbcop_history(&text) {
         return Some(Format::Json);
     }
-    let is_logfmt = || uncommented.lines().next().is_some_and(logfmt::is_operation_line);
+    let is_logfmt = || text_after_comments.lines().next().is_some_and(logfmt::is_operation_line);
     match (chars.next(), chars.next()) {
         // A logfmt line that starts with a timestamp in brackets.
         (Some('['), Some('0'..='9')) if is_logfmt() => Some(Format::Ndjson),
-        (Some('{'), Some('"')) if !has_comments => Some(detect_json_object_format(uncommented)),
+        (Some('{'), Some('"')) if !has_comments => Some(detect_json_object_format(text_after_comments)),
         (Some('['), Some('{')) if chars.next() == Some('"') && !has_comments => Some(Format::Json),
         (Some('['), Some(']')) if !has_comments => Some(Format::Json),
         // A comment line above a CSV header.
         (Some('#'), _) if Header::detect(&text).is_some() => Some(Format::Csv),
-        (Some('#'), _) if uncommented.starts_with("# ") => None,
+        (Some('#'), _) if text_after_comments.starts_with("# ") => None,
         (Some('{' | '[' | '(' | '#'), _) => Some(Format::Edn),
         _ if has_comments => Some(Format::Edn),
         _ => detect_line_format(&text),
@@ -53,11 +53,11 @@ pub(super) fn unknown_format_message(prefix: &[u8]) -> String {
     }
     let text = String::from_utf8_lossy(prefix);
     let Some(line) = text.lines().find(|line| !line.trim().is_empty()) else { return "the file is empty".to_owned() };
-    let (excerpt, names) =
+    let (excerpt, format_names) =
         (truncate_for_display(&line.escape_debug().to_string()), Format::ALL.map(Format::name).join(", "));
     format!(
         "unrecognized format: the file begins with `{excerpt}`. A CSV file needs a header such as \
-         start,end,client,f,key,value. To set the format, use --input-format with one of {names}"
+         start,end,client,f,key,value. To set the format, use --input-format with one of {format_names}"
     )
 }
 
@@ -79,8 +79,9 @@ fn detect_json_object_format(text: &str) -> Format {
     }
     let members = top_level_fields(text);
     let is_operation = members.iter().any(|(name, _)| matches!(*name, "type" | "f" | "process"));
-    let holds_history = |(name, value): &(&str, u8)| {
-        *value == b'[' && HISTORY_FIELD_NAMES.iter().any(|history| name.eq_ignore_ascii_case(history))
+    let holds_history = |(name, first_value_byte): &(&str, u8)| {
+        *first_value_byte == b'['
+            && HISTORY_FIELD_NAMES.iter().any(|history_field| name.eq_ignore_ascii_case(history_field))
     };
     if !is_operation && members.iter().any(holds_history) { Format::Json } else { Format::Ndjson }
 }

@@ -26,7 +26,8 @@ const DURATION_UNITS: [(&str, i32, i128); 12] = [
 #[derive(Clone, Debug, Default)]
 pub(super) struct DurationColumn {
     pub(super) name: String,
-    pub(super) unit: Option<i32>,
+    /// The power of ten that converts the column's unit to nanoseconds, or `None` if the column name has no unit.
+    pub(super) unit_exponent: Option<i32>,
     /// Whether the durations were assumed to have the same unit as the timestamps.
     pub(super) is_unit_inferred: bool,
 }
@@ -59,25 +60,25 @@ fn split_hms(text: &str) -> Option<(&str, &str, &str)> {
 }
 
 impl DurationColumn {
-    /// Converts the duration `duration` to an offset from the timestamp `known_time`. The offset is either in
-    /// nanoseconds, with an `ns` suffix, or a bare number in the unit of the file's timestamps.
+    /// Converts `duration` to an offset from the timestamp `known_time`. The offset is either in nanoseconds, with an
+    /// `ns` suffix, or a bare number in the unit of the file's timestamps.
     pub(super) fn duration_to_offset(
         &mut self,
-        clock: &mut TimestampParser,
+        timestamp_parser: &mut TimestampParser,
         known_time: &Value,
         duration: &Value,
     ) -> Result<String, String> {
         let name = self.name.clone();
-        let fail = |detail: String| Err(format!("`{name}` {detail}"));
+        let column_error = |detail: String| Err(format!("`{name}` {detail}"));
         let invalid_message = || format!("must be a duration such as 3.2ms, found {}", describe_value(duration));
         let bare_number = numeric_text(duration);
         if bare_number.as_ref().is_some_and(|text| text.starts_with('-')) {
-            return fail(invalid_message());
+            return column_error(invalid_message());
         }
-        let is_number = numeric_text(known_time).is_some();
-        let nanoseconds = match (&bare_number, self.unit) {
-            (Some(_), None) if !is_number => {
-                return fail(format!("has no unit; add the unit to the column name, as in `{name}_ms`"));
+        let is_numeric_timestamp = numeric_text(known_time).is_some();
+        let nanoseconds = match (&bare_number, self.unit_exponent) {
+            (Some(_), None) if !is_numeric_timestamp => {
+                return column_error(format!("has no unit; add the unit to the column name, as in `{name}_ms`"));
             }
             (Some(text), None) => {
                 self.is_unit_inferred = true;
@@ -86,8 +87,8 @@ impl DurationColumn {
             (Some(text), Some(unit)) => parse_decimal(text, unit),
             (None, _) => duration.as_text().and_then(parse_duration_ns),
         };
-        let Some(nanoseconds) = nanoseconds else { return fail(invalid_message()) };
-        if is_number && !clock.infer_unit(known_time) {
+        let Some(nanoseconds) = nanoseconds else { return column_error(invalid_message()) };
+        if is_numeric_timestamp && !timestamp_parser.infer_unit(known_time) {
             return Err("the timestamps have no unit; add the unit to the column name, as in `start_ms`".to_owned());
         }
         Ok(format!("{nanoseconds}ns"))
@@ -122,14 +123,19 @@ mod tests {
     /// substring of the error.
     fn assert_event_times(header: &str, rows: [&str; 2], expected: Result<[u128; 4], &str>) {
         let text = format!("{header},f,value\n{},write,1\n{},read,1\n", rows[0], rows[1]);
-        let relative_times = |read: crate::formats::Imported| {
-            let first = read.history.events[0].time;
-            read.history.events.iter().map(|event| event.time.saturating_sub(first).as_nanos()).collect::<Vec<_>>()
+        let relative_times = |imported: crate::formats::Imported| {
+            let first_time = imported.history.events[0].time;
+            imported
+                .history
+                .events
+                .iter()
+                .map(|event| event.time.saturating_sub(first_time).as_nanos())
+                .collect::<Vec<_>>()
         };
         match (read(text.as_bytes(), Some(Format::Csv)).map(relative_times), expected) {
-            (Ok(read), Ok(expected)) => assert_eq!(read, expected, "{text}"),
+            (Ok(actual_times), Ok(expected)) => assert_eq!(actual_times, expected, "{text}"),
             (Err(error), Err(expected)) => assert!(error.reason.contains(expected), "{error}"),
-            (read, _) => panic!("{text}: {read:?}"),
+            (result, _) => panic!("{text}: {result:?}"),
         }
     }
 

@@ -14,9 +14,9 @@ use super::native::kind_name;
 use super::third_party::Importer;
 use crate::{Actor, History, Value};
 
-pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
     let mut importer = Importer::for_jepsen();
-    let mut form = Vec::new();
+    let mut form_bytes = Vec::new();
     input.skip_byte_order_mark()?;
     let is_test_map = starts_with_test_map(&String::from_utf8_lossy(input.prefix()?));
     if is_test_map {
@@ -30,13 +30,13 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
         match byte {
             b'[' if is_first_token => closing_bracket = Some(b']'),
             b'(' if is_first_token => closing_bracket = Some(b')'),
-            _ if Some(byte) == closing_bracket && is_test_map => return importer.finish(shared),
-            _ if Some(byte) == closing_bracket => return finish_at_eof(input, importer, shared),
+            _ if Some(byte) == closing_bracket && is_test_map => return importer.finish(context),
+            _ if Some(byte) == closing_bracket => return finish_at_eof(input, importer, context),
             b'{' | b'#' => {
-                input.read_form(byte, Syntax::Edn, &mut form)?;
-                let text = decode_utf8(&form, line)?;
-                if let Some(fields) = parse_fields(text, shared).map_err(|error| to_format_error(error, text, line))? {
-                    importer.push(fields, line, shared).map_err(|reason| FormatError { line, reason })?;
+                input.read_form(byte, Syntax::Edn, &mut form_bytes)?;
+                let text = decode_utf8(&form_bytes, line)?;
+                if let Some(fields) = parse_fields(text, context).map_err(|error| to_format_error(error, text, line))? {
+                    importer.push(fields, line, context).map_err(|reason| FormatError { line, reason })?;
                 }
             }
             other => {
@@ -46,7 +46,7 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
         }
         is_first_token = false;
     }
-    let Some(closing_bracket) = closing_bracket else { return importer.finish(shared) };
+    let Some(closing_bracket) = closing_bracket else { return importer.finish(context) };
     let reason = format!("the file ends before the closing `{}`", char::from(closing_bracket));
     Err(FormatError { line: input.line, reason })
 }
@@ -54,10 +54,10 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
 fn finish_at_eof(
     input: &mut Input<'_>,
     importer: Importer,
-    shared: &mut ReadContext,
+    context: &mut ReadContext,
 ) -> Result<(History, Vec<String>), FormatError> {
     if input.next_token(Syntax::Edn)?.is_none() {
-        return importer.finish(shared);
+        return importer.finish(context);
     }
     let reason = "unexpected text after the closing bracket of the history".to_owned();
     Err(FormatError { line: input.line, reason })
@@ -69,8 +69,12 @@ const HISTORY_KEYWORD: &str = ":history";
 /// an operation.
 fn starts_with_test_map(prefix: &str) -> bool {
     let is_map = prefix.trim_start_matches('\u{feff}').trim_start().starts_with('{');
-    let before = prefix.split_once(HISTORY_KEYWORD).map(|(before, rest)| (before, rest.trim_start()));
-    is_map && before.is_some_and(|(before, rest)| !before.contains(":type") && rest.starts_with(['[', '(']))
+    let text_before_keyword =
+        prefix.split_once(HISTORY_KEYWORD).map(|(text_before_keyword, rest)| (text_before_keyword, rest.trim_start()));
+    is_map
+        && text_before_keyword.is_some_and(|(text_before_keyword, rest)| {
+            !text_before_keyword.contains(":type") && rest.starts_with(['[', '('])
+        })
 }
 
 /// Consumes the input up to the bracket that opens the history.
@@ -89,8 +93,8 @@ fn skip_to_history(input: &mut Input<'_>) -> Result<(), FormatError> {
 }
 
 /// Parses the fields of the operation in `text`. Returns `None` for a discarded form (`#_`).
-fn parse_fields(text: &str, shared: &mut ReadContext) -> Result<Option<Fields>, ParseError> {
-    let mut cursor = Cursor::new(text, shared);
+fn parse_fields(text: &str, context: &mut ReadContext) -> Result<Option<Fields>, ParseError> {
+    let mut cursor = Cursor::new(text, context);
     skip_whitespace(&mut cursor)?;
     if cursor.peek().is_none() {
         return Ok(None);
@@ -101,7 +105,7 @@ fn parse_fields(text: &str, shared: &mut ReadContext) -> Result<Option<Fields>, 
     }
     let mut fields = Fields::default();
     for_each_entry(&mut cursor, |cursor, name| {
-        let memory_before = cursor.shared.memory_used();
+        let memory_before = cursor.context.memory_used();
         cursor.is_data = matches!(name.as_text(), Some("key" | "value"));
         let value = parse_value(cursor)?;
         match name.as_text().and_then(|name| fields.field_mut(name)) {
@@ -109,8 +113,8 @@ fn parse_fields(text: &str, shared: &mut ReadContext) -> Result<Option<Fields>, 
             Some(field @ Value::Nil) => *field = value,
             Some(_) => return cursor.fail(format!("duplicate field `{name}`")),
             None => {
-                cursor.shared.restore_memory_used(memory_before);
-                cursor.shared.ignored_fields.record_jepsen_field(name.as_text().unwrap_or_default());
+                cursor.context.restore_memory_used(memory_before);
+                cursor.context.ignored_fields.record_jepsen_field(name.as_text().unwrap_or_default());
             }
         }
         Ok(())

@@ -25,9 +25,9 @@ pub(super) fn skip_whitespace(cursor: &mut Cursor<'_, '_>) -> Result<(), ParseEr
         } else if cursor.rest().starts_with(b"#_") {
             cursor.offset += 2;
             cursor.enter_nested()?;
-            let memory_before = cursor.shared.memory_used();
+            let memory_before = cursor.context.memory_used();
             parse_value(cursor)?;
-            cursor.shared.restore_memory_used(memory_before);
+            cursor.context.restore_memory_used(memory_before);
             cursor.leave_nested();
         } else {
             return Ok(());
@@ -100,9 +100,9 @@ pub(super) fn for_each_entry<'t, 's>(
             break;
         }
         // Map keys are field names, so a keyword and a string with the same text are the same key.
-        let is_data = std::mem::replace(&mut cursor.is_data, false);
+        let was_data = std::mem::replace(&mut cursor.is_data, false);
         let key = parse_value(cursor)?;
-        cursor.is_data = is_data;
+        cursor.is_data = was_data;
         on_entry(cursor, key)?;
     }
     cursor.offset += 1;
@@ -128,7 +128,7 @@ fn parse_dispatch(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
             cursor.offset += 1;
             take_token(cursor);
             cursor.charge_memory(cursor.offset - start)?;
-            Ok(Value::Number(cursor.shared.intern(&cursor.text[start..cursor.offset])))
+            Ok(Value::Number(cursor.context.intern(&cursor.text[start..cursor.offset])))
         }
         Some(b'"') => parse_value(cursor),
         _ => {
@@ -158,12 +158,12 @@ fn is_token_byte(byte: u8) -> bool {
 
 fn parse_character(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     cursor.offset += 1;
-    let Some(first) = cursor.text[cursor.offset..].chars().next() else {
+    let Some(first_char) = cursor.text[cursor.offset..].chars().next() else {
         return cursor.fail("expected a character after `\\`");
     };
-    cursor.offset += first.len_utf8();
+    cursor.offset += first_char.len_utf8();
     let tail = take_token(cursor);
-    let decoded = match (first, tail) {
+    let decoded_char = match (first_char, tail) {
         ('n', "ewline") => "\n",
         ('s', "pace") => " ",
         ('t', "ab") => "\t",
@@ -171,38 +171,38 @@ fn parse_character(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
         ('f', "ormfeed") => "\u{c}",
         ('b', "ackspace") => "\u{8}",
         ('u', hex) if hex.len() == 4 => {
-            let decoded = u32::from_str_radix(hex, 16).ok().and_then(char::from_u32);
-            return match decoded {
-                Some(decoded) => cursor.text_value(decoded.encode_utf8(&mut [0; 4])),
+            let decoded_char = u32::from_str_radix(hex, 16).ok().and_then(char::from_u32);
+            return match decoded_char {
+                Some(decoded_char) => cursor.text_value(decoded_char.encode_utf8(&mut [0; 4])),
                 None => cursor.fail(format!("invalid character `\\u{}`", truncate_for_display(hex))),
             };
         }
-        (_, "") => return cursor.text_value(first.encode_utf8(&mut [0; 4])),
-        _ => return cursor.fail(format!("invalid character `\\{first}{}`", truncate_for_display(tail))),
+        (_, "") => return cursor.text_value(first_char.encode_utf8(&mut [0; 4])),
+        _ => return cursor.fail(format!("invalid character `\\{first_char}{}`", truncate_for_display(tail))),
     };
-    cursor.text_value(decoded)
+    cursor.text_value(decoded_char)
 }
 
 fn parse_atom(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     let start = cursor.offset;
     let token = take_token(cursor);
-    let fail = |reason| Err(ParseError { offset: start, reason });
-    let unsigned = token.strip_prefix(['+', '-']).unwrap_or(token);
+    let error_at_start = |reason| Err(ParseError { offset: start, reason });
+    let unsigned_token = token.strip_prefix(['+', '-']).unwrap_or(token);
     match token {
         "" => cursor.fail(format!("expected a value, found {}", cursor.describe_next())),
         "nil" => Ok(Value::Nil),
         "true" => Ok(Value::Bool(true)),
         "false" => Ok(Value::Bool(false)),
-        _ if unsigned.starts_with(|first: char| first.is_ascii_digit()) => match parse_number(token) {
+        _ if unsigned_token.starts_with(|first: char| first.is_ascii_digit()) => match parse_number(token) {
             Some(Ok(n)) => Ok(Value::Int(n)),
             Some(Err(literal)) => {
                 cursor.charge_memory(literal.len())?;
-                Ok(Value::Number(cursor.shared.intern(literal)))
+                Ok(Value::Number(cursor.context.intern(literal)))
             }
-            None => fail(format!("`{}` is not a valid number", truncate_for_display(token))),
+            None => error_at_start(format!("`{}` is not a valid number", truncate_for_display(token))),
         },
         _ => match token.strip_prefix(':') {
-            Some("") => fail("a keyword has no name".to_owned()),
+            Some("") => error_at_start("a keyword has no name".to_owned()),
             Some(name) => text_value(cursor, name, EdnTextKind::Keyword),
             None => text_value(cursor, token, EdnTextKind::Symbol),
         },
@@ -258,7 +258,7 @@ fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, ParseEr
             }
             Some(_) => {
                 cursor.offset += 1;
-                let escaped = match cursor.peek() {
+                let unescaped_char = match cursor.peek() {
                     Some(byte @ (b'"' | b'\\' | b'\'')) => char::from(byte),
                     Some(b'n') => '\n',
                     Some(b'r') => '\r',
@@ -273,7 +273,7 @@ fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, ParseEr
                     _ => return cursor.fail(format!("invalid escape: `\\` followed by {}", cursor.describe_next())),
                 };
                 cursor.offset += 1;
-                text.to_mut().push(escaped);
+                text.to_mut().push(unescaped_char);
             }
             None => return cursor.fail("unterminated string"),
         }

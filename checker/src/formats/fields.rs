@@ -5,8 +5,10 @@ use crate::Value;
 /// The recognized fields of a third-party operation.
 #[derive(Default)]
 pub(super) struct Fields {
+    /// The event type: `invoke`, `ok`, `fail` or `info`.
     pub(super) kind: Value,
     pub(super) process: Value,
+    /// The name of the operation, such as `read` or `write`.
     pub(super) f: Value,
     pub(super) key: Value,
     pub(super) node: Value,

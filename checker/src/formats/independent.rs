@@ -15,7 +15,7 @@ use crate::{Actor, Event, History, Kind, Value};
 /// Examples are a failure without a value and a read that returns a bare value. An invocation without a tuple is left
 /// unchanged, and so is its completion.
 pub fn split(mut history: History) -> History {
-    let mut open: BTreeMap<u64, Option<Value>> = BTreeMap::new();
+    let mut pending_keys: BTreeMap<u64, Option<Value>> = BTreeMap::new();
     for event in &mut history.events {
         let Actor::Process(process) = event.process else { continue };
         if event.kind == Kind::Invoke {
@@ -23,8 +23,8 @@ pub fn split(mut history: History) -> History {
             if key.is_some() {
                 move_key(event);
             }
-            open.insert(process, key);
-        } else if let Some(Some(key)) = open.remove(&process) {
+            pending_keys.insert(process, key);
+        } else if let Some(Some(key)) = pending_keys.remove(&process) {
             match as_tuple(&event.value) {
                 Some((completion_key, _)) if *completion_key == key => move_key(event),
                 _ => event.key = key,

@@ -11,12 +11,12 @@ pub(super) const CHUNK_BYTES: usize = 64 << 10;
 /// A lookup table of the bytes that the form scanner must inspect: brackets, quotes, the comment and escape characters,
 /// and newlines (for line counting).
 const IS_SPECIAL_BYTE: [bool; 256] = {
-    let (bytes, mut special, mut index) = (b"{}[]()\";\\\n", [false; 256], 0);
+    let (bytes, mut table, mut index) = (b"{}[]()\";\\\n", [false; 256], 0);
     while index < bytes.len() {
-        special[bytes[index] as usize] = true;
+        table[bytes[index] as usize] = true;
         index += 1;
     }
-    special
+    table
 };
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 
@@ -79,8 +79,8 @@ impl<'r> Input<'r> {
         self.chunk.clear();
         self.offset = 0;
         let limit = u64::try_from(CHUNK_BYTES).expect("a small constant");
-        let read = self.inner.by_ref().take(limit).read_to_end(&mut self.chunk);
-        read.map(|read| read > 0).map_err(|error| read_error(self.line, &error))
+        let read_result = self.inner.by_ref().take(limit).read_to_end(&mut self.chunk);
+        read_result.map(|bytes_read| bytes_read > 0).map_err(|error| read_error(self.line, &error))
     }
 
     fn next_byte(&mut self) -> Result<Option<u8>, FormatError> {
@@ -165,20 +165,25 @@ impl<'r> Input<'r> {
         Ok(())
     }
 
-    /// Copies a form into `form`, up to and including its closing bracket. `first_byte` is the form's first byte, which
-    /// the caller has already consumed.
-    pub(super) fn read_form(&mut self, first_byte: u8, syntax: Syntax, form: &mut Vec<u8>) -> Result<(), FormatError> {
+    /// Copies a bracketed EDN or JSON value (a form) into `form_bytes`, up to and including its closing bracket.
+    /// `first_byte` is the form's first byte, which the caller has already consumed.
+    pub(super) fn read_form(
+        &mut self,
+        first_byte: u8,
+        syntax: Syntax,
+        form_bytes: &mut Vec<u8>,
+    ) -> Result<(), FormatError> {
         let start_line = self.line;
-        form.clear();
-        form.push(first_byte);
+        form_bytes.clear();
+        form_bytes.push(first_byte);
         let mut depth = usize::from(first_byte == b'{');
         loop {
-            self.copy_until_special(form);
-            if form.len() > self.max_record_bytes {
+            self.copy_until_special(form_bytes);
+            if form_bytes.len() > self.max_record_bytes {
                 return Err(self.too_long_error(start_line));
             }
             let Some(byte) = self.next_byte()? else { break };
-            form.push(byte);
+            form_bytes.push(byte);
             match byte {
                 b'{' | b'[' | b'(' => depth += 1,
                 b'}' | b']' | b')' => {
@@ -187,15 +192,15 @@ impl<'r> Input<'r> {
                         return Ok(());
                     }
                 }
-                b'"' => self.copy_string(form)?,
+                b'"' => self.copy_string(form_bytes)?,
                 // Drop the comment but keep its newline, which separates tokens.
                 b';' if syntax == Syntax::Edn => {
-                    form.pop();
+                    form_bytes.pop();
                     self.skip_comment()?;
-                    form.push(b'\n');
+                    form_bytes.push(b'\n');
                 }
                 // Copy the next byte unchanged, because a character literal may be a bracket or a quote.
-                b'\\' if syntax == Syntax::Edn => form.extend(self.next_byte()?),
+                b'\\' if syntax == Syntax::Edn => form_bytes.extend(self.next_byte()?),
                 _ => {}
             }
         }
@@ -203,25 +208,25 @@ impl<'r> Input<'r> {
     }
 
     /// Copies buffered bytes up to the next byte that is special in any syntax, inside or outside a string.
-    fn copy_until_special(&mut self, form: &mut Vec<u8>) {
+    fn copy_until_special(&mut self, form_bytes: &mut Vec<u8>) {
         let rest = &self.chunk[self.offset..];
         let len = rest.iter().position(|&byte| IS_SPECIAL_BYTE[usize::from(byte)]).unwrap_or(rest.len());
-        form.extend_from_slice(&rest[..len]);
+        form_bytes.extend_from_slice(&rest[..len]);
         self.offset += len;
     }
 
-    fn copy_string(&mut self, form: &mut Vec<u8>) -> Result<(), FormatError> {
+    fn copy_string(&mut self, form_bytes: &mut Vec<u8>) -> Result<(), FormatError> {
         let start_line = self.line;
         loop {
-            self.copy_until_special(form);
-            if form.len() > self.max_record_bytes {
+            self.copy_until_special(form_bytes);
+            if form_bytes.len() > self.max_record_bytes {
                 return Err(self.too_long_error(start_line));
             }
             let Some(byte) = self.next_byte()? else { break };
-            form.push(byte);
+            form_bytes.push(byte);
             match byte {
                 b'"' => return Ok(()),
-                b'\\' => form.extend(self.next_byte()?),
+                b'\\' => form_bytes.extend(self.next_byte()?),
                 _ => {}
             }
         }
@@ -263,8 +268,8 @@ mod tests {
         let mut input =
             Input::new(&b"{:a \"}\" :b \\} ; }\n :c [1]} {:d 1}"[..], 100, DecompressionLimits::default()).unwrap();
         let mut form = Vec::new();
-        let first = input.next_token(Syntax::Edn).unwrap().unwrap();
-        input.read_form(first, Syntax::Edn, &mut form).unwrap();
+        let first_byte = input.next_token(Syntax::Edn).unwrap().unwrap();
+        input.read_form(first_byte, Syntax::Edn, &mut form).unwrap();
         assert_eq!(form, b"{:a \"}\" :b \\} \n :c [1]}");
     }
 }

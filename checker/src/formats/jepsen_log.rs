@@ -22,18 +22,19 @@ use crate::{History, Kind, Value};
 /// The fields of a log line that describes an operation.
 pub(super) struct LogLine<'t> {
     /// Whether the line has no logger name, as in `history.txt`.
-    is_bare: bool,
+    lacks_logger_name: bool,
     process: &'t str,
     kind: Kind,
+    /// The name of the operation, such as `read` or `write`.
     f: &'t str,
-    rest: &'t str,
+    value_and_error: &'t str,
 }
 
-pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
     let mut importer = Importer::for_jepsen();
     let mut record = Vec::new();
-    let mut open = BTreeMap::new();
-    let mut ignored_lines = 0_u64;
+    let mut pending_arguments = BTreeMap::new();
+    let mut ignored_line_count = 0_u64;
     // A console log ends with the Knossos report, which lists pending operations in the `history.txt` layout. Those
     // lines are not events.
     let mut is_console_log = false;
@@ -44,25 +45,26 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
             break;
         }
         // Lines that are not operations may be in any encoding.
-        let lossy = String::from_utf8_lossy(&record);
-        let operation = parse_log_line(&lossy).filter(|parsed_line| !(parsed_line.is_bare && is_console_log));
-        is_console_log |= lossy.contains("jepsen.");
+        let lossy_text = String::from_utf8_lossy(&record);
+        let operation =
+            parse_log_line(&lossy_text).filter(|parsed_line| !(parsed_line.lacks_logger_name && is_console_log));
+        is_console_log |= lossy_text.contains("jepsen.");
         match operation {
             Some(_) => {
                 let text = decode_utf8(&record, line)?;
                 let parts = parse_log_line(text).expect("valid text is unchanged");
-                let fields = parse_fields(&parts, &mut open, shared)
+                let fields = parse_fields(&parts, &mut pending_arguments, context)
                     .map_err(|parse_error| to_format_error(parse_error, "", line))?;
-                importer.push(fields, line, shared).map_err(|reason| FormatError { line, reason })?;
+                importer.push(fields, line, context).map_err(|reason| FormatError { line, reason })?;
             }
-            None if lossy.trim().is_empty() => {}
-            None => ignored_lines += 1,
+            None if lossy_text.trim().is_empty() => {}
+            None => ignored_line_count += 1,
         }
     }
-    if ignored_lines > 0 {
-        importer.warn(format!("ignored {ignored_lines} lines that do not log an operation"));
+    if ignored_line_count > 0 {
+        importer.warn(format!("ignored {ignored_line_count} lines that do not log an operation"));
     }
-    importer.finish(shared)
+    importer.finish(context)
 }
 
 /// The names of the Jepsen loggers that log operations.
@@ -70,8 +72,8 @@ const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 
 /// Parses a log line. Returns `None` if the line does not describe an operation.
 pub(super) fn parse_log_line(line: &str) -> Option<LogLine<'_>> {
-    let logger = LOGGERS.iter().find_map(|logger| line.split_once(logger));
-    let (tail, is_bare) = match logger {
+    let split_at_logger = LOGGERS.iter().find_map(|split_at_logger| line.split_once(split_at_logger));
+    let (tail, lacks_logger_name) = match split_at_logger {
         Some((_, tail)) => (strip_logger_suffix(tail), false),
         None => (line, true),
     };
@@ -80,7 +82,7 @@ pub(super) fn parse_log_line(line: &str) -> Option<LogLine<'_>> {
     let kind = parse_kind(kind_name.strip_prefix(':')?)?;
     let (f, rest) = split_first_token(tail)?;
     let f = f.strip_prefix(':').or_else(|| f.strip_prefix('"')?.strip_suffix('"'))?;
-    Some(LogLine { is_bare, process, kind, f, rest: rest.trim() })
+    Some(LogLine { lacks_logger_name, process, kind, f, value_and_error: rest.trim() })
 }
 
 /// Strips the ` - `, `:` and `[ time ]` that some Jepsen versions print after the logger name.
@@ -98,28 +100,28 @@ fn split_first_token(text: &str) -> Option<(&str, &str)> {
 
 fn parse_fields(
     line: &LogLine<'_>,
-    open: &mut BTreeMap<u64, Value>,
-    shared: &mut ReadContext,
+    pending_arguments: &mut BTreeMap<u64, Value>,
+    context: &mut ReadContext,
 ) -> Result<Fields, ParseError> {
     let process_number = line.process.parse::<u64>().ok();
     let process = match process_number {
         Some(n) => i64::try_from(n).map_or_else(|_| Value::Number(line.process.into()), Value::Int),
-        None => Value::Text(shared.intern(line.process.trim_start_matches(':'))),
+        None => Value::Text(context.intern(line.process.trim_start_matches(':'))),
     };
-    let (mut value, mut error) = match parse_value_and_error(line.rest, shared) {
+    let (mut value, mut error) = match parse_value_and_error(line.value_and_error, context) {
         Ok(parts) => parts,
         // The nemesis logs free-form text, and error messages need not be valid EDN.
         Err(_) if process_number.is_none() || matches!(line.kind, Kind::Fail | Kind::Info) => {
-            (Value::Text(shared.intern(line.rest)), Value::Nil)
+            (Value::Text(context.intern(line.value_and_error)), Value::Nil)
         }
         Err(parse_error) => return Err(parse_error),
     };
     if let Some(process_number) = process_number {
         match line.kind {
-            Kind::Invoke => drop(open.insert(process_number, value.clone())),
-            Kind::Ok => drop(open.remove(&process_number)),
+            Kind::Invoke => drop(pending_arguments.insert(process_number, value.clone())),
+            Kind::Ok => drop(pending_arguments.remove(&process_number)),
             Kind::Fail | Kind::Info => {
-                if let Some(argument) = open.remove(&process_number) {
+                if let Some(argument) = pending_arguments.remove(&process_number) {
                     if error.is_nil() && value != argument {
                         error = value;
                     }
@@ -128,14 +130,14 @@ fn parse_fields(
             }
         }
     }
-    let kind = Value::Text(shared.intern(super::native::kind_name(line.kind)));
-    let f = Value::Text(shared.intern(line.f));
+    let kind = Value::Text(context.intern(super::native::kind_name(line.kind)));
+    let f = Value::Text(context.intern(line.f));
     Ok(Fields { kind, process, f, value, error, ..Fields::default() })
 }
 
 /// Parses the value and the error that may follow it.
-fn parse_value_and_error(rest: &str, shared: &mut ReadContext) -> Result<(Value, Value), ParseError> {
-    let mut cursor = Cursor::new(rest, shared);
+fn parse_value_and_error(text: &str, context: &mut ReadContext) -> Result<(Value, Value), ParseError> {
+    let mut cursor = Cursor::new(text, context);
     edn_value::skip_whitespace(&mut cursor)?;
     if cursor.peek().is_none() {
         return Ok((Value::Nil, Value::Nil));
@@ -150,6 +152,6 @@ fn parse_value_and_error(rest: &str, shared: &mut ReadContext) -> Result<(Value,
     edn_value::skip_whitespace(&mut cursor)?;
     match error {
         Ok(error) if cursor.peek().is_none() => Ok((value, error)),
-        _ => cursor.text_value(&rest[error_start..]).map(|error| (value, error)),
+        _ => cursor.text_value(&text[error_start..]).map(|error| (value, error)),
     }
 }

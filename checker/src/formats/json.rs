@@ -8,7 +8,7 @@ use std::sync::Arc;
 use super::columns::{Column, OutcomeColumn, parse_column, parse_kind};
 use super::cursor::{Cursor, ParseError, ReadContext, decode_utf8, to_format_error};
 use super::input::{Input, Syntax};
-use super::json_scan::{HISTORY_FIELD_NAMES, fail, find_array};
+use super::json_scan::{HISTORY_FIELD_NAMES, error_at_current_line, find_array};
 use super::json_value::{expect_end, for_each_member, parse_value};
 use super::rows::Row;
 use super::third_party::Importer;
@@ -18,54 +18,54 @@ use crate::{History, Value};
 /// Reads an array of operations, or an object that holds such an array in a field listed in [`HISTORY_FIELD_NAMES`].
 pub(super) fn read_array(
     input: &mut Input<'_>,
-    shared: &mut ReadContext,
+    context: &mut ReadContext,
 ) -> Result<(History, Vec<String>), FormatError> {
     let mut importer = Importer::default();
     input.skip_byte_order_mark()?;
     if dbcop::is_dbcop_history(&String::from_utf8_lossy(input.prefix()?)) {
-        return dbcop::read(input, shared);
+        return dbcop::read(input, context);
     }
     match input.next_token(Syntax::Json)? {
-        Some(b'[') => read_operations(input, shared, &mut importer)?,
+        Some(b'[') => read_operations(input, context, &mut importer)?,
         Some(b'{') => {
             let name = find_array(input, &HISTORY_FIELD_NAMES)?;
-            read_operations(input, shared, &mut importer)?;
+            read_operations(input, context, &mut importer)?;
             importer.warn(format!("reading the history from `{name}` and ignoring the rest of the file"));
-            return importer.finish(shared);
+            return importer.finish(context);
         }
-        None => return importer.finish(shared),
-        Some(_) => return fail(input, "expected the `[` that opens the history"),
+        None => return importer.finish(context),
+        Some(_) => return error_at_current_line(input, "expected the `[` that opens the history"),
     }
     if input.next_token(Syntax::Json)?.is_some() {
-        return fail(input, "unexpected text after the closing `]` of the history");
+        return error_at_current_line(input, "unexpected text after the closing `]` of the history");
     }
-    importer.finish(shared)
+    importer.finish(context)
 }
 
 /// Reads all operations in the array, and its closing bracket.
 fn read_operations(
     input: &mut Input<'_>,
-    shared: &mut ReadContext,
+    context: &mut ReadContext,
     importer: &mut Importer,
 ) -> Result<(), FormatError> {
-    let mut form = Vec::new();
+    let mut object_bytes = Vec::new();
     let mut token = input.next_token(Syntax::Json)?;
     while token != Some(b']') {
         let line = input.line;
         match token {
-            Some(b'{') => input.read_form(b'{', Syntax::Json, &mut form)?,
-            Some(_) => return fail(input, "expected an object for an operation"),
-            None => return fail(input, "the file ends before the closing `]`"),
+            Some(b'{') => input.read_form(b'{', Syntax::Json, &mut object_bytes)?,
+            Some(_) => return error_at_current_line(input, "expected an object for an operation"),
+            None => return error_at_current_line(input, "the file ends before the closing `]`"),
         }
-        import_operation(&form, line, shared, importer)?;
+        import_operation(&object_bytes, line, context, importer)?;
         token = input.next_token(Syntax::Json)?;
         if token == Some(b',') {
             token = input.next_token(Syntax::Json)?;
             if token == Some(b']') {
-                return fail(input, "expected an object for an operation after the `,`");
+                return error_at_current_line(input, "expected an object for an operation after the `,`");
             }
         } else if token == Some(b'{') {
-            return fail(input, "expected `,` or `]` after an operation");
+            return error_at_current_line(input, "expected `,` or `]` after an operation");
         }
     }
     Ok(())
@@ -75,21 +75,21 @@ fn read_operations(
 fn import_operation(
     object: &[u8],
     line: u64,
-    shared: &mut ReadContext,
+    context: &mut ReadContext,
     importer: &mut Importer,
 ) -> Result<(), FormatError> {
     let text = decode_utf8(object, line)?;
-    let row = parse_row(text, shared, importer).map_err(|error| to_format_error(error, text, line))?;
-    row.import(line, importer, shared).map_err(|reason| FormatError { line, reason })
+    let row = parse_row(text, context, importer).map_err(|error| to_format_error(error, text, line))?;
+    row.import(line, importer, context).map_err(|reason| FormatError { line, reason })
 }
 
-fn parse_row(text: &str, shared: &mut ReadContext, importer: &mut Importer) -> Result<Row, ParseError> {
-    let mut cursor = Cursor::new(text, shared);
+fn parse_row(text: &str, context: &mut ReadContext, importer: &mut Importer) -> Result<Row, ParseError> {
+    let mut cursor = Cursor::new(text, context);
     let mut row = Row::default();
     // Fields with alternative names are used only if the field with the standard name is absent.
     let mut aliased_fields: Vec<(Column, Value, Arc<str>)> = Vec::new();
     for_each_member(&mut cursor, |cursor, name| {
-        let memory_before = cursor.shared.memory_used();
+        let memory_before = cursor.context.memory_used();
         let value = parse_value(cursor)?;
         match row.fields.field_mut(name) {
             Some(Value::Nil) | None if value.is_nil() => {}
@@ -98,10 +98,10 @@ fn parse_row(text: &str, shared: &mut ReadContext, importer: &mut Importer) -> R
             None => {
                 if let Some((column, unit)) = parse_column(name) {
                     importer.record_time_unit(column, unit, name);
-                    aliased_fields.push((column, value, cursor.shared.intern(name)));
+                    aliased_fields.push((column, value, cursor.context.intern(name)));
                 } else {
-                    cursor.shared.restore_memory_used(memory_before);
-                    cursor.shared.ignored_fields.record(name);
+                    cursor.context.restore_memory_used(memory_before);
+                    cursor.context.ignored_fields.record(name);
                 }
             }
         }
@@ -119,7 +119,7 @@ fn parse_row(text: &str, shared: &mut ReadContext, importer: &mut Importer) -> R
         if cell.is_nil() {
             *cell = value;
         } else if *cell != value {
-            shared.ignored_fields.record(&name);
+            context.ignored_fields.record(&name);
         }
     }
     Ok(row)
@@ -132,42 +132,42 @@ fn is_kind(value: &Value) -> bool {
 /// Reads a stream of JSON objects or logfmt lines. An object may span several lines.
 pub(super) fn read_lines(
     input: &mut Input<'_>,
-    shared: &mut ReadContext,
+    context: &mut ReadContext,
 ) -> Result<(History, Vec<String>), FormatError> {
     let mut importer = Importer::default();
-    let mut form = Vec::new();
+    let mut object_bytes = Vec::new();
     input.skip_byte_order_mark()?;
-    let mut ignored_lines = 0_u64;
+    let mut ignored_line_count = 0_u64;
     while let Some(token) = input.next_token(Syntax::Json)? {
         let line = input.line;
         match token {
-            b'{' => input.read_form(b'{', Syntax::Json, &mut form)?,
+            b'{' => input.read_form(b'{', Syntax::Json, &mut object_bytes)?,
             _ if token.is_ascii_alphanumeric() || token == b'[' => {
-                input.next_line(&mut form)?;
-                form.insert(0, token);
-                let text = decode_utf8(&form, line)?;
+                input.next_line(&mut object_bytes)?;
+                object_bytes.insert(0, token);
+                let text = decode_utf8(&object_bytes, line)?;
                 if !logfmt::is_operation_line(text) {
                     if token == b'[' {
-                        return fail(input, "expected an object for an operation");
+                        return error_at_current_line(input, "expected an object for an operation");
                     }
-                    ignored_lines += 1;
+                    ignored_line_count += 1;
                     continue;
                 }
-                form = logfmt::to_json_object(text);
+                object_bytes = logfmt::to_json_object(text);
             }
             // Tolerate commas between objects, as in an array that has lost its brackets.
-            b',' if !form.is_empty() => continue,
+            b',' if !object_bytes.is_empty() => continue,
             // Skip a comment or a Markdown code fence.
             b'/' | b'`' => {
-                input.next_line(&mut form)?;
+                input.next_line(&mut object_bytes)?;
                 continue;
             }
-            _ => return fail(input, "expected an object for an operation"),
+            _ => return error_at_current_line(input, "expected an object for an operation"),
         }
-        import_operation(&form, line, shared, &mut importer)?;
+        import_operation(&object_bytes, line, context, &mut importer)?;
     }
-    if ignored_lines > 0 {
-        importer.warn(format!("ignored lines that do not describe an operation: {ignored_lines}"));
+    if ignored_line_count > 0 {
+        importer.warn(format!("ignored lines that do not describe an operation: {ignored_line_count}"));
     }
-    importer.finish(shared)
+    importer.finish(context)
 }

@@ -43,17 +43,17 @@ pub(super) fn find_array(input: &mut Input<'_>, names: &[&'static str]) -> Resul
         match input.next_token(Syntax::Json)? {
             Some(b'"') => take_string(input, &mut name)?,
             Some(b',') => continue,
-            _ => return fail(input, "expected an object with a `history` array of operations"),
+            _ => return error_at_current_line(input, "expected an object with a `history` array of operations"),
         }
         if input.next_token(Syntax::Json)? != Some(b':') {
-            return fail(input, "expected `:`");
+            return error_at_current_line(input, "expected `:`");
         }
-        let first = input.next_token(Syntax::Json)?;
+        let first_byte = input.next_token(Syntax::Json)?;
         let matched_name = names.iter().copied().find(|candidate| candidate.as_bytes() == name.to_ascii_lowercase());
-        if let (Some(b'['), Some(matched_name)) = (first, matched_name) {
+        if let (Some(b'['), Some(matched_name)) = (first_byte, matched_name) {
             return Ok(matched_name);
         }
-        skip_value(input, first, &mut name)?;
+        skip_value(input, first_byte, &mut name)?;
     }
 }
 
@@ -67,22 +67,24 @@ fn take_string(input: &mut Input<'_>, text: &mut Vec<u8>) -> Result<(), FormatEr
             Some(b'\\') => drop(input.next_token(Syntax::Json)?),
             Some(byte) if text.len() < 64 => text.push(byte),
             Some(_) => {}
-            None => return fail(input, "the file ends inside a string"),
+            None => return error_at_current_line(input, "the file ends inside a string"),
         }
     }
 }
 
-/// Skips a value that starts with `first`, without parsing it.
-fn skip_value(input: &mut Input<'_>, first: Option<u8>, scratch: &mut Vec<u8>) -> Result<(), FormatError> {
+/// Skips a value that starts with `first_byte`, without parsing it.
+fn skip_value(input: &mut Input<'_>, first_byte: Option<u8>, scratch: &mut Vec<u8>) -> Result<(), FormatError> {
     let mut depth = 0_u64;
-    let mut token = first;
+    let mut token = first_byte;
     loop {
         match token {
             Some(b'"') => take_string(input, scratch)?,
             Some(b'{' | b'[') => depth += 1,
             Some(b'}' | b']') if depth > 0 => depth -= 1,
             Some(b',') if depth == 0 => return Ok(()),
-            Some(b'}') | None => return fail(input, "the object has no `history` array of operations"),
+            Some(b'}') | None => {
+                return error_at_current_line(input, "the object has no `history` array of operations");
+            }
             Some(_) => {}
         }
         token = input.next_token(Syntax::Json)?;
@@ -90,6 +92,6 @@ fn skip_value(input: &mut Input<'_>, first: Option<u8>, scratch: &mut Vec<u8>) -
 }
 
 /// Returns an error at the current line.
-pub(super) fn fail<T>(input: &Input<'_>, reason: &str) -> Result<T, FormatError> {
+pub(super) fn error_at_current_line<T>(input: &Input<'_>, reason: &str) -> Result<T, FormatError> {
     Err(FormatError { line: input.line, reason: reason.to_owned() })
 }

@@ -65,12 +65,12 @@ fn parse_literal(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     {
         cursor.offset += constructor.len();
         cursor.enter_nested()?;
-        let inner = parse_value(cursor)?;
+        let argument = parse_value(cursor)?;
         cursor.leave_nested();
         if cursor.peek() == Some(b')') {
             cursor.offset += 1;
-            let number = inner.as_text().filter(|_| constructor.starts_with("Number") || *constructor == "Long(");
-            return Ok(number.and_then(|text| text.parse().ok()).map_or(inner, Value::Int));
+            let number = argument.as_text().filter(|_| constructor.starts_with("Number") || *constructor == "Long(");
+            return Ok(number.and_then(|text| text.parse().ok()).map_or(argument, Value::Int));
         }
     }
     cursor.fail(format!("expected a JSON value, found {}", cursor.describe_next()))
@@ -116,7 +116,7 @@ fn unwrap_extended_json(name: &Value, value: &Value) -> Option<Value> {
         "date" | "oid" | "uuid" => Some(value.clone()),
         "numberLong" | "numberInt" => value.as_text()?.parse().ok().map(Value::Int),
         "numberDouble" | "numberDecimal" => {
-            let number = value.as_text().filter(|text| classify_number(text).is_some())?;
+            let number = value.as_text().filter(|text| json_number_is_integer(text).is_some())?;
             Some(number.parse().map_or_else(|_| Value::Number(number.into()), Value::Int))
         }
         _ => None,
@@ -201,7 +201,7 @@ fn parse_number(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     }
     let start = cursor.offset;
     let token = cursor.take_while(|byte| matches!(byte, b'0'..=b'9' | b'+' | b'-' | b'.' | b'e' | b'E'));
-    let Some(is_integer) = classify_number(token) else {
+    let Some(is_integer) = json_number_is_integer(token) else {
         return Err(ParseError {
             offset: start,
             reason: format!("`{}` is not a valid JSON number", truncate_for_display(token)),
@@ -209,7 +209,7 @@ fn parse_number(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     };
     // Many third-party writers have only one number type, so `1` and `1.0` are the same value.
     let (number_text, is_integer) = match token.split_once('.') {
-        Some((number_text, zeros)) if !cursor.decode_escapes && zeros.bytes().all(|digit| digit == b'0') => {
+        Some((number_text, fraction)) if !cursor.decode_escapes && fraction.bytes().all(|digit| digit == b'0') => {
             (number_text, true)
         }
         _ => (token, is_integer),
@@ -218,13 +218,13 @@ fn parse_number(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
         Ok(n) if is_integer => Ok(Value::Int(n)),
         _ => {
             cursor.charge_memory(token.len())?;
-            Ok(Value::Number(cursor.shared.intern(token)))
+            Ok(Value::Number(cursor.context.intern(token)))
         }
     }
 }
 
 /// Returns `None` if `token` is not a JSON number. Otherwise, returns whether it is an integer.
-fn classify_number(token: &str) -> Option<bool> {
+fn json_number_is_integer(token: &str) -> Option<bool> {
     let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let (mantissa, exponent) = match token.split_once(['e', 'E']) {
         Some((mantissa, exponent)) => (mantissa, Some(exponent.strip_prefix(['+', '-']).unwrap_or(exponent))),
@@ -262,8 +262,8 @@ pub(super) fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, st
                 return Ok(text);
             }
             Some(b'\\') => {
-                let escaped = parse_escape(cursor)?;
-                text.to_mut().push(escaped);
+                let unescaped_char = parse_escape(cursor)?;
+                text.to_mut().push(unescaped_char);
             }
             None => return cursor.fail("unterminated string"),
             Some(_) => return cursor.fail("unescaped control character in a string"),
@@ -291,18 +291,22 @@ fn parse_escape(cursor: &mut Cursor<'_, '_>) -> Result<char, ParseError> {
 }
 
 /// Parses the four hexadecimal digits of a `\u` escape. A surrogate pair is combined into one character.
-pub(super) fn parse_unicode_escape(c: &mut Cursor<'_, '_>) -> Result<char, ParseError> {
-    let high = parse_hex4(c)?;
-    let mut code = u32::from(high);
-    if (0xd800..0xdc00).contains(&high) && c.rest().starts_with(b"\\u") {
-        c.offset += 2;
-        let low = u32::from(parse_hex4(c)?);
-        // Without a valid low surrogate, `code` remains a lone surrogate, which is rejected below.
-        code = if (0xdc00..0xe000).contains(&low) { 0x1_0000 + ((code - 0xd800) << 10) + (low - 0xdc00) } else { code };
+pub(super) fn parse_unicode_escape(cursor: &mut Cursor<'_, '_>) -> Result<char, ParseError> {
+    let first_code_unit = parse_hex4(cursor)?;
+    let mut code_point = u32::from(first_code_unit);
+    if (0xd800..0xdc00).contains(&first_code_unit) && cursor.rest().starts_with(b"\\u") {
+        cursor.offset += 2;
+        let low_surrogate = u32::from(parse_hex4(cursor)?);
+        // Without a valid low surrogate, `code_point` remains a lone surrogate, which is rejected below.
+        code_point = if (0xdc00..0xe000).contains(&low_surrogate) {
+            0x1_0000 + ((code_point - 0xd800) << 10) + (low_surrogate - 0xdc00)
+        } else {
+            code_point
+        };
     }
-    match char::from_u32(code) {
-        Some(c) => Ok(c),
-        None => c.fail("unpaired surrogate"),
+    match char::from_u32(code_point) {
+        Some(character) => Ok(character),
+        None => cursor.fail("unpaired surrogate"),
     }
 }
 
@@ -342,25 +346,25 @@ pub(super) fn write(out: &mut impl Write, value: &Value) -> io::Result<()> {
                 1 => matches!(names.next().flatten(), None | Some(MAP_ESCAPE_KEY | NUMBER_ESCAPE_KEY)),
                 _ => names.any(|name| name.is_none()),
             };
-            let (open, colon, close): (&str, &str, &str) =
+            let (opening, key_separator, closing): (&str, &str, &str) =
                 if needs_escape { ("{\"$map\":[", ",", "]}") } else { ("{", ":", "}") };
-            out.write_all(open.as_bytes())?;
+            out.write_all(opening.as_bytes())?;
             for (i, (key, value)) in entries.iter().enumerate() {
                 out.write_all(if i == 0 { b"" } else { b"," })?;
                 out.write_all(if needs_escape { b"[" } else { b"" })?;
                 write(out, key)?;
-                out.write_all(colon.as_bytes())?;
+                out.write_all(key_separator.as_bytes())?;
                 write(out, value)?;
                 out.write_all(if needs_escape { b"]" } else { b"" })?;
             }
-            out.write_all(close.as_bytes())
+            out.write_all(closing.as_bytes())
         }
     }
 }
 
 fn write_number(out: &mut impl Write, number: &str) -> io::Result<()> {
     // An integer that fits in an `i64` must be escaped, or it would be parsed back as `Value::Int`.
-    let round_trips = match classify_number(number) {
+    let round_trips = match json_number_is_integer(number) {
         Some(is_integer) => !is_integer || number.parse::<i64>().is_err(),
         None => false,
     };

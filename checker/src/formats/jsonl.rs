@@ -14,7 +14,7 @@ use super::native::{Fields, kind_name};
 use super::{FormatError, native};
 use crate::{Actor, Event, History, Value};
 
-pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<History, FormatError> {
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<History, FormatError> {
     let mut events = Vec::new();
     let mut record = Vec::new();
     input.skip_byte_order_mark()?;
@@ -25,40 +25,40 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<Hi
         }
         let text = decode_utf8(&record, line)?.trim_ascii();
         if !text.is_empty() {
-            events.push(parse_event(text, shared).map_err(|error| to_format_error(error, text, line))?);
+            events.push(parse_event(text, context).map_err(|error| to_format_error(error, text, line))?);
         }
     }
 }
 
 /// Returns whether the line is a valid event in the canonical format.
-pub(super) fn is_event(line: &str, shared: &mut ReadContext) -> bool {
-    parse_event(line.trim_ascii(), shared).is_ok()
+pub(super) fn is_event(line: &str, context: &mut ReadContext) -> bool {
+    parse_event(line.trim_ascii(), context).is_ok()
 }
 
-fn parse_event(text: &str, shared: &mut ReadContext) -> Result<Event, ParseError> {
-    let mut cursor = Cursor::new(text, shared);
+fn parse_event(text: &str, context: &mut ReadContext) -> Result<Event, ParseError> {
+    let mut cursor = Cursor::new(text, context);
     cursor.decode_escapes = true;
     let mut fields = Fields::default();
-    let mut seen = [false; native::FIELDS.len()];
+    let mut seen_fields = [false; native::FIELDS.len()];
     for_each_member(&mut cursor, |cursor, name| {
         if let Some(field) = native::FIELDS.iter().position(|&field| field == name)
-            && std::mem::replace(&mut seen[field], true)
+            && std::mem::replace(&mut seen_fields[field], true)
         {
             return cursor.fail(format!("duplicate field `{name}`"));
         }
         let value = parse_value(cursor)?;
         fields.set(name, value).or_else(|reason| {
-            cursor.shared.has_rejected_field = true;
+            cursor.context.has_rejected_field = true;
             cursor.fail(reason)
         })
     })?;
     expect_end(&cursor)?;
-    fields.into_event(cursor.shared).map_err(|reason| ParseError { offset: 0, reason })
+    fields.into_event(cursor.context).map_err(|reason| ParseError { offset: 0, reason })
 }
 
 /// Parses a CSV cell as a single JSON value, with the `$map` and `$number` escapes.
-pub(super) fn parse_json_cell(text: &str, shared: &mut ReadContext) -> Result<Value, ParseError> {
-    let mut cursor = Cursor::new(text, shared);
+pub(super) fn parse_json_cell(text: &str, context: &mut ReadContext) -> Result<Value, ParseError> {
+    let mut cursor = Cursor::new(text, context);
     cursor.decode_escapes = true;
     parse_single_value(&mut cursor)
 }

@@ -8,16 +8,20 @@ use super::json_value::write_string;
 fn parse_pairs(line: &str) -> Vec<(&str, Option<String>)> {
     let mut pairs = Vec::new();
     let mut rest = line.trim();
-    let time = rest.split_ascii_whitespace().next().unwrap_or_default();
-    if time.starts_with(|first: char| first.is_ascii_digit()) && time.contains(':') && !time.contains('=') {
-        pairs.push(("time", Some(time.to_owned())));
+    let first_token = rest.split_ascii_whitespace().next().unwrap_or_default();
+    if first_token.starts_with(|first: char| first.is_ascii_digit())
+        && first_token.contains(':')
+        && !first_token.contains('=')
+    {
+        pairs.push(("time", Some(first_token.to_owned())));
     }
-    while let Some((before, after)) = rest.split_once('=') {
-        let name = before.rsplit(char::is_whitespace).next().unwrap_or_default();
-        let (value, remainder) = if let Some(quoted) = after.strip_prefix('"') {
-            split_quoted(quoted)
+    while let Some((before_equals, after_equals)) = rest.split_once('=') {
+        let name = before_equals.rsplit(char::is_whitespace).next().unwrap_or_default();
+        let (value, remainder) = if let Some(after_quote) = after_equals.strip_prefix('"') {
+            split_quoted(after_quote)
         } else {
-            let (value, remainder) = after.split_at(after.find(char::is_whitespace).unwrap_or(after.len()));
+            let (value, remainder) =
+                after_equals.split_at(after_equals.find(char::is_whitespace).unwrap_or(after_equals.len()));
             (value.to_owned(), remainder)
         };
         if !name.is_empty() {

@@ -164,7 +164,7 @@ impl FormatError {
     ///
     /// The script is part of this crate and quotes nothing from the file, so its line breaks are safe to print.
     pub fn conversion_script(&self) -> Option<String> {
-        other_files::scripts().find(|script| self.reason.ends_with(script))
+        other_files::conversion_scripts().find(|script| self.reason.ends_with(script))
     }
 }
 
@@ -216,7 +216,7 @@ impl Imported {
 
 /// Reads a history from `bytes`. If no format is given, the format is detected.
 ///
-/// The input may be compressed with gzip, subject to the default [`DecompressionLimits`] limits.
+/// The input may be compressed with gzip, subject to the default [`DecompressionLimits`].
 pub fn read(bytes: impl BufRead, format_override: Option<Format>) -> Result<Imported, FormatError> {
     read_with_limits(bytes, format_override, Limits::default())
 }
@@ -235,9 +235,9 @@ pub fn read_with_decompression_limits(
     bytes: impl BufRead,
     format_override: Option<Format>,
     limits: Limits,
-    unpacking: DecompressionLimits,
+    decompression_limits: DecompressionLimits,
 ) -> Result<Imported, FormatError> {
-    let mut input = input::Input::new(bytes, limits.record_bytes, unpacking)?;
+    let mut input = input::Input::new(bytes, limits.record_bytes, decompression_limits)?;
     let prefix = input.prefix()?;
     if let Some(message) = other_files::describe_non_history(prefix) {
         return Err(FormatError { line: 1, reason: message });
@@ -248,32 +248,36 @@ pub fn read_with_decompression_limits(
             detect(prefix).ok_or_else(|| FormatError { line: 1, reason: detect::unknown_format_message(prefix) })?
         }
     };
-    let mut shared = ReadContext::new(limits);
+    let mut context = ReadContext::new(limits);
     let mut is_native = format == Format::Jsonl;
     let (mut history, mut warnings) = match format {
-        Format::Jsonl => jsonl::read(&mut input, &mut shared).map(|history| (history, Vec::new())),
-        Format::Csv => csv::read(&mut input, &mut shared).map(|(history, warnings, is_native_csv)| {
+        Format::Jsonl => jsonl::read(&mut input, &mut context).map(|history| (history, Vec::new())),
+        Format::Csv => csv::read(&mut input, &mut context).map(|(history, warnings, is_native_csv)| {
             is_native = is_native_csv;
             (history, warnings)
         }),
-        Format::Edn => edn::read(&mut input, &mut shared),
-        Format::JepsenLog => jepsen_log::read(&mut input, &mut shared),
-        Format::Json => json::read_array(&mut input, &mut shared),
-        Format::Ndjson => json::read_lines(&mut input, &mut shared),
-        Format::Plume => plume::read(&mut input, &mut shared),
-        Format::AwditTest => awdit::read(&mut input, &mut shared),
+        Format::Edn => edn::read(&mut input, &mut context),
+        Format::JepsenLog => jepsen_log::read(&mut input, &mut context),
+        Format::Json => json::read_array(&mut input, &mut context),
+        Format::Ndjson => json::read_lines(&mut input, &mut context),
+        Format::Plume => plume::read(&mut input, &mut context),
+        Format::AwditTest => awdit::read(&mut input, &mut context),
     }
     .map_err(|error| {
-        if is_native && format_override.is_none() && shared.has_rejected_field { add_ndjson_hint(error) } else { error }
+        if is_native && format_override.is_none() && context.has_rejected_field {
+            add_ndjson_hint(error)
+        } else {
+            error
+        }
     })?;
     if is_native {
         warnings.extend(clients::number_named_clients(&mut history.events));
-        warnings.extend(versions::strip(&mut history.events));
+        warnings.extend(versions::strip_versions(&mut history.events));
         warnings.extend(write_results::unify_quoted_numbers(&mut history.events));
     }
-    let real_time = shared.has_real_time_order && !matches!(format, Format::Plume | Format::AwditTest);
-    let ReadContext { final_from, sorted_by_time: by_time, .. } = shared;
-    Ok(Imported { history, format, real_time, final_from, by_time, warnings, is_native })
+    let has_real_time_order = context.has_real_time_order && !matches!(format, Format::Plume | Format::AwditTest);
+    let ReadContext { first_final_index: final_from, sorted_by_time: by_time, .. } = context;
+    Ok(Imported { history, format, real_time: has_real_time_order, final_from, by_time, warnings, is_native })
 }
 
 /// Adds a hint about the lenient `ndjson` reader, because a hand-written file may have fields that the strict native

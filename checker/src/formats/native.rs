@@ -34,6 +34,7 @@ pub(super) struct Fields {
     process: Option<Actor>,
     node: Option<Arc<str>>,
     kind: Option<Kind>,
+    /// The name of the operation, such as `read` or `write`.
     f: Option<Arc<str>>,
     key: Value,
     value: Value,
@@ -78,8 +79,8 @@ impl Fields {
     }
 
     /// Builds the event. Fails if a required field is missing or the memory limit is exceeded.
-    pub(super) fn into_event(self, shared: &mut ReadContext) -> Result<Event, String> {
-        shared.charge_memory(size_of::<Event>())?;
+    pub(super) fn into_event(self, context: &mut ReadContext) -> Result<Event, String> {
+        context.charge_memory(size_of::<Event>())?;
         let missing_error = |field: &str| format!("`{field}` is missing");
         Ok(Event {
             index: self.index.ok_or_else(|| missing_error("index"))?,

@@ -13,21 +13,24 @@ use crate::{Actor, Event, Kind};
 /// exceptions are stored.
 #[derive(Default)]
 pub(super) struct LineMap {
-    jumps: Vec<(usize, u64)>,
+    /// The position and line number of each event that does not start on the line after the previous event.
+    discontinuities: Vec<(usize, u64)>,
 }
 
 impl LineMap {
     /// Records that the event at `position` starts on `line`.
     pub(super) fn record(&mut self, position: usize, line: u64) {
         if self.line_of(position) != line {
-            self.jumps.push((position, line));
+            self.discontinuities.push((position, line));
         }
     }
 
     /// Returns the line number of the event at `position`.
     pub(super) fn line_of(&self, position: usize) -> u64 {
-        let jump = self.jumps.partition_point(|(jump_position, _)| *jump_position <= position).checked_sub(1);
-        let (jump_position, line) = jump.map_or((0, 1), |jump| self.jumps[jump]);
+        let discontinuity_index =
+            self.discontinuities.partition_point(|(jump_position, _)| *jump_position <= position).checked_sub(1);
+        let (jump_position, line) =
+            discontinuity_index.map_or((0, 1), |discontinuity_index| self.discontinuities[discontinuity_index]);
         line + u64::try_from(position - jump_position).unwrap_or(0)
     }
 }
@@ -46,11 +49,11 @@ pub(super) enum OrderConflict {
 
 /// Compares the order of `events` with their timestamps. Returns `None` if a single observer could have written the
 /// events in this order.
-pub(super) fn find_order_conflict(events: &[Event], clock: impl Fn(&Event) -> u128) -> Option<OrderConflict> {
-    let goes_backward = |position: &usize| clock(&events[*position]) < clock(&events[position - 1]);
+pub(super) fn find_order_conflict(events: &[Event], timestamp_of: impl Fn(&Event) -> u128) -> Option<OrderConflict> {
+    let goes_backward = |position: &usize| timestamp_of(&events[*position]) < timestamp_of(&events[position - 1]);
     (1..events.len()).find(goes_backward)?;
     let log_boundary = log_boundaries(events).into_iter().find(goes_backward);
-    match (log_boundary, find_reversed_operation(events, &clock)) {
+    match (log_boundary, find_reversed_operation(events, &timestamp_of)) {
         (Some(position), Some(_)) => Some(OrderConflict::Concatenated(position)),
         (Some(position), None) => Some(OrderConflict::PossiblyConcatenated(position)),
         (None, Some(position)) => Some(OrderConflict::Unordered(position)),
@@ -60,17 +63,17 @@ pub(super) fn find_order_conflict(events: &[Event], clock: impl Fn(&Event) -> u1
 
 /// Finds the first operation that is invoked after another operation's completion in the file, but has an earlier end
 /// time. Returns the position of its completion.
-fn find_reversed_operation(events: &[Event], clock: &impl Fn(&Event) -> u128) -> Option<usize> {
-    let mut open = BTreeMap::new();
+fn find_reversed_operation(events: &[Event], timestamp_of: &impl Fn(&Event) -> u128) -> Option<usize> {
+    let mut latest_end_by_pending_process = BTreeMap::new();
     let mut latest_end = None;
     for (position, event) in events.iter().enumerate() {
         let Actor::Process(process) = event.process else { continue };
         if event.kind == Kind::Invoke {
-            open.insert(process, latest_end);
-        } else if let Some(latest_end_at_invoke) = open.remove(&process)
+            latest_end_by_pending_process.insert(process, latest_end);
+        } else if let Some(latest_end_at_invoke) = latest_end_by_pending_process.remove(&process)
             && event.kind != Kind::Info
         {
-            let end = Some(clock(event));
+            let end = Some(timestamp_of(event));
             if end < latest_end_at_invoke {
                 return Some(position);
             }
@@ -91,36 +94,38 @@ fn log_boundaries(events: &[Event]) -> Vec<usize> {
     }
     let mut spans: Vec<(usize, usize)> = spans.into_values().filter(|(first, last)| first < last).collect();
     spans.sort_unstable();
-    let mut last_covered = None;
-    let mut positions = Vec::new();
+    let mut furthest_span_end = None;
+    let mut boundaries = Vec::new();
     for (first, last) in spans {
-        if last_covered.is_some_and(|last_covered| last_covered < first) {
-            positions.push(first);
+        if furthest_span_end.is_some_and(|furthest_span_end| furthest_span_end < first) {
+            boundaries.push(first);
         }
-        last_covered = last_covered.max(Some(last));
+        furthest_span_end = furthest_span_end.max(Some(last));
     }
-    positions
+    boundaries
 }
 
 /// Returns whether the timestamps of any single process go backward, in which case no order is consistent with the
 /// clock.
-pub(super) fn has_clock_regression(events: &[Event], clock: impl Fn(&Event) -> u128) -> bool {
-    let mut last = BTreeMap::new();
+pub(super) fn has_clock_regression(events: &[Event], timestamp_of: impl Fn(&Event) -> u128) -> bool {
+    let mut last_timestamps = BTreeMap::new();
     events.iter().any(|event| {
-        let now = clock(event);
-        last.insert(&event.process, now).is_some_and(|last| now < last)
+        let timestamp = timestamp_of(event);
+        last_timestamps
+            .insert(&event.process, timestamp)
+            .is_some_and(|previous_timestamp| timestamp < previous_timestamp)
     })
 }
 
-/// Returns the positions of the events sorted by `clock`, and whether any tie had to be broken by guessing.
+/// Returns the positions of the events sorted by `timestamp_of`, and whether any tie had to be broken by guessing.
 ///
 /// Operations that share an endpoint are concurrent. Invocations therefore come first among equal timestamps, as far as
 /// the order within each process allows.
-pub(crate) fn sort_by_clock(events: &[Event], clock: impl Fn(&Event) -> u128) -> (Vec<usize>, bool) {
+pub(crate) fn sort_by_clock(events: &[Event], timestamp_of: impl Fn(&Event) -> u128) -> (Vec<usize>, bool) {
     let mut positions: Vec<usize> = (0..events.len()).collect();
-    positions.sort_by_key(|position| clock(&events[*position]));
+    positions.sort_by_key(|position| timestamp_of(&events[*position]));
     let (mut order, mut is_ambiguous) = (Vec::with_capacity(positions.len()), false);
-    for tied_events in positions.chunk_by(|a, b| clock(&events[*a]) == clock(&events[*b])) {
+    for tied_events in positions.chunk_by(|a, b| timestamp_of(&events[*a]) == timestamp_of(&events[*b])) {
         if let [single_event] = tied_events {
             order.push(*single_event);
         } else {

@@ -79,10 +79,10 @@ const LOAD_TEST_PREFIXES: [&str; 5] = [
 
 /// Returns an error message if the file that starts with `prefix` is of a known type that is not a history.
 pub(super) fn describe_non_history(prefix: &[u8]) -> Option<String> {
-    let binary =
+    let binary_description =
         BINARY_FORMATS.iter().find(|(magic, _)| prefix.starts_with(magic)).map(|(_, description)| *description);
     let text = String::from_utf8_lossy(prefix);
-    let message = binary
+    let message = binary_description
         .or_else(|| describe_text_file(&text))
         .map(|description| format!("this file is not a history; it is {description}"));
     message.or_else(|| {
@@ -90,13 +90,13 @@ pub(super) fn describe_non_history(prefix: &[u8]) -> Option<String> {
         Some(format!(
             "{}. Three lines of Python produce a CSV history:\n{}",
             CONVERSION_SCRIPTS[index].0,
-            scripts().nth(index)?
+            conversion_scripts().nth(index)?
         ))
     })
 }
 
 /// Returns the complete text of each of [`CONVERSION_SCRIPTS`].
-pub(super) fn scripts() -> impl Iterator<Item = String> {
+pub(super) fn conversion_scripts() -> impl Iterator<Item = String> {
     CONVERSION_SCRIPTS.iter().map(|(_, script)| format!("{SCRIPT_PRELUDE}\n{script}"))
 }
 
@@ -194,7 +194,7 @@ mod tests {
         ] {
             assert!(is_printed_struct(text), "{text}");
         }
-        for other in [
+        for non_struct_text in [
             "{:type :invoke}",
             "{\"start\": 1}",
             "r(1,2,3,4)",
@@ -204,14 +204,14 @@ mod tests {
             "[1 2]",
             "",
         ] {
-            assert!(!is_printed_struct(other), "{other}");
+            assert!(!is_printed_struct(non_struct_text), "{non_struct_text}");
         }
     }
 
     #[test]
     fn rejects_load_test_results() {
-        let jmeter = "timeStamp,elapsed,label,responseCode\n1714564800123,12,PUT x,200\n";
-        assert!(describe_non_history(jmeter.as_bytes()).unwrap().starts_with("these are load test results"));
+        let jmeter_csv = "timeStamp,elapsed,label,responseCode\n1714564800123,12,PUT x,200\n";
+        assert!(describe_non_history(jmeter_csv.as_bytes()).unwrap().starts_with("these are load test results"));
         assert_eq!(describe_non_history(b"start,elapsed,f,value\n"), None);
     }
 }

@@ -12,7 +12,7 @@ pub(super) enum ReportedOutcome {
     /// The operation succeeded.
     Succeeded,
     /// The operation succeeded and found that the key does not exist.
-    Absent,
+    KeyNotFound,
     /// The operation returned an error, and the file does not say whether it took effect.
     Failed,
     /// The operation had no effect and never will.
@@ -25,7 +25,7 @@ impl ReportedOutcome {
     /// Returns the type of the completion event for this outcome.
     pub(super) fn kind(self) -> Kind {
         match self {
-            ReportedOutcome::Succeeded | ReportedOutcome::Absent => Kind::Ok,
+            ReportedOutcome::Succeeded | ReportedOutcome::KeyNotFound => Kind::Ok,
             ReportedOutcome::Refused => Kind::Fail,
             ReportedOutcome::Failed | ReportedOutcome::Unknown => Kind::Info,
         }
@@ -73,7 +73,7 @@ impl ReportedOutcome {
     /// a proxy, may still have applied the request.
     fn from_status(code: i64, is_read: bool) -> ReportedOutcome {
         match code {
-            404 | 410 if is_read => ReportedOutcome::Absent,
+            404 | 410 if is_read => ReportedOutcome::KeyNotFound,
             408 | 425 | 499 | 500.. => ReportedOutcome::Unknown,
             400..=498 => ReportedOutcome::Refused,
             _ => ReportedOutcome::Succeeded,
@@ -114,7 +114,7 @@ fn parse_bool(value: &Value) -> Option<bool> {
 /// Tracks whether a file's result column holds status codes or values. If writes return status codes, the results of
 /// reads are not values either.
 #[derive(Debug, Default)]
-pub(super) struct ResultClassifier {
+pub(super) struct StatusCodeDetector {
     /// Whether any write returned a status code.
     writes_return_status: bool,
     /// Whether any read returned something other than a status code or an outcome name.
@@ -126,12 +126,12 @@ pub(super) struct ResultClassifier {
 /// The operations that return only an acknowledgment.
 const WRITE_OPS: [&str; 10] = ["write", "put", "set", "store", "update", "post", "patch", "insert", "create", "delete"];
 
-impl ResultClassifier {
+impl StatusCodeDetector {
     /// Returns whether `result` is a status code rather than a value. `value` is the row's cell in the value column.
-    pub(super) fn is_status(&mut self, f: &str, is_read: bool, value: &Value, result: &Value, line: u64) -> bool {
+    pub(super) fn is_status(&mut self, op_name: &str, is_read: bool, value: &Value, result: &Value, line: u64) -> bool {
         let is_status = parse_http_status(result).is_some() && value != result;
         if !is_read {
-            let is_write_status = is_status && WRITE_OPS.contains(&f);
+            let is_write_status = is_status && WRITE_OPS.contains(&op_name);
             self.writes_return_status |= is_write_status;
             return is_write_status;
         }
@@ -168,7 +168,7 @@ mod tests {
         assert_eq!(statuses, [ok, ok, fail, fail, info, info, info, info]);
         assert_eq!(
             ReportedOutcome::from_column(OutcomeColumn::Status, &Value::Int(404), true),
-            Some(ReportedOutcome::Absent)
+            Some(ReportedOutcome::KeyNotFound)
         );
     }
 }

@@ -1,4 +1,4 @@
-//! The fast path for reading *plain* histories directly into a [`CompactHistory`] history.
+//! The fast path for reading *plain* histories directly into a [`CompactHistory`].
 //!
 //! A history is plain if it has one event per line, uses only the standard fields, and pairs every completion with an
 //! invocation. Most large histories are plain and contain mostly numbers, so a single pass over the bytes is enough.
@@ -9,7 +9,7 @@
 
 mod appends;
 mod pairs;
-mod scan;
+mod scanner;
 mod sessions;
 mod table;
 
@@ -25,7 +25,7 @@ use crate::history::compact::{Cell, CompactHistory, EncodedEvent, NIL};
 use crate::{Actor, Event, Kind};
 pub use appends::{read_plain_appends, read_plain_appends_to};
 use pairs::OperationPairer;
-use scan::{Field, NameToken, NextItem, ScanCache, Scanner};
+use scanner::{Field, NameToken, NextItem, ScanCache, Scanner};
 pub use sessions::read_plain_sessions;
 
 /// Reads a history with the fast reader. Returns `None` if the history is not plain, in which case the caller must use
@@ -34,13 +34,13 @@ pub fn read_plain(
     bytes: impl BufRead,
     format_override: Option<Format>,
     limits: Limits,
-    unpacking: DecompressionLimits,
+    decompression_limits: DecompressionLimits,
 ) -> Option<CompactHistory> {
     /// The number of events between checks of the memory limit.
     const MEMORY_CHECK_INTERVAL: usize = 64;
     /// A line of at least this many bytes triggers an immediate check of the memory limit.
     const LONG_LINE_BYTES: usize = 1 << 12;
-    let mut input = Input::new(bytes, limits.record_bytes, unpacking).ok()?;
+    let mut input = Input::new(bytes, limits.record_bytes, decompression_limits).ok()?;
     let format = format_override.or(detect(input.prefix().ok()?))?;
     if format == Format::Csv {
         return table::read(&mut input, limits.memory_bytes);
@@ -48,25 +48,26 @@ pub fn read_plain(
     if !matches!(format, Format::Jsonl | Format::Ndjson | Format::Edn) {
         return None;
     }
-    let (compact, pairs, order) = (CompactHistory::default(), OperationPairer::default(), OrderTracker::default());
-    let mut reader = Reader { format, compact, pairs, common_name_ids: [None; 4], order };
-    let mut shared = ReadContext::new(limits);
+    let (history, pairer, order_tracker) =
+        (CompactHistory::default(), OperationPairer::default(), OrderTracker::default());
+    let mut reader = Reader { format, history, pairer, common_name_ids: [None; 4], order_tracker };
+    let mut context = ReadContext::new(limits);
     let (mut brackets, mut scan_cache) = (OuterBrackets::default(), ScanCache::default());
     let mut line_buf = Vec::new();
     while let Some(line) = input.next_line_borrowed(&mut line_buf).ok()? {
         let text = std::str::from_utf8(line).ok()?.trim_ascii();
         let text = if format == Format::Edn { brackets.strip(text)? } else { text };
         if !text.is_empty() {
-            reader.read_event(&mut Scanner::new(text, format, &mut shared, &mut scan_cache))?;
+            reader.read_event(&mut Scanner::new(text, format, &mut context, &mut scan_cache))?;
         }
-        if (text.len() >= LONG_LINE_BYTES || reader.compact.len().is_multiple_of(MEMORY_CHECK_INTERVAL))
-            && reader.compact.memory_bytes() as u64 > limits.memory_bytes
+        if (text.len() >= LONG_LINE_BYTES || reader.history.len().is_multiple_of(MEMORY_CHECK_INTERVAL))
+            && reader.history.memory_bytes() as u64 > limits.memory_bytes
         {
             return None;
         }
     }
-    let is_plain = brackets.are_closed() && (format != Format::Ndjson || reader.order.has_relative_nanos());
-    is_plain.then_some(reader.compact)
+    let is_plain = brackets.are_closed() && (format != Format::Ndjson || reader.order_tracker.has_relative_nanos());
+    is_plain.then_some(reader.history)
 }
 
 /// Parses the exact name of an event type. A `match` is faster than searching a list.
@@ -127,6 +128,7 @@ struct Fields<'t> {
     time: u64,
     actor: Option<PlainActor>,
     kind: Option<Kind>,
+    /// The name of the operation, such as `read` or `write`.
     f: Option<&'t str>,
     node: Option<&'t str>,
     error: Option<&'t str>,
@@ -162,73 +164,74 @@ impl OrderTracker {
     /// Returns whether the unitless timestamps are relative nanoseconds rather than Unix times in any unit.
     fn has_relative_nanos(&self) -> bool {
         const TEN_YEARS_NS: u64 = 10 * 365 * 86_400 * 1_000_000_000;
-        let is_date = |time: u64, unit| (1_200_000_000..4_000_000_000).contains(&(time / unit));
-        let are_dates = |unit: &u64| is_date(self.first_time, *unit) && is_date(self.last_time, *unit);
-        self.first_time < TEN_YEARS_NS && ![1, 1_000, 1_000_000].iter().any(are_dates)
+        let is_unix_time = |time: u64, unit| (1_200_000_000..4_000_000_000).contains(&(time / unit));
+        let are_unix_times = |unit: &u64| is_unix_time(self.first_time, *unit) && is_unix_time(self.last_time, *unit);
+        self.first_time < TEN_YEARS_NS && ![1, 1_000, 1_000_000].iter().any(are_unix_times)
     }
 }
 
 struct Reader {
     format: Format,
-    compact: CompactHistory,
-    pairs: OperationPairer,
+    history: CompactHistory,
+    pairer: OperationPairer,
+    /// The cached interned IDs of `read`, `write`, `cas` and `add`, in that order.
     common_name_ids: [Option<u32>; 4],
-    order: OrderTracker,
+    order_tracker: OrderTracker,
 }
 
 impl Reader {
-    fn read_event(&mut self, scan: &mut Scanner<'_, '_>) -> Option<()> {
+    fn read_event(&mut self, scanner: &mut Scanner<'_, '_>) -> Option<()> {
         let mut fields = Fields::default();
-        scan.begin_event()?;
-        while let NextItem::Field(field) = scan.next_field()? {
+        scanner.begin_event()?;
+        while let NextItem::Field(field) = scanner.next_field()? {
             let bit = 1 << field as u16;
             let is_duplicate = fields.seen_mask & bit != 0;
             fields.seen_mask |= bit;
-            self.read_field(field, &mut fields, scan).filter(|()| !is_duplicate)?;
+            self.read_field(field, &mut fields, scanner).filter(|()| !is_duplicate)?;
         }
-        scan.expect_end()?;
+        scanner.expect_end()?;
         self.push(&fields)
     }
 
-    fn read_field<'t>(&mut self, field: Field, fields: &mut Fields<'t>, scan: &mut Scanner<'t, '_>) -> Option<()> {
+    fn read_field<'t>(&mut self, field: Field, fields: &mut Fields<'t>, scanner: &mut Scanner<'t, '_>) -> Option<()> {
         match field {
-            Field::Index => fields.index = Some(scan.parse_u64()?),
-            Field::Time => fields.time = scan.parse_u64()?,
+            Field::Index => fields.index = Some(scanner.parse_u64()?),
+            Field::Time => fields.time = scanner.parse_u64()?,
             Field::Process => {
-                fields.actor = Some(match scan.parse_name()? {
+                fields.actor = Some(match scanner.parse_name()? {
                     NameToken::Text("nemesis") => PlainActor::Nemesis,
                     NameToken::Text(_) => return None,
-                    NameToken::None => {
-                        PlainActor::Client(u32::try_from(scan.parse_u64()?).ok().filter(|process| *process < u32::MAX)?)
-                    }
+                    NameToken::None => PlainActor::Client(
+                        u32::try_from(scanner.parse_u64()?).ok().filter(|process| *process < u32::MAX)?,
+                    ),
                 });
             }
-            Field::Kind => fields.kind = Some(parse_kind(scan.parse_name()?.text()?)?),
-            Field::F => fields.f = Some(scan.parse_name()?.text()?),
-            Field::Node => fields.node = scan.parse_name_or_nil()?.text(),
-            Field::Error => fields.error = scan.parse_name_or_nil()?.text(),
-            Field::Key => fields.key = scan.parse_key(&mut self.compact.cells)?,
-            Field::Value => fields.value = scan.parse_value(&mut self.compact.cells)?,
+            Field::Kind => fields.kind = Some(parse_kind(scanner.parse_name()?.text()?)?),
+            Field::F => fields.f = Some(scanner.parse_name()?.text()?),
+            Field::Node => fields.node = scanner.parse_name_or_nil()?.text(),
+            Field::Error => fields.error = scanner.parse_name_or_nil()?.text(),
+            Field::Key => fields.key = scanner.parse_key(&mut self.history.cells)?,
+            Field::Value => fields.value = scanner.parse_value(&mut self.history.cells)?,
         }
         Some(())
     }
 
     /// Returns the interned ID of an operation name. The most common names are cached to avoid a table lookup.
-    fn intern_name(&mut self, f: &str) -> u32 {
-        let cached_id = match f {
+    fn intern_name(&mut self, op_name: &str) -> u32 {
+        let cached_id = match op_name {
             "read" => &mut self.common_name_ids[0],
             "write" => &mut self.common_name_ids[1],
             "cas" => &mut self.common_name_ids[2],
             "add" => &mut self.common_name_ids[3],
-            _ => return self.compact.cells.text(f),
+            _ => return self.history.cells.intern_text(op_name),
         };
-        *cached_id.get_or_insert_with(|| self.compact.cells.text(f))
+        *cached_id.get_or_insert_with(|| self.history.cells.intern_text(op_name))
     }
 
     fn push(&mut self, fields: &Fields<'_>) -> Option<()> {
-        let position = self.compact.len() as u64;
+        let position = self.history.len() as u64;
         let index = if self.format == Format::Jsonl { Some(fields.index?) } else { fields.index };
-        self.order.advance(index, fields.time, self.format == Format::Jsonl)?;
+        self.order_tracker.advance(index, fields.time, self.format == Format::Jsonl)?;
         let index = index.unwrap_or(position);
         let (kind, f) = (fields.kind?, fields.f?);
         let process = match fields.actor? {
@@ -239,34 +242,34 @@ impl Reader {
             return None;
         }
         let f = self.intern_name(f);
-        let cells = &mut self.compact.cells;
-        let [node, error] = [fields.node, fields.error].map(|text| text.map(|text| cells.text(text)));
+        let cells = &mut self.history.cells;
+        let [node, error] = [fields.node, fields.error].map(|text| text.map(|text| cells.intern_text(text)));
         let mut event = EncodedEvent {
             index,
-            time: fields.time,
+            time_ns: fields.time,
             process,
-            node,
+            node_id: node,
             kind,
-            f,
+            op_name_id: f,
             key: fields.key,
             value: fields.value,
-            error,
+            error_id: error,
         };
-        self.pairs.add(&mut event, &mut self.compact)?;
-        self.compact.push_encoded(event);
+        self.pairer.record_event(&mut event, &mut self.history)?;
+        self.history.push_encoded(event);
         Some(())
     }
 
     fn push_nemesis(&mut self, index: u64, kind: Kind, fields: &Fields<'_>) -> Option<()> {
-        self.compact.push(Event {
+        self.history.push(Event {
             index,
             time: Duration::from_nanos(fields.time),
             process: Actor::Other(Arc::from("nemesis")),
             node: fields.node.map(Arc::from),
             kind,
             f: Arc::from(fields.f?),
-            key: if fields.key == NIL { crate::Value::Nil } else { self.compact.cells.value(fields.key) },
-            value: self.compact.cells.value(fields.value),
+            key: if fields.key == NIL { crate::Value::Nil } else { self.history.cells.decode(fields.key) },
+            value: self.history.cells.decode(fields.value),
             error: fields.error.map(Arc::from),
         });
         Some(())

@@ -13,7 +13,7 @@ use super::transactions::{MICRO_OP_BYTES, MicroOp, Transaction, assume_initial_z
 use crate::History;
 use crate::excerpt::truncate_for_display;
 
-pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+pub(super) fn read(input: &mut Input<'_>, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
     let mut sessions: Vec<(u64, Vec<Transaction>)> = Vec::new();
     let mut session_indices = BTreeMap::new();
     let mut transaction_indices = BTreeMap::new();
@@ -30,27 +30,27 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
         if text.is_empty() {
             continue;
         }
-        let fail = |reason| FormatError { line, reason };
-        let (step, session, transaction) = parse_step(text, shared).map_err(fail)?;
-        shared.charge_memory(MICRO_OP_BYTES).map_err(fail)?;
+        let error_at_line = |reason| FormatError { line, reason };
+        let (step, session, txn_id) = parse_step(text, context).map_err(error_at_line)?;
+        context.charge_memory(MICRO_OP_BYTES).map_err(error_at_line)?;
         let index = *session_indices.entry(session).or_insert_with(|| {
             sessions.push((session, Vec::new()));
             sessions.len() - 1
         });
         let transactions = &mut sessions[index].1;
         // All aborted transactions have the same ID, so only adjacent lines belong to the same aborted transaction.
-        let is_same_txn = previous_txn == Some((session, transaction));
-        let aborted = transaction == -1;
-        if aborted && !is_same_txn {
-            transaction_indices.remove(&(session, transaction));
+        let is_same_txn = previous_txn == Some((session, txn_id));
+        let is_aborted = txn_id == -1;
+        if is_aborted && !is_same_txn {
+            transaction_indices.remove(&(session, txn_id));
         }
-        let index = *transaction_indices.entry((session, transaction)).or_insert_with(|| {
-            transactions.push(Transaction { steps: Vec::new(), aborted });
+        let index = *transaction_indices.entry((session, txn_id)).or_insert_with(|| {
+            transactions.push(Transaction { steps: Vec::new(), is_aborted });
             transactions.len() - 1
         });
         interleaved_count += u64::from(!is_same_txn && !transactions[index].steps.is_empty());
         transactions[index].steps.push(step);
-        previous_txn = Some((session, transaction));
+        previous_txn = Some((session, txn_id));
     }
     let mut warnings = Vec::new();
     if interleaved_count > 0 {
@@ -59,15 +59,15 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(H
         ));
     }
     warnings.extend(assume_initial_zero(&mut sessions));
-    let history = build_history(sessions, shared).map_err(|reason| FormatError { line: input.line, reason })?;
+    let history = build_history(sessions, context).map_err(|reason| FormatError { line: input.line, reason })?;
     Ok((history, warnings))
 }
 
-fn parse_step(text: &str, shared: &mut ReadContext) -> Result<(MicroOp, u64, i64), String> {
+fn parse_step(text: &str, context: &mut ReadContext) -> Result<(MicroOp, u64, i64), String> {
     let syntax_error =
         || format!("expected `r(key,value,session,transaction)` or `w(…)`, found `{}`", truncate_for_display(text));
     let (name, rest) = text.split_once('(').ok_or_else(syntax_error)?;
-    let write = match name.trim() {
+    let is_write = match name.trim() {
         "r" => false,
         "w" => true,
         _ => return Err(syntax_error()),
@@ -83,5 +83,5 @@ fn parse_step(text: &str, shared: &mut ReadContext) -> Result<(MicroOp, u64, i64
     }
     let session = session.trim().parse().map_err(|_| syntax_error())?;
     let transaction = transaction.trim().parse().map_err(|_| syntax_error())?;
-    Ok((MicroOp { write, key: parse_token(key, shared), value: parse_token(value, shared) }, session, transaction))
+    Ok((MicroOp { is_write, key: parse_token(key, context), value: parse_token(value, context) }, session, transaction))
 }

@@ -68,30 +68,30 @@ impl<'i, 'r> RecordReader<'i, 'r> {
     fn peek(&mut self) -> Result<Option<u8>, FormatError> {
         if self.offset == self.chunk.len() {
             self.chunk.resize(super::input::CHUNK_BYTES, 0);
-            let fail = |error: std::io::Error| FormatError { line: self.line, reason: error.to_string() };
-            let bytes_read = self.input.read(&mut self.chunk).map_err(fail)?;
+            let to_format_error = |error: std::io::Error| FormatError { line: self.line, reason: error.to_string() };
+            let bytes_read = self.input.read(&mut self.chunk).map_err(to_format_error)?;
             self.chunk.truncate(bytes_read);
             self.offset = 0;
         }
         Ok(self.chunk.get(self.offset).copied())
     }
 
-    /// Consumes the rest of a line ending. `first` is the byte that was just consumed.
-    fn end_line(&mut self, first: u8) -> Result<(), FormatError> {
+    /// Consumes the rest of a line ending. `first_byte` is the byte that was just consumed.
+    fn consume_line_ending(&mut self, first_byte: u8) -> Result<(), FormatError> {
         self.line += 1;
-        if first == b'\r' && self.peek()? == Some(b'\n') {
+        if first_byte == b'\r' && self.peek()? == Some(b'\n') {
             self.offset += 1;
         }
         Ok(())
     }
 
     /// Reads the next record into `record`, skipping empty lines. Returns `false` at the end of the file.
-    pub(super) fn next(&mut self, record: &mut Record) -> Result<bool, FormatError> {
+    pub(super) fn read_record(&mut self, record: &mut Record) -> Result<bool, FormatError> {
         record.text.clear();
         record.cell_ends.clear();
         while let Some(byte @ (b'\r' | b'\n')) = self.peek()? {
             self.offset += 1;
-            self.end_line(byte)?;
+            self.consume_line_ending(byte)?;
         }
         record.line = self.line;
         if self.peek()?.is_none() {
@@ -113,7 +113,7 @@ impl<'i, 'r> RecordReader<'i, 'r> {
                 }
                 Some(byte @ (b'\r' | b'\n')) => {
                     self.offset += 1;
-                    self.end_line(byte)?;
+                    self.consume_line_ending(byte)?;
                     record.cell_ends.push(record.text.len());
                     return Ok(true);
                 }

@@ -1,8 +1,8 @@
 //! Classifies the response to a write or a delete in an imported history.
 //!
 //! Clients often log whatever the server returned: `OK`, a version, the previous value or an error message. A write
-//! counts as `ok` only if its response is recognizably a success. In doubt the outcome is `info`, which never blames a
-//! correct system.
+//! counts as `ok` only if its response is recognizably a success. An ambiguous response becomes `info`, which cannot
+//! cause a false positive.
 
 use super::columns::{self, Column, OutcomeColumn};
 use super::outcomes::ReportedOutcome;
@@ -10,7 +10,7 @@ use crate::Value;
 
 /// The meaning of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Response {
+pub(super) enum ResponseKind {
     /// An acknowledgment, or data such as a version or an ID.
     Success,
     /// An error. The write may still have taken effect.
@@ -33,14 +33,14 @@ const SUCCESS_WORDS: &str = "ack acked acknowledged added appended applied commi
 const ERROR_PREFIXES: [&str; 6] = ["(error)", "-err", "err ", "error:", "error ", "exception:"];
 
 /// Classifies the response to a write.
-pub(super) fn classify(response: &Value) -> Response {
+pub(super) fn classify(response: &Value) -> ResponseKind {
     match response {
-        Value::Bool(false) => Response::Error,
+        Value::Bool(false) => ResponseKind::Error,
         Value::Text(text) => classify_text(text),
-        Value::Map(fields) if fields.iter().any(|(name, value)| is_error_field(name, value)) => Response::Error,
+        Value::Map(fields) if fields.iter().any(|(name, value)| is_error_field(name, value)) => ResponseKind::Error,
         // Erlang and Clojure clients return tuples such as `[:error :timeout]`.
-        Value::List(items) if items.first().and_then(Value::as_text) == Some("error") => Response::Error,
-        _ => Response::Success,
+        Value::List(items) if items.first().and_then(Value::as_text) == Some("error") => ResponseKind::Error,
+        _ => ResponseKind::Success,
     }
 }
 
@@ -74,19 +74,21 @@ fn tokenize(text: &str) -> Vec<String> {
     text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
 }
 
-fn classify_text(text: &str) -> Response {
+fn classify_text(text: &str) -> ResponseKind {
     if let Some(status) = super::outcomes::parse_http_status(&Value::from(text)).filter(|_| text.contains(' ')) {
-        return if status < 400 { Response::Success } else { Response::Error };
+        return if status < 400 { ResponseKind::Success } else { ResponseKind::Error };
     }
     let tokens = tokenize(text);
-    let has_any = |list: &str| list.split_ascii_whitespace().any(|keyword| tokens.iter().any(|word| word == keyword));
+    let has_any_keyword =
+        |keywords: &str| keywords.split_ascii_whitespace().any(|keyword| tokens.iter().any(|word| word == keyword));
     let is_id = !text.contains(char::is_whitespace) && text.contains(|c: char| c.is_ascii_digit());
-    if has_any(ERROR_WORDS) || tokens.iter().any(|word| word.ends_with("error") || word.ends_with("exception")) {
-        Response::Error
-    } else if tokens.is_empty() || is_id || has_any(SUCCESS_WORDS) {
-        Response::Success
+    if has_any_keyword(ERROR_WORDS) || tokens.iter().any(|word| word.ends_with("error") || word.ends_with("exception"))
+    {
+        ResponseKind::Error
+    } else if tokens.is_empty() || is_id || has_any_keyword(SUCCESS_WORDS) {
+        ResponseKind::Success
     } else {
-        Response::Unrecognized
+        ResponseKind::Unrecognized
     }
 }
 
@@ -99,8 +101,8 @@ fn is_error_field(name: &Value, value: &Value) -> bool {
             .is_some_and(|outcome| outcome != ReportedOutcome::Succeeded)
     };
     match columns::parse_column(name).map(|(column, _)| column) {
-        // A message accompanies successes too.
-        Some(Column::Error) if name.eq_ignore_ascii_case("message") => classify(value) == Response::Error,
+        // A `message` field also appears in successful responses, so its text must be classified.
+        Some(Column::Error) if name.eq_ignore_ascii_case("message") => classify(value) == ResponseKind::Error,
         Some(Column::Error) => !is_no_error(value),
         Some(Column::Outcome(outcome_column)) => is_failure(outcome_column),
         Some(Column::Kind) => *value != Value::Int(0) && is_failure(OutcomeColumn::Status),

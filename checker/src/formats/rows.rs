@@ -6,7 +6,7 @@ use super::columns::{self, Column, OutcomeColumn};
 use super::cursor::ReadContext;
 use super::fields::Fields;
 use super::outcomes::ReportedOutcome;
-use super::responses::{self, Response};
+use super::responses::{self, ResponseKind};
 use super::steps::StepRow;
 use super::third_party::Importer;
 use super::write_results;
@@ -24,7 +24,9 @@ pub(super) struct Row {
     pub(super) result: Value,
     /// The cells of any additional outcome columns.
     outcome_cells: Vec<(OutcomeColumn, Value)>,
-    store: Value,
+    /// The table or bucket that contains the key.
+    table_name: Value,
+    /// The ID of the transaction that the row belongs to.
     pub(super) txn: Value,
 }
 
@@ -48,7 +50,7 @@ impl Row {
             Column::Value => &mut self.fields.value,
             Column::Result => &mut self.result,
             Column::Error => &mut self.fields.error,
-            Column::Store => &mut self.store,
+            Column::Store => &mut self.table_name,
             Column::Txn => &mut self.txn,
             Column::Outcome(outcome_column) => {
                 self.outcome_cells.push((outcome_column, Value::Nil));
@@ -58,19 +60,24 @@ impl Row {
     }
 
     /// Adds the row to the importer as an event, a complete operation or a transaction step.
-    pub(super) fn import(mut self, line: u64, importer: &mut Importer, shared: &mut ReadContext) -> Result<(), String> {
-        self.flatten_nested_fields(shared)?;
-        self.fill_in_times(importer, shared)?;
+    pub(super) fn import(
+        mut self,
+        line: u64,
+        importer: &mut Importer,
+        context: &mut ReadContext,
+    ) -> Result<(), String> {
+        self.flatten_nested_fields(context)?;
+        self.fill_in_times(importer, context)?;
         if let Value::Text(f) = &self.fields.f
             && f.bytes().any(|byte| byte.is_ascii_uppercase() || byte == b':')
         {
-            self.fields.f = Value::Text(shared.intern(&f.trim_start_matches(':').to_ascii_lowercase()));
+            self.fields.f = Value::Text(context.intern(&f.trim_start_matches(':').to_ascii_lowercase()));
         }
-        if !self.store.is_nil() {
-            importer.has_stores = true;
-            let store = std::mem::take(&mut self.store);
+        if !self.table_name.is_nil() {
+            importer.has_table_names = true;
+            let table_name = std::mem::take(&mut self.table_name);
             let key = std::mem::take(&mut self.fields.key);
-            self.fields.key = if key.is_nil() { store } else { Value::list([store, key]) };
+            self.fields.key = if key.is_nil() { table_name } else { Value::list([table_name, key]) };
         }
         if responses::is_no_error(&self.fields.error) {
             self.fields.error = Value::Nil;
@@ -87,22 +94,22 @@ impl Row {
         }
         let is_event = self.start.is_nil() && self.fields.kind.as_text().and_then(columns::parse_kind).is_some();
         if is_step && is_event {
-            shared.ignored_fields.record(columns::canonical_name(Column::Txn));
+            context.ignored_fields.record(columns::canonical_name(Column::Txn));
         }
         if is_step && !is_event {
-            let (txn, outcome) = (std::mem::take(&mut self.txn), self.take_outcome(importer, line, shared)?);
+            let (txn, outcome) = (std::mem::take(&mut self.txn), self.take_outcome(importer, line, context)?);
             let Row { fields, start, end, result, .. } = self;
-            let row = StepRow { fields, start, end, result, ending: outcome, line };
-            importer.transactions.add_step(txn, row, &mut importer.clock, shared)
+            let row = StepRow { fields, start, end, result, outcome, line };
+            importer.transactions.add_step(txn, row, &mut importer.timestamp_parser, context)
         } else if self.start.is_nil() && self.end.is_nil() {
-            self.import_event(line, importer, shared)
+            self.import_event(line, importer, context)
         } else {
-            self.import_operation(line, importer, shared)
+            self.import_operation(line, importer, context)
         }
     }
 
     /// Fills in a missing start or end time from the other time and the duration.
-    fn fill_in_times(&mut self, importer: &mut Importer, shared: &mut ReadContext) -> Result<(), String> {
+    fn fill_in_times(&mut self, importer: &mut Importer, context: &mut ReadContext) -> Result<(), String> {
         let duration = std::mem::take(&mut self.duration);
         if duration.is_nil() {
             return Ok(());
@@ -122,20 +129,21 @@ impl Row {
             (false, true) => true,
             (true, false) => false,
             _ => {
-                shared.ignored_fields.record(&importer.duration_column.name);
+                context.ignored_fields.record(&importer.duration_column.name);
                 return Ok(());
             }
         };
         let known_time = std::mem::take(if has_start { &mut self.start } else { &mut self.end });
-        let passed = importer.duration_column.duration_to_offset(&mut importer.clock, &known_time, &duration)?;
-        let passed = if has_start { passed } else { format!("-{passed}") };
-        let derived_time = Value::list([known_time.clone(), Value::text(passed)]);
+        let offset =
+            importer.duration_column.duration_to_offset(&mut importer.timestamp_parser, &known_time, &duration)?;
+        let offset = if has_start { offset } else { format!("-{offset}") };
+        let derived_time = Value::list([known_time.clone(), Value::text(offset)]);
         (self.start, self.end) = if has_start { (known_time, derived_time) } else { (derived_time, known_time) };
         Ok(())
     }
 
     /// Flattens nested request and response objects, as found in Porcupine's operations.
-    fn flatten_nested_fields(&mut self, shared: &mut ReadContext) -> Result<(), String> {
+    fn flatten_nested_fields(&mut self, context: &mut ReadContext) -> Result<(), String> {
         let Value::Map(request) = &self.fields.value else { return Ok(()) };
         if !self.fields.f.is_nil() {
             return Ok(());
@@ -147,7 +155,7 @@ impl Row {
             match columns::parse_column(name).map(|(column, _)| column) {
                 Some(Column::F | Column::Kind) if self.fields.f.is_nil() => self.fields.f = member.clone(),
                 Some(column @ (Column::Key | Column::Value | Column::Store)) => *self.cell_mut(column) = member.clone(),
-                _ => shared.ignored_fields.record(name),
+                _ => context.ignored_fields.record(name),
             }
         }
         if !matches!(self.fields.f, Value::Text(_)) {
@@ -162,7 +170,7 @@ impl Row {
             match columns::parse_column(name).map(|(column, _)| column) {
                 Some(Column::Value | Column::Result) => self.result = member.clone(),
                 Some(column @ (Column::Error | Column::Outcome(_))) => *self.cell_mut(column) = member.clone(),
-                _ => shared.ignored_fields.record(name),
+                _ => context.ignored_fields.record(name),
             }
         }
         if !self.is_read() {
@@ -188,7 +196,7 @@ impl Row {
             && f != "r";
         self.result != self.fields.value
             && (responses::is_error_message(&self.result)
-                || is_write && !reports_state && responses::classify(&self.result) == Response::Error)
+                || is_write && !reports_state && responses::classify(&self.result) == ResponseKind::Error)
     }
 
     /// Combines all of the row's outcome cells into one outcome, if there are any. Clears the result if it is an
@@ -197,48 +205,48 @@ impl Row {
         &mut self,
         importer: &mut Importer,
         line: u64,
-        shared: &mut ReadContext,
+        context: &mut ReadContext,
     ) -> Result<Option<ReportedOutcome>, String> {
         let is_read = self.is_read();
         let f = self.fields.f.as_text().unwrap_or_default();
         let is_status = importer.result_classifier.is_status(f, is_read, &self.fields.value, &self.result, line);
-        let by_result = if is_status {
+        let result_outcome = if is_status {
             ReportedOutcome::from_value(&self.result, is_read)
         } else {
             ReportedOutcome::from_name(&self.result)
         };
-        let is_error = by_result.is_none() && self.has_error_result();
-        if by_result.is_some() {
+        let is_error = result_outcome.is_none() && self.has_error_result();
+        if result_outcome.is_some() {
             self.result = Value::Nil;
         } else if is_error {
             self.fields.error = std::mem::take(&mut self.result);
         }
-        let mut outcome = by_result.or(is_error.then_some(ReportedOutcome::Failed));
+        let mut outcome = result_outcome.or(is_error.then_some(ReportedOutcome::Failed));
         for (outcome_column, cell) in std::mem::take(&mut self.outcome_cells) {
             if cell.is_nil() {
                 continue;
             }
-            let by_cell = ReportedOutcome::from_column(outcome_column, &cell, is_read);
-            if by_cell.is_none() {
-                shared.ignored_fields.record(columns::canonical_name(Column::Outcome(outcome_column)));
+            let cell_outcome = ReportedOutcome::from_column(outcome_column, &cell, is_read);
+            if cell_outcome.is_none() {
+                context.ignored_fields.record(columns::canonical_name(Column::Outcome(outcome_column)));
             }
-            outcome = outcome.max(by_cell);
+            outcome = outcome.max(cell_outcome);
         }
-        if outcome == Some(ReportedOutcome::Absent) {
+        if outcome == Some(ReportedOutcome::KeyNotFound) {
             (self.fields.value, self.result) = (Value::Nil, Value::Nil);
         }
-        let by_type = ReportedOutcome::from_value(&self.fields.kind, is_read);
+        let type_outcome = ReportedOutcome::from_value(&self.fields.kind, is_read);
         let is_kind = self.fields.kind.as_text().and_then(columns::parse_kind).is_some();
-        if by_type.is_none() && !self.fields.kind.is_nil() && !is_kind {
+        if type_outcome.is_none() && !self.fields.kind.is_nil() && !is_kind {
             return Err(format!(
                 "the outcome of an operation must be ok, fail or info, found {}",
                 describe_value(&self.fields.kind)
             ));
         }
-        Ok(outcome.max(by_type))
+        Ok(outcome.max(type_outcome))
     }
 
-    fn import_event(mut self, line: u64, importer: &mut Importer, shared: &mut ReadContext) -> Result<(), String> {
+    fn import_event(mut self, line: u64, importer: &mut Importer, context: &mut ReadContext) -> Result<(), String> {
         let kind = self.fields.kind.as_text().and_then(columns::parse_kind);
         if self.fields.kind.is_nil() {
             let f =
@@ -252,30 +260,30 @@ impl Row {
             self.fields.value = Value::Nil;
         }
         if let Some(kind) = kind.filter(|kind| *kind != Kind::Invoke) {
-            let completion_kind = self.take_outcome(importer, line, shared)?.map_or(kind, ReportedOutcome::kind);
+            let completion_kind = self.take_outcome(importer, line, context)?.map_or(kind, ReportedOutcome::kind);
             self.fields.kind = Value::from(super::native::kind_name(completion_kind));
             let is_delete = self.fields.f.as_text().is_some_and(write_results::is_delete);
             if !self.result.is_nil() && (is_read || is_delete || self.fields.value.is_nil()) {
                 self.fields.value = self.result;
             }
         }
-        importer.push(self.fields, line, shared)
+        importer.push(self.fields, line, context)
     }
 
-    fn import_operation(mut self, line: u64, importer: &mut Importer, shared: &mut ReadContext) -> Result<(), String> {
+    fn import_operation(mut self, line: u64, importer: &mut Importer, context: &mut ReadContext) -> Result<(), String> {
         let is_read = self.is_read();
         let is_transaction =
             self.fields.value.as_list().is_some_and(|steps| steps.iter().all(|step| step.as_list().is_some()));
         if self.fields.f.is_nil() && !is_transaction {
             return Err("the operation has no name; add a field `f`, such as read or write".to_owned());
         }
-        let outcome = self.take_outcome(importer, line, shared)?;
+        let outcome = self.take_outcome(importer, line, context)?;
         let result = std::mem::take(&mut self.result);
         let is_completed = !self.end.is_nil();
         let default_kind = if self.fields.error.is_nil() && is_completed { Kind::Ok } else { Kind::Info };
         let kind = outcome.map_or(default_kind, ReportedOutcome::kind);
         let fields = self.fields;
-        let mut kind_value = |kind: Kind| Value::Text(shared.intern(super::native::kind_name(kind)));
+        let mut kind_to_value = |kind: Kind| Value::Text(context.intern(super::native::kind_name(kind)));
         let (argument, response) = match (is_read, !result.is_nil()) {
             (true, true) => (Value::Nil, result),
             (true, false) => (Value::Nil, fields.value),
@@ -283,7 +291,7 @@ impl Row {
             (false, false) => (fields.value.clone(), fields.value),
         };
         let completion = is_completed.then(|| Fields {
-            kind: kind_value(kind),
+            kind: kind_to_value(kind),
             process: fields.process.clone(),
             f: fields.f.clone(),
             key: fields.key.clone(),
@@ -294,7 +302,7 @@ impl Row {
             ..Fields::default()
         });
         let invocation = Fields {
-            kind: kind_value(Kind::Invoke),
+            kind: kind_to_value(Kind::Invoke),
             process: fields.process,
             f: fields.f,
             key: fields.key,
@@ -303,6 +311,6 @@ impl Row {
             time: self.start,
             ..Fields::default()
         };
-        importer.push_operation((invocation, completion), line, shared)
+        importer.push_operation((invocation, completion), line, context)
     }
 }

@@ -16,13 +16,13 @@ pub(super) fn clock_skew_warning(events: &[Event]) -> Option<String> {
     }
     let find_skew = |read: &&Event| {
         let write = unique_writes.get(&(&read.key, &read.value)).copied().flatten()?;
-        let gap = write.time.checked_sub(read.time).filter(|gap| !gap.is_zero())?;
-        (write.process != read.process).then_some((gap, write))
+        let skew = write.time.checked_sub(read.time).filter(|skew| !skew.is_zero())?;
+        (write.process != read.process).then_some((skew, write))
     };
     let completions =
         events.iter().filter(|event| event.kind == Kind::Ok && matches!(event.process, Actor::Process(_)));
-    let (gap, write, read) = completions
-        .filter_map(|read| find_skew(&read).map(|(gap, write)| (gap, write, read)))
+    let (skew, write, read) = completions
+        .filter_map(|read| find_skew(&read).map(|(skew, write)| (skew, write, read)))
         .max_by_key(|candidate| candidate.0)?;
     let node_suffix =
         |event: &Event| event.node.as_ref().map_or_else(String::new, |node| format!(" on `{}`", node.escape_debug()));
@@ -30,14 +30,14 @@ pub(super) fn clock_skew_warning(events: &[Event]) -> Option<String> {
         "{} was read {} before its write started. The reader's clock{} is at least that far behind the \
          writer's clock{}, so other operations may be in the wrong order too",
         crate::excerpt::truncate_for_display(&read.value.to_string()),
-        format_gap(gap),
+        format_skew(skew),
         node_suffix(read),
         node_suffix(write),
     ))
 }
 
-fn format_gap(gap: Duration) -> String {
-    if gap.as_millis() > 0 { format!("{} ms", gap.as_millis()) } else { format!("{} ns", gap.as_nanos()) }
+fn format_skew(skew: Duration) -> String {
+    if skew.as_millis() > 0 { format!("{} ms", skew.as_millis()) } else { format!("{} ns", skew.as_nanos()) }
 }
 
 #[cfg(test)]
@@ -45,10 +45,10 @@ mod tests {
     #[test]
     fn warns_of_clock_skew_when_a_read_precedes_its_write() {
         let warnings_for = |read_times: &str| {
-            let table = format!(
+            let csv_text = format!(
                 "node,client,start,end,f,value\nn1,a,0.000,0.010,write,1\nn1,a,0.100,0.110,write,2\nn2,b,{read_times},read,2\n"
             );
-            crate::formats::read(table.as_bytes(), None).expect("a table").warnings.join("; ")
+            crate::formats::read(csv_text.as_bytes(), None).expect("a table").warnings.join("; ")
         };
         let warnings = warnings_for("0.065,0.070");
         assert!(

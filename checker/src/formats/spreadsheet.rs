@@ -40,8 +40,9 @@ impl RoundingDetector {
 
     /// Returns a warning if any number appears to have been rounded.
     pub(super) fn warning(&self) -> Option<String> {
-        let rounded = self.first_rounded.filter(|_| !self.has_full_precision).map(|(line, n)| (line, n.to_string()));
-        let (line, number) = self.first_truncated.clone().or(rounded)?;
+        let rounded_number =
+            self.first_rounded.filter(|_| !self.has_full_precision).map(|(line, n)| (line, n.to_string()));
+        let (line, number) = self.first_truncated.clone().or(rounded_number)?;
         Some(format!(
             "line {line} (and possibly others): a spreadsheet rounded a number to {number}, so different \
              values now look equal; save the column as text"
@@ -62,16 +63,16 @@ mod tests {
 
     #[test]
     fn detects_rounding_unless_another_number_has_full_precision() {
-        let warns = |values: &[i64]| {
+        let produces_warning = |values: &[i64]| {
             let mut detector = RoundingDetector::default();
             for value in values {
                 detector.observe(&Value::Int(*value), 2);
             }
             detector.warning().is_some()
         };
-        assert!(warns(&[1_234_567_890_123_450_000, 7]));
-        assert!(!warns(&[1_234_567_890_123_450_000, 1_234_567_890_123_456_789]));
-        assert!(!warns(&[123_456_789_012_345]));
+        assert!(produces_warning(&[1_234_567_890_123_450_000, 7]));
+        assert!(!produces_warning(&[1_234_567_890_123_450_000, 1_234_567_890_123_456_789]));
+        assert!(!produces_warning(&[123_456_789_012_345]));
         assert!(is_truncated_number("1.23457E+17") && !is_truncated_number("1.5E+01"));
     }
 }

@@ -42,7 +42,7 @@ pub(super) struct StepRow {
     pub(super) end: Value,
     pub(super) result: Value,
     /// The outcome that the row states, if any.
-    pub(super) ending: Option<ReportedOutcome>,
+    pub(super) outcome: Option<ReportedOutcome>,
     pub(super) line: u64,
 }
 
@@ -53,7 +53,7 @@ pub(super) struct MergedTransaction {
     pub(super) invocation: Fields,
     pub(super) completion: Fields,
     /// Whether the transaction completed. This is always true in a file without times.
-    pub(super) is_over: bool,
+    pub(super) is_completed: bool,
 }
 
 /// The role of a row in its transaction.
@@ -64,8 +64,8 @@ enum StepKind {
     Marker(Option<ReportedOutcome>),
 }
 
-fn parse_step_kind(f: &str) -> Option<StepKind> {
-    Some(match f {
+fn parse_step_kind(op_name: &str) -> Option<StepKind> {
+    Some(match op_name {
         "r" | "read" | "get" | "select" | "fetch" => StepKind::Read,
         "w" | "write" | "put" | "set" | "store" | "update" | "insert" => StepKind::Write("w"),
         "append" => StepKind::Write("append"),
@@ -91,16 +91,16 @@ impl TransactionTable {
         &mut self,
         txn: Value,
         row: StepRow,
-        clock: &mut TimestampParser,
-        shared: &mut ReadContext,
+        timestamp_parser: &mut TimestampParser,
+        context: &mut ReadContext,
     ) -> Result<(), String> {
-        let StepRow { fields, start, end, result, ending, line } = row;
-        let f = fields.f.as_text().unwrap_or_default();
-        let step_kind = parse_step_kind(f).ok_or_else(|| {
+        let StepRow { fields, start, end, result, outcome, line } = row;
+        let op_name = fields.f.as_text().unwrap_or_default();
+        let step_kind = parse_step_kind(op_name).ok_or_else(|| {
             format!("a transaction step must be a read, write or append, found {}", describe_value(&fields.f))
         })?;
-        let (start_ns, end_ns) = (clock.parse_nanos(&start), clock.parse_nanos(&end));
-        shared.charge_memory(size_of::<Transaction>())?;
+        let (start_ns, end_ns) = (timestamp_parser.parse_nanos(&start), timestamp_parser.parse_nanos(&end));
+        context.charge_memory(size_of::<Transaction>())?;
         let next_index = self.transactions.len();
         let index = *self.indices.entry((fields.process.clone(), txn)).or_insert(next_index);
         if index == next_index {
@@ -123,21 +123,21 @@ impl TransactionTable {
         if end_ns > transaction.end_ns {
             (transaction.end_ns, transaction.end) = (end_ns, end);
         }
-        let mut ending = ending.or_else(|| (!fields.error.is_nil()).then_some(ReportedOutcome::Unknown));
-        let text = |name: &str| Value::from(name);
+        let mut outcome = outcome.or_else(|| (!fields.error.is_nil()).then_some(ReportedOutcome::Unknown));
+        let text_value = |name: &str| Value::from(name);
         match step_kind {
             StepKind::Read => {
                 let read_value = if result.is_nil() { fields.value } else { result };
-                let request = Value::list([text("r"), fields.key.clone(), Value::Nil]);
-                transaction.steps.push([request, Value::list([text("r"), fields.key, read_value])]);
+                let request = Value::list([text_value("r"), fields.key.clone(), Value::Nil]);
+                transaction.steps.push([request, Value::list([text_value("r"), fields.key, read_value])]);
             }
             StepKind::Write(name) => {
-                let write_step = Value::list([text(name), fields.key, fields.value]);
+                let write_step = Value::list([text_value(name), fields.key, fields.value]);
                 transaction.steps.push([write_step.clone(), write_step]);
             }
-            StepKind::Marker(marker_outcome) => ending = ending.max(marker_outcome),
+            StepKind::Marker(marker_outcome) => outcome = outcome.max(marker_outcome),
         }
-        transaction.outcome = transaction.outcome.max(ending);
+        transaction.outcome = transaction.outcome.max(outcome);
         Ok(())
     }
 
@@ -153,15 +153,15 @@ impl TransactionTable {
 
     /// Returns one operation for each transaction, in the order of their first rows.
     pub(super) fn merge(self) -> impl Iterator<Item = MergedTransaction> {
-        let are_timed = self.has_timestamps();
+        let has_timestamps = self.has_timestamps();
         self.transactions.into_iter().map(move |transaction| {
             let line = transaction.line;
             let (request_steps, response_steps): (Vec<Value>, Vec<Value>) =
                 transaction.steps.into_iter().map(|[a, b]| (a, b)).unzip();
-            let is_completed = !are_timed || !transaction.end.is_nil();
+            let is_completed = !has_timestamps || !transaction.end.is_nil();
             let default_outcome = if is_completed { ReportedOutcome::Succeeded } else { ReportedOutcome::Unknown };
             let kind = transaction.outcome.unwrap_or(default_outcome).kind();
-            let fields = |kind: Kind, steps: Vec<Value>, time: Value| Fields {
+            let make_fields = |kind: Kind, steps: Vec<Value>, time: Value| Fields {
                 kind: Value::from(super::native::kind_name(kind)),
                 process: transaction.process.clone(),
                 f: Value::from("txn"),
@@ -171,9 +171,9 @@ impl TransactionTable {
                 ..Fields::default()
             };
             let completion_steps = if kind == Kind::Ok { response_steps } else { request_steps.clone() };
-            let invocation = fields(Kind::Invoke, request_steps, transaction.start.clone());
-            let completion = fields(kind, completion_steps, transaction.end.clone());
-            MergedTransaction { line, invocation, completion, is_over: is_completed }
+            let invocation = make_fields(Kind::Invoke, request_steps, transaction.start.clone());
+            let completion = make_fields(kind, completion_steps, transaction.end.clone());
+            MergedTransaction { line, invocation, completion, is_completed }
         })
     }
 }

@@ -36,16 +36,18 @@ impl Header {
     /// Finds the header in a file that starts with `text`. Returns `None` if the file does not resemble a table of
     /// operations.
     pub(super) fn detect(text: &str) -> Option<Header> {
-        let mut best: Option<Header> = None;
+        let mut best_header: Option<Header> = None;
         for (line, text) in (1..).zip(split_lines(text)).take(HEADER_SEARCH_LINES) {
             for separator in SEPARATORS {
                 let header = Header::parse(line, text, separator);
-                if header.recognized_count() > best.as_ref().map_or(1, Header::recognized_count) {
-                    best = Some(header);
+                if header.recognized_count() > best_header.as_ref().map_or(1, Header::recognized_count) {
+                    best_header = Some(header);
                 }
             }
         }
-        best.filter(|header| header.has(Column::F) || header.has(Column::Kind) || header.has(Column::Start))
+        best_header.filter(|header| {
+            header.has_column(Column::F) || header.has_column(Column::Kind) || header.has_column(Column::Start)
+        })
     }
 
     fn parse(line: u64, text: &str, separator: u8) -> Header {
@@ -73,10 +75,10 @@ impl Header {
             let Some((meaning, _)) = columns[index] else { continue };
             let has_standard_name = |index: usize| super::native::FIELDS.contains(&&*names[index].to_ascii_lowercase());
             let has_same_meaning = |other: &usize| columns[*other].is_some_and(|(column, _)| column == meaning);
-            let preferred = (0..columns.len())
+            let preferred_index = (0..columns.len())
                 .filter(has_same_meaning)
                 .max_by_key(|other| (has_standard_name(*other), std::cmp::Reverse(*other)));
-            if preferred != Some(index) {
+            if preferred_index != Some(index) {
                 // A second type-like column gives more detail about the outcome.
                 let is_outcome_detail = meaning == Column::Kind;
                 columns[index] = is_outcome_detail.then_some((Column::Outcome(OutcomeColumn::Status), None));
@@ -97,7 +99,7 @@ impl Header {
         self.columns.iter().flatten().count()
     }
 
-    fn has(&self, column: Column) -> bool {
+    fn has_column(&self, column: Column) -> bool {
         self.columns.iter().flatten().any(|(candidate, _)| *candidate == column)
     }
 
@@ -114,19 +116,20 @@ impl Header {
 
     /// Returns a warning if the `value` or `key` column is missing and the header also has unrecognized columns.
     fn missing_column_warning(&self) -> Option<String> {
-        let missing = [(Column::Value, "value"), (Column::Key, "key")];
-        let missing = missing.iter().filter(|(column, _)| !self.has(*column)).map(|(_, name)| format!("`{name}`"));
-        let missing = missing.collect::<Vec<_>>().join(" or ");
-        (!missing.is_empty() && self.unrecognized_names().next().is_some())
-            .then(|| format!("there is no column named {missing}"))
+        let missing_columns = [(Column::Value, "value"), (Column::Key, "key")];
+        let missing_columns =
+            missing_columns.iter().filter(|(column, _)| !self.has_column(*column)).map(|(_, name)| format!("`{name}`"));
+        let missing_columns = missing_columns.collect::<Vec<_>>().join(" or ");
+        (!missing_columns.is_empty() && self.unrecognized_names().next().is_some())
+            .then(|| format!("there is no column named {missing_columns}"))
     }
 
     /// Describes the required column that is missing, if any.
     fn missing_required_column(&self) -> Option<&'static str> {
-        let has_txn_steps = self.has(Column::Txn) && self.has(Column::Process);
-        if !self.has(Column::F) {
+        let has_txn_steps = self.has_column(Column::Txn) && self.has_column(Column::Process);
+        if !self.has_column(Column::F) {
             Some("`f` (the operation name, such as read or write)")
-        } else if ![Column::Kind, Column::Start, Column::Duration].iter().any(|column| self.has(*column))
+        } else if ![Column::Kind, Column::Start, Column::Duration].iter().any(|column| self.has_column(*column))
             && !has_txn_steps
         {
             Some("`type` (invoke, ok, fail or info) and no columns `start` and `end`")
@@ -151,20 +154,20 @@ fn split_lines(text: &str) -> impl Iterator<Item = &str> {
 pub(super) fn read(
     input: &mut Input<'_>,
     header: &Header,
-    shared: &mut ReadContext,
+    context: &mut ReadContext,
 ) -> Result<(History, Vec<String>), FormatError> {
-    let fail = |line, reason| FormatError { line, reason };
+    let error_at_line = |line, reason| FormatError { line, reason };
     if let Some(column) = header.missing_required_column() {
         let names = truncate_for_display(&header.names.join(", "));
-        return Err(fail(header.line, format!("the table has no column {column}; its columns are {names}")));
+        return Err(error_at_line(header.line, format!("the table has no column {column}; its columns are {names}")));
     }
     let mut importer = Importer::default();
     header.missing_column_warning().into_iter().for_each(|warning| importer.warn(warning));
-    header.unrecognized_names().for_each(|name| shared.ignored_fields.record(name));
+    header.unrecognized_names().for_each(|name| context.ignored_fields.record(name));
     let mut records = RecordReader::new(input, header.separator);
     let mut record = Record::default();
     let mut rounding_detector = RoundingDetector::default();
-    while records.next(&mut record)? {
+    while records.read_record(&mut record)? {
         if record.line <= header.line || record.is_empty() {
             continue;
         }
@@ -174,26 +177,26 @@ pub(super) fn read(
             let Some((column, unit)) = header.columns.get(index).copied().flatten() else { continue };
             let name = &header.names[index];
             let text = std::str::from_utf8(cell)
-                .map_err(|_| fail(line, format!("`{name}` is not valid UTF-8; save the file as UTF-8")))?
+                .map_err(|_| error_at_line(line, format!("`{name}` is not valid UTF-8; save the file as UTF-8")))?
                 .trim();
             importer.record_time_unit(column, unit, name);
-            let value =
-                parse_column_value(column, text, shared).map_err(|reason| fail(line, format!("`{name}`: {reason}")))?;
+            let value = parse_column_value(column, text, context)
+                .map_err(|reason| error_at_line(line, format!("`{name}`: {reason}")))?;
             if matches!(column, Column::Key | Column::Value | Column::Result) {
                 rounding_detector.observe(&value, line);
             }
             *row.cell_mut(column) = value;
         }
         if row.fields.f.is_nil() {
-            return Err(fail(line, "the row has no operation name, such as read or write".to_owned()));
+            return Err(error_at_line(line, "the row has no operation name, such as read or write".to_owned()));
         }
-        row.import(line, &mut importer, shared).map_err(|reason| fail(line, reason))?;
+        row.import(line, &mut importer, context).map_err(|reason| error_at_line(line, reason))?;
     }
     rounding_detector.warning().into_iter().for_each(|warning| importer.warn(warning));
-    importer.finish(shared)
+    importer.finish(context)
 }
 
-fn parse_column_value(column: Column, text: &str, shared: &mut ReadContext) -> Result<Value, String> {
+fn parse_column_value(column: Column, text: &str, context: &mut ReadContext) -> Result<Value, String> {
     match column {
         _ if text.is_empty() => Ok(Value::Nil),
         Column::Key
@@ -203,7 +206,7 @@ fn parse_column_value(column: Column, text: &str, shared: &mut ReadContext) -> R
         | Column::Process
         | Column::Outcome(_)
         | Column::Store
-        | Column::Txn => parse_cell(text, shared),
+        | Column::Txn => parse_cell(text, context),
         // Fast path: nearly all timestamps are integers, and a file can have millions of them.
         Column::Time | Column::Start | Column::End | Column::Duration
             if text.len() < 19 && text.bytes().all(|byte| byte.is_ascii_digit()) =>
@@ -219,14 +222,14 @@ fn parse_column_value(column: Column, text: &str, shared: &mut ReadContext) -> R
         | Column::F
         | Column::Error => {
             let text = text.strip_prefix(':').unwrap_or(text);
-            shared.charge_memory(text.len())?;
-            Ok(Value::Text(shared.intern(text)))
+            context.charge_memory(text.len())?;
+            Ok(Value::Text(context.intern(text)))
         }
     }
 }
 
 /// Parses a cell as JSON, EDN or a Python literal if it starts like one, and as plain text otherwise.
-pub(super) fn parse_cell(text: &str, shared: &mut ReadContext) -> Result<Value, String> {
+pub(super) fn parse_cell(text: &str, context: &mut ReadContext) -> Result<Value, String> {
     let to_message = |error: ParseError| error.reason;
     match text.to_ascii_lowercase().as_str() {
         "null" | "nil" | "none" | "<nil>" => return Ok(Value::Nil),
@@ -237,35 +240,35 @@ pub(super) fn parse_cell(text: &str, shared: &mut ReadContext) -> Result<Value, 
     let first_byte = text.as_bytes()[0];
     let is_structure = matches!(first_byte, b'[' | b'{' | b'(') || text.starts_with("#{");
     if is_structure || matches!(first_byte, b'"' | b'-' | b'0'..=b'9') {
-        let json = if text.contains("\"$") {
-            jsonl::parse_json_cell(text, shared)
+        let json_result = if text.contains("\"$") {
+            jsonl::parse_json_cell(text, context)
         } else {
-            parse_single_value(&mut Cursor::new(text, shared))
+            parse_single_value(&mut Cursor::new(text, context))
         };
-        match json {
+        match json_result {
             Ok(value) => return Ok(value),
             // Plain text can also start with a bracket.
             Err(_) if !is_structure || !is_single_structure(text) => {}
             Err(_) if text.contains('\'') && !text.contains('"') => {
                 let text =
                     text.replace('\'', "\"").replace("None", "nil").replace("True", "true").replace("False", "false");
-                return parse_edn_cell(&text, shared).map_err(to_message);
+                return parse_edn_cell(&text, context).map_err(to_message);
             }
-            Err(_) => return parse_edn_cell(text, shared).map_err(to_message),
+            Err(_) => return parse_edn_cell(text, context).map_err(to_message),
         }
     }
-    shared.charge_memory(text.len())?;
-    Ok(Value::Text(shared.intern(text)))
+    context.charge_memory(text.len())?;
+    Ok(Value::Text(context.intern(text)))
 }
 
 /// Returns whether the opening bracket is matched by the last character or is never closed. Brackets inside strings are
 /// ignored.
 fn is_single_structure(text: &str) -> bool {
-    let (mut depth, mut in_string, mut escaped) = (0_u64, false, false);
+    let (mut depth, mut in_string, mut is_escaped) = (0_u64, false, false);
     for (index, byte) in text.bytes().enumerate() {
         match byte {
-            _ if escaped => escaped = false,
-            b'\\' => escaped = true,
+            _ if is_escaped => is_escaped = false,
+            b'\\' => is_escaped = true,
             b'"' => in_string = !in_string,
             b'[' | b'{' | b'(' if !in_string => depth += 1,
             b']' | b'}' | b')' if !in_string => {
@@ -281,8 +284,8 @@ fn is_single_structure(text: &str) -> bool {
     true
 }
 
-fn parse_edn_cell(text: &str, shared: &mut ReadContext) -> Result<Value, ParseError> {
-    let mut cursor = Cursor::new(text, shared);
+fn parse_edn_cell(text: &str, context: &mut ReadContext) -> Result<Value, ParseError> {
+    let mut cursor = Cursor::new(text, context);
     let value = edn_value::parse_value(&mut cursor)?;
     edn_value::skip_whitespace(&mut cursor)?;
     if cursor.peek().is_none() {

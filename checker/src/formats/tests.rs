@@ -24,12 +24,12 @@ fn arb_text() -> impl Strategy<Value = String> {
 }
 
 fn arb_value() -> impl Strategy<Value = Value> {
-    let numbers = ["1.5", "1e999", "-0.0", "18446744073709551615", "1/2", "##Inf", "7", "x y", "/", "1M", ""];
+    let number_literals = ["1.5", "1e999", "-0.0", "18446744073709551615", "1/2", "##Inf", "7", "x y", "/", "1M", ""];
     let leaf = prop_oneof![
         Just(Value::Nil),
         any::<bool>().prop_map(Value::Bool),
         any::<i64>().prop_map(Value::Int),
-        proptest::sample::select(numbers.to_vec()).prop_map(|number| Value::Number(number.into())),
+        proptest::sample::select(number_literals.to_vec()).prop_map(|number| Value::Number(number.into())),
         arb_text().prop_map(Value::text),
     ];
     leaf.prop_recursive(3, 24, 4, |inner| {
@@ -48,9 +48,9 @@ fn arb_event() -> impl Strategy<Value = Event> {
         Just(Actor::Other("nemesis".into()))
     ];
     let kind = proptest::sample::select(vec![Kind::Invoke, Kind::Ok, Kind::Fail, Kind::Info]);
-    let names = (proptest::option::of(arb_text()), arb_text(), proptest::option::of(arb_text()));
+    let node_op_and_error = (proptest::option::of(arb_text()), arb_text(), proptest::option::of(arb_text()));
     let time = (any::<u64>(), 0..1_000_000_000_u32);
-    (any::<u64>(), time, process, kind, names, arb_value(), arb_value()).prop_map(
+    (any::<u64>(), time, process, kind, node_op_and_error, arb_value(), arb_value()).prop_map(
         |(index, (seconds, nanos), process, kind, (node, f, error), key, value)| Event {
             index,
             time: Duration::new(seconds, nanos),
@@ -105,13 +105,20 @@ proptest! {
 fn assert_reads_as(format: Format, text: &str, expected: &[&str]) -> Imported {
     let imported = read(text.as_bytes(), None).unwrap();
     assert_eq!(imported.format, format);
-    let format_process = |actor: &Actor| match actor {
-        Actor::Process(format_process) => format_process.to_string(),
+    let format_actor = |actor: &Actor| match actor {
+        Actor::Process(process_id) => process_id.to_string(),
         Actor::Other(name) => name.to_string(),
     };
-    let format_event = |e: &Event| {
-        let error = e.error.as_deref().unwrap_or("-");
-        format!("{} {} {} {} {} {error}", format_process(&e.process), native::kind_name(e.kind), e.f, e.key, e.value)
+    let format_event = |event: &Event| {
+        let error = event.error.as_deref().unwrap_or("-");
+        format!(
+            "{} {} {} {} {} {error}",
+            format_actor(&event.process),
+            native::kind_name(event.kind),
+            event.f,
+            event.key,
+            event.value
+        )
     };
     assert_eq!(imported.history.events.iter().map(format_event).collect::<Vec<_>>(), expected);
     imported
@@ -119,55 +126,63 @@ fn assert_reads_as(format: Format, text: &str, expected: &[&str]) -> Imported {
 
 #[test]
 fn invocation_without_a_value_takes_the_completion_value() {
-    let edn_with = |response: &str| {
+    let edn_with_response = |response: &str| {
         format!("{{:type :invoke :f :enqueue :process 0}} {{:type :ok :f :enqueue :process 0 :value {response}}}")
     };
-    let imported = assert_reads_as(Format::Edn, &edn_with("2"), &["0 invoke enqueue nil 2 -", "0 ok enqueue nil 2 -"]);
+    let imported =
+        assert_reads_as(Format::Edn, &edn_with_response("2"), &["0 invoke enqueue nil 2 -", "0 ok enqueue nil 2 -"]);
     assert!(imported.warnings[0].starts_with("event 1 (and possibly others) completed with a different value"));
-    assert_reads_as(Format::Edn, &edn_with("nil"), &["0 invoke enqueue nil nil -", "0 ok enqueue nil nil -"]);
-    let refused = "{\"refused\" 3}";
+    assert_reads_as(Format::Edn, &edn_with_response("nil"), &["0 invoke enqueue nil nil -", "0 ok enqueue nil nil -"]);
+    let refusal = "{\"refused\" 3}";
     assert_reads_as(
         Format::Edn,
-        &edn_with(refused),
-        &["0 invoke enqueue nil nil -", &format!("0 ok enqueue nil {refused} -")],
+        &edn_with_response(refusal),
+        &["0 invoke enqueue nil nil -", &format!("0 ok enqueue nil {refusal} -")],
     );
 }
 
 #[test]
 fn sets_are_equal_regardless_of_element_order() {
-    let maps =
+    let edn_text =
         "{:type :invoke :f :write :process 0 :value #{2 [1 0] 1}}{:type :ok :f :write :process 0 :value #{1 2 [1 0]}}";
-    assert_reads_as(Format::Edn, maps, &["0 invoke write nil [1 2 [1 0]] -", "0 ok write nil [1 2 [1 0]] -"]);
+    assert_reads_as(Format::Edn, edn_text, &["0 invoke write nil [1 2 [1 0]] -", "0 ok write nil [1 2 [1 0]] -"]);
 }
 
 #[test]
 fn distinguishes_keywords_strings_and_symbols_in_mixed_files() {
-    let values = |literals: &[&str]| {
-        let event = |value: &&str| format!("{{:type :invoke :f \"write\" :process 0 :value {value}}}");
-        let text: String = literals.iter().map(event).collect();
-        let imported = read(text.as_bytes(), Some(Format::Edn)).unwrap().history;
-        imported.events.into_iter().map(|event| event.value).collect::<Vec<_>>()
+    let parse_values = |literals: &[&str]| {
+        let format_event = |value: &&str| format!("{{:type :invoke :f \"write\" :process 0 :value {value}}}");
+        let text: String = literals.iter().map(format_event).collect();
+        let history = read(text.as_bytes(), Some(Format::Edn)).unwrap().history;
+        history.events.into_iter().map(|parsed_event| parsed_event.value).collect::<Vec<_>>()
     };
     for literal in [":b", "\"b\"", "b"] {
-        assert_eq!(values(&[literal, literal]), ["b".into(), "b".into()], "{literal}, as written in initial values");
+        assert_eq!(
+            parse_values(&[literal, literal]),
+            ["b".into(), "b".into()],
+            "{literal}, as written in initial values"
+        );
     }
-    let mixed = values(&[":b", "\"b\"", "b", ":b", "\"b\""]);
-    assert!(mixed[0] != mixed[1] && mixed[0] != mixed[2] && mixed[1] != mixed[2], "{mixed:?}");
-    assert_eq!((&mixed[0], &mixed[1]), (&mixed[3], &mixed[4]));
+    let mixed_values = parse_values(&[":b", "\"b\"", "b", ":b", "\"b\""]);
+    assert!(
+        mixed_values[0] != mixed_values[1] && mixed_values[0] != mixed_values[2] && mixed_values[1] != mixed_values[2],
+        "{mixed_values:?}"
+    );
+    assert_eq!((&mixed_values[0], &mixed_values[1]), (&mixed_values[3], &mixed_values[4]));
     // Step names and field names are equal whether they are keywords or strings.
-    let name_values = values(&["[[\"r\" 1 nil] {:to 1}]", "[[:r 1 nil] {\"to\" 1}]"]);
+    let name_values = parse_values(&["[[\"r\" 1 nil] {:to 1}]", "[[:r 1 nil] {\"to\" 1}]"]);
     assert_eq!(name_values[0], name_values[1]);
 }
 
 #[test]
 fn reads_edn_streams_vectors_and_lists() {
     let expected = ["0 invoke read nil nil -", "0 fail read nil nil timed-out", "nemesis info start nil [1 2] -"];
-    let maps = "{:type :invoke, :f :read, :process 0, :index 9}\n#jepsen.history.Op{:type :fail :f :read\n :process 0 \
+    let edn_text = "{:type :invoke, :f :read, :process 0, :index 9}\n#jepsen.history.Op{:type :fail :f :read\n :process 0 \
                 :error :timed-out :exception {:via [{:at [a b \\] \"]\"]}]}} ; }\n#_{:type :ok} {:f :start, :type :info, \
                 :process :nemesis, :value #{1 2}}";
-    assert_reads_as(Format::Edn, maps, &expected);
-    assert_reads_as(Format::Edn, &format!("; first\n[{maps}]\n; last"), &expected);
-    assert_reads_as(Format::Edn, &format!("({maps})"), &expected);
+    assert_reads_as(Format::Edn, edn_text, &expected);
+    assert_reads_as(Format::Edn, &format!("; first\n[{edn_text}]\n; last"), &expected);
+    assert_reads_as(Format::Edn, &format!("({edn_text})"), &expected);
 }
 
 #[test]
@@ -191,10 +206,10 @@ fn reads_the_logs_of_newer_jepsen_and_history_txt() {
     let newer_log = "2022-07-28 07:56:05,331{GMT}\tINFO\t[jepsen worker 4] jepsen.util: [ 183823060135 ] 109\t:invoke\t:write\t3\n\
                  2022-07-28 07:56:05,331{GMT}\tINFO\t[jepsen worker 4] jepsen.util: [ 183823060136 ] 109\t:info\t:write\t3\t:timeout\n";
     assert_reads_as(Format::JepsenLog, newer_log, &["109 invoke write nil 3 -", "109 info write nil 3 timeout"]);
-    let txt = ":nemesis\t:info\t:add-server\t\"n5\"\n2\t:invoke\t:read\tnil\n2\t:fail\t:read\tnil\n";
+    let history_txt = ":nemesis\t:info\t:add-server\t\"n5\"\n2\t:invoke\t:read\tnil\n2\t:fail\t:read\tnil\n";
     assert_reads_as(
         Format::JepsenLog,
-        txt,
+        history_txt,
         &["nemesis info add-server nil \"n5\" -", "2 invoke read nil nil -", "2 fail read nil nil -"],
     );
 }
@@ -212,19 +227,25 @@ fn reads_the_json_of_elle_cli_and_of_jepsen_in_java() {
 
 #[test]
 fn elle_cli_array_follows_json_syntax_and_number_rules() {
-    let operation = |value: &str| format!(r#"{{"type":"invoke","f":"write","process":0,"value":{value}}}"#);
-    let values = |array: String| {
+    let write_op_json = |value: &str| format!(r#"{{"type":"invoke","f":"write","process":0,"value":{value}}}"#);
+    let parse_values = |array: String| {
         let imported = read(array.as_bytes(), Some(Format::Json)).map_err(|error| error.to_string())?;
         Ok(imported.history.events.iter().map(|event| event.value.to_string()).collect::<Vec<_>>().join(" "))
     };
-    let write_one = operation("1");
+    let write_of_1 = write_op_json("1");
     let line_1_error = |reason: &str| Err(format!("line 1: {reason}"));
-    assert_eq!(values(format!("[{write_one}, {}]", operation("-2.00"))), Ok("1 -2".to_owned()));
-    assert_eq!(values(format!("[{}]", operation("1.50"))), Ok("1.50".to_owned()));
-    assert_eq!(values(format!("[{write_one} {write_one}]")), line_1_error("expected `,` or `]` after an operation"));
-    assert_eq!(values(format!("[{write_one},]")), line_1_error("expected an object for an operation after the `,`"));
-    assert_eq!(values(format!("[,{write_one}]")), line_1_error("expected an object for an operation"));
-    assert_eq!(values(format!("[{write_one}")), line_1_error("the file ends before the closing `]`"));
+    assert_eq!(parse_values(format!("[{write_of_1}, {}]", write_op_json("-2.00"))), Ok("1 -2".to_owned()));
+    assert_eq!(parse_values(format!("[{}]", write_op_json("1.50"))), Ok("1.50".to_owned()));
+    assert_eq!(
+        parse_values(format!("[{write_of_1} {write_of_1}]")),
+        line_1_error("expected `,` or `]` after an operation")
+    );
+    assert_eq!(
+        parse_values(format!("[{write_of_1},]")),
+        line_1_error("expected an object for an operation after the `,`")
+    );
+    assert_eq!(parse_values(format!("[,{write_of_1}]")), line_1_error("expected an object for an operation"));
+    assert_eq!(parse_values(format!("[{write_of_1}")), line_1_error("the file ends before the closing `]`"));
 }
 
 #[test]
@@ -238,7 +259,7 @@ fn reads_json_lines_without_an_index_as_ndjson_with_named_clients() {
 }
 
 #[test]
-fn reads_bare_transactions_session_by_session_without_real_time() {
+fn reads_plume_and_awdit_sessions_without_real_time_order() {
     let expected = [
         "0 invoke txn nil [[\"w\" 0 1]] -",
         "0 ok txn nil [[\"w\" 0 1]] -",
@@ -270,25 +291,29 @@ fn decompresses_gzip() {
 
 #[test]
 fn errors_include_the_line_and_the_reason() {
-    let reason = |format, text: &[u8]| read(text, Some(format)).unwrap_err().to_string();
+    let error_message = |format, text: &[u8]| read(text, Some(format)).unwrap_err().to_string();
     let line = r#"{"index":0,"process":0,"type":"invoke","f":"read"}"#;
-    let second_line_error = |second_line: &str| reason(Format::Jsonl, format!("{line}\n{second_line}").as_bytes());
+    let second_line_error =
+        |second_line: &str| error_message(Format::Jsonl, format!("{line}\n{second_line}").as_bytes());
     assert_eq!(second_line_error("{\"index\":1}"), "line 2: `process` is missing");
     assert_eq!(second_line_error("{\"indx\":1}"), "line 2: unknown field `indx`");
     assert_eq!(second_line_error("{\"index\":1,\"index\":2}"), "line 2: duplicate field `index`");
     assert_eq!(second_line_error("{\"value\":[1}"), "line 2: expected `,` or `]`, found `}`");
-    assert_eq!(reason(Format::Edn, b"{:type :ok\n :value \"\xff\"}"), "line 2: invalid UTF-8 at byte 20 of the record");
     assert_eq!(
-        reason(Format::Edn, b"\n{:type :odd}"),
+        error_message(Format::Edn, b"{:type :ok\n :value \"\xff\"}"),
+        "line 2: invalid UTF-8 at byte 20 of the record"
+    );
+    assert_eq!(
+        error_message(Format::Edn, b"\n{:type :odd}"),
         "line 2: `type` must be invoke, ok, fail or info, found \"odd\""
     );
-    assert_eq!(reason(Format::Edn, b"[{:type :ok :process 1}"), "line 1: the file ends before the closing `]`");
+    assert_eq!(error_message(Format::Edn, b"[{:type :ok :process 1}"), "line 1: the file ends before the closing `]`");
     assert_eq!(
-        reason(Format::Plume, b"w(1,2)"),
+        error_message(Format::Plume, b"w(1,2)"),
         "line 1: expected `r(key,value,session,transaction)` or `w(…)`, found `w(1,2)`"
     );
     assert_eq!(
-        reason(Format::Csv, b"index,time,process,node,type,f,key,value,error\n1,2\n"),
+        error_message(Format::Csv, b"index,time,process,node,type,f,key,value,error\n1,2\n"),
         "line 2: expected 9 cells, found 2"
     );
 }
@@ -297,17 +322,17 @@ fn errors_include_the_line_and_the_reason() {
 fn reads_utf_16() {
     let event = r#"{"index":0,"process":0,"type":"invoke","f":"read","key":"ä"}"#;
     let utf16_bytes: Vec<u8> = event.encode_utf16().flat_map(u16::to_le_bytes).collect();
-    let with_bom = [b"\xff\xfe", &utf16_bytes[..]].concat();
-    assert_eq!(read(&with_bom[..], None), read(event.as_bytes(), None));
-    assert!(read(&with_bom[..with_bom.len() - 1], None).unwrap_err().reason.contains("invalid UTF-16"));
+    let bytes_with_bom = [b"\xff\xfe", &utf16_bytes[..]].concat();
+    assert_eq!(read(&bytes_with_bom[..], None), read(event.as_bytes(), None));
+    assert!(read(&bytes_with_bom[..bytes_with_bom.len() - 1], None).unwrap_err().reason.contains("invalid UTF-16"));
 }
 
 #[test]
 fn enforces_depth_length_and_memory_limits() {
-    let deeply_nested = |open: &str| format!("{{\"value\":{}", open.repeat(1_000_000));
+    let deeply_nested_json = |opening_bracket: &str| format!("{{\"value\":{}", opening_bracket.repeat(1_000_000));
     for (format, text) in [
-        (Format::Jsonl, deeply_nested("[")),
-        (Format::Json, format!("[{}", deeply_nested("[") + &"]".repeat(1_000_000) + "}]")),
+        (Format::Jsonl, deeply_nested_json("[")),
+        (Format::Json, format!("[{}", deeply_nested_json("[") + &"]".repeat(1_000_000) + "}]")),
         (Format::Edn, format!("{{:value {} {} }}", "[".repeat(1_000_000), "]".repeat(1_000_000))),
         (Format::Edn, format!("{{:value {} 1}}", "#a ".repeat(1_000_000))),
         (Format::Edn, format!("{{:value {} 1}}", "#_ ".repeat(1_000_000))),
@@ -316,13 +341,14 @@ fn enforces_depth_length_and_memory_limits() {
     }
     let limits = Limits { record_bytes: 1000, memory_bytes: 10_000, ..Limits::default() };
     for format in Format::ALL {
-        let endless = std::io::BufReader::new(std::io::repeat(b'{'));
-        let imported = read_with_limits(endless, Some(format), limits);
-        assert!(imported.is_err(), "{format}");
+        let oversized_input = std::io::BufReader::new(std::io::repeat(b'{'));
+        let result = read_with_limits(oversized_input, Some(format), limits);
+        assert!(result.is_err(), "{format}");
     }
-    let endless = "{\"index\":0,\"process\":0,\"type\":\"info\",\"f\":\"x\",\"value\":[[],[],[]]}\n".repeat(1000);
-    let imported = read_with_limits(endless.as_bytes(), Some(Format::Jsonl), limits);
-    assert!(imported.unwrap_err().reason.contains("memory"));
+    let oversized_input =
+        "{\"index\":0,\"process\":0,\"type\":\"info\",\"f\":\"x\",\"value\":[[],[],[]]}\n".repeat(1000);
+    let result = read_with_limits(oversized_input.as_bytes(), Some(Format::Jsonl), limits);
+    assert!(result.unwrap_err().reason.contains("memory"));
 }
 
 #[test]

@@ -12,7 +12,7 @@ use super::durations::DurationColumn;
 use super::fields::Fields;
 use super::native::parse_u64;
 use super::order::{self, LineMap, OrderConflict};
-use super::outcomes::ResultClassifier;
+use super::outcomes::StatusCodeDetector;
 use super::steps::{MergedTransaction, TransactionTable};
 use super::times::TimestampParser;
 use super::{clients, columns, native, write_results};
@@ -24,14 +24,14 @@ use crate::{Actor, Event, History, Kind, Value};
 #[expect(clippy::struct_excessive_bools, reason = "each flag records an independent property of the file")]
 pub(super) struct Importer {
     events: Vec<Event>,
-    lines: LineMap,
+    line_map: LineMap,
     warnings: Vec<String>,
-    pub(super) clock: TimestampParser,
+    pub(super) timestamp_parser: TimestampParser,
     pub(super) duration_column: DurationColumn,
     /// The transactions being assembled, in a file with one step per row.
     pub(super) transactions: TransactionTable,
     /// Tracks whether the result column holds values or status codes.
-    pub(super) result_classifier: ResultClassifier,
+    pub(super) result_classifier: StatusCodeDetector,
     /// Whether the file is in a Jepsen format, whose times are used as written and are not Unix times.
     is_jepsen: bool,
     missing_f_count: u64,
@@ -46,7 +46,7 @@ pub(super) struct Importer {
     first_event_without_process: Option<u64>,
     has_event_with_process: bool,
     /// Whether keys are qualified by a table or bucket.
-    pub(super) has_stores: bool,
+    pub(super) has_table_names: bool,
     /// The position of the first operation that is marked as final.
     first_final_position: Option<usize>,
 }
@@ -54,12 +54,12 @@ pub(super) struct Importer {
 impl Importer {
     /// Creates an importer for a Jepsen format, whose times are in nanoseconds.
     pub(super) fn for_jepsen() -> Importer {
-        Importer { clock: TimestampParser::with_unit(0), is_jepsen: true, ..Importer::default() }
+        Importer { timestamp_parser: TimestampParser::with_unit_exponent(0), is_jepsen: true, ..Importer::default() }
     }
 
     /// Appends the event that starts on `line`.
-    pub(super) fn push(&mut self, fields: Fields, line: u64, shared: &mut ReadContext) -> Result<(), String> {
-        shared.charge_memory(size_of::<Event>())?;
+    pub(super) fn push(&mut self, fields: Fields, line: u64, context: &mut ReadContext) -> Result<(), String> {
+        context.charge_memory(size_of::<Event>())?;
         let position = self.events.len();
         let parsed_kind =
             fields.kind.as_text().and_then(|name| native::parse_kind(name).or_else(|| self.parse_kind_alias(name)));
@@ -70,32 +70,32 @@ impl Importer {
         if fields.is_final == Value::Bool(true) && self.first_final_position.is_none() {
             let is_own_invocation =
                 |event: &Event| event.kind == Kind::Invoke && Some(&event.process) == process.as_ref();
-            let invocation = self.events.iter().rposition(is_own_invocation).filter(|_| kind != Kind::Invoke);
-            self.first_final_position = invocation.or(Some(position));
+            let invocation_position = self.events.iter().rposition(is_own_invocation).filter(|_| kind != Kind::Invoke);
+            self.first_final_position = invocation_position.or(Some(position));
         }
-        let f = match fields.f {
-            Value::Text(f) => f,
+        let op_name = match fields.f {
+            Value::Text(op_name) => op_name,
             Value::Nil => {
                 self.missing_f_count += 1;
-                shared.intern("txn")
+                context.intern("txn")
             }
             other => return Err(format!("`f` must be a name, found {}", describe_value(&other))),
         };
-        let time = self.clock.parse_nanos(&fields.time).and_then(checked_duration);
+        let time = self.timestamp_parser.parse_nanos(&fields.time).and_then(checked_duration);
         let index = parse_u64(&fields.index);
         self.has_missing_time |= time.is_none();
         self.has_missing_index |= index.is_none();
-        self.lines.record(position, line);
+        self.line_map.record(position, line);
         self.events.push(Event {
             index: index.unwrap_or(0),
             time: time.unwrap_or_default(),
             process: process.unwrap_or(Actor::Process(0)),
-            node: to_optional_text(fields.node, shared),
+            node: to_optional_text(fields.node, context),
             kind,
-            f,
+            f: op_name,
             key: fields.key,
             value: with_rebalances(fields.value, &fields.rebalances),
-            error: to_optional_text(fields.error, shared),
+            error: to_optional_text(fields.error, context),
         });
         Ok(())
     }
@@ -130,7 +130,7 @@ impl Importer {
         &mut self,
         (mut invocation, mut completion): (Fields, Option<Fields>),
         line: u64,
-        shared: &mut ReadContext,
+        context: &mut ReadContext,
     ) -> Result<(), String> {
         self.needs_time_sort = true;
         if invocation.process.is_nil() {
@@ -144,15 +144,15 @@ impl Importer {
         } else {
             self.has_op_with_process = true;
         }
-        let mut push_timed = |fields: Fields, name: &str| {
-            if self.clock.parse_nanos(&fields.time).and_then(checked_duration).is_some() {
-                return self.push(fields, line, shared);
+        let mut push_with_timestamp = |fields: Fields, field_name: &str| {
+            if self.timestamp_parser.parse_nanos(&fields.time).and_then(checked_duration).is_some() {
+                return self.push(fields, line, context);
             }
             let hint = "use nanoseconds, fractional seconds, or a timestamp such as 2024-05-01T12:00:00.001Z";
-            Err(format!("`{name}` must be a time, found {}; {hint}", describe_value(&fields.time)))
+            Err(format!("`{field_name}` must be a time, found {}; {hint}", describe_value(&fields.time)))
         };
-        push_timed(invocation, "start")?;
-        completion.map_or(Ok(()), |completion| push_timed(completion, "end"))?;
+        push_with_timestamp(invocation, "start")?;
+        completion.map_or(Ok(()), |completion| push_with_timestamp(completion, "end"))?;
         match &self.events[..] {
             [.., invoke_event, completion_event]
                 if completion_event.kind != Kind::Invoke && completion_event.time < invoke_event.time =>
@@ -163,13 +163,13 @@ impl Importer {
         }
     }
 
-    /// Records the unit of a time or duration column, if its name includes one. `unit` is the power of ten that
-    /// converts the unit to nanoseconds.
-    pub(super) fn record_time_unit(&mut self, column: Column, unit: Option<i32>, name: &str) {
+    /// Records the unit of a time or duration column, if its name includes one. `unit_exponent` is the power of ten
+    /// that converts the unit to nanoseconds.
+    pub(super) fn record_time_unit(&mut self, column: Column, unit_exponent: Option<i32>, name: &str) {
         if column != Column::Duration {
-            self.clock.unit = self.clock.unit.or(unit);
+            self.timestamp_parser.unit_exponent = self.timestamp_parser.unit_exponent.or(unit_exponent);
         } else if self.duration_column.name.is_empty() {
-            self.duration_column = DurationColumn { name: name.to_owned(), unit, is_unit_inferred: false };
+            self.duration_column = DurationColumn { name: name.to_owned(), unit_exponent, is_unit_inferred: false };
         }
     }
 
@@ -180,19 +180,19 @@ impl Importer {
 
     /// Normalizes the events, and returns the history and the warnings. Fails if missing processes cannot be inferred
     /// or if the order of events is ambiguous.
-    pub(super) fn finish(mut self, shared: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
-        self.flush_transactions(shared).map_err(|(line, reason)| FormatError { line, reason })?;
+    pub(super) fn finish(mut self, context: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+        self.flush_transactions(context).map_err(|(line, reason)| FormatError { line, reason })?;
         if let Some(line) = self.result_classifier.first_read_without_value() {
             let reason = "the results are status codes, so the values that were read are missing; add a column `value`"
                 .to_owned();
             return Err(FormatError { line, reason });
         }
-        self.warnings.extend(shared.ignored_fields.warning());
+        self.warnings.extend(context.ignored_fields.warning());
         if self.duration_column.is_unit_inferred {
             self.warnings
                 .push(format!("`{}` has no unit; assuming the unit of the timestamps", self.duration_column.name));
         }
-        if self.has_stores {
+        if self.has_table_names {
             self.warnings.push("objects are identified by `table` and `key` together".to_owned());
         }
         if self.missing_f_count > 0 {
@@ -200,14 +200,14 @@ impl Importer {
         }
         self.warnings.extend(clients::number_named_clients(&mut self.events));
         if let Some(line) = self.first_event_without_process {
-            let fail = |reason: String| FormatError { line, reason };
+            let error_at_line = |reason: String| FormatError { line, reason };
             if self.has_event_with_process {
-                return Err(fail("`process` is missing, but other operations have one".to_owned()));
+                return Err(error_at_line("`process` is missing, but other operations have one".to_owned()));
             }
-            clients::infer_processes(&mut self.events).map_err(fail)?;
+            clients::infer_processes(&mut self.events).map_err(error_at_line)?;
             self.warnings.push("no event has a `process`; completions were matched to invocations by value".to_owned());
         }
-        self.resolve_order(shared)?;
+        self.resolve_order(context)?;
         if let Some(line) = self.first_op_without_process {
             if self.has_op_with_process {
                 let reason = "the process is missing, but other operations have one".to_owned();
@@ -215,12 +215,12 @@ impl Importer {
             }
             clients::reuse_processes(&mut self.events);
         }
-        self.normalize_indices(shared);
+        self.normalize_indices(context);
         self.normalize_times();
         if self.needs_time_sort {
             self.warnings.extend(super::skew::clock_skew_warning(&self.events));
         }
-        self.warnings.extend(super::versions::strip(&mut self.events));
+        self.warnings.extend(super::versions::strip_versions(&mut self.events));
         self.warnings.extend(write_results::reconcile_values(&mut self.events));
         self.warnings.extend(write_results::unify_quoted_numbers(&mut self.events));
         Ok((History { events: self.events }, self.warnings))
@@ -228,15 +228,15 @@ impl Importer {
 
     /// Appends the assembled transactions to the history. If the file has no timestamps, only the order within each
     /// process is meaningful.
-    fn flush_transactions(&mut self, shared: &mut ReadContext) -> Result<(), (u64, String)> {
-        let steps = std::mem::take(&mut self.transactions);
-        let are_timed = steps.has_timestamps();
-        shared.has_real_time_order &= are_timed || steps.is_empty();
-        for MergedTransaction { line, invocation, completion, is_over } in steps.merge() {
-            let push_result = if are_timed {
-                self.push_operation((invocation, is_over.then_some(completion)), line, shared)
+    fn flush_transactions(&mut self, context: &mut ReadContext) -> Result<(), (u64, String)> {
+        let transactions = std::mem::take(&mut self.transactions);
+        let has_timestamps = transactions.has_timestamps();
+        context.has_real_time_order &= has_timestamps || transactions.is_empty();
+        for MergedTransaction { line, invocation, completion, is_completed: is_over } in transactions.merge() {
+            let push_result = if has_timestamps {
+                self.push_operation((invocation, is_over.then_some(completion)), line, context)
             } else {
-                self.push(invocation, line, shared).and_then(|()| self.push(completion, line, shared))
+                self.push(invocation, line, context).and_then(|()| self.push(completion, line, context))
             };
             push_result.map_err(|reason| (line, reason))?;
         }
@@ -244,44 +244,44 @@ impl Importer {
     }
 
     /// Sorts the events by time, or by index if times are missing, when the file order cannot be the real order.
-    fn resolve_order(&mut self, shared: &mut ReadContext) -> Result<(), FormatError> {
-        let time = |event: &Event| event.time.as_nanos();
-        let index = |event: &Event| u128::from(event.index);
+    fn resolve_order(&mut self, context: &mut ReadContext) -> Result<(), FormatError> {
+        let time_of = |event: &Event| event.time.as_nanos();
+        let index_of = |event: &Event| u128::from(event.index);
         if self.needs_time_sort {
             if self.events.iter().all(|event| event.kind == Kind::Invoke) {
                 let reason = "no operation has an `end`, so no operation ever completed".to_owned();
-                return Err(FormatError { line: self.lines.line_of(0), reason });
+                return Err(FormatError { line: self.line_map.line_of(0), reason });
             }
-            let (order, is_ambiguous) = order::sort_by_clock(&self.events, time);
+            let (order, is_ambiguous) = order::sort_by_clock(&self.events, time_of);
             if is_ambiguous {
                 let warning = "some operations end exactly when others start; assuming that they ended first";
                 self.warnings.push(warning.to_owned());
             }
             self.reorder(&order);
-            shared.sorted_by_time = true;
+            context.sorted_by_time = true;
             return Ok(());
         }
         if !self.has_missing_time {
-            let Some(conflict) = order::find_order_conflict(&self.events, time) else { return Ok(()) };
-            shared.sorted_by_time = self.resolve_order_conflict(conflict, time, "time")?;
+            let Some(conflict) = order::find_order_conflict(&self.events, time_of) else { return Ok(()) };
+            context.sorted_by_time = self.resolve_order_conflict(conflict, time_of, "time")?;
             return Ok(());
         }
         // Indices may repeat or go backward. They only matter if they restart at the beginning of another log.
-        match order::find_order_conflict(&self.events, index) {
+        match order::find_order_conflict(&self.events, index_of) {
             Some(OrderConflict::Concatenated(position) | OrderConflict::PossiblyConcatenated(position))
                 if !self.has_missing_index =>
             {
-                self.resolve_order_conflict(OrderConflict::Concatenated(position), index, "index").map(|_| ())
+                self.resolve_order_conflict(OrderConflict::Concatenated(position), index_of, "index").map(|_| ())
             }
             _ => Ok(()),
         }
     }
 
-    /// Sorts the events by `clock` if the file is a concatenation of logs. Returns whether the events were sorted.
+    /// Sorts the events by `sort_key` if the file is a concatenation of logs. Returns whether the events were sorted.
     fn resolve_order_conflict(
         &mut self,
         conflict: OrderConflict,
-        clock: impl Fn(&Event) -> u128,
+        sort_key: impl Fn(&Event) -> u128,
         field_name: &str,
     ) -> Result<bool, FormatError> {
         let (OrderConflict::Concatenated(position)
@@ -289,19 +289,19 @@ impl Importer {
         | OrderConflict::Unordered(position)) = conflict;
         if self.is_jepsen && matches!(conflict, OrderConflict::Unordered(_)) {
             // Jepsen has a single recorder, so the file order is correct even if the clock went backward.
-            let line = self.lines.line_of(position);
+            let line = self.line_map.line_of(position);
             self.warnings
                 .push(format!("line {line} has an earlier time than preceding lines; using the order of the lines"));
             return Ok(false);
         }
-        let (order, is_ambiguous) = order::sort_by_clock(&self.events, &clock);
+        let (order, is_ambiguous) = order::sort_by_clock(&self.events, &sort_key);
         // Timestamps can be equal, but indices from a single counter cannot.
         let has_duplicate_index = field_name == "index"
             && order.windows(2).any(|pair| self.events[pair[0]].index == self.events[pair[1]].index);
-        let line = self.lines.line_of(position);
+        let line = self.line_map.line_of(position);
         let detail = if matches!(conflict, OrderConflict::Unordered(_)) {
             "and it is not the start of another log"
-        } else if order::has_clock_regression(&self.events, &clock) {
+        } else if order::has_clock_regression(&self.events, &sort_key) {
             "and a process's own events are out of order too"
         } else if is_ambiguous || has_duplicate_index {
             "and some values are equal, so the order is ambiguous"
@@ -328,24 +328,25 @@ impl Importer {
     }
 
     /// Keeps the indices from the file if they are strictly increasing. Otherwise, numbers the events by position.
-    fn normalize_indices(&mut self, shared: &mut ReadContext) {
+    fn normalize_indices(&mut self, context: &mut ReadContext) {
         if self.has_missing_index || !self.events.is_sorted_by(|a, b| a.index < b.index) {
             for (index, event) in (0..).zip(&mut self.events) {
                 event.index = index;
             }
         }
-        shared.final_from = self.first_final_position.map(|position| self.events[position].index);
+        context.first_final_index = self.first_final_position.map(|position| self.events[position].index);
     }
 
     /// Scales the times by their inferred unit, and makes Unix times relative to the first event.
     fn normalize_times(&mut self) {
         let times = || self.events.iter().map(|event| event.time).filter(|time| !time.is_zero());
-        let (Some(first), Some(last), false) = (times().min(), times().max(), self.is_jepsen) else { return };
-        let divisor = self.clock.divisor(first, last);
-        let to_scaled = |time: Duration| saturating_duration(time.as_nanos() / divisor);
-        let origin = Some(to_scaled(first)).filter(|first| *first > MAX_RUN_DURATION).unwrap_or_default();
+        let (Some(first_time), Some(last_time), false) = (times().min(), times().max(), self.is_jepsen) else { return };
+        let divisor = self.timestamp_parser.unit_divisor(first_time, last_time);
+        let scale_time = |time: Duration| saturating_duration(time.as_nanos() / divisor);
+        let origin =
+            Some(scale_time(first_time)).filter(|first_time| *first_time > MAX_RUN_DURATION).unwrap_or_default();
         for event in &mut self.events {
-            event.time = to_scaled(event.time).saturating_sub(origin);
+            event.time = scale_time(event.time).saturating_sub(origin);
         }
     }
 }
@@ -371,11 +372,11 @@ fn with_rebalances(value: Value, rebalances: &Value) -> Value {
 }
 
 /// Converts a node name or an error to text. Returns `None` for nil.
-fn to_optional_text(value: Value, shared: &mut ReadContext) -> Option<Arc<str>> {
+fn to_optional_text(value: Value, context: &mut ReadContext) -> Option<Arc<str>> {
     match value {
         Value::Nil => None,
         Value::Text(text) => Some(text),
-        other => Some(shared.intern(&other.to_string())),
+        other => Some(context.intern(&other.to_string())),
     }
 }
 

@@ -17,7 +17,7 @@ use crate::Value;
 #[derive(Clone, Debug, Default)]
 pub(super) struct TimestampParser {
     /// The power of ten that converts a number to nanoseconds, if the file or its format specifies a unit.
-    pub(super) unit: Option<i32>,
+    pub(super) unit_exponent: Option<i32>,
     /// Whether any unitless number was provisionally treated as seconds.
     has_unitless_times: bool,
     /// Whether any unitless number has a fractional part.
@@ -35,17 +35,17 @@ const NANOS_PER_SEC: u128 = 1_000_000_000;
 const NANOS_PER_DAY: i128 = 86_400_000_000_000;
 
 impl TimestampParser {
-    /// Creates a parser for numbers in units of 10^`unit` nanoseconds.
-    pub(super) fn with_unit(unit: i32) -> TimestampParser {
-        TimestampParser { unit: Some(unit), ..TimestampParser::default() }
+    /// Creates a parser for numbers in units of 10^`unit_exponent` nanoseconds.
+    pub(super) fn with_unit_exponent(unit_exponent: i32) -> TimestampParser {
+        TimestampParser { unit_exponent: Some(unit_exponent), ..TimestampParser::default() }
     }
 
     /// Parses a timestamp into nanoseconds since the file's epoch. Returns `None` if the value is not a timestamp.
     pub(super) fn parse_nanos(&mut self, time: &Value) -> Option<i128> {
         match time {
             Value::Int(n) => {
-                self.has_unitless_times |= self.unit.is_none();
-                let power = u32::try_from(self.unit.unwrap_or(SECONDS_EXPONENT)).unwrap_or(0);
+                self.has_unitless_times |= self.unit_exponent.is_none();
+                let power = u32::try_from(self.unit_exponent.unwrap_or(SECONDS_EXPONENT)).unwrap_or(0);
                 i128::from(*n).checked_mul(10_i128.pow(power))
             }
             Value::Number(n) => self.parse_scaled(n),
@@ -61,9 +61,9 @@ impl TimestampParser {
                 Some(if text.contains(['T', ' ']) { time } else { self.adjust_for_midnight(time) })
             }
             Value::List(pair) => {
-                let [base, Value::Text(offset)] = &pair[..] else { return None };
-                let base = self.parse_nanos(base)?;
-                base.checked_add(match offset.strip_suffix("ns") {
+                let [base_time, Value::Text(offset)] = &pair[..] else { return None };
+                let base_time = self.parse_nanos(base_time)?;
+                base_time.checked_add(match offset.strip_suffix("ns") {
                     Some(nanoseconds) => nanoseconds.parse().ok()?,
                     None => self.parse_scaled(offset)?,
                 })
@@ -82,8 +82,8 @@ impl TimestampParser {
         };
         let unix_time_unit = [9, 6, 3, 0].into_iter().find(|power: &i32| is_plausible_unix_time(power));
         let has_fraction = text.is_some_and(|text| text.contains('.'));
-        self.unit = self.unit.or(unix_time_unit).or(has_fraction.then_some(SECONDS_EXPONENT));
-        self.unit.is_some()
+        self.unit_exponent = self.unit_exponent.or(unix_time_unit).or(has_fraction.then_some(SECONDS_EXPONENT));
+        self.unit_exponent.is_some()
     }
 
     /// Parses a date and time in ISO 8601 format, or in a spreadsheet format such as `5/13/2024 1:00:00 PM`.
@@ -101,11 +101,11 @@ impl TimestampParser {
     }
 
     /// Converts a slash-separated date to ISO 8601 order. If the time has AM or PM, the month is assumed to come first.
-    fn normalize_slash_date(&mut self, date: &str, is_american: bool) -> Option<String> {
+    fn normalize_slash_date(&mut self, date: &str, is_month_first: bool) -> Option<String> {
         let parts: Vec<&str> = date.split('/').collect();
         let [first, second, year] = parts[..] else { return None };
         let (first_part, second_part) = (parse_digits(first, 2)?, parse_digits(second, 2)?);
-        if first_part <= 12 && second_part <= 12 && first_part != second_part && !is_american {
+        if first_part <= 12 && second_part <= 12 && first_part != second_part && !is_month_first {
             let previous_date = self.ambiguous_date.get_or_insert_with(|| date.into());
             if **previous_date != *date {
                 return None;
@@ -117,16 +117,16 @@ impl TimestampParser {
 
     /// Converts a time of day to an increasing timestamp for runs that continue past midnight.
     fn adjust_for_midnight(&mut self, time: i128) -> i128 {
-        let now = time + self.elapsed_days * NANOS_PER_DAY;
-        let is_next_day = now + NANOS_PER_DAY / 2 < self.last_time_of_day;
+        let timestamp = time + self.elapsed_days * NANOS_PER_DAY;
+        let is_next_day = timestamp + NANOS_PER_DAY / 2 < self.last_time_of_day;
         self.elapsed_days += i128::from(is_next_day);
-        self.last_time_of_day = if is_next_day { now + NANOS_PER_DAY } else { now };
+        self.last_time_of_day = if is_next_day { timestamp + NANOS_PER_DAY } else { timestamp };
         self.last_time_of_day
     }
 
     fn parse_scaled(&mut self, text: &str) -> Option<i128> {
-        let nanoseconds = parse_decimal(text, self.unit.unwrap_or(SECONDS_EXPONENT))?;
-        if self.unit.is_none() {
+        let nanoseconds = parse_decimal(text, self.unit_exponent.unwrap_or(SECONDS_EXPONENT))?;
+        if self.unit_exponent.is_none() {
             self.has_unitless_times = true;
             self.has_fraction |= nanoseconds % 1_000_000_000 != 0;
         }
@@ -137,14 +137,14 @@ impl TimestampParser {
     ///
     /// Numbers that are plausible dates are Unix times in seconds, milliseconds, microseconds or nanoseconds.
     /// Fractional numbers are seconds. All other numbers are nanoseconds.
-    pub(super) fn divisor(&self, first: Duration, last: Duration) -> u128 {
+    pub(super) fn unit_divisor(&self, first_time: Duration, last_time: Duration) -> u128 {
         if !self.has_unitless_times {
             return 1;
         }
         let is_unix_time = |divisor: &u128| {
             let is_plausible_date =
                 |time: Duration| (1_200_000_000..4_000_000_000).contains(&(time.as_nanos() / NANOS_PER_SEC / divisor));
-            is_plausible_date(first) && is_plausible_date(last)
+            is_plausible_date(first_time) && is_plausible_date(last_time)
         };
         let unix_divisor = [1, 1_000, 1_000_000].into_iter().find(is_unix_time);
         unix_divisor.unwrap_or(if self.has_fraction { 1 } else { NANOS_PER_SEC })
@@ -159,10 +159,10 @@ pub(super) fn parse_integer(text: &str) -> Option<i128> {
 /// Strips an `AM` or `PM` suffix. Returns the remaining text, and 0 for AM or 1 for PM.
 fn strip_am_pm(text: &str) -> (&str, Option<i128>) {
     let suffixes = [("am", 0), ("pm", 1), ("a.m.", 0), ("p.m.", 1)];
-    let try_strip = |(name, half): (&str, i128)| {
-        let split_index = text.len().checked_sub(name.len())?;
-        let (time, end) = text.split_at_checked(split_index)?;
-        end.eq_ignore_ascii_case(name).then(|| (time.trim_end(), Some(half)))
+    let try_strip = |(suffix, half_of_day): (&str, i128)| {
+        let split_index = text.len().checked_sub(suffix.len())?;
+        let (time, tail) = text.split_at_checked(split_index)?;
+        tail.eq_ignore_ascii_case(suffix).then(|| (time.trim_end(), Some(half_of_day)))
     };
     suffixes.into_iter().find_map(try_strip).unwrap_or((text, None))
 }
@@ -203,9 +203,9 @@ fn parse_iso_8601(text: &str) -> Option<i128> {
 /// `days_from_civil`).
 fn days_since_epoch(date: &str) -> Option<i64> {
     let parts: Vec<&str> = date.split(['-', '/', '.']).collect();
-    let [first, month, last] = parts[..] else { return None };
+    let [first_part, month, last_part] = parts[..] else { return None };
     // Dates that are separated by dots start with the day.
-    let (year, day) = if date.contains('.') { (last, first) } else { (first, last) };
+    let (year, day) = if date.contains('.') { (last_part, first_part) } else { (first_part, last_part) };
     if year.len() != 4 {
         return None;
     }
@@ -241,14 +241,15 @@ mod tests {
     use super::*;
 
     fn assert_parses_to(times: &[&str], expected: &[Option<i128>]) {
-        let mut clock = TimestampParser::default();
-        let parsed: Vec<Option<i128>> = times.iter().map(|time| clock.parse_nanos(&Value::text(*time))).collect();
+        let mut parser = TimestampParser::default();
+        let parsed_times: Vec<Option<i128>> =
+            times.iter().map(|time| parser.parse_nanos(&Value::text(*time))).collect();
         let durations =
-            || parsed.iter().flatten().map(|time| Duration::from_nanos_u128(u128::try_from(*time).unwrap()));
-        let divisor = clock.divisor(durations().min().unwrap_or_default(), durations().max().unwrap_or_default());
-        let parsed: Vec<Option<i128>> =
-            parsed.iter().map(|time| time.map(|time| time / i128::try_from(divisor).unwrap())).collect();
-        assert_eq!(parsed, expected, "{times:?}");
+            || parsed_times.iter().flatten().map(|time| Duration::from_nanos_u128(u128::try_from(*time).unwrap()));
+        let divisor = parser.unit_divisor(durations().min().unwrap_or_default(), durations().max().unwrap_or_default());
+        let parsed_times: Vec<Option<i128>> =
+            parsed_times.iter().map(|time| time.map(|time| time / i128::try_from(divisor).unwrap())).collect();
+        assert_eq!(parsed_times, expected, "{times:?}");
     }
 
     #[test]
@@ -295,9 +296,9 @@ mod tests {
         assert_parses_to(&["5/13/2024 12:00:00", "13/05/2024 12:00:00"], &[may_13_noon; 2]);
         // A second ambiguous date is rejected, because the order of day and month now matters.
         let is_parsed: Vec<bool> = {
-            let mut clock = TimestampParser::default();
+            let mut parser = TimestampParser::default();
             let dates = ["5/1/2024 12:00:00", "5/1/2024 12:00:01", "6/1/2024 12:00:00"];
-            dates.iter().map(|date| clock.parse_nanos(&Value::text(*date)).is_some()).collect()
+            dates.iter().map(|date| parser.parse_nanos(&Value::text(*date)).is_some()).collect()
         };
         assert_eq!(is_parsed, [true, true, false]);
     }

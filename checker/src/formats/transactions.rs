@@ -10,7 +10,7 @@ use crate::{Actor, Event, History, Kind, Value};
 /// A single read or write in a transaction. Elle calls this a micro-operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct MicroOp {
-    pub(super) write: bool,
+    pub(super) is_write: bool,
     pub(super) key: Value,
     pub(super) value: Value,
 }
@@ -19,7 +19,7 @@ pub(super) struct MicroOp {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Transaction {
     pub(super) steps: Vec<MicroOp>,
-    pub(super) aborted: bool,
+    pub(super) is_aborted: bool,
 }
 
 /// The estimated memory for one micro-operation, both during parsing and as a value in the invocation and the
@@ -36,12 +36,12 @@ pub(super) fn assume_initial_zero(sessions: &mut [(u64, Vec<Transaction>)]) -> O
     const ZERO: Value = Value::Int(0);
     let steps = sessions.iter().flat_map(|(_, transactions)| transactions).flat_map(|transaction| &transaction.steps);
     let keys_written_zero: BTreeSet<Value> =
-        steps.filter(|step| step.write && step.value == ZERO).map(|step| step.key.clone()).collect();
+        steps.filter(|step| step.is_write && step.value == ZERO).map(|step| step.key.clone()).collect();
     let mut has_changed = false;
     for step in
         sessions.iter_mut().flat_map(|(_, transactions)| transactions).flat_map(|transaction| &mut transaction.steps)
     {
-        if !step.write && step.value == ZERO && !keys_written_zero.contains(&step.key) {
+        if !step.is_write && step.value == ZERO && !keys_written_zero.contains(&step.key) {
             (step.value, has_changed) = (Value::Nil, true);
         }
     }
@@ -49,14 +49,14 @@ pub(super) fn assume_initial_zero(sessions: &mut [(u64, Vec<Transaction>)]) -> O
 }
 
 /// Parses a token as an integer if possible, and as text otherwise.
-pub(super) fn parse_token(text: &str, shared: &mut ReadContext) -> Value {
+pub(super) fn parse_token(text: &str, context: &mut ReadContext) -> Value {
     let text = text.trim();
     match text.parse() {
         Ok(n) => Value::Int(n),
         Err(_) if text.trim_start_matches('-').bytes().all(|byte| byte.is_ascii_digit()) => {
-            Value::Number(shared.intern(text))
+            Value::Number(context.intern(text))
         }
-        Err(_) => Value::Text(shared.intern(text)),
+        Err(_) => Value::Text(context.intern(text)),
     }
 }
 
@@ -64,31 +64,31 @@ pub(super) fn parse_token(text: &str, shared: &mut ReadContext) -> Value {
 /// and each transaction becomes an invocation and a completion.
 pub(super) fn build_history(
     sessions: Vec<(u64, Vec<Transaction>)>,
-    shared: &mut ReadContext,
+    context: &mut ReadContext,
 ) -> Result<History, String> {
-    let (f, read, write) = (shared.intern("txn"), shared.intern("r"), shared.intern("w"));
+    let (txn_name, read_name, write_name) = (context.intern("txn"), context.intern("r"), context.intern("w"));
     let mut events = Vec::new();
     for (session, transactions) in sessions {
         for transaction in transactions {
-            shared.charge_memory(2 * size_of::<Event>())?;
-            let steps_value = |include_results: bool| {
+            context.charge_memory(2 * size_of::<Event>())?;
+            let steps_to_value = |include_results: bool| {
                 Value::list(transaction.steps.iter().map(|step| {
-                    let name = Value::Text(if step.write { &write } else { &read }.clone());
-                    let steps_value = if include_results || step.write { step.value.clone() } else { Value::Nil };
-                    Value::list([name, step.key.clone(), steps_value])
+                    let name = Value::Text(if step.is_write { &write_name } else { &read_name }.clone());
+                    let step_value = if include_results || step.is_write { step.value.clone() } else { Value::Nil };
+                    Value::list([name, step.key.clone(), step_value])
                 }))
             };
-            let completion = if transaction.aborted { Kind::Fail } else { Kind::Ok };
-            for kind in [Kind::Invoke, completion] {
+            let completion_kind = if transaction.is_aborted { Kind::Fail } else { Kind::Ok };
+            for kind in [Kind::Invoke, completion_kind] {
                 events.push(Event {
                     index: u64::try_from(events.len()).expect("a history has fewer than 2^64 events"),
                     time: Duration::ZERO,
                     process: Actor::Process(session),
                     node: None,
                     kind,
-                    f: f.clone(),
+                    f: txn_name.clone(),
                     key: Value::Nil,
-                    value: steps_value(kind == Kind::Ok),
+                    value: steps_to_value(kind == Kind::Ok),
                     error: None,
                 });
             }

@@ -98,14 +98,14 @@ mod tests {
     #[test]
     fn accepts_a_highly_compressible_set_history() {
         let elements = (0..1000).map(|n: i32| n.to_string()).collect::<Vec<_>>().join(",");
-        let polls = vec![format!("{{\"f\":\"read\",\"value\":[{elements}]}}\n"); 8000].concat();
-        let compressed = compress(polls.as_bytes());
+        let history_text = vec![format!("{{\"f\":\"read\",\"value\":[{elements}]}}\n"); 8000].concat();
+        let compressed = compress(history_text.as_bytes());
         assert!(
-            polls.len() > 16 << 20 && polls.len() / compressed.len() > 50,
+            history_text.len() > 16 << 20 && history_text.len() / compressed.len() > 50,
             "{} times",
-            polls.len() / compressed.len()
+            history_text.len() / compressed.len()
         );
-        assert_eq!(decompress(&compressed, DecompressionLimits::default()), (polls.len(), None));
+        assert_eq!(decompress(&compressed, DecompressionLimits::default()), (history_text.len(), None));
     }
 
     fn compress(data: &[u8]) -> Vec<u8> {

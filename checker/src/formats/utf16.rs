@@ -16,12 +16,12 @@ pub(super) struct Utf16Reader<R> {
     decode_unit: fn([u8; 2]) -> u16,
     /// A high surrogate whose low surrogate is in the next chunk.
     pending_surrogate: Option<u16>,
-    decoded: io::Cursor<Vec<u8>>,
+    utf8_buffer: io::Cursor<Vec<u8>>,
 }
 
 impl<R: BufRead> Utf16Reader<R> {
     pub(super) fn new(inner: R, decode_unit: fn([u8; 2]) -> u16) -> Utf16Reader<R> {
-        Utf16Reader { inner, decode_unit, pending_surrogate: None, decoded: io::Cursor::default() }
+        Utf16Reader { inner, decode_unit, pending_surrogate: None, utf8_buffer: io::Cursor::default() }
     }
 
     fn decode_more(&mut self) -> io::Result<()> {
@@ -33,33 +33,33 @@ impl<R: BufRead> Utf16Reader<R> {
         if !rest.is_empty() {
             return Err(invalid_data("the file ends inside a character"));
         }
-        let mut units: Vec<u16> = self
+        let mut code_units: Vec<u16> = self
             .pending_surrogate
             .take()
             .into_iter()
             .chain(pairs.iter().map(|pair| (self.decode_unit)(*pair)))
             .collect();
         if !pairs.is_empty() {
-            self.pending_surrogate = units.pop_if(|last| (0xd800..0xdc00).contains(last));
+            self.pending_surrogate = code_units.pop_if(|last| (0xd800..0xdc00).contains(last));
         }
-        let text = String::from_utf16(&units).map_err(|_| invalid_data("unpaired surrogate"))?;
-        self.decoded = io::Cursor::new(text.into_bytes());
+        let text = String::from_utf16(&code_units).map_err(|_| invalid_data("unpaired surrogate"))?;
+        self.utf8_buffer = io::Cursor::new(text.into_bytes());
         Ok(())
     }
 }
 
 impl<R: BufRead> Read for Utf16Reader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let bytes_read = self.decoded.read(buffer)?;
+        let bytes_read = self.utf8_buffer.read(buffer)?;
         if bytes_read > 0 || buffer.is_empty() {
             return Ok(bytes_read);
         }
         self.decode_more()?;
         // The chunk may have contained only a high surrogate.
-        if self.decoded.get_ref().is_empty() && self.pending_surrogate.is_some() {
+        if self.utf8_buffer.get_ref().is_empty() && self.pending_surrogate.is_some() {
             self.decode_more()?;
         }
-        self.decoded.read(buffer)
+        self.utf8_buffer.read(buffer)
     }
 }
 

@@ -6,88 +6,95 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::responses::{self, Response};
+use super::responses::{self, ResponseKind};
 use crate::{Actor, Event, Kind, Value};
 
 /// The operations whose value is their argument rather than their result.
 const OPS_WITH_ARGUMENT: [&str; 11] =
     ["write", "cas", "add", "inc", "increment", "enqueue", "push", "put", "append", "set", "broadcast"];
 
-/// Returns whether `f` is an operation that stores its argument.
-pub(super) fn is_write(f: &str) -> bool {
-    OPS_WITH_ARGUMENT.contains(&f) || is_unconditional_write(f) || matches!(f, "claim" | "create" | "insert")
+/// Returns whether `op_name` is an operation that stores its argument.
+pub(super) fn is_write(op_name: &str) -> bool {
+    OPS_WITH_ARGUMENT.contains(&op_name)
+        || is_unconditional_write(op_name)
+        || matches!(op_name, "claim" | "create" | "insert")
 }
 
-/// Returns whether `f` replaces a register's value regardless of its state.
-pub(super) fn is_unconditional_write(f: &str) -> bool {
-    matches!(f, "write" | "put" | "set" | "store" | "update")
+/// Returns whether `op_name` replaces a register's value regardless of its state.
+pub(super) fn is_unconditional_write(op_name: &str) -> bool {
+    matches!(op_name, "write" | "put" | "set" | "store" | "update")
 }
 
-/// Returns whether `f` deletes a key.
-pub(super) fn is_delete(f: &str) -> bool {
-    matches!(f, "delete" | "del" | "remove")
+/// Returns whether `op_name` deletes a key.
+pub(super) fn is_delete(op_name: &str) -> bool {
+    matches!(op_name, "delete" | "del" | "remove")
 }
 
 /// Returns the positions of the invocation and the completion of each `ok` write or delete that returned something
 /// other than its argument.
 fn find_write_responses(events: &[Event]) -> Vec<(usize, usize)> {
-    let (mut open, mut pairs) = (BTreeMap::new(), Vec::new());
+    let (mut pending_invocations, mut position_pairs) = (BTreeMap::new(), Vec::new());
     for (position, event) in events.iter().enumerate().filter(|(_, event)| is_write(&event.f) || is_delete(&event.f)) {
-        let Some(process) = event.client() else { continue };
+        let Some(process) = event.client_process() else { continue };
         if event.kind == Kind::Invoke {
-            open.insert(process, position);
-        } else if let Some(invoke_index) = open.remove(&process).filter(|_| event.kind == Kind::Ok) {
+            pending_invocations.insert(process, position);
+        } else if let Some(invoke_index) = pending_invocations.remove(&process).filter(|_| event.kind == Kind::Ok) {
             let response = &event.value;
             if !response.is_nil() && *response != events[invoke_index].value && response.as_refused().is_none() {
-                pairs.push((invoke_index, position));
+                position_pairs.push((invoke_index, position));
             }
         }
     }
-    pairs
+    position_pairs
 }
 
 /// Turns writes and deletes that returned an error into `info`, and normalizes the results of deletes: `true` if the
 /// key existed, and a refusal if it was absent. Returns a warning if an outcome changed.
 fn interpret_responses(events: &mut [Event]) -> Option<String> {
-    let pairs = find_write_responses(events);
-    if pairs.is_empty() {
+    let position_pairs = find_write_responses(events);
+    if position_pairs.is_empty() {
         return None;
     }
-    let writes = |kind: Kind| events.iter().filter(move |event| event.kind == kind && is_write(&event.f));
+    let writes_of_kind = |kind: Kind| events.iter().filter(move |event| event.kind == kind && is_write(&event.f));
     // Some stores return the previous value, which can be any text.
-    let written: BTreeSet<Value> = writes(Kind::Invoke).map(|event| event.value.clone()).collect();
+    let written_values: BTreeSet<Value> = writes_of_kind(Kind::Invoke).map(|event| event.value.clone()).collect();
     // A response that every write returns is the store's acknowledgment.
-    let common_ack = writes(Kind::Ok).next().map(|event| event.value.clone());
-    let common_ack = common_ack.filter(|common_ack| writes(Kind::Ok).all(|event| event.value == *common_ack));
-    // If writes return `true` or an exit code, so do deletes, and their results say nothing about the key.
-    let is_generic = |response: &Value| {
-        let mut write_events =
-            pairs.iter().map(|(_, position)| &events[*position]).filter(|event| is_unconditional_write(&event.f));
+    let common_ack = writes_of_kind(Kind::Ok).next().map(|event| event.value.clone());
+    let common_ack = common_ack.filter(|common_ack| writes_of_kind(Kind::Ok).all(|event| event.value == *common_ack));
+    // If writes return `true` or an exit code, deletes do too, so the result of a delete does not show whether the key
+    // existed.
+    let is_returned_by_a_write = |response: &Value| {
+        let mut write_events = position_pairs
+            .iter()
+            .map(|(_, position)| &events[*position])
+            .filter(|event| is_unconditional_write(&event.f));
         write_events.any(|event| event.value == *response)
     };
-    let (has_flags, has_exit_codes) = (is_generic(&Value::Bool(true)), is_generic(&Value::Int(0)));
-    let mut first_doubtful = None;
-    for (invoke_index, position) in pairs {
+    let (writes_return_true, writes_return_exit_codes) =
+        (is_returned_by_a_write(&Value::Bool(true)), is_returned_by_a_write(&Value::Int(0)));
+    let mut first_indeterminate = None;
+    for (invoke_index, position) in position_pairs {
         let (argument, event) = (events[invoke_index].value.clone(), &mut events[position]);
         let response = &event.value;
-        let mut is_doubtful = match responses::classify(response) {
-            Response::Success => &*event.f == "cas" && *response == Value::Int(0),
-            Response::Error => !(&*event.f == "cas" && *response == Value::Bool(false)),
+        let mut is_indeterminate = match responses::classify(response) {
+            ResponseKind::Success => &*event.f == "cas" && *response == Value::Int(0),
+            ResponseKind::Error => !(&*event.f == "cas" && *response == Value::Bool(false)),
             // An append may return the whole string.
-            Response::Unrecognized => common_ack.as_ref() != Some(response) && &*event.f != "append",
-        } && (matches!(response, Value::Bool(_) | Value::Int(_)) || !written.contains(response));
+            ResponseKind::Unrecognized => common_ack.as_ref() != Some(response) && &*event.f != "append",
+        } && (matches!(response, Value::Bool(_) | Value::Int(_))
+            || !written_values.contains(response));
         if is_delete(&event.f) {
-            let existed = match response {
-                Value::Bool(_) if has_flags => None,
-                Value::Int(code) if has_exit_codes => {
-                    is_doubtful = *code != 0;
+            let key_existed = match response {
+                Value::Bool(_) if writes_return_true => None,
+                Value::Int(code) if writes_return_exit_codes => {
+                    is_indeterminate = *code != 0;
                     None
                 }
                 _ => responses::key_existed(response),
             };
-            if existed.is_some() || !is_doubtful {
+            if key_existed.is_some() || !is_indeterminate {
                 // Only a register's delete has no argument. The result of a set's `remove` is not checked.
-                event.value = match existed.filter(|_| argument.is_nil() || &*event.f != "remove") {
+                event.value = match key_existed.filter(|_| argument.is_nil() || &*event.f != "remove") {
                     Some(true) => Value::Bool(true),
                     Some(false) => Value::refused(Value::Nil),
                     None => argument,
@@ -97,15 +104,15 @@ fn interpret_responses(events: &mut [Event]) -> Option<String> {
         } else if argument.is_nil() && !responses::is_error_message(response) {
             continue;
         }
-        if is_doubtful {
+        if is_indeterminate {
             let text = response.to_string();
-            first_doubtful =
-                first_doubtful.or_else(|| Some((event.index, crate::excerpt::truncate_for_display(&text))));
+            first_indeterminate =
+                first_indeterminate.or_else(|| Some((event.index, crate::excerpt::truncate_for_display(&text))));
             (event.kind, event.value) = (Kind::Info, argument);
             event.error.get_or_insert_with(|| text.into());
         }
     }
-    first_doubtful.map(|(index, text)| {
+    first_indeterminate.map(|(index, text)| {
         format!(
             "event {index} returned {text}, which is not an acknowledgment, so the outcome of such operations is \
              treated as unknown (`info`)"
@@ -119,22 +126,24 @@ fn interpret_responses(events: &mut [Event]) -> Option<String> {
 /// completion which value they wrote. An invocation that has a value keeps it. A write-only transaction that returned
 /// nothing also keeps the value of its invocation.
 pub(super) fn reconcile_values(events: &mut [Event]) -> Vec<String> {
-    let doubtful_warning = interpret_responses(events);
-    let (mut open, mut backfilled, mut ignored_response) = (BTreeMap::new(), None, None);
+    let indeterminate_warning = interpret_responses(events);
+    let (mut pending_invocations, mut first_backfilled, mut first_ignored_response) = (BTreeMap::new(), None, None);
     for position in 0..events.len() {
         let event = &events[position];
         let Actor::Process(process) = event.process else { continue };
         let is_txn = &*event.f == "txn";
         if event.kind == Kind::Invoke {
             if is_txn || OPS_WITH_ARGUMENT.contains(&&*event.f) {
-                open.insert(process, position);
+                pending_invocations.insert(process, position);
             }
             continue;
         }
-        let Some(invoke_index) = open.remove(&process).filter(|_| event.kind == Kind::Ok) else { continue };
+        let Some(invoke_index) = pending_invocations.remove(&process).filter(|_| event.kind == Kind::Ok) else {
+            continue;
+        };
         let (argument, response) = (&events[invoke_index].value, &event.value);
         if is_txn {
-            if response.is_nil() && only_writes(argument) {
+            if response.is_nil() && is_write_only_txn(argument) {
                 events[position].value = argument.clone();
             }
         } else if &*event.f == "cas" && *response == Value::Bool(false) {
@@ -142,28 +151,28 @@ pub(super) fn reconcile_values(events: &mut [Event]) -> Vec<String> {
             (events[position].kind, events[position].value) = (Kind::Fail, argument.clone());
         } else if response.is_nil() || response == argument || response.as_refused().is_some() {
         } else if argument.is_nil() {
-            backfilled = backfilled.or(Some(event.index));
+            first_backfilled = first_backfilled.or(Some(event.index));
             events[invoke_index].value = response.clone();
         } else if !has_different_key(argument, response) && !is_increment_result(argument, response) {
-            ignored_response = ignored_response.or_else(|| Some((event.index, response.to_string())));
+            first_ignored_response = first_ignored_response.or_else(|| Some((event.index, response.to_string())));
             events[position].value = argument.clone();
         }
     }
-    let backfilled = backfilled.map(|position| {
+    let backfill_warning = first_backfilled.map(|position| {
         let detail = "completed with a different value than it was invoked with";
         format!("event {position} (and possibly others) {detail}; using the completion's value for both")
     });
-    let ignored_response = ignored_response.map(|(position, response)| {
+    let ignored_response_warning = first_ignored_response.map(|(position, response)| {
         let response = crate::excerpt::truncate_for_display(&response);
         format!(
             "event {position} (and possibly others) returned {response} for a write; treating it as an \
              acknowledgment, not as the written value"
         )
     });
-    doubtful_warning.into_iter().chain(backfilled).chain(ignored_response).collect()
+    indeterminate_warning.into_iter().chain(backfill_warning).chain(ignored_response_warning).collect()
 }
 
-fn only_writes(steps: &Value) -> bool {
+fn is_write_only_txn(steps: &Value) -> bool {
     let is_write = |step: &Value| matches!(step.as_list(), Some([f, _, _]) if matches!(f.as_text(), Some("w" | "append" | "write")));
     steps.as_list().is_some_and(|steps| steps.iter().all(is_write))
 }
@@ -188,23 +197,25 @@ pub(super) fn unify_quoted_numbers(events: &mut [Event]) -> Option<String> {
     if !events.iter().filter(is_client_event).any(|event| contains_quoted_integer(&event.value)) {
         return None;
     }
-    let mut in_requests = IntegerForms::default();
-    let mut in_responses = IntegerForms::default();
+    let mut request_integers = IntegerForms::default();
+    let mut response_integers = IntegerForms::default();
     for event in events.iter().filter(is_client_event) {
         match event.kind {
-            Kind::Invoke => in_requests.record(&event.value),
-            Kind::Ok if !OPS_WITH_ARGUMENT.contains(&&*event.f) => in_responses.record(&event.value),
+            Kind::Invoke => request_integers.record(&event.value),
+            Kind::Ok if !OPS_WITH_ARGUMENT.contains(&&*event.f) => response_integers.record(&event.value),
             Kind::Ok | Kind::Fail | Kind::Info => {}
         }
     }
     let first_common = |a: &BTreeSet<i64>, b: &BTreeSet<i64>| a.intersection(b).next().copied();
-    let to_numbers = first_common(&in_responses.texts, &in_requests.numbers).filter(|_| in_requests.texts.is_empty());
-    let only_numbers = in_requests.numbers.is_empty() && in_responses.texts.is_empty();
-    let example =
-        to_numbers.or_else(|| first_common(&in_responses.numbers, &in_requests.texts).filter(|_| only_numbers))?;
+    let quoted_response_example = first_common(&response_integers.quoted_numbers, &request_integers.numbers)
+        .filter(|_| request_integers.quoted_numbers.is_empty());
+    let can_convert_to_strings = request_integers.numbers.is_empty() && response_integers.quoted_numbers.is_empty();
+    let example = quoted_response_example.or_else(|| {
+        first_common(&response_integers.numbers, &request_integers.quoted_numbers).filter(|_| can_convert_to_strings)
+    })?;
     for event in events.iter_mut().filter(|event| event.kind == Kind::Ok && matches!(event.process, Actor::Process(_)))
     {
-        event.value = convert_integers(&event.value, to_numbers.is_some());
+        event.value = convert_integers(&event.value, quoted_response_example.is_some());
     }
     Some(format!(
         "treating `{example}` and `\"{example}\"` as the same value, because writes use one form and reads use the other"
@@ -215,14 +226,14 @@ pub(super) fn unify_quoted_numbers(events: &mut [Event]) -> Option<String> {
 #[derive(Default)]
 struct IntegerForms {
     numbers: BTreeSet<i64>,
-    texts: BTreeSet<i64>,
+    quoted_numbers: BTreeSet<i64>,
 }
 
 impl IntegerForms {
     fn record(&mut self, value: &Value) {
         match value {
             Value::Int(n) => drop(self.numbers.insert(*n)),
-            Value::Text(text) => drop(parse_canonical_int(text).map(|n| self.texts.insert(n))),
+            Value::Text(text) => drop(parse_canonical_int(text).map(|n| self.quoted_numbers.insert(n))),
             Value::List(items) => items.iter().for_each(|item| self.record(item)),
             Value::Map(entries) => entries.values().for_each(|item| self.record(item)),
             Value::Nil | Value::Bool(_) | Value::Number(_) => {}

@@ -43,7 +43,7 @@ pub struct CompactHistory {
 struct Row {
     process: u32,
     /// The interned ID of the operation name in the upper 30 bits, and the event type in the lowest two bits.
-    f_and_kind: u32,
+    op_name_and_kind: u32,
 }
 
 /// The process number that marks a row whose event is stored outside the columns.
@@ -56,15 +56,16 @@ const KINDS: [Kind; 4] = [Kind::Invoke, Kind::Ok, Kind::Fail, Kind::Info];
 /// A client event encoded as column values, with strings replaced by interned IDs.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct EncodedEvent {
+    /// The event's index in the recorded history.
     pub(crate) index: u64,
-    pub(crate) time: u64,
+    pub(crate) time_ns: u64,
     pub(crate) process: u32,
-    pub(crate) node: Option<u32>,
+    pub(crate) node_id: Option<u32>,
     pub(crate) kind: Kind,
-    pub(crate) f: u32,
+    pub(crate) op_name_id: u32,
     pub(crate) key: Cell,
     pub(crate) value: Cell,
-    pub(crate) error: Option<u32>,
+    pub(crate) error_id: Option<u32>,
 }
 
 impl CompactHistory {
@@ -80,11 +81,11 @@ impl CompactHistory {
 
     /// Appends an event.
     pub fn push(&mut self, event: Event) {
-        if let Some(encoded) = self.encode(&event) {
-            return self.push_encoded(encoded);
+        if let Some(encoded_event) = self.encode(&event) {
+            return self.push_encoded(encoded_event);
         }
         self.overflow_events.push((to_u32(self.len()), event));
-        self.rows.push(Row { process: OVERFLOW_PROCESS, f_and_kind: 0 });
+        self.rows.push(Row { process: OVERFLOW_PROCESS, op_name_and_kind: 0 });
     }
 
     fn encode(&mut self, event: &Event) -> Option<EncodedEvent> {
@@ -93,31 +94,31 @@ impl CompactHistory {
         let time = u64::try_from(event.time.as_nanos()).ok()?;
         Some(EncodedEvent {
             index: event.index,
-            time,
+            time_ns: time,
             process,
-            node: event.node.as_ref().map(|node| self.cells.text(node)),
+            node_id: event.node.as_ref().map(|node| self.cells.intern_text(node)),
             kind: event.kind,
-            f: Some(self.cells.text(&event.f)).filter(|f| *f < MAX_NAME_IDS)?,
+            op_name_id: Some(self.cells.intern_text(&event.f)).filter(|f| *f < MAX_NAME_IDS)?,
             key: self.cells.encode(&event.key),
             value: self.cells.encode(&event.value),
-            error: event.error.as_ref().map(|error| self.cells.text(error)),
+            error_id: event.error.as_ref().map(|error| self.cells.intern_text(error)),
         })
     }
 
     pub(crate) fn push_encoded(&mut self, event: EncodedEvent) {
         let position = self.len();
         assert!(
-            event.process != OVERFLOW_PROCESS && event.f < MAX_NAME_IDS,
+            event.process != OVERFLOW_PROCESS && event.op_name_id < MAX_NAME_IDS,
             "the caller only passes values that fit the columns"
         );
         let kind = KINDS.iter().position(|kind| *kind == event.kind).expect("the kind is one of four variants");
-        self.rows.push(Row { process: event.process, f_and_kind: event.f << 2 | to_u32(kind) });
+        self.rows.push(Row { process: event.process, op_name_and_kind: event.op_name_id << 2 | to_u32(kind) });
         self.values.set(position, event.value);
         self.keys.set(position, event.key);
-        self.times.set(position, event.time);
+        self.times.set(position, event.time_ns);
         self.index_offsets.set(position, event.index.wrapping_sub(position as u64));
-        self.nodes.set(position, event.node.map_or(0, |node| node + 1));
-        if let Some(error) = event.error {
+        self.nodes.set(position, event.node_id.map_or(0, |node| node + 1));
+        if let Some(error) = event.error_id {
             self.errors.push((to_u32(position), error));
         }
     }
@@ -137,18 +138,18 @@ impl CompactHistory {
             event.clone_from(self.overflow_event(position));
             return;
         }
-        let text = |text_id: u32| Arc::clone(self.cells.text_by_id(text_id));
+        let text_for_id = |text_id: u32| Arc::clone(self.cells.text_by_id(text_id));
         event.index = Events::index(self, position);
         event.time = Duration::from_nanos(self.times.get(position));
         event.process = Actor::Process(row.process.into());
-        event.node = self.nodes.get(position).checked_sub(1).map(text);
-        event.kind = KINDS[row.f_and_kind as usize & 3];
-        if !Arc::ptr_eq(&event.f, self.cells.text_by_id(row.f_and_kind >> 2)) {
-            event.f = text(row.f_and_kind >> 2);
+        event.node = self.nodes.get(position).checked_sub(1).map(text_for_id);
+        event.kind = KINDS[row.op_name_and_kind as usize & 3];
+        if !Arc::ptr_eq(&event.f, self.cells.text_by_id(row.op_name_and_kind >> 2)) {
+            event.f = text_for_id(row.op_name_and_kind >> 2);
         }
-        event.key = self.cells.value(self.keys.get(position));
-        event.value = self.cells.value(self.values.get(position));
-        event.error = find_by_position(&self.errors, position).copied().map(text);
+        event.key = self.cells.decode(self.keys.get(position));
+        event.value = self.cells.decode(self.values.get(position));
+        event.error = find_by_position(&self.errors, position).copied().map(text_for_id);
     }
 
     pub(crate) fn overflow_event(&self, position: usize) -> &Event {
@@ -167,19 +168,19 @@ impl CompactHistory {
     }
 
     /// Converts all events to a [`History`].
-    pub fn history(&self) -> History {
+    pub fn to_history(&self) -> History {
         History { events: (0..self.len()).map(|position| self.event(position)).collect() }
     }
 
     /// Returns the type of the event at position `position`, or `None` if the event is stored outside the columns.
     pub(crate) fn kind(&self, position: usize) -> Option<Kind> {
         let row = self.rows[position];
-        (row.process != OVERFLOW_PROCESS).then(|| KINDS[row.f_and_kind as usize & 3])
+        (row.process != OVERFLOW_PROCESS).then(|| KINDS[row.op_name_and_kind as usize & 3])
     }
 
     /// Returns the interned operation name of the event at position `position`, which must be stored in the columns.
-    pub(crate) fn f(&self, position: usize) -> u32 {
-        self.rows[position].f_and_kind >> 2
+    pub(crate) fn op_name_id(&self, position: usize) -> u32 {
+        self.rows[position].op_name_and_kind >> 2
     }
 
     pub(crate) fn key(&self, position: usize) -> Cell {
@@ -200,11 +201,11 @@ impl FromIterator<Event> for CompactHistory {
 }
 
 impl Events for CompactHistory {
-    fn count(&self) -> usize {
+    fn event_count(&self) -> usize {
         self.len()
     }
 
-    fn see<'e>(&'e self, position: usize, scratch: &'e mut Event) -> &'e Event {
+    fn event_at<'e>(&'e self, position: usize, scratch: &'e mut Event) -> &'e Event {
         self.decode_into(position, scratch);
         scratch
     }
@@ -217,11 +218,11 @@ impl Events for CompactHistory {
         }
     }
 
-    fn step(&self, position: usize) -> Option<(u64, Kind)> {
+    fn process_and_kind(&self, position: usize) -> Option<(u64, Kind)> {
         let row = self.rows[position];
         if row.process == OVERFLOW_PROCESS {
             let event = self.overflow_event(position);
-            return event.client().map(|process| (process, event.kind));
+            return event.client_process().map(|process| (process, event.kind));
         }
         Some((row.process.into(), self.kind(position)?))
     }

@@ -59,44 +59,46 @@ fn strip_positions(findings: Vec<PositionedFinding>) -> Vec<Finding> {
 
 /// Returns the findings about events that cannot be paired, and the remaining findings.
 fn collect_findings(history: &History) -> (Vec<PositionedFinding>, Vec<PositionedFinding>) {
-    let mut unpairable = Vec::new();
+    let mut pairing_errors = Vec::new();
     let mut irregularities = Vec::new();
-    let mut open: BTreeMap<u64, &Event> = BTreeMap::new();
+    let mut open_invocations: BTreeMap<u64, &Event> = BTreeMap::new();
     let mut retired_processes: BTreeSet<u64> = BTreeSet::new();
     let mut previous_index = None;
     for (position, event) in history.events.iter().enumerate() {
         let index = event.index;
-        let finding = |message| (position, Finding { index, message });
+        let make_finding = |message| (position, Finding { index, message });
         if let Some(previous_index) = previous_index.replace(index)
             && index <= previous_index
         {
-            irregularities.push(finding(format!("its index is not greater than the previous index, {previous_index}")));
+            irregularities
+                .push(make_finding(format!("its index is not greater than the previous index, {previous_index}")));
         }
         let Actor::Process(process) = event.process else { continue };
         if event.kind == Kind::Invoke {
-            if let Some(Event { index: open, .. }) = open.insert(process, event) {
+            if let Some(Event { index: open_index, .. }) = open_invocations.insert(process, event) {
                 let message = format!(
-                    "process {process} invokes an operation while its operation from event {open} is still open"
+                    "process {process} invokes an operation while its operation from event {open_index} is still open"
                 );
-                unpairable.push(finding(message));
+                pairing_errors.push(make_finding(message));
             }
             if retired_processes.remove(&process) {
-                irregularities.push(finding(format!(
+                irregularities.push(make_finding(format!(
                     "process {process} invokes an operation after its previous one ended in `info`; use a new \
                      process number"
                 )));
             }
             continue;
         }
-        match open.remove(&process) {
-            None => unpairable.push(finding(format!("process {process} completes an operation that it never invoked"))),
-            Some(invocation) => unpairable.extend(describe_mismatch(invocation, event).map(finding)),
+        match open_invocations.remove(&process) {
+            None => pairing_errors
+                .push(make_finding(format!("process {process} completes an operation that it never invoked"))),
+            Some(invocation) => pairing_errors.extend(describe_mismatch(invocation, event).map(make_finding)),
         }
         if event.kind == Kind::Info {
             retired_processes.insert(process);
         }
     }
-    (unpairable, irregularities)
+    (pairing_errors, irregularities)
 }
 
 /// Returns a message if the completion does not match the invocation. A completion may omit the key.
@@ -141,46 +143,51 @@ const MICRO_OP_NAMES: [&str; 7] = ["r", "w", "append", "read", "write", "send", 
 /// `[key value]` tuple.
 ///
 /// A nil response to a transaction does not match, because it would hide the transaction's writes.
-fn response_matches_request(f: &str, request: &Value, response: &Value) -> bool {
+fn response_matches_request(op_name: &str, request: &Value, response: &Value) -> bool {
     let Some(request) = request.as_list() else { return true };
-    let name = |step: &Value| {
-        step.as_list().and_then(|step| step.first()?.as_text()).is_some_and(|name| MICRO_OP_NAMES.contains(&name))
+    let is_micro_op = |step: &Value| {
+        step.as_list()
+            .and_then(|step| step.first()?.as_text())
+            .is_some_and(|step_name| MICRO_OP_NAMES.contains(&step_name))
     };
-    if request.first().is_some_and(name) {
+    if request.first().is_some_and(is_micro_op) {
         let Some(response) = response.as_list() else { return !response.is_nil() };
         // The importer appends a `rebalance` step that lists the keys reassigned during the operation.
-        let name = |step: &Value| step.as_list().and_then(|step| step.first()).cloned();
-        let is_not_rebalance = |step: &&Value| name(step).is_none_or(|name| name.as_text() != Some("rebalance"));
+        let step_name = |step: &Value| step.as_list().and_then(|step| step.first()).cloned();
+        let is_not_rebalance =
+            |step: &&Value| step_name(step).is_none_or(|step_name| step_name.as_text() != Some("rebalance"));
         let mut response = response.iter().filter(is_not_rebalance);
         // A log consumer may poll more often than the request specified.
-        let is_poll = |step: &Value| name(step).is_some_and(|name| name.as_text() == Some("poll"));
-        let is_log_step = |step: &Value| name(step).is_some_and(|name| matches!(name.as_text(), Some("send" | "poll")));
+        let is_poll = |step: &Value| step_name(step).is_some_and(|step_name| step_name.as_text() == Some("poll"));
+        let is_log_step = |step: &Value| {
+            step_name(step).is_some_and(|step_name| matches!(step_name.as_text(), Some("send" | "poll")))
+        };
         let allows_extra_polls = request.iter().all(is_log_step);
         let has_matching_step = |step| {
-            let returned = response
+            let returned_step = response
                 .by_ref()
-                .find(|returned| is_same_step(step, returned) || !allows_extra_polls || !is_poll(returned));
-            returned.is_some_and(|returned| is_same_step(step, returned))
+                .find(|returned_key| is_same_step(step, returned_key) || !allows_extra_polls || !is_poll(returned_key));
+            returned_step.is_some_and(|returned_key| is_same_step(step, returned_key))
         };
         return request.iter().all(has_matching_step)
-            && response.all(|returned| allows_extra_polls && is_poll(returned));
+            && response.all(|returned_key| allows_extra_polls && is_poll(returned_key));
     }
     match (request, response.as_list()) {
-        ([key, value], Some([returned, _])) if value.is_nil() || matches!(f, "write" | "cas" | "add") => {
-            key.is_nil() || key == returned
+        ([key, value], Some([returned_key, _])) if value.is_nil() || matches!(op_name, "write" | "cas" | "add") => {
+            key.is_nil() || key == returned_key
         }
         _ => true,
     }
 }
 
-fn is_same_step(request: &Value, returned: &Value) -> bool {
-    match (request.as_list(), returned.as_list()) {
+fn is_same_step(request: &Value, returned_step: &Value) -> bool {
+    match (request.as_list(), returned_step.as_list()) {
         // The response to a poll adds the records that it found.
         (Some([name]), Some([returned_name, ..])) => name == returned_name,
-        (Some([name, key, argument @ ..]), Some([returned_name, returned_key, returned @ ..])) => {
+        (Some([name, key, argument @ ..]), Some([returned_name, returned_key, returned_args @ ..])) => {
             let is_write = matches!(name.as_text(), Some("w" | "append" | "write"));
             let has_no_argument = argument.first().is_none_or(Value::is_nil);
-            name == returned_name && key == returned_key && (!is_write || has_no_argument || argument == returned)
+            name == returned_name && key == returned_key && (!is_write || has_no_argument || argument == returned_args)
         }
         _ => false,
     }
@@ -193,11 +200,11 @@ mod tests {
 
     /// Asserts the findings of the strict lint for events written as `index process type`.
     fn assert_findings(events: &str, expected: &[&str]) -> History {
-        let line = |event: &str| {
+        let to_json_line = |event: &str| {
             let tokens: Vec<_> = event.split(' ').collect();
             format!("{{\"index\":{},\"process\":{},\"type\":\"{}\",\"f\":\"x\"}}\n", tokens[0], tokens[1], tokens[2])
         };
-        let text: String = events.split(", ").map(line).collect();
+        let text: String = events.split(", ").map(to_json_line).collect();
         let history = read(text.as_bytes(), Some(Format::Jsonl)).unwrap().history;
         let actual: Vec<_> = lint_native(&history).errors.iter().map(ToString::to_string).collect();
         assert_eq!(actual, expected);
@@ -224,7 +231,7 @@ mod tests {
 
     #[test]
     fn rejects_a_completion_that_does_not_match_its_invocation() {
-        let lines = |f: &str, key: &str| {
+        let history_text = |f: &str, key: &str| {
             let invoke = r#"{"index":0,"process":0,"type":"invoke","f":"read","key":"x"}"#;
             format!("{invoke}\n{{\"index\":1,\"process\":0,\"type\":\"ok\",\"f\":\"{f}\",\"key\":{key}}}\n")
         };
@@ -234,7 +241,7 @@ mod tests {
             ("write", "\"x\"", Some("event 1: completes the `read` from event 0, but is a `write`")),
             ("read", "\"y\"", Some("event 1: completes the operation from event 0 on \"x\", but has the key \"y\"")),
         ] {
-            let history = read(lines(f, key).as_bytes(), Some(Format::Jsonl)).unwrap().history;
+            let history = read(history_text(f, key).as_bytes(), Some(Format::Jsonl)).unwrap().history;
             let errors = lint_imported(&history).errors;
             assert_eq!(errors.first().map(ToString::to_string).as_deref(), expected);
         }

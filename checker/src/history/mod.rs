@@ -98,7 +98,7 @@ impl Event {
     }
 
     /// Returns the process number if this is a client's event.
-    pub(crate) fn client(&self) -> Option<u64> {
+    pub(crate) fn client_process(&self) -> Option<u64> {
         match self.process {
             Actor::Process(process) => Some(process),
             Actor::Other(_) => None,

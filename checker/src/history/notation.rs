@@ -18,21 +18,21 @@ pub(crate) fn parse_history(lines: &str) -> History {
 /// Each token is one operation. It consists of the process, the operation (`r` for read, `w` for write or `c` for
 /// create), the key and the value. The value 0 means nil.
 pub(crate) fn expand_register_ops(shorthand: &str) -> String {
-    let line = |token: &str| {
+    let expand_token = |token: &str| {
         let (process, op_code, key, value) = (&token[..1], &token[1..2], &token[2..3], token[3..].replace('0', "nil"));
-        let f = match op_code {
+        let op_name = match op_code {
             "r" => "read",
             "w" => "write",
             "c" => "create",
             _ => panic!("unknown operation: {token}"),
         };
-        format!("{process} invoke {f} {key}={value}\n{process} ok {f} {key}={value}\n")
+        format!("{process} invoke {op_name} {key}={value}\n{process} ok {op_name} {key}={value}\n")
     };
-    shorthand.split(' ').map(line).collect()
+    shorthand.split(' ').map(expand_token).collect()
 }
 
 /// Checks a history in this notation. Returns `valid`, `vacuous`, `unknown` or the names of the anomalies.
-pub(crate) fn anomalies(checker: &dyn Checker, lines: &str) -> String {
+pub(crate) fn check_and_summarize(checker: &dyn Checker, lines: &str) -> String {
     match checker.check(&parse_history(lines)) {
         Verdict::Valid { vacuous: None } => "valid".to_owned(),
         Verdict::Valid { vacuous: Some(_) } => "vacuous".to_owned(),
@@ -43,8 +43,8 @@ pub(crate) fn anomalies(checker: &dyn Checker, lines: &str) -> String {
 
 fn parse_event(position: usize, line: &str) -> Event {
     let mut tokens = line.splitn(4, ' ');
-    let mut next = || tokens.next().unwrap_or("nil");
-    let (actor, kind, f, rest) = (next(), next(), next(), next());
+    let mut next_token = || tokens.next().unwrap_or("nil");
+    let (actor, kind, f, rest) = (next_token(), next_token(), next_token(), next_token());
     let (process, node) = actor.split_once('@').map_or((actor, None), |(process, node)| (process, Some(node.into())));
     let (key, value) = rest.split_once('=').unwrap_or(("nil", rest));
     Event {
@@ -67,10 +67,10 @@ fn parse_event(position: usize, line: &str) -> Event {
 }
 
 fn parse_value(text: &str) -> Value {
-    let spaced = ["[", "]", "{", "}"]
+    let spaced_text = ["[", "]", "{", "}"]
         .iter()
         .fold(text.to_owned(), |text, bracket| text.replace(bracket, &format!(" {bracket} ")));
-    let tokens: Vec<&str> = spaced.split_whitespace().collect();
+    let tokens: Vec<&str> = spaced_text.split_whitespace().collect();
     let mut position = 0;
     parse_tokens(&tokens, &mut position)
 }

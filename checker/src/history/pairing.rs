@@ -7,26 +7,26 @@ use super::{Actor, Event, History, Kind, Operation};
 /// Random access to the events of a history, regardless of how they are stored.
 pub(crate) trait Events: Sync {
     /// Returns the number of events.
-    fn count(&self) -> usize;
+    fn event_count(&self) -> usize;
 
     /// Returns the event at position `position`, which must be in range. An implementation may decode the event into
     /// `scratch`, which is faster than allocating a new event each time.
-    fn see<'e>(&'e self, position: usize, scratch: &'e mut Event) -> &'e Event;
+    fn event_at<'e>(&'e self, position: usize, scratch: &'e mut Event) -> &'e Event;
 
     /// Returns the index of the event at position `position`.
     fn index(&self, position: usize) -> u64;
 
     /// Returns the process and type of a client event without decoding its other fields. Returns `None` for other
     /// events.
-    fn step(&self, position: usize) -> Option<(u64, Kind)>;
+    fn process_and_kind(&self, position: usize) -> Option<(u64, Kind)>;
 }
 
 impl Events for History {
-    fn count(&self) -> usize {
+    fn event_count(&self) -> usize {
         self.events.len()
     }
 
-    fn see<'e>(&'e self, position: usize, _: &'e mut Event) -> &'e Event {
+    fn event_at<'e>(&'e self, position: usize, _: &'e mut Event) -> &'e Event {
         &self.events[position]
     }
 
@@ -34,9 +34,9 @@ impl Events for History {
         self.events[position].index
     }
 
-    fn step(&self, position: usize) -> Option<(u64, Kind)> {
+    fn process_and_kind(&self, position: usize) -> Option<(u64, Kind)> {
         let event = &self.events[position];
-        Some((event.client()?, event.kind))
+        Some((event.client_process()?, event.kind))
     }
 }
 
@@ -69,8 +69,8 @@ impl Span {
         let (invoked_at, completed_at) = (self.invoked_at as usize, self.completed_at as usize);
         let is_completed = self.completed_at != NO_POSITION;
         Operation {
-            invocation: events.see(invoked_at, &mut scratch.invocation),
-            completion: is_completed.then(|| events.see(completed_at, &mut scratch.completion)),
+            invocation: events.event_at(invoked_at, &mut scratch.invocation),
+            completion: is_completed.then(|| events.event_at(completed_at, &mut scratch.completion)),
             invoked_at,
             completed_at: is_completed.then_some(completed_at),
         }
@@ -81,21 +81,21 @@ impl Span {
 /// paired.
 pub(crate) fn operation_spans(events: &impl Events) -> Result<Vec<Span>, PairingError> {
     let to_u32 = |position: usize| u32::try_from(position).expect("a history in memory has fewer than 2^32 events");
-    let mut spans: Vec<Span> = Vec::with_capacity(events.count() / 2);
-    let mut open = OpenOperations::default();
-    for position in 0..events.count() {
-        let Some((process, kind)) = events.step(position) else { continue };
-        let index = || events.index(position);
-        let slot = open.slot(process);
+    let mut spans: Vec<Span> = Vec::with_capacity(events.event_count() / 2);
+    let mut open_operations = OpenOperations::default();
+    for position in 0..events.event_count() {
+        let Some((process, kind)) = events.process_and_kind(position) else { continue };
+        let event_index = || events.index(position);
+        let slot = open_operations.slot(process);
         if kind == Kind::Invoke {
             if *slot != NO_POSITION {
-                let open = events.index(spans[*slot as usize].invoked_at as usize);
-                return Err(PairingError::TwoAtOnce { index: index(), process, open });
+                let open_index = events.index(spans[*slot as usize].invoked_at as usize);
+                return Err(PairingError::TwoAtOnce { index: event_index(), process, open: open_index });
             }
             *slot = to_u32(spans.len());
             spans.push(Span { invoked_at: to_u32(position), completed_at: NO_POSITION });
         } else if *slot == NO_POSITION {
-            return Err(PairingError::NotInvoked { index: index(), process });
+            return Err(PairingError::NotInvoked { index: event_index(), process });
         } else {
             spans[std::mem::replace(slot, NO_POSITION) as usize].completed_at = to_u32(position);
         }
@@ -107,7 +107,9 @@ pub(crate) fn operation_spans(events: &impl Events) -> Result<Vec<Span>, Pairing
 /// stored in a vector.
 #[derive(Default)]
 pub(crate) struct OpenOperations {
+    /// The slots of the processes with small numbers, indexed by process number.
     dense: Vec<u32>,
+    /// The slots of the remaining processes.
     sparse: BTreeMap<u64, u32>,
 }
 
@@ -155,13 +157,13 @@ impl History {
     /// Returns the client operations in invocation order. The error identifies the first event that cannot be paired.
     pub fn operations(&self) -> Result<Vec<Operation<'_>>, PairingError> {
         let mut operations: Vec<Operation<'_>> = Vec::with_capacity(self.events.len() / 2);
-        let mut open = BTreeMap::new();
+        let mut open_operations = BTreeMap::new();
         for (position, event) in self.events.iter().enumerate() {
             let Actor::Process(process) = event.process else { continue };
             if event.kind == Kind::Invoke {
-                if let Some(previous) = open.insert(process, operations.len()) {
-                    let open = operations[previous].index();
-                    return Err(PairingError::TwoAtOnce { index: event.index, process, open });
+                if let Some(previous_op_index) = open_operations.insert(process, operations.len()) {
+                    let open_index = operations[previous_op_index].index();
+                    return Err(PairingError::TwoAtOnce { index: event.index, process, open: open_index });
                 }
                 operations.push(Operation {
                     invocation: event,
@@ -170,7 +172,7 @@ impl History {
                     completed_at: None,
                 });
             } else {
-                let Some(op_index) = open.remove(&process) else {
+                let Some(op_index) = open_operations.remove(&process) else {
                     return Err(PairingError::NotInvoked { index: event.index, process });
                 };
                 operations[op_index].completion = Some(event);

@@ -10,25 +10,25 @@ use crate::history::notation::parse_history;
 
 /// Returns the number of random histories that a test should check.
 pub(crate) fn history_count() -> u64 {
-    let default = if cfg!(debug_assertions) { 2_000 } else { 20_000 };
-    std::env::var("NETSPLIT_RANDOM_HISTORIES").ok().and_then(|n| n.parse().ok()).unwrap_or(default)
+    let default_count = if cfg!(debug_assertions) { 2_000 } else { 20_000 };
+    std::env::var("NETSPLIT_RANDOM_HISTORIES").ok().and_then(|n| n.parse().ok()).unwrap_or(default_count)
 }
 
 /// The `SplitMix64` random number generator (Steele, Lea & Flood 2014).
 pub(crate) struct SplitMix(pub(crate) u64);
 
 impl SplitMix {
-    /// Returns a random number in `0..n`.
-    pub(crate) fn below(&mut self, n: u64) -> u64 {
+    /// Returns a random number in `0..bound`.
+    pub(crate) fn below(&mut self, bound: u64) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.0;
         z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (z ^ (z >> 31)) % n
+        (z ^ (z >> 31)) % bound
     }
 }
 
-/// One read in this many returns a value that was never written.
+/// On average, one in this many reads returns a value that was never written.
 pub(crate) const UNWRITTEN_ONE_IN: u64 = 40;
 
 /// Generates a history with up to seven operations by up to three processes on up to two keys.
@@ -38,37 +38,41 @@ pub(crate) const UNWRITTEN_ONE_IN: u64 = 40;
 pub(crate) fn register_history(seed: u64) -> History {
     let mut rng = SplitMix(seed);
     let mut corruption_rng = SplitMix(!seed);
-    let (processes, keys, count) = (1 + rng.below(3), 1 + rng.below(2), 1 + rng.below(7));
+    let (process_count, key_count, op_count) = (1 + rng.below(3), 1 + rng.below(2), 1 + rng.below(7));
     let with_cas = rng.below(2) == 0;
     // Choose the type and key of every operation first, so that a read can return a value that is written later.
-    let plan: Vec<(u64, u64)> =
-        (0..count).map(|_| (rng.below(if with_cas { 9 } else { 5 }), rng.below(keys))).collect();
+    let op_kinds_and_keys: Vec<(u64, u64)> =
+        (0..op_count).map(|_| (rng.below(if with_cas { 9 } else { 5 }), rng.below(key_count))).collect();
     let mut lines = String::new();
-    // A client usually switches to a new process number after `is_info`, but sometimes keeps its number, as imported
-    // histories may.
-    let mut clients: Vec<u64> = (0..processes).collect();
-    for (op_index, (kind, key)) in plan.iter().enumerate() {
-        let writes_to_key: Vec<usize> =
-            (0..plan.len()).filter(|&other| plan[other].0 >= 2 && plan[other].1 == *key).collect();
-        let observed = match rng.below(writes_to_key.len() as u64 + 1) {
+    // A client usually switches to a new process number after an `info` completion, but sometimes keeps its number, as
+    // in imported histories.
+    let mut client_processes: Vec<u64> = (0..process_count).collect();
+    for (op_index, (kind, key)) in op_kinds_and_keys.iter().enumerate() {
+        let writes_to_key: Vec<usize> = (0..op_kinds_and_keys.len())
+            .filter(|&other| op_kinds_and_keys[other].0 >= 2 && op_kinds_and_keys[other].1 == *key)
+            .collect();
+        let observed_value = match rng.below(writes_to_key.len() as u64 + 1) {
             0 => "nil".to_owned(),
             nth => format!("{}", writes_to_key[usize::try_from(nth - 1).unwrap()]),
         };
-        let observed = if corruption_rng.below(UNWRITTEN_ONE_IN) == 0 { "99".to_owned() } else { observed };
-        let client = usize::try_from(rng.below(processes)).unwrap();
-        let process = clients[client];
-        let (f, argument, response) = match kind {
-            0..2 => ("read", "nil".to_owned(), observed),
+        let observed_value = if corruption_rng.below(UNWRITTEN_ONE_IN) == 0 { "99".to_owned() } else { observed_value };
+        let client = usize::try_from(rng.below(process_count)).unwrap();
+        let process = client_processes[client];
+        let (op_name, argument, response) = match kind {
+            0..2 => ("read", "nil".to_owned(), observed_value),
             2..5 => ("write", op_index.to_string(), op_index.to_string()),
-            5 | 6 => ("cas", format!("[{observed} {op_index}]"), format!("[{observed} {op_index}]")),
-            7 => ("cas", format!("[{} {op_index}]", rng.below(7)), format!("{{refused {observed}}}")),
+            5 | 6 => ("cas", format!("[{observed_value} {op_index}]"), format!("[{observed_value} {op_index}]")),
+            7 => ("cas", format!("[{} {op_index}]", rng.below(7)), format!("{{refused {observed_value}}}")),
             _ => ("create", op_index.to_string(), op_index.to_string()),
         };
         let is_info = rng.below(8) == 0;
-        clients[client] += if is_info && rng.below(4) > 0 { processes } else { 0 };
+        client_processes[client] += if is_info && rng.below(4) > 0 { process_count } else { 0 };
         let completion_type = if is_info { "info" } else { "ok" };
-        writeln!(lines, "{process} invoke {f} k{key}={argument}\n{process} {completion_type} {f} k{key}={response}")
-            .unwrap();
+        writeln!(
+            lines,
+            "{process} invoke {op_name} k{key}={argument}\n{process} {completion_type} {op_name} k{key}={response}"
+        )
+        .unwrap();
     }
     parse_history(&lines)
 }

@@ -71,28 +71,28 @@ pub struct Stats {
 
 /// Accumulates the outcomes of a group of operations.
 #[derive(Default)]
-struct Tally {
+struct OutcomeCounter {
     ok_latencies: Vec<Duration>,
-    fail: u64,
-    info: u64,
+    fail_count: u64,
+    info_count: u64,
 }
 
-impl Tally {
+impl OutcomeCounter {
     fn add(&mut self, operation: &Operation<'_>) {
         match operation.outcome() {
             Outcome::Ok(_) => {
                 self.ok_latencies
                     .push(completion_time(operation).unwrap_or_default().saturating_sub(operation.invocation.time));
             }
-            Outcome::Fail => self.fail += 1,
-            Outcome::Info => self.info += 1,
+            Outcome::Fail => self.fail_count += 1,
+            Outcome::Info => self.info_count += 1,
         }
     }
 
     fn summary(mut self) -> Summary {
         self.ok_latencies.sort_unstable();
         let ok_count = self.ok_latencies.len() as u64;
-        let total = ok_count + self.fail + self.info;
+        let total = ok_count + self.fail_count + self.info_count;
         let permille = (ok_count * 1000)
             .checked_div(total)
             .map(|permille| u32::try_from(permille).expect("a share is at most 1000"));
@@ -102,7 +102,13 @@ impl Tally {
         let latency = || {
             Some(Latency { p50: percentile(50)?, p95: percentile(95)?, p99: percentile(99)?, max: percentile(100)? })
         };
-        Summary { ok: ok_count, fail: self.fail, info: self.info, availability_permille: permille, latency: latency() }
+        Summary {
+            ok: ok_count,
+            fail: self.fail_count,
+            info: self.info_count,
+            availability_permille: permille,
+            latency: latency(),
+        }
     }
 }
 
@@ -118,15 +124,15 @@ fn overlaps(operation: &Operation<'_>, (from, to): (Duration, Duration)) -> bool
 
 fn summarize_by<'a, 'h: 'a>(
     operations: impl Iterator<Item = &'a Operation<'h>>,
-    name: impl Fn(&Operation<'h>) -> Option<&'h str>,
+    group_name: impl Fn(&Operation<'h>) -> Option<&'h str>,
 ) -> BTreeMap<String, Summary> {
-    let mut tallies: BTreeMap<&str, Tally> = BTreeMap::new();
+    let mut counters: BTreeMap<&str, OutcomeCounter> = BTreeMap::new();
     for operation in operations {
-        if let Some(name) = name(operation) {
-            tallies.entry(name).or_default().add(operation);
+        if let Some(group_name) = group_name(operation) {
+            counters.entry(group_name).or_default().add(operation);
         }
     }
-    tallies.into_iter().map(|(name, tally)| (name.to_owned(), tally.summary())).collect()
+    counters.into_iter().map(|(group_name, tally)| (group_name.to_owned(), tally.summary())).collect()
 }
 
 fn node_name<'h>(operation: &Operation<'h>) -> Option<&'h str> {
@@ -134,9 +140,9 @@ fn node_name<'h>(operation: &Operation<'h>) -> Option<&'h str> {
 }
 
 fn summarize<'a, 'h: 'a>(operations: impl Iterator<Item = &'a Operation<'h>>) -> Summary {
-    let mut tally = Tally::default();
-    operations.for_each(|operation| tally.add(operation));
-    tally.summary()
+    let mut counter = OutcomeCounter::default();
+    operations.for_each(|operation| counter.add(operation));
+    counter.summary()
 }
 
 impl Stats {
@@ -145,7 +151,7 @@ impl Stats {
     pub fn from_history(history: &History, windows: &[(Duration, Duration)]) -> Result<Stats, PairingError> {
         let operations = history.operations()?;
         let all_ops = || operations.iter();
-        let window = |&(from, to): &(Duration, Duration)| {
+        let summarize_window = |&(from, to): &(Duration, Duration)| {
             let overlapping_ops = || all_ops().filter(|operation| overlaps(operation, (from, to)));
             Window {
                 from,
@@ -158,9 +164,9 @@ impl Stats {
             overall: summarize(all_ops()),
             per_f: summarize_by(all_ops(), |operation| Some(operation.f())),
             per_node: summarize_by(all_ops(), node_name),
-            windows: windows.iter().map(window).collect(),
+            windows: windows.iter().map(summarize_window).collect(),
             outside: summarize(
-                all_ops().filter(|operation| !windows.iter().any(|&window| overlaps(operation, window))),
+                all_ops().filter(|operation| !windows.iter().any(|&time_range| overlaps(operation, time_range))),
             ),
         })
     }
@@ -185,9 +191,9 @@ impl Checker for Availability {
             Err(error) => return error.into(),
         };
         match (self.floor_permille, overall.availability_permille) {
-            (Some(floor), Some(permille)) if permille < floor => Verdict::Invalid(vec![Evidence {
+            (Some(min_permille), Some(permille)) if permille < min_permille => Verdict::Invalid(vec![Evidence {
                 anomaly: "unavailable".to_owned(),
-                summary: format!("{permille} of 1000 operations succeeded, but the minimum is {floor} of 1000"),
+                summary: format!("{permille} of 1000 operations succeeded, but the minimum is {min_permille} of 1000"),
                 steps: vec![format!("{} ok, {} fail, {} info", overall.ok, overall.fail, overall.info)],
                 ..Evidence::default()
             }]),
@@ -220,11 +226,11 @@ mod tests {
     #[test]
     fn counts_by_outcome_operation_and_node() {
         let stats = Stats::from_history(&parse_history(SAMPLE_HISTORY), &[]).unwrap();
-        let counts = |summary: &Summary| (summary.ok, summary.fail, summary.info);
-        assert_eq!(counts(&stats.overall), (2, 1, 2));
+        let outcome_counts = |summary: &Summary| (summary.ok, summary.fail, summary.info);
+        assert_eq!(outcome_counts(&stats.overall), (2, 1, 2));
         assert_eq!(stats.overall.availability_permille, Some(400));
-        assert_eq!(counts(&stats.per_f["read"]), (2, 1, 1));
-        assert_eq!(counts(&stats.per_node["n2"]), (0, 0, 1));
+        assert_eq!(outcome_counts(&stats.per_f["read"]), (2, 1, 1));
+        assert_eq!(outcome_counts(&stats.per_node["n2"]), (0, 0, 1));
         assert_eq!(stats.per_node["n2"].latency, None);
         assert_eq!(stats.outside, stats.overall);
     }
@@ -240,8 +246,8 @@ mod tests {
 
     #[test]
     fn percentiles_use_the_nearest_rank() {
-        let tally = Tally { ok_latencies: (1..=200).rev().map(ms).collect(), ..Tally::default() };
-        let latency = tally.summary().latency.unwrap();
+        let counter = OutcomeCounter { ok_latencies: (1..=200).rev().map(ms).collect(), ..OutcomeCounter::default() };
+        let latency = counter.summary().latency.unwrap();
         assert_eq!(latency, Latency { p50: ms(100), p95: ms(190), p99: ms(198), max: ms(200) });
     }
 

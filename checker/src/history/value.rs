@@ -56,7 +56,7 @@ impl Value {
 
     /// Formats the value for [`Evidence::key`](crate::Evidence::key). Nil, the key in a history with a single object,
     /// becomes an empty string.
-    pub(crate) fn as_key(&self) -> String {
+    pub(crate) fn to_key_string(&self) -> String {
         if self.is_nil() { String::new() } else { self.to_string() }
     }
 

@@ -29,17 +29,17 @@ const INITIAL_MARGIN_NS: i128 = 100_000;
 /// Searches for clock offsets under which `is_valid` returns `true`, and describes them. Returns `None` if there is no
 /// sign of clock skew or no such offsets are found.
 pub fn explain_by_clock_skew(history: &History, is_valid: impl Fn(&History) -> bool) -> Option<String> {
-    let clocks = ClockConstraints::from_history(history)?;
-    clocks.bounds.values().any(|bound| *bound < 0).then_some(())?;
-    let max_margin = clocks.max_feasible_margin()?;
+    let constraints = ClockConstraints::from_history(history)?;
+    constraints.bounds.values().any(|bound| *bound < 0).then_some(())?;
+    let max_margin = constraints.max_feasible_margin()?;
     let margins: Vec<i128> = if max_margin < MAX_MARGIN_NS {
         (0..=MARGIN_STEPS).map(|step| max_margin * step / MARGIN_STEPS).collect()
     } else {
         std::iter::once(0).chain((0..2 * MARGIN_STEPS).map(|shift| INITIAL_MARGIN_NS << shift)).collect()
     };
     margins.into_iter().find_map(|margin| {
-        let offsets = clocks.solve(margin)?;
-        is_valid(&clocks.apply_offsets(history, &offsets)).then(|| clocks.describe_offsets(&offsets))
+        let offsets = constraints.solve(margin)?;
+        is_valid(&constraints.apply_offsets(history, &offsets)).then(|| constraints.describe_offsets(&offsets))
     })
 }
 
@@ -68,9 +68,9 @@ impl<'h> ClockConstraints<'h> {
                 return None;
             }
         }
-        let mut clocks = ClockConstraints { machines, machine_by_process, bounds: BTreeMap::new() };
-        clocks.collect_bounds(history);
-        (clocks.machines.len() > 1).then_some(clocks)
+        let mut constraints = ClockConstraints { machines, machine_by_process, bounds: BTreeMap::new() };
+        constraints.collect_bounds(history);
+        (constraints.machines.len() > 1).then_some(constraints)
     }
 
     fn collect_bounds(&mut self, history: &'h History) {
@@ -119,12 +119,12 @@ impl<'h> ClockConstraints<'h> {
     /// at all.
     fn max_feasible_margin(&self) -> Option<i128> {
         self.solve(0)?;
-        let (mut feasible, mut infeasible) = (0, MAX_MARGIN_NS + 1);
-        while feasible + 1 < infeasible {
-            let middle = i128::midpoint(feasible, infeasible);
-            *(if self.solve(middle).is_some() { &mut feasible } else { &mut infeasible }) = middle;
+        let (mut feasible_margin, mut infeasible_margin) = (0, MAX_MARGIN_NS + 1);
+        while feasible_margin + 1 < infeasible_margin {
+            let middle = i128::midpoint(feasible_margin, infeasible_margin);
+            *(if self.solve(middle).is_some() { &mut feasible_margin } else { &mut infeasible_margin }) = middle;
         }
-        Some(feasible)
+        Some(feasible_margin)
     }
 
     fn apply_offsets(&self, history: &History, offsets: &[i128]) -> History {
@@ -187,8 +187,8 @@ mod tests {
 
     /// Returns the clock skew explanation for an invalid register history whose times come from two machines.
     fn skew_explanation(rows: &str) -> Option<String> {
-        let table = format!("node,client,start,end,f,value\n{rows}");
-        let imported = formats::read(table.as_bytes(), None).expect("a table");
+        let csv_text = format!("node,client,start,end,f,value\n{rows}");
+        let imported = formats::read(csv_text.as_bytes(), None).expect("a table");
         assert!(imported.by_time);
         let is_valid = |history: &History| {
             judge("register", None, history, Options::default()).is_ok_and(|result| result.verdict == Verdict::VALID)

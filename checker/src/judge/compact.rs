@@ -9,7 +9,7 @@ pub use crate::compat::in_judge_compact::*;
 use crate::hash::BuildWordHasher;
 use crate::history::compact::{Cell, CompactHistory, NIL};
 use crate::judge::Judgement;
-use crate::judge::remarks::compact_nil_read_warning;
+use crate::judge::assumptions::compact_nil_read_warning;
 use crate::linearizable::{Options, by_name};
 use crate::objects::final_set::FinalSet;
 use crate::objects::set_full::SetFull;
@@ -22,13 +22,13 @@ pub fn supports_model(model: &str) -> bool {
 }
 
 /// Returns a warning about the assumptions that [`judge`] makes for this history, if there are any.
-pub fn assumption_warning(model: &str, init: Option<&str>, compact: &CompactHistory) -> Option<String> {
-    matches!(model, "register" | "cas-register").then(|| compact_nil_read_warning(init, compact))?
+pub fn assumption_warning(model: &str, init: Option<&str>, history: &CompactHistory) -> Option<String> {
+    matches!(model, "register" | "cas-register").then(|| compact_nil_read_warning(init, history))?
 }
 
 /// Returns the same verdict as [`judge`](crate::judge::judge), without expanding the history. Returns `None` if the
 /// model is not supported, or if the history needs the general checker or another warning.
-pub fn judge(model: &str, init: Option<&str>, compact: &CompactHistory, options: Options) -> Option<Judgement> {
+pub fn judge(model: &str, init: Option<&str>, history: &CompactHistory, options: Options) -> Option<Judgement> {
     let (checker, supported_ops): (Box<dyn Checker>, &[&str]) = match model {
         "register" | "cas-register" => (by_name(model, init, options).ok()?, &["read", "write", "cas"]),
         "set" if init.is_none() => (Box::new(FinalSet), &["add", "read"]),
@@ -36,8 +36,8 @@ pub fn judge(model: &str, init: Option<&str>, compact: &CompactHistory, options:
         _ => return None,
     };
     // The `set` model treats a nil read as an unknown result, which needs the general path.
-    compact.is_plain(supported_ops, model != "set").then(|| Judgement {
-        verdict: catch_panic(|| checker.check_compact(compact)),
+    history.uses_only_supported_ops(supported_ops, model != "set").then(|| Judgement {
+        verdict: catch_panic(|| checker.check_compact(history)),
         levels: BTreeMap::new(),
         proven: BTreeMap::new(),
     })
@@ -62,18 +62,20 @@ impl CompactHistory {
     /// A read may only return nil if `allows_nil_reads` is set.
     ///
     /// The history must also contain a read, because otherwise a written pair could be a `[key value]` tuple.
-    fn is_plain(&self, supported_ops: &[&str], allows_nil_reads: bool) -> bool {
-        let names = supported_ops.iter().filter_map(|name| Some((self.cells.lookup_text(name)?, *name == "read")));
-        let names: Vec<(u32, bool)> = names.collect();
+    fn uses_only_supported_ops(&self, supported_ops: &[&str], allows_nil_reads: bool) -> bool {
+        let op_ids = supported_ops.iter().filter_map(|name| Some((self.cells.lookup_text(name)?, *name == "read")));
+        let op_ids: Vec<(u32, bool)> = op_ids.collect();
         let mut has_read = false;
-        let is_plain = |position| {
-            let Some(kind) = self.kind(position) else { return self.overflow_event(position).client().is_none() };
-            let f = self.f(position);
-            let Some((_, is_read)) = names.iter().find(|(name, _)| *name == f) else { return false };
+        let is_supported_event = |position| {
+            let Some(kind) = self.kind(position) else {
+                return self.overflow_event(position).client_process().is_none();
+            };
+            let op_name_id = self.op_name_id(position);
+            let Some((_, is_read)) = op_ids.iter().find(|(name, _)| *name == op_name_id) else { return false };
             has_read |= is_read;
             let is_nil = self.value(position) == NIL;
             !is_read || if kind == Kind::Invoke { is_nil } else { allows_nil_reads || !is_nil || kind != Kind::Ok }
         };
-        (0..self.len()).all(is_plain) && has_read
+        (0..self.len()).all(is_supported_event) && has_read
     }
 }

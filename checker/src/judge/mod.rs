@@ -1,14 +1,14 @@
 //! Looks up a checker by model name and runs it. The model names are those used by published histories.
 
+mod assumptions;
 #[doc(hidden)]
 pub mod clocks;
 #[doc(hidden)]
 pub mod compact;
 mod deletes;
 #[doc(hidden)]
-pub mod fitting;
+pub mod inference;
 mod registry;
-mod remarks;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -23,16 +23,16 @@ use crate::registers::convergence::Convergence;
 use crate::registers::sequential::Sequential;
 use crate::registers::session::{Guarantee, Session};
 use crate::txn::bank::Bank;
-use crate::txn::plain_sessions::PlainSessions;
-use crate::txn::register_levels::{levels_assuming, with_initial_as_nil};
-use crate::txn::{self, Model, Unwritten, predicates};
+use crate::txn::compact_sessions::CompactSessions;
+use crate::txn::register_levels::{levels_with_unwritten_policy, with_initial_as_nil};
+use crate::txn::{self, Model, UnwrittenValuePolicy, predicates};
 use crate::verdict::catch_panic;
 use crate::{Actor, Cause, Checker, Event, History, Kind, Value, Verdict};
 
 #[doc(hidden)]
 pub use crate::compat::in_judge::*;
 #[doc(hidden)]
-pub use remarks::remarks;
+pub use assumptions::assumption_warnings;
 
 /// The models that are handled in this module, in addition to those in [`linearizable::NAMES`] and [`registry`].
 const OTHER_MODELS: &[&str] = &[
@@ -63,7 +63,7 @@ pub enum JudgeError {
     #[error(transparent)]
     Model(#[from] UnknownModel),
     /// The transactional model has no such isolation level.
-    #[error("unknown level `{level}` for `{model}`; expected one of {}", levels(model).join(", "))]
+    #[error("unknown level `{level}` for `{model}`; expected one of {}", isolation_levels(model).join(", "))]
     Level {
         /// The name of the model.
         model: String,
@@ -89,7 +89,7 @@ pub struct Judgement {
 }
 
 /// Returns the name of every model that [`judge`] supports.
-pub fn names() -> impl Iterator<Item = &'static str> {
+pub fn model_names() -> impl Iterator<Item = &'static str> {
     linearizable::NAMES
         .iter()
         .chain(OTHER_MODELS)
@@ -99,15 +99,15 @@ pub fn names() -> impl Iterator<Item = &'static str> {
 
 /// Returns whether the events of a `model` history must pair into operations. Histories of the other models are
 /// sometimes published with only the completions, or with only some invocations.
-pub fn needs_pairs(model: &str) -> bool {
+pub fn requires_paired_events(model: &str) -> bool {
     !matches!(model, "unordered-queue(naive)" | "long-fork" | "causal-reverse" | "comments")
 }
 
 /// Returns whether the model constrains real-time order, so that it cannot be checked without timestamps. This only
 /// covers transactional models, because only their histories are published without timestamps.
 pub fn needs_real_time(model: &str) -> bool {
-    let (kind, _, required_level) = parse_txn_model(model);
-    matches!(kind, "list-append" | "rw-register") && required_level.is_some_and(Model::respects_real_time)
+    let (workload, _, required_level) = parse_txn_model(model);
+    matches!(workload, "list-append" | "rw-register") && required_level.is_some_and(Model::respects_real_time)
 }
 
 /// Checks `history` against the model named `model`, whose initial state is `init` (see [`linearizable::by_name`]).
@@ -137,8 +137,8 @@ pub fn needs_real_time(model: &str) -> bool {
 /// ```
 pub fn judge(model: &str, init: Option<&str>, history: &History, options: Options) -> Result<Judgement, JudgeError> {
     let per_key_model = model.strip_prefix("independent-").filter(|per_key_model| *per_key_model != "register");
-    let normalized = fitting::normalize_op_names(per_key_model.unwrap_or(model), history);
-    let history = &*normalized;
+    let normalized_history = inference::normalize_op_names(per_key_model.unwrap_or(model), history);
+    let history = &*normalized_history;
     let has_keyed_tuples = || model == "comments" && writes_only_tuples(history) || splits_by_key(model, history);
     if let Some(per_key_model) = per_key_model.or_else(|| has_keyed_tuples().then_some(model)) {
         return check_independent(per_key_model, init, history, options);
@@ -148,7 +148,7 @@ pub fn judge(model: &str, init: Option<&str>, history: &History, options: Option
     if let Some(judgement) = check_transactions_with_init(model, init, history)? {
         return Ok(judgement);
     }
-    if let Some((model, level)) = model.split_once('/').filter(|(model, _)| !levels(model).is_empty()) {
+    if let Some((model, level)) = model.split_once('/').filter(|(model, _)| !isolation_levels(model).is_empty()) {
         return Err(JudgeError::Level { model: model.to_owned(), level: level.to_owned() });
     }
     let checker = build_checker(model, init, options)?;
@@ -160,7 +160,7 @@ pub fn judge(model: &str, init: Option<&str>, history: &History, options: Option
 /// a history, reads are invoked with `[key nil]`, as in `jepsen.independent`.
 pub fn splits_by_key(model: &str, history: &History) -> bool {
     let is_single_object_model =
-        fitting::model_operations(model).is_some_and(|operations| !operations.contains(&"txn"));
+        inference::model_operations(model).is_some_and(|operations| !operations.contains(&"txn"));
     // The elements of a set may themselves be pairs. In that case, a read that returns other elements has lost them.
     let is_set = matches!(model, "set" | "set-full" | "set-lin");
     is_single_object_model
@@ -171,13 +171,13 @@ pub fn splits_by_key(model: &str, history: &History) -> bool {
 
 /// Returns the history as the checker for `model` sees it. Operations are renamed to the model's names, and
 /// `[key value]` tuples are split if [`splits_by_key`] returns `true`.
-pub fn as_model<'h>(model: &str, history: &'h History) -> Cow<'h, History> {
-    let normalized = fitting::normalize_op_names(model, history);
-    if !splits_by_key(model, &normalized) {
-        return normalized;
+pub fn normalize_for_model<'h>(model: &str, history: &'h History) -> Cow<'h, History> {
+    let normalized_history = inference::normalize_op_names(model, history);
+    if !splits_by_key(model, &normalized_history) {
+        return normalized_history;
     }
-    let tuples = normalized.into_owned();
-    Cow::Owned(split(tuples))
+    let tuple_history = normalized_history.into_owned();
+    Cow::Owned(split(tuple_history))
 }
 
 /// Downgrades an invalid verdict to unknown if a spreadsheet rounded a value. Rounding can make different values equal
@@ -209,7 +209,7 @@ const FIXED_OPERATION_MODELS: [&str; 10] = [
 /// Returns an unknown verdict if the history has an operation that the model does not define, because the effect of
 /// that operation is unknown.
 fn unsupported_op_verdict(model: &str, history: &History) -> Option<Verdict> {
-    let model_ops = fitting::model_operations(model).filter(|_| FIXED_OPERATION_MODELS.contains(&model))?;
+    let model_ops = inference::model_operations(model).filter(|_| FIXED_OPERATION_MODELS.contains(&model))?;
     let client_events = history.events.iter().filter(|event| matches!(event.process, Actor::Process(_)));
     let unsupported_op = client_events.map(|event| &*event.f).find(|f| !model_ops.contains(f))?;
     let reason = format!(
@@ -221,10 +221,12 @@ fn unsupported_op_verdict(model: &str, history: &History) -> Option<Verdict> {
 }
 
 /// Returns the isolation levels of a transactional model, or an empty list for any other model.
-pub fn levels(model: &str) -> Vec<&'static str> {
+pub fn isolation_levels(model: &str) -> Vec<&'static str> {
     match model {
         "list-append" | "rw-register" => Model::ALL.iter().map(|level| level.name()).collect(),
-        "rw-register(session)" => names().filter_map(|name| name.strip_prefix(model)?.strip_prefix('/')).collect(),
+        "rw-register(session)" => {
+            model_names().filter_map(|name| name.strip_prefix(model)?.strip_prefix('/')).collect()
+        }
         _ => Vec::new(),
     }
 }
@@ -263,39 +265,40 @@ fn check_independent(
     for event in history.events.into_iter().filter(|event| matches!(event.process, Actor::Process(_))) {
         histories_by_key.entry(event.key.clone()).or_default().events.push(event);
     }
-    let mut combined: Option<Judgement> = None;
+    let mut combined_result: Option<Judgement> = None;
     for history in histories_by_key.values() {
         let mut result = judge(model, init, history, options)?;
-        if let Some(previous) = combined.take() {
+        if let Some(previous) = combined_result.take() {
             // A key that is vacuously valid does not weaken another key's valid verdict.
-            let worst = |a: Verdict, b: Verdict| match (a, b) {
+            let worst_verdict = |a: Verdict, b: Verdict| match (a, b) {
                 (Verdict::VALID, Verdict::Valid { .. }) | (Verdict::Valid { .. }, Verdict::VALID) => Verdict::VALID,
                 (a, b) => a.worst(b),
             };
-            result.verdict = worst(previous.verdict, result.verdict);
+            result.verdict = worst_verdict(previous.verdict, result.verdict);
             for (levels, previous) in [(&mut result.levels, previous.levels), (&mut result.proven, previous.proven)] {
                 for (level, verdict) in previous {
                     let key_verdict = levels.remove(level).unwrap_or(Verdict::VALID);
-                    levels.insert(level, worst(verdict, key_verdict));
+                    levels.insert(level, worst_verdict(verdict, key_verdict));
                 }
             }
         }
-        combined = Some(result);
+        combined_result = Some(result);
     }
-    combined.map_or_else(|| judge(model, init, &History::default(), options), Ok)
+    combined_result.map_or_else(|| judge(model, init, &History::default(), options), Ok)
 }
 
 /// Returns the names of the strongest isolation levels that hold. No returned level is implied by another.
-pub fn strongest(levels: &BTreeMap<&'static str, Verdict>) -> Vec<&'static str> {
+pub fn strongest_levels(levels: &BTreeMap<&'static str, Verdict>) -> Vec<&'static str> {
     let valid_level =
         |(name, verdict): (&&str, &Verdict)| Model::from_name(name).filter(|_| *verdict == Verdict::VALID);
     let valid_levels: Vec<Model> = levels.iter().filter_map(valid_level).collect();
-    let is_implied = |model: &Model| valid_levels.iter().any(|other| other != model && other.implied().contains(model));
+    let is_implied =
+        |model: &Model| valid_levels.iter().any(|other| other != model && other.implied_models().contains(model));
     valid_levels.iter().filter(|model| !is_implied(model)).map(|model| model.name()).collect()
 }
 
 /// Parses the initial value of a register in its published form, such as `nil`, `0` or `"A"`.
-pub fn initial(init: Option<&str>) -> Result<Value, JudgeError> {
+pub fn parse_initial_value(init: Option<&str>) -> Result<Value, JudgeError> {
     Ok(linearizable::parse_initial("register", init)?)
 }
 
@@ -305,7 +308,7 @@ pub fn validate_model(model: &str, init: Option<&str>) -> Result<(), JudgeError>
 }
 
 fn build_checker(model: &str, init: Option<&str>, options: Options) -> Result<Box<dyn Checker>, UnknownModel> {
-    let (initial, limits) = (|| linearizable::parse_initial(model, init), options.limits);
+    let (parse_initial, limits) = (|| linearizable::parse_initial(model, init), options.limits);
     Ok(match model {
         "counter" => {
             Box::new(Counter { initial: parse_counter_initial(model, init)?, settled_from: None, may_lag: false })
@@ -317,14 +320,16 @@ fn build_checker(model: &str, init: Option<&str>, options: Options) -> Result<Bo
             let bank = Bank::from_description(init.unwrap_or_default());
             Box::new(bank.ok_or_else(|| invalid_initial_error(model, init))?)
         }
-        "register/sequential" | "sequential" => Box::new(Sequential { initial: initial()?, limits }),
-        "causal" => Box::new(Convergence { initial: initial()?, limits }),
-        "causal-memory" => Box::new(Causal { initial: initial()?, limits, ..Causal::default() }),
+        "register/sequential" | "sequential" => Box::new(Sequential { initial: parse_initial()?, limits }),
+        "causal" => Box::new(Convergence { initial: parse_initial()?, limits }),
+        "causal-memory" => Box::new(Causal { initial: parse_initial()?, limits, ..Causal::default() }),
         _ => {
             if let Some(guarantee) = Guarantee::ALL.into_iter().find(|guarantee| guarantee.name() == model) {
-                Box::new(Session { initial: initial()?, limits, ..Session::new(guarantee) })
-            } else if let Some((.., checker)) = registry::EMPTY_START_MODELS.iter().find(|(name, ..)| *name == model) {
-                require_empty_initial(model, init).map(|()| checker())?
+                Box::new(Session { initial: parse_initial()?, limits, ..Session::new(guarantee) })
+            } else if let Some((.., make_checker)) =
+                registry::EMPTY_START_MODELS.iter().find(|(name, ..)| *name == model)
+            {
+                require_empty_initial(model, init).map(|()| make_checker())?
             } else {
                 linearizable::by_name(model, init, options)?
             }
@@ -353,8 +358,8 @@ fn invalid_initial_error(model: &str, init: Option<&str>) -> UnknownModel {
 
 /// Splits a transactional model name into the workload, the level name if there is one, and the level to check.
 fn parse_txn_model(model: &str) -> (&str, Option<&str>, Option<Model>) {
-    let (kind, level) = model.split_once('/').map_or((model, None), |(kind, level)| (kind, Some(level)));
-    (kind, level, level.map_or(Some(Model::StrictSerializable), Model::from_name))
+    let (workload, level) = model.split_once('/').map_or((model, None), |(workload, level)| (workload, Some(level)));
+    (workload, level, level.map_or(Some(Model::StrictSerializable), Model::from_name))
 }
 
 /// Checks transactions whose keys start at `init`. Returns `None` if `model` is not a transactional model.
@@ -363,54 +368,59 @@ fn check_transactions_with_init(
     init: Option<&str>,
     history: &History,
 ) -> Result<Option<Judgement>, UnknownModel> {
-    let (kind, _, required_level) = parse_txn_model(model);
-    if kind == "rw-register" && required_level.is_some() && require_empty_initial(model, init).is_err() {
+    let (workload, _, required_level) = parse_txn_model(model);
+    if workload == "rw-register" && required_level.is_some() && require_empty_initial(model, init).is_err() {
         let history = with_initial_as_nil(history, &linearizable::parse_initial(model, init)?);
-        return Ok(check_transactions(model, Unwritten::Garbage, &history));
+        return Ok(check_transactions(model, UnwrittenValuePolicy::Garbage, &history));
     }
-    let judgement = check_transactions(model, unwritten_values(model, init), history);
+    let judgement = check_transactions(model, unwritten_value_policy(model, init), history);
     judgement.map(|judgement| require_empty_initial(model, init).map(|()| judgement)).transpose()
 }
 
 /// Decides how to treat values that were read but never written. They may be initial values only for a bare
 /// `rw-register` without `init`, which checks a history as Elle does.
-fn unwritten_values(model: &str, init: Option<&str>) -> Unwritten {
-    if model == "rw-register" && init.is_none_or(str::is_empty) { Unwritten::Initial } else { Unwritten::Garbage }
+fn unwritten_value_policy(model: &str, init: Option<&str>) -> UnwrittenValuePolicy {
+    if model == "rw-register" && init.is_none_or(str::is_empty) {
+        UnwrittenValuePolicy::Initial
+    } else {
+        UnwrittenValuePolicy::Garbage
+    }
 }
 
-fn check_transactions(model: &str, unwritten: Unwritten, history: &History) -> Option<Judgement> {
+fn check_transactions(model: &str, unwritten_policy: UnwrittenValuePolicy, history: &History) -> Option<Judgement> {
     let for_all_levels = |verdict: &dyn Fn(Model) -> Verdict| -> BTreeMap<&'static str, Verdict> {
         Model::ALL.iter().map(|isolation_level| (isolation_level.name(), verdict(*isolation_level))).collect()
     };
-    let (kind, level, required_level) = parse_txn_model(model);
+    let (workload, level, required_level) = parse_txn_model(model);
     let required_level = required_level?;
-    Some(match kind {
+    Some(match workload {
         "list-append" => {
             let analysis = txn::analyze_list_append(history);
-            let verdict_for = |model| if level.is_some() { analysis.proven(model) } else { analysis.verdict(model) };
+            let verdict_for =
+                |model| if level.is_some() { analysis.strict_verdict(model) } else { analysis.verdict(model) };
             Judgement {
                 verdict: verdict_for(required_level),
                 levels: for_all_levels(&verdict_for),
-                proven: for_all_levels(&|model| analysis.proven(model)),
+                proven: for_all_levels(&|model| analysis.strict_verdict(model)),
             }
         }
         "rw-register" => {
-            let items = predicates::to_item_histories(history);
-            let check_levels = |is_level_named: bool| match &items {
-                None => levels_assuming(history, is_level_named, unwritten),
-                Some(Ok(items)) => {
-                    predicates::levels(items, |history| levels_assuming(history, is_level_named, unwritten))
-                }
-                Some(Err(reason)) => predicates::undecided(reason),
+            let item_histories = predicates::to_item_histories(history);
+            let check_levels = |is_level_named: bool| match &item_histories {
+                None => levels_with_unwritten_policy(history, is_level_named, unwritten_policy),
+                Some(Ok(item_histories)) => predicates::decide_levels(item_histories, |history| {
+                    levels_with_unwritten_policy(history, is_level_named, unwritten_policy)
+                }),
+                Some(Err(reason)) => predicates::unknown_verdicts(reason),
             };
             let levels = check_levels(level.is_some());
             let is_already_proven = level.is_some() || levels[&Model::StrictSerializable] == Verdict::VALID;
-            let proven = if is_already_proven { levels.clone() } else { check_levels(true) };
+            let proven_levels = if is_already_proven { levels.clone() } else { check_levels(true) };
             let verdict = levels[&required_level].clone();
             Judgement {
                 verdict,
                 levels: for_all_levels(&|model| levels[&model].clone()),
-                proven: for_all_levels(&|model| proven[&model].clone()),
+                proven: for_all_levels(&|model| proven_levels[&model].clone()),
             }
         }
         "rw-register(session)" => session_judgement(txn::levels_up_to(history, required_level), required_level)?,
@@ -420,9 +430,9 @@ fn check_transactions(model: &str, unwritten: Unwritten, history: &History) -> O
 
 /// Returns the same result as [`judge`] for sessions from the fast reader. Returns `None` if the model does not apply
 /// to them.
-pub fn plain_sessions(model: &str, init: Option<&str>, sessions: &PlainSessions) -> Option<Judgement> {
-    let (kind, level, required_level) = parse_txn_model(model);
-    let required_level = required_level.filter(|_| kind == "rw-register(session)" && level.is_some())?;
+pub fn check_plain_sessions(model: &str, init: Option<&str>, sessions: &CompactSessions) -> Option<Judgement> {
+    let (workload, level, required_level) = parse_txn_model(model);
+    let required_level = required_level.filter(|_| workload == "rw-register(session)" && level.is_some())?;
     require_empty_initial(model, init).ok()?;
     session_judgement(sessions.levels_up_to(required_level), required_level)
 }
@@ -430,12 +440,12 @@ pub fn plain_sessions(model: &str, init: Option<&str>, sessions: &PlainSessions)
 fn session_judgement(mut levels: BTreeMap<Model, Verdict>, required_level: Model) -> Option<Judgement> {
     let levels_by_name: BTreeMap<_, _> =
         levels.iter().map(|(level, verdict)| (level.name(), verdict.clone())).collect();
-    let mut proven = levels_by_name.clone();
+    let mut proven_levels = levels_by_name.clone();
     // In this model, a snapshot respects the order of its process, so it includes everything that happened before.
     if levels.get(&Model::SnapshotIsolation) == Some(&Verdict::VALID) {
-        proven.remove(Model::Causal.name());
+        proven_levels.remove(Model::Causal.name());
     }
-    Some(Judgement { verdict: levels.remove(&required_level)?, levels: levels_by_name, proven })
+    Some(Judgement { verdict: levels.remove(&required_level)?, levels: levels_by_name, proven: proven_levels })
 }
 
 #[cfg(test)]

@@ -6,11 +6,11 @@ use crate::objects::adya_g2::AdyaG2;
 use crate::objects::auction::Auction;
 use crate::objects::fencing::Fencing;
 use crate::objects::final_set::FinalSet;
-use crate::objects::growing::Monotonic;
-use crate::objects::growing_map::MonotonicMap;
 use crate::objects::kafka::Kafka;
 use crate::objects::leader::Leader;
 use crate::objects::mailbox::Mailbox;
+use crate::objects::monotonic::Monotonic;
+use crate::objects::monotonic_map::MonotonicMap;
 use crate::objects::runs_once::RunsOnce;
 use crate::objects::set_full::SetFull;
 use crate::objects::total_queue::TotalQueue;
@@ -21,7 +21,7 @@ use crate::txn::causal_reverse::CausalReverse;
 use crate::txn::long_fork::LongFork;
 use crate::txn::swap::Swaps;
 
-type Entry = (&'static str, &'static [&'static str], fn() -> Box<dyn Checker>);
+type ModelEntry = (&'static str, &'static [&'static str], fn() -> Box<dyn Checker>);
 
 /// The operations of a log. A client that crashes on purpose restarts as a new process.
 const LOG_OPS: &[&str] = &["send", "poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions"];
@@ -29,7 +29,7 @@ const SET_OPS: &[&str] = &["add", "read"];
 const ANY_OPS: &[&str] = &[];
 
 /// All models that start empty.
-pub(crate) const EMPTY_START_MODELS: &[Entry] = &[
+pub(crate) const EMPTY_START_MODELS: &[ModelEntry] = &[
     ("set", SET_OPS, || Box::new(FinalSet)),
     ("set-full", SET_OPS, || Box::new(SetFull::default())),
     ("unique-ids", &["generate"], || Box::new(Unique)),

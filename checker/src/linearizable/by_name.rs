@@ -70,11 +70,12 @@ pub const NAMES: &[&str] = &[
 /// `init` is the initial value in its published form, such as `nil`, `0`, `"A"` or `{:x 0 :y 0}`, optionally followed
 /// by ` per key`. If `init` is `None`, the object starts empty.
 pub fn by_name(name: &str, init: Option<&str>, options: Options) -> Result<Box<dyn Checker>, UnknownModel> {
-    let bad_initial = || UnknownModel::Initial { model: name.to_owned(), init: init.unwrap_or_default().to_owned() };
+    let invalid_initial_error =
+        || UnknownModel::Initial { model: name.to_owned(), init: init.unwrap_or_default().to_owned() };
     let init = init.map_or("", |init| init.trim().trim_end_matches("per key").trim());
     Ok(match name {
         "register" | "cas-register" | "independent-register" | "claim" => {
-            let initial = parse_scalar(init).ok_or_else(bad_initial)?;
+            let initial = parse_scalar(init).ok_or_else(invalid_initial_error)?;
             let mut specification = RegisterSpec::new(initial);
             specification.tuples = name == "independent-register";
             if let Some(nil_reads) = options.nil_reads {
@@ -83,24 +84,24 @@ pub fn by_name(name: &str, init: Option<&str>, options: Options) -> Result<Box<d
             boxed_checker(specification, options)
         }
         "multi-register" => {
-            let initial = parse_scalar_map(init).ok_or_else(bad_initial)?;
+            let initial = parse_scalar_map(init).ok_or_else(invalid_initial_error)?;
             boxed_checker(MultiRegisterSpec { initial }, options)
         }
-        "kv" => match parse_scalar(init).ok_or_else(bad_initial)? {
+        "kv" => match parse_scalar(init).ok_or_else(invalid_initial_error)? {
             Value::Nil => boxed_checker(KvSpec::default(), options),
             Value::Text(initial) => boxed_checker(KvSpec { initial }, options),
-            _ => return Err(bad_initial()),
+            _ => return Err(invalid_initial_error()),
         },
-        "counter-lin" => match parse_scalar(init).ok_or_else(bad_initial)? {
+        "counter-lin" => match parse_scalar(init).ok_or_else(invalid_initial_error)? {
             Value::Nil => boxed_checker(CounterSpec { initial: 0 }, options),
             Value::Int(initial) => boxed_checker(CounterSpec { initial }, options),
-            _ => return Err(bad_initial()),
+            _ => return Err(invalid_initial_error()),
         },
         "set-lin" | "fifo-queue" | "unordered-queue" | "stack" | "mutex" | "owner-mutex" | "fenced-mutex"
         | "reentrant-mutex"
             if !["", "nil", "[]", "#{}", "unlocked"].contains(&init) =>
         {
-            return Err(bad_initial());
+            return Err(invalid_initial_error());
         }
         "set-lin" => boxed_checker(SetSpec, options),
         "fifo-queue" | "unordered-queue" => boxed_checker(QueueSpec { ordered: name == "fifo-queue" }, options),
@@ -149,8 +150,8 @@ fn parse_scalar(text: &str) -> Option<Value> {
     if let Ok(n) = text.parse() {
         return Some(Value::Int(n));
     }
-    let quoted = text.strip_prefix('"').and_then(|text| text.strip_suffix('"'));
-    quoted.or_else(|| text.strip_prefix(':')).map(Value::text)
+    let string_contents = text.strip_prefix('"').and_then(|text| text.strip_suffix('"'));
+    string_contents.or_else(|| text.strip_prefix(':')).map(Value::text)
 }
 
 /// Parses an EDN map of names to scalars, such as `{:x 0 :y 0}`.
@@ -158,8 +159,8 @@ fn parse_scalar_map(text: &str) -> Option<BTreeMap<Value, Value>> {
     if text.is_empty() {
         return Some(BTreeMap::new());
     }
-    let inner = text.strip_prefix('{')?.strip_suffix('}')?;
-    let tokens: Vec<&str> = inner.split([' ', ',']).filter(|token| !token.is_empty()).collect();
+    let map_body = text.strip_prefix('{')?.strip_suffix('}')?;
+    let tokens: Vec<&str> = map_body.split([' ', ',']).filter(|token| !token.is_empty()).collect();
     let (pairs, rest) = tokens.as_chunks::<2>();
     if !rest.is_empty() {
         return None;

@@ -31,14 +31,17 @@ pub(super) const MAX_LISTED_OPS: usize = 200;
 /// The remaining budget for explaining one violation.
 pub(crate) struct EvidenceBudget {
     budget: Budget,
-    effort: u64,
+    remaining_effort: u64,
 }
 
 impl EvidenceBudget {
     /// Creates the evidence budget for one object of a check.
     pub(crate) fn for_object(budget: &Budget) -> EvidenceBudget {
         let effort = (TOTAL_EFFORT / budget.object_count).max(MIN_EFFORT_PER_OBJECT);
-        EvidenceBudget { budget: Budget::start(Limits { time: Duration::MAX, ..budget.limits }), effort }
+        EvidenceBudget {
+            budget: Budget::start(Limits { time: Duration::MAX, ..budget.limits }),
+            remaining_effort: effort,
+        }
     }
 
     /// Searches `calls` using at most 1/`effort_divisor` of the remaining effort. Returns the point where the search
@@ -50,15 +53,16 @@ impl EvidenceBudget {
         effort_divisor: u64,
     ) -> Option<DeadEnd<S::Model>> {
         // Charge for the specification's pass over all calls and their values.
-        self.effort = self.effort.saturating_sub(2 * calls.len() as u64);
+        self.remaining_effort = self.remaining_effort.saturating_sub(2 * calls.len() as u64);
         let is_redundant = specification.needless(calls);
         let initial = specification.initial();
-        let allowance = self.effort / effort_divisor;
-        let mut remaining = allowance;
-        let result = general::search_with_effort_limit(&initial, calls, &is_redundant, &self.budget, &mut remaining);
-        self.effort -= allowance - remaining;
+        let effort_limit = self.remaining_effort / effort_divisor;
+        let mut unused_effort = effort_limit;
+        let result =
+            general::search_with_effort_limit(&initial, calls, &is_redundant, &self.budget, &mut unused_effort);
+        self.remaining_effort -= effort_limit - unused_effort;
         match result {
-            SearchResult::NotLinearizable(stuck) => Some(stuck),
+            SearchResult::NotLinearizable(dead_end) => Some(dead_end),
             SearchResult::Linearizable | SearchResult::Unknown(_) => None,
         }
     }
@@ -70,30 +74,32 @@ pub(crate) fn explain<S: Specification>(
     calls: &Calls<S::Model>,
     evidence_budget: &mut EvidenceBudget,
 ) -> Option<Evidence> {
-    let stuck = evidence_budget.find_violation(specification, calls, 1)?;
-    Some(explain_stuck(specification, calls, stuck, evidence_budget))
+    let dead_end = evidence_budget.find_violation(specification, calls, 1)?;
+    Some(explain_dead_end(specification, calls, dead_end, evidence_budget))
 }
 
 /// Like `explain`, but starts from the point where an earlier search got stuck.
-pub(crate) fn explain_stuck<S: Specification>(
+pub(crate) fn explain_dead_end<S: Specification>(
     specification: &S,
     calls: &Calls<S::Model>,
-    mut stuck: DeadEnd<S::Model>,
+    mut dead_end: DeadEnd<S::Model>,
     evidence_budget: &mut EvidenceBudget,
 ) -> Evidence {
-    let culprit = calls[stuck.culprit].index;
-    let remaining_calls = truncate_at::<S>(calls, calls[stuck.culprit].ret);
-    stuck.culprit =
-        remaining_calls.iter().position(|call| call.index == culprit).expect("the culprit returned before the cutoff");
-    let (remaining_calls, stuck) = minimize(specification, remaining_calls, stuck, evidence_budget);
-    describe_violation(specification, &remaining_calls, &stuck)
+    let culprit_index = calls[dead_end.culprit].index;
+    let remaining_calls = truncate_at::<S>(calls, calls[dead_end.culprit].ret);
+    dead_end.culprit = remaining_calls
+        .iter()
+        .position(|call| call.index == culprit_index)
+        .expect("the culprit returned before the cutoff");
+    let (remaining_calls, dead_end) = minimize(specification, remaining_calls, dead_end, evidence_budget);
+    describe_violation(specification, &remaining_calls, &dead_end)
 }
 
-/// Truncates the history at the return time `end`. Calls that were still open at that time become pending.
-fn truncate_at<S: Specification>(calls: &Calls<S::Model>, end: u64) -> DecodedCalls<S::Model> {
-    let invoked_calls = calls.iter().filter(|call| call.call <= end).cloned();
+/// Truncates the history at the return time `cutoff_time`. Calls that were still open at that time become pending.
+fn truncate_at<S: Specification>(calls: &Calls<S::Model>, cutoff_time: u64) -> DecodedCalls<S::Model> {
+    let invoked_calls = calls.iter().filter(|call| call.call <= cutoff_time).cloned();
     invoked_calls
-        .map(|call| if call.ret > end { Call { ret: PENDING, ret_value: None, ..call } } else { call })
+        .map(|call| if call.ret > cutoff_time { Call { ret: PENDING, ret_value: None, ..call } } else { call })
         .filter(|call| !(call.is_pending() && S::Model::is_read(&call.op, None)))
         .collect()
 }
@@ -103,47 +109,47 @@ fn truncate_at<S: Specification>(calls: &Calls<S::Model>, end: u64) -> DecodedCa
 fn minimize<S: Specification>(
     specification: &S,
     mut calls: DecodedCalls<S::Model>,
-    mut stuck: DeadEnd<S::Model>,
+    mut dead_end: DeadEnd<S::Model>,
     evidence_budget: &mut EvidenceBudget,
 ) -> (DecodedCalls<S::Model>, DeadEnd<S::Model>) {
     let is_redundant = specification.needless(&calls);
-    stuck.culprit -= is_redundant[..stuck.culprit].iter().filter(|is_redundant| **is_redundant).count();
+    dead_end.culprit -= is_redundant[..dead_end.culprit].iter().filter(|is_redundant| **is_redundant).count();
     let mut is_redundant = is_redundant.iter();
     calls.retain(|_| !is_redundant.next().is_some_and(|is_redundant| *is_redundant));
     let mut attempts = 0;
     let mut chunk_size = usize::MAX;
-    while chunk_size > 0 && attempts < MAX_ATTEMPTS && evidence_budget.effort > 0 {
+    while chunk_size > 0 && attempts < MAX_ATTEMPTS && evidence_budget.remaining_effort > 0 {
         let bundles = removal_candidates(specification, &calls);
         chunk_size = chunk_size.min(bundles.len().div_ceil(2));
-        let (mut removed, mut made_progress) = (vec![false; calls.len()], false);
+        let (mut is_removed, mut made_progress) = (vec![false; calls.len()], false);
         for bundle_group in bundles.chunks(chunk_size.max(1)) {
-            if attempts == MAX_ATTEMPTS || evidence_budget.effort == 0 {
+            if attempts == MAX_ATTEMPTS || evidence_budget.remaining_effort == 0 {
                 break;
             }
-            let mut candidate_removed = removed.clone();
-            bundle_group.iter().flatten().for_each(|&i| candidate_removed[i] = true);
-            let remaining_calls = remove_calls::<S>(&calls, &candidate_removed);
+            let mut candidate_is_removed = is_removed.clone();
+            bundle_group.iter().flatten().for_each(|&i| candidate_is_removed[i] = true);
+            let remaining_calls = remove_calls::<S>(&calls, &candidate_is_removed);
             attempts += 1;
-            if candidate_removed == removed || remaining_calls.len() == calls.len() {
+            if candidate_is_removed == is_removed || remaining_calls.len() == calls.len() {
                 continue;
             }
-            if let Some(new_stuck) =
+            if let Some(new_dead_end) =
                 evidence_budget.find_violation(specification, &remaining_calls, ATTEMPT_EFFORT_DIVISOR)
             {
-                (removed, stuck, made_progress) = (candidate_removed, new_stuck, true);
+                (is_removed, dead_end, made_progress) = (candidate_is_removed, new_dead_end, true);
             }
         }
-        calls = remove_calls::<S>(&calls, &removed);
+        calls = remove_calls::<S>(&calls, &is_removed);
         if chunk_size == 1 && !made_progress {
             break;
         }
         chunk_size = if chunk_size == 1 { 1 } else { chunk_size / 2 };
     }
-    (calls, stuck)
+    (calls, dead_end)
 }
 
-fn remove_calls<S: Specification>(calls: &Calls<S::Model>, removed: &[bool]) -> DecodedCalls<S::Model> {
-    calls.iter().zip(removed).filter(|(_, removed)| !**removed).map(|(call, _)| call.clone()).collect()
+fn remove_calls<S: Specification>(calls: &Calls<S::Model>, is_removed: &[bool]) -> DecodedCalls<S::Model> {
+    calls.iter().zip(is_removed).filter(|(_, is_removed)| !**is_removed).map(|(call, _)| call.clone()).collect()
 }
 
 /// Returns the groups of calls that can be removed, oldest first. A bundle comes before the single reads that it
@@ -160,35 +166,35 @@ fn removal_candidates<S: Specification>(specification: &S, calls: &Calls<S::Mode
 fn describe_violation<S: Specification>(
     specification: &S,
     calls: &Calls<S::Model>,
-    stuck: &DeadEnd<S::Model>,
+    dead_end: &DeadEnd<S::Model>,
 ) -> Evidence {
-    let culprit = &calls[stuck.culprit];
-    let describe = |call: &Call<_, _>| specification.say(&call.op, call.ret_value.as_ref());
+    let culprit = &calls[dead_end.culprit];
+    let describe_call = |call: &Call<_, _>| specification.say(&call.op, call.ret_value.as_ref());
     let culprit_is_read = S::Model::is_read(&culprit.op, culprit.ret_value.as_ref());
     if culprit_is_read && calls.len() == 1 {
-        return never_written_evidence(culprit, &describe(culprit), S::Model::is_read(&culprit.op, None));
+        return never_written_evidence(culprit, &describe_call(culprit), S::Model::is_read(&culprit.op, None));
     }
-    let mut legal: Vec<String> = stuck.states.iter().map(|state| state.legal(&culprit.op)).collect();
-    legal.sort();
-    legal.dedup();
+    let mut legal_results: Vec<String> = dead_end.states.iter().map(|state| state.legal(&culprit.op)).collect();
+    legal_results.sort();
+    legal_results.dedup();
     let mut steps: Vec<String> = if calls.len() > MAX_LISTED_OPS {
         vec![format!("{} operations are involved, too many to list", calls.len())]
     } else {
-        calls.iter().map(|call| describe_step(calls, call, &describe(call))).collect()
+        calls.iter().map(|call| describe_step(calls, call, &describe_call(call))).collect()
     };
     steps.push(format!(
         "no order of these operations that respects real time explains #{}: {}",
         culprit.index,
-        describe(culprit)
+        describe_call(culprit)
     ));
     let anomaly = if culprit_is_read { "stale-read" } else { "non-linearizable" };
     Evidence {
         anomaly: anomaly.to_owned(),
-        summary: format!("No order of the operations explains #{} ({})", culprit.index, describe(culprit)),
+        summary: format!("No order of the operations explains #{} ({})", culprit.index, describe_call(culprit)),
         operations: calls.iter().map(|call| call.index).collect(),
         steps,
         culprit: Some(culprit.index),
-        legal,
+        legal: legal_results,
         key: String::new(),
     }
 }

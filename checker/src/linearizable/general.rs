@@ -16,7 +16,7 @@
 use hashbrown::HashMap;
 
 use super::index::to_u32;
-use super::seen::{InsertResult, States, VisitedSet};
+use super::visited::{InsertResult, StateTable, VisitedSet};
 use crate::Cause;
 use crate::hash::BuildWordHasher;
 use crate::limits::Budget;
@@ -43,39 +43,44 @@ pub(crate) struct DeadEnd<M> {
 }
 
 /// Searches for a legal order of `calls`, which must be sorted by invocation time. Pending calls that are marked in
-/// `skippable` are skipped.
-pub(crate) fn search<M: Model>(initial: &M, calls: &Calls<M>, skippable: &[bool], budget: &Budget) -> SearchResult<M> {
-    search_with_effort_limit(initial, calls, skippable, budget, &mut u64::MAX.clone())
+/// `is_skippable` are skipped.
+pub(crate) fn search<M: Model>(
+    initial: &M,
+    calls: &Calls<M>,
+    is_skippable: &[bool],
+    budget: &Budget,
+) -> SearchResult<M> {
+    search_with_effort_limit(initial, calls, is_skippable, budget, &mut u64::MAX.clone())
 }
 
-/// Like [`search`], but limits the work to `effort` units and subtracts the units used from `effort`. Unlike a timeout,
-/// this limit gives the same result on every machine.
+/// Like [`search`], but limits the work to `remaining_effort` units and subtracts the units used from
+/// `remaining_effort`. Unlike a timeout, this limit gives the same result on every machine.
 pub(crate) fn search_with_effort_limit<M: Model>(
     initial: &M,
     calls: &Calls<M>,
-    skippable: &[bool],
+    is_skippable: &[bool],
     budget: &Budget,
-    effort: &mut u64,
+    remaining_effort: &mut u64,
 ) -> SearchResult<M> {
-    let completed: Vec<u32> = positions_where(calls.len(), |i| !calls[i].is_pending());
-    let pending: Vec<u32> = positions_where(calls.len(), |i| calls[i].is_pending() && !skippable[i]);
-    let mut search = Search::new(initial, calls, completed, pending);
-    let result = search.run(budget, *effort);
-    *effort = effort.saturating_sub(search.effort_spent);
+    let completed_calls: Vec<u32> = positions_where(calls.len(), |i| !calls[i].is_pending());
+    let pending_calls: Vec<u32> = positions_where(calls.len(), |i| calls[i].is_pending() && !is_skippable[i]);
+    let mut search = Search::new(initial, calls, completed_calls, pending_calls);
+    let result = search.run(budget, *remaining_effort);
+    *remaining_effort = remaining_effort.saturating_sub(search.effort_spent);
     result
 }
 
-/// Returns the number of bytes that a search over `calls` calls needs before its first step, including the calls
+/// Returns the number of bytes that a search over `call_count` calls needs before its first step, including the calls
 /// themselves.
-pub(crate) fn min_memory_bytes<M: Model>(calls: usize) -> usize {
-    // Each call needs four `u32` entries (`completed` or `pending`, `prev_equal`, `next` and `prev`) and room on a
-    // stack that grows by doubling.
+pub(crate) fn min_memory_bytes<M: Model>(call_count: usize) -> usize {
+    // Each call needs four `u32` entries (`completed` or `pending`, `prev_equal_pending`, `next` and `prev`) and room
+    // on a stack that grows by doubling.
     let overhead_per_call = 4 * size_of::<u32>() + 3 * size_of::<Frame>();
-    calls * (size_of::<Call<M::Op, M::Ret>>() + overhead_per_call)
+    call_count * (size_of::<Call<M::Op, M::Ret>>() + overhead_per_call)
 }
 
-fn positions_where(len: usize, keep: impl Fn(usize) -> bool) -> Vec<u32> {
-    (0..len).filter(|&i| keep(i)).map(to_u32).collect()
+fn positions_where(len: usize, predicate: impl Fn(usize) -> bool) -> Vec<u32> {
+    (0..len).filter(|&i| predicate(i)).map(to_u32).collect()
 }
 
 const NONE: u32 = u32::MAX;
@@ -85,109 +90,116 @@ const LOOKUP_COST: u64 = 20;
 
 /// A linearized call, with the previous values that backtracking must restore.
 struct Frame {
-    /// The call's index in `completed`. Pending calls are numbered after the list's anchor.
+    /// The call's index in `completed`. Pending calls are numbered after the list's sentinel.
     index: u32,
-    state: u32,
-    high_water: u32,
+    state_id: u32,
+    high_water_mark: u32,
     /// Whether the call is a legal read. Backtracking does not need to try alternatives to such a read.
-    forced: bool,
+    is_forced_read: bool,
 }
 
 struct Search<'c, M: Model> {
     calls: &'c Calls<M>,
-    completed: Vec<u32>,
-    pending: Vec<u32>,
+    /// The positions in `calls` of the calls that returned.
+    completed_calls: Vec<u32>,
+    /// The positions in `calls` of the calls that never returned, excluding the skippable calls.
+    pending_calls: Vec<u32>,
     /// For each pending call, the closest earlier pending call with an equal operation, or `NONE`.
-    prev_equal: Vec<u32>,
-    pending_linearized: Vec<u32>,
-    /// A circular doubly linked list of the completed calls that are not yet linearized. The anchor (sentinel) has
-    /// index `completed.len()`.
+    prev_equal_pending: Vec<u32>,
+    /// A bit set of the pending calls that are linearized.
+    linearized_pending_bits: Vec<u32>,
+    /// A circular doubly linked list of the completed calls that are not yet linearized. The sentinel has index
+    /// `completed.len()`.
     next: Vec<u32>,
     prev: Vec<u32>,
-    states: States<M>,
-    seen: VisitedSet,
+    states: StateTable<M>,
+    visited: VisitedSet,
     stack: Vec<Frame>,
-    state: u32,
+    state_id: u32,
     /// One more than the highest index of a linearized completed call.
-    high_water: u32,
+    high_water_mark: u32,
     /// The earliest return time of any call that is not yet linearized. A call invoked after this time cannot be
     /// linearized next.
-    horizon: u64,
-    key: Vec<u32>,
-    furthest_horizon: u64,
+    earliest_return_time: u64,
+    /// A reusable buffer for the encoded current configuration.
+    config_key: Vec<u32>,
+    /// The greatest value of `earliest_return_time` that the search has reached.
+    furthest_return_time: u64,
+    /// The IDs of the states in which the search reached `furthest_return_time`.
     furthest_states: Vec<u32>,
     /// The effort used so far: calls examined, plus words written for configurations and states.
     effort_spent: u64,
+    /// The value of `effort_spent` at which the clock is checked next.
     next_time_check: u64,
 }
 
 impl<'c, M: Model> Search<'c, M> {
-    fn new(initial: &M, calls: &'c Calls<M>, completed: Vec<u32>, pending: Vec<u32>) -> Search<'c, M> {
-        let anchor = to_u32(completed.len());
+    fn new(initial: &M, calls: &'c Calls<M>, completed_calls: Vec<u32>, pending_calls: Vec<u32>) -> Search<'c, M> {
+        let sentinel = to_u32(completed_calls.len());
         let mut last_by_op: HashMap<&M::Op, u32, BuildWordHasher> = HashMap::default();
-        let prev_equal = (0..to_u32(pending.len()))
-            .map(|p| last_by_op.insert(&calls[pending[p as usize] as usize].op, p).unwrap_or(NONE))
+        let prev_equal = (0..to_u32(pending_calls.len()))
+            .map(|p| last_by_op.insert(&calls[pending_calls[p as usize] as usize].op, p).unwrap_or(NONE))
             .collect();
         Search {
             calls,
-            prev_equal,
-            pending_linearized: vec![0; pending.len().div_ceil(32)],
-            next: (1..=anchor).chain([0]).collect(),
-            prev: [anchor].into_iter().chain(0..anchor).collect(),
-            completed,
-            pending,
-            states: States::new(initial.clone()),
-            seen: VisitedSet::with_overhead(min_memory_bytes::<M>(calls.len())),
+            prev_equal_pending: prev_equal,
+            linearized_pending_bits: vec![0; pending_calls.len().div_ceil(32)],
+            next: (1..=sentinel).chain([0]).collect(),
+            prev: [sentinel].into_iter().chain(0..sentinel).collect(),
+            completed_calls,
+            pending_calls,
+            states: StateTable::new(initial.clone()),
+            visited: VisitedSet::with_overhead(min_memory_bytes::<M>(calls.len())),
             stack: Vec::new(),
-            state: 0,
-            high_water: 0,
-            horizon: 0,
-            key: Vec::new(),
-            furthest_horizon: 0,
+            state_id: 0,
+            high_water_mark: 0,
+            earliest_return_time: 0,
+            config_key: Vec::new(),
+            furthest_return_time: 0,
             furthest_states: Vec::new(),
             effort_spent: calls.len() as u64,
             next_time_check: 0,
         }
     }
 
-    fn anchor(&self) -> u32 {
-        to_u32(self.completed.len())
+    fn sentinel(&self) -> u32 {
+        to_u32(self.completed_calls.len())
     }
 
-    fn call(&self, index: u32) -> &'c Call<M::Op, M::Ret> {
+    fn call_at(&self, index: u32) -> &'c Call<M::Op, M::Ret> {
         let index = index as usize;
-        let position = if index < self.completed.len() {
-            self.completed[index]
+        let position = if index < self.completed_calls.len() {
+            self.completed_calls[index]
         } else {
-            self.pending[index - self.completed.len() - 1]
+            self.pending_calls[index - self.completed_calls.len() - 1]
         };
         &self.calls[position as usize]
     }
 
-    fn run(&mut self, budget: &Budget, effort: u64) -> SearchResult<M> {
+    fn run(&mut self, budget: &Budget, effort_limit: u64) -> SearchResult<M> {
         loop {
             self.linearize_reads();
-            if self.next[self.anchor() as usize] == self.anchor() {
+            if self.next[self.sentinel() as usize] == self.sentinel() {
                 return SearchResult::Linearizable;
             }
             self.record_progress();
-            self.write_key();
-            let mut after = match self.seen.insert(&self.key, &self.states, &budget.limits) {
-                Ok(InsertResult::New) => Some(self.anchor()),
+            self.encode_config_key();
+            let mut resume_after = match self.visited.insert(&self.config_key, &self.states, &budget.limits) {
+                Ok(InsertResult::New) => Some(self.sentinel()),
                 Ok(InsertResult::AlreadyVisited) => None,
                 Err(cause) => return SearchResult::Unknown(cause),
             };
             loop {
-                if let Some(cause) = self.exceeded_limit(budget, effort) {
+                if let Some(cause) = self.exceeded_limit(budget, effort_limit) {
                     return SearchResult::Unknown(cause);
                 }
-                if let Some(after) = after
-                    && self.advance(after)
+                if let Some(resume_after) = resume_after
+                    && self.linearize_next_call(resume_after)
                 {
                     break;
                 }
                 match self.backtrack() {
-                    Some(index) => after = Some(index),
+                    Some(index) => resume_after = Some(index),
                     None => return self.failure_result(),
                 }
             }
@@ -195,52 +207,52 @@ impl<'c, M: Model> Search<'c, M> {
     }
 
     /// Returns the cause if the search has run out of time or effort.
-    fn exceeded_limit(&mut self, budget: &Budget, effort: u64) -> Option<Cause> {
+    fn exceeded_limit(&mut self, budget: &Budget, effort_limit: u64) -> Option<Cause> {
         /// The effort between two checks of the clock.
         const TIME_CHECK_INTERVAL: u64 = 10_000;
-        if self.effort_spent > effort {
+        if self.effort_spent > effort_limit {
             return Some(Cause::States(budget.limits.states));
         }
         if self.effort_spent < self.next_time_check {
             return None;
         }
         self.next_time_check = self.effort_spent + TIME_CHECK_INTERVAL;
-        budget.out_of_time()
+        budget.time_limit_cause()
     }
 
-    /// Linearizes every read that is legal in the current state, and updates `horizon`.
+    /// Linearizes every read that is legal in the current state, and updates `earliest_return_time`.
     fn linearize_reads(&mut self) {
-        self.horizon = u64::MAX;
-        let mut index = self.next[self.anchor() as usize];
-        while index != self.anchor() {
-            let call = self.call(index);
-            if call.call > self.horizon {
+        self.earliest_return_time = u64::MAX;
+        let mut index = self.next[self.sentinel() as usize];
+        while index != self.sentinel() {
+            let call = self.call_at(index);
+            if call.call > self.earliest_return_time {
                 break;
             }
             self.effort_spent += 1;
             let next = self.next[index as usize];
             let ret = call.ret_value.as_ref();
-            if M::is_read(&call.op, ret) && self.states.get(self.state).step(&call.op, ret).is_some() {
-                self.linearize(index, self.state, true);
+            if M::is_read(&call.op, ret) && self.states.get(self.state_id).step(&call.op, ret).is_some() {
+                self.linearize(index, self.state_id, true);
             } else {
-                self.horizon = self.horizon.min(call.ret);
+                self.earliest_return_time = self.earliest_return_time.min(call.ret);
             }
             index = next;
         }
     }
 
-    /// Linearizes the first legal call whose index follows `after`. Pass the anchor to start from the beginning.
-    /// Returns `false` if there is no such call.
-    fn advance(&mut self, after: u32) -> bool {
-        let anchor = self.anchor();
-        if after <= anchor {
-            let mut index = self.next[after as usize];
-            while index != anchor && self.call(index).call <= self.horizon {
-                let call = self.call(index);
+    /// Linearizes the first legal call whose index follows `resume_after`. Pass the sentinel to start from the
+    /// beginning. Returns `false` if there is no such call.
+    fn linearize_next_call(&mut self, resume_after: u32) -> bool {
+        let sentinel = self.sentinel();
+        if resume_after <= sentinel {
+            let mut index = self.next[resume_after as usize];
+            while index != sentinel && self.call_at(index).call <= self.earliest_return_time {
+                let call = self.call_at(index);
                 let ret = call.ret_value.as_ref();
                 self.effort_spent += 1;
                 if !M::is_read(&call.op, ret)
-                    && let Some(state) = self.states.get(self.state).step(&call.op, ret)
+                    && let Some(state) = self.states.get(self.state_id).step(&call.op, ret)
                 {
                     let state = self.intern_state(state);
                     self.linearize(index, state, false);
@@ -249,21 +261,23 @@ impl<'c, M: Model> Search<'c, M> {
                 index = self.next[index as usize];
             }
         }
-        let first_pending = after.saturating_sub(anchor);
-        for p in first_pending..to_u32(self.pending.len()) {
-            let call = self.call(anchor + 1 + p);
-            if call.call > self.horizon {
+        let first_pending = resume_after.saturating_sub(sentinel);
+        for pending_index in first_pending..to_u32(self.pending_calls.len()) {
+            let call = self.call_at(sentinel + 1 + pending_index);
+            if call.call > self.earliest_return_time {
                 break;
             }
             self.effort_spent += 1;
-            let prev_equal = self.prev_equal[p as usize];
-            if self.is_pending_linearized(p) || (prev_equal != NONE && !self.is_pending_linearized(prev_equal)) {
+            let prev_equal = self.prev_equal_pending[pending_index as usize];
+            if self.is_pending_linearized(pending_index)
+                || (prev_equal != NONE && !self.is_pending_linearized(prev_equal))
+            {
                 continue;
             }
-            let Some(state) = self.states.get(self.state).step(&call.op, None) else { continue };
+            let Some(state) = self.states.get(self.state_id).step(&call.op, None) else { continue };
             let state = self.intern_state(state);
-            if state != self.state {
-                self.linearize(anchor + 1 + p, state, false);
+            if state != self.state_id {
+                self.linearize(sentinel + 1 + pending_index, state, false);
                 return true;
             }
         }
@@ -276,87 +290,92 @@ impl<'c, M: Model> Search<'c, M> {
         self.states.intern(state, bytes)
     }
 
-    fn is_pending_linearized(&self, pending: u32) -> bool {
-        self.pending_linearized[pending as usize / 32] >> (pending % 32) & 1 == 1
+    fn is_pending_linearized(&self, pending_index: u32) -> bool {
+        self.linearized_pending_bits[pending_index as usize / 32] >> (pending_index % 32) & 1 == 1
     }
 
-    fn linearize(&mut self, index: u32, state: u32, forced: bool) {
-        self.stack.push(Frame { index, state: self.state, high_water: self.high_water, forced });
-        self.state = state;
-        if index > self.anchor() {
+    fn linearize(&mut self, index: u32, state: u32, is_forced_read: bool) {
+        self.stack.push(Frame {
+            index,
+            state_id: self.state_id,
+            high_water_mark: self.high_water_mark,
+            is_forced_read,
+        });
+        self.state_id = state;
+        if index > self.sentinel() {
             self.toggle_pending(index);
             return;
         }
-        self.high_water = self.high_water.max(index + 1);
+        self.high_water_mark = self.high_water_mark.max(index + 1);
         let (prev, next) = (self.prev[index as usize], self.next[index as usize]);
         self.next[prev as usize] = next;
         self.prev[next as usize] = prev;
     }
 
     fn toggle_pending(&mut self, index: u32) {
-        let pending = index - self.anchor() - 1;
-        self.pending_linearized[pending as usize / 32] ^= 1 << (pending % 32);
+        let pending_index = index - self.sentinel() - 1;
+        self.linearized_pending_bits[pending_index as usize / 32] ^= 1 << (pending_index % 32);
     }
 
     /// Undoes the last call that had alternatives, and the reads linearized after it. Returns the index of that call,
     /// or `None` if the search is exhausted.
     fn backtrack(&mut self) -> Option<u32> {
         loop {
-            let Frame { index, state, high_water, forced } = self.stack.pop()?;
-            (self.state, self.high_water) = (state, high_water);
-            if index > self.anchor() {
+            let Frame { index, state_id: state, high_water_mark, is_forced_read } = self.stack.pop()?;
+            (self.state_id, self.high_water_mark) = (state, high_water_mark);
+            if index > self.sentinel() {
                 self.toggle_pending(index);
             } else {
                 let (prev, next) = (self.prev[index as usize], self.next[index as usize]);
                 self.next[prev as usize] = index;
                 self.prev[next as usize] = index;
             }
-            if !forced {
-                self.set_horizon();
+            if !is_forced_read {
+                self.update_earliest_return_time();
                 return Some(index);
             }
         }
     }
 
-    fn set_horizon(&mut self) {
-        self.horizon = u64::MAX;
-        let mut index = self.next[self.anchor() as usize];
-        while index != self.anchor() && self.call(index).call <= self.horizon {
+    fn update_earliest_return_time(&mut self) {
+        self.earliest_return_time = u64::MAX;
+        let mut index = self.next[self.sentinel() as usize];
+        while index != self.sentinel() && self.call_at(index).call <= self.earliest_return_time {
             self.effort_spent += 1;
-            self.horizon = self.horizon.min(self.call(index).ret);
+            self.earliest_return_time = self.earliest_return_time.min(self.call_at(index).ret);
             index = self.next[index as usize];
         }
     }
 
-    fn write_key(&mut self) {
-        self.key.clear();
-        self.key.extend([self.state, self.high_water]);
-        let mut index = self.next[self.anchor() as usize];
-        while index < self.high_water {
-            self.key.push(self.high_water - index);
+    fn encode_config_key(&mut self) {
+        self.config_key.clear();
+        self.config_key.extend([self.state_id, self.high_water_mark]);
+        let mut index = self.next[self.sentinel() as usize];
+        while index < self.high_water_mark {
+            self.config_key.push(self.high_water_mark - index);
             index = self.next[index as usize];
         }
         // Distances are never zero, so a zero separates them from the bit set that follows.
-        self.key.push(0);
-        self.key.extend_from_slice(&self.pending_linearized);
-        self.effort_spent += LOOKUP_COST + self.key.len() as u64;
+        self.config_key.push(0);
+        self.config_key.extend_from_slice(&self.linearized_pending_bits);
+        self.effort_spent += LOOKUP_COST + self.config_key.len() as u64;
     }
 
     fn record_progress(&mut self) {
-        if self.horizon > self.furthest_horizon {
-            self.furthest_horizon = self.horizon;
+        if self.earliest_return_time > self.furthest_return_time {
+            self.furthest_return_time = self.earliest_return_time;
             self.furthest_states.clear();
         }
-        if self.horizon == self.furthest_horizon
+        if self.earliest_return_time == self.furthest_return_time
             && self.furthest_states.len() < MAX_REPORTED_STATES
-            && !self.furthest_states.contains(&self.state)
+            && !self.furthest_states.contains(&self.state_id)
         {
-            self.furthest_states.push(self.state);
+            self.furthest_states.push(self.state_id);
         }
     }
 
     fn failure_result(&self) -> SearchResult<M> {
-        let culprit = self.completed.iter().find(|&&i| self.calls[i as usize].ret == self.furthest_horizon);
+        let culprit = self.completed_calls.iter().find(|&&i| self.calls[i as usize].ret == self.furthest_return_time);
         let culprit = *culprit.expect("the horizon is the return of a completed call") as usize;
         SearchResult::NotLinearizable(DeadEnd {
             culprit,

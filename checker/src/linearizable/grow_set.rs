@@ -22,7 +22,7 @@ use crate::models::set::SetOp;
 type SetCall = Call<SetOp, Option<Arc<BTreeSet<Value>>>>;
 
 /// The position of a read, and the elements that it returned.
-type Read<'c> = (usize, &'c BTreeSet<Value>);
+type SetRead<'c> = (usize, &'c BTreeSet<Value>);
 
 /// Sorted `(slot, call position)` pairs.
 type Slots = Vec<(usize, usize)>;
@@ -30,7 +30,7 @@ type Slots = Vec<(usize, usize)>;
 /// Decides whether `calls` are linearizable. Returns `None` if an element is added more than once.
 pub(crate) fn decide(calls: &[SetCall]) -> Option<Decision> {
     let mut adds: HashMap<&Value, usize, BuildWordHasher> = HashMap::default();
-    let mut reads: Vec<Read<'_>> = Vec::new();
+    let mut reads: Vec<SetRead<'_>> = Vec::new();
     for (position, call) in calls.iter().enumerate() {
         match (&call.op, &call.ret_value) {
             (SetOp::Add(element), _) if adds.insert(element, position).is_some() => return None,
@@ -40,7 +40,7 @@ pub(crate) fn decide(calls: &[SetCall]) -> Option<Decision> {
         }
     }
     crate::sort::by_key(&mut reads, |(position, elements)| (elements.len(), *position));
-    let with_adds = |positions: Vec<usize>| {
+    let include_observed_adds = |positions: Vec<usize>| {
         let observed_elements = positions
             .iter()
             .filter_map(|&position| calls[position].ret_value.as_ref()?.as_ref())
@@ -50,7 +50,7 @@ pub(crate) fn decide(calls: &[SetCall]) -> Option<Decision> {
     };
     let slots = match assign_slots(calls, &adds, &reads) {
         Ok(slots) => slots,
-        Err((anomaly, calls)) => return Some(Decision::violation(anomaly, with_adds(calls))),
+        Err((anomaly, calls)) => return Some(Decision::violation(anomaly, include_observed_adds(calls))),
     };
     Some(match find_order_violation(calls, &slots) {
         None => Decision::Linearizable,
@@ -63,7 +63,7 @@ pub(crate) fn decide(calls: &[SetCall]) -> Option<Decision> {
             let ordering_read = if calls[second].op == SetOp::Read { None } else { first_observing_read(first) };
             Decision::violation(
                 "stale-read",
-                with_adds([Some(first), Some(second), ordering_read].into_iter().flatten().collect()),
+                include_observed_adds([Some(first), Some(second), ordering_read].into_iter().flatten().collect()),
             )
         }
     })
@@ -73,12 +73,12 @@ pub(crate) fn decide(calls: &[SetCall]) -> Option<Decision> {
 fn assign_slots<'c>(
     calls: &[SetCall],
     adds: &HashMap<&'c Value, usize, BuildWordHasher>,
-    reads: &[Read<'c>],
+    reads: &[SetRead<'c>],
 ) -> Result<Slots, (&'static str, Vec<usize>)> {
     let mut slots = Vec::with_capacity(calls.len());
-    let mut seen = vec![false; calls.len()];
-    let empty = BTreeSet::new();
-    let (mut slot, mut previous_read) = (0, (None, &empty));
+    let mut is_add_observed = vec![false; calls.len()];
+    let empty_set = BTreeSet::new();
+    let (mut slot, mut previous_read) = (0, (None, &empty_set));
     for &(position, elements) in reads {
         if elements.len() > previous_read.1.len() || previous_read.0.is_none() {
             slot += 2;
@@ -87,7 +87,7 @@ fn assign_slots<'c>(
             }
             for element in elements.difference(previous_read.1) {
                 let Some(&add) = adds.get(element) else { return Err(("never-added", vec![position])) };
-                seen[add] = true;
+                is_add_observed[add] = true;
                 slots.push((slot - 1, add));
             }
             previous_read = (Some(position), elements);
@@ -96,7 +96,7 @@ fn assign_slots<'c>(
         }
         slots.push((slot, position));
     }
-    let unobserved_adds = adds.values().copied().filter(|&add| !seen[add] && !calls[add].is_pending());
+    let unobserved_adds = adds.values().copied().filter(|&add| !is_add_observed[add] && !calls[add].is_pending());
     slots.extend(unobserved_adds.map(|add| (slot + 1, add)));
     slots.sort_unstable();
     Ok(slots)
@@ -104,20 +104,22 @@ fn assign_slots<'c>(
 
 /// Finds calls `(a, b)` where `a` is in an earlier slot than `b`, but was invoked after `b` returned.
 fn find_order_violation(calls: &[SetCall], slots: &[(usize, usize)]) -> Option<(usize, usize)> {
-    let mut first: Option<usize> = None;
+    let mut last_invoked: Option<usize> = None;
     for slot in slots.chunk_by(|a, b| a.0 == b.0) {
-        let second = slot
+        let first_returned = slot
             .iter()
             .map(|(_, position)| *position)
             .min_by_key(|&position| (calls[position].ret, position))
             .expect("no chunk is empty");
-        if let Some(first) = first.filter(|&first| calls[second].ret < calls[first].call) {
-            return Some((first, second));
+        if let Some(last_invoked) =
+            last_invoked.filter(|&last_invoked| calls[first_returned].ret < calls[last_invoked].call)
+        {
+            return Some((last_invoked, first_returned));
         }
-        first = slot
+        last_invoked = slot
             .iter()
             .map(|(_, position)| *position)
-            .chain(first)
+            .chain(last_invoked)
             .max_by_key(|&position| (calls[position].call, position));
     }
     None

@@ -4,21 +4,19 @@
 //! This module chooses between three kinds of engine:
 //!
 //! * Near-linear engines apply when every value is used once: `near_linear` for registers (the zones of Gibbons &
-//!   Korach 1997), `unique_queue`, `unique_stack` and `grow_set`. `even_counter` applies when all increments are equal.
+//!   Korach 1997), `unique_queue`, `unique_stack` and `grow_set`. `uniform_counter` applies when all increments are
+//! equal.
 //! * `general` is a bounded search (Wing, Gong & Lowe) that works for every [`Model`](crate::models::Model).
 //! * `porcupine` uses porcupine-rs as a cross-check. It requires the `porcupine` feature.
 
 mod by_name;
 mod call;
-mod even_counter;
 mod evidence;
 mod general;
 mod grow_set;
-mod heights;
 mod index;
 mod lifecycles;
 mod near_linear;
-mod number;
 mod objects;
 mod pair;
 mod pool;
@@ -31,10 +29,13 @@ mod random_stacks_tests;
 #[cfg(test)]
 mod random_tests;
 mod register_steps;
-mod seen;
+mod segment_tree;
 mod split;
+mod uniform_counter;
 mod unique_queue;
 mod unique_stack;
+mod value_ids;
+mod visited;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -55,7 +56,7 @@ pub use crate::models::{Call, Decision, PENDING};
 
 use general::SearchResult;
 use near_linear::{ZoneResult, ZoneViolation};
-use split::{ObjectHistory, Split};
+use split::{ObjectHistory, SplitHistory};
 
 #[doc(hidden)]
 pub use crate::compat::linearizable_aliases::*;
@@ -90,12 +91,12 @@ pub struct Linearizable<S> {
 /// fixed so that the verdict on a hard object does not depend on the machine's core count.
 const MAX_CONCURRENT_OBJECTS: usize = 16;
 
-const DISAGREEMENT: &str = "the engines disagree";
+const DISAGREEMENT_PREFIX: &str = "the engines disagree";
 
 /// Returns whether `verdict` reports that the two engines of [`Engine::Both`] disagreed. A disagreement is a bug in an
 /// engine, not in the system under test.
 pub fn is_disagreement(verdict: &Verdict) -> bool {
-    matches!(verdict, Verdict::Unknown(Cause::Undecided(reason)) if reason.starts_with(DISAGREEMENT))
+    matches!(verdict, Verdict::Unknown(Cause::Undecided(reason)) if reason.starts_with(DISAGREEMENT_PREFIX))
 }
 
 impl<S: Specification<Model: 'static>> Linearizable<S> {
@@ -118,56 +119,63 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         self
     }
 
-    fn check_part<E: Events>(&self, part: &ObjectHistory<'_, E>, budget: &Budget) -> Result<ObjectResult, Undecodable> {
+    fn check_with_configured_engine<E: Events>(
+        &self,
+        object_history: &ObjectHistory<'_, E>,
+        budget: &Budget,
+    ) -> Result<ObjectResult, Undecodable> {
         let mut result = match self.engine {
-            Engine::Own => self.check_with_best_engine(part, budget)?,
-            Engine::General => self.check_decoded_calls(part, budget)?,
+            Engine::Own => self.check_with_best_engine(object_history, budget)?,
+            Engine::General => self.check_decoded_calls(object_history, budget)?,
             #[cfg(feature = "porcupine")]
-            Engine::Porcupine => self.check_with_porcupine(part, budget)?,
+            Engine::Porcupine => self.check_with_porcupine(object_history, budget)?,
             #[cfg(feature = "porcupine")]
             Engine::Both => porcupine::combine_results(
-                &self.check_with_best_engine(part, budget)?,
-                &self.check_with_porcupine(part, budget)?,
+                &self.check_with_best_engine(object_history, budget)?,
+                &self.check_with_porcupine(object_history, budget)?,
             ),
             #[cfg(not(feature = "porcupine"))]
             Engine::Porcupine | Engine::Both => {
                 let why = "this build does not include porcupine-rs; enable the `porcupine` feature, or choose \
                      another engine";
-                ObjectResult { verdict: Verdict::Unknown(Cause::Undecided(why.to_owned())), tested: true }
+                ObjectResult { verdict: Verdict::Unknown(Cause::Undecided(why.to_owned())), is_nonvacuous: true }
             }
         };
         if let Verdict::Invalid(evidence_list) = &mut result.verdict {
             for evidence in evidence_list {
-                evidence.key = part.key.as_key();
-                self.summarize(part, evidence);
+                evidence.key = object_history.key.to_key_string();
+                self.summarize(object_history, evidence);
             }
         }
         Ok(result)
     }
 
     /// Replaces the summary of a small counterexample with the description of its anomaly.
-    fn summarize<E: Events>(&self, part: &ObjectHistory<'_, E>, evidence: &mut Evidence) {
+    fn summarize<E: Events>(&self, object_history: &ObjectHistory<'_, E>, evidence: &mut Evidence) {
         if evidence.operations.len() > evidence::MAX_LISTED_OPS {
             return;
         }
-        let pairs: Vec<_> = evidence.operations.iter().filter_map(|index| part.find_pair(*index)).collect();
-        let mut places: Vec<OperationScratch> = pairs.iter().map(|_| OperationScratch::default()).collect();
-        let operations: Vec<_> =
-            pairs.iter().zip(&mut places).map(|(pair, place)| part.operation(*pair, place)).collect();
-        if let Some(finding) = self.finding(&operations, evidence) {
+        let pairs: Vec<_> = evidence.operations.iter().filter_map(|index| object_history.find_pair(*index)).collect();
+        let mut scratch_buffers: Vec<OperationScratch> = pairs.iter().map(|_| OperationScratch::default()).collect();
+        let operations: Vec<_> = pairs
+            .iter()
+            .zip(&mut scratch_buffers)
+            .map(|(pair, scratch)| object_history.operation(*pair, scratch))
+            .collect();
+        if let Some(finding) = self.to_finding(&operations, evidence) {
             evidence.summary = finding.summary();
         }
     }
 
     /// Returns the typed form of `evidence`. `operations` includes all operations that the evidence lists.
-    pub(crate) fn finding(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Finding> {
-        let describe = |operation: &Operation<'_>| {
+    pub(crate) fn to_finding(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Finding> {
+        let describe_op = |operation: &Operation<'_>| {
             let (op, ret) = self.specification.decode(operation).ok()??;
             Some(self.specification.say(&op, ret.as_ref()))
         };
         self.specification.classify(operations, evidence).or_else(|| {
             Some(Finding::from_rendered_evidence(
-                Box::new(NoValidOrder::from_evidence(operations, evidence, &describe)?),
+                Box::new(NoValidOrder::from_evidence(operations, evidence, &describe_op)?),
                 evidence.clone(),
             ))
         })
@@ -175,28 +183,29 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
 
     fn check_with_best_engine<E: Events>(
         &self,
-        part: &ObjectHistory<'_, E>,
+        object_history: &ObjectHistory<'_, E>,
         budget: &Budget,
     ) -> Result<ObjectResult, Undecodable> {
-        if let Some(cause) =
-            budget.out_of_memory(near_linear::memory_bytes(part.pairs.len())).or_else(|| budget.out_of_time())
+        if let Some(cause) = budget
+            .memory_limit_cause(near_linear::memory_bytes(object_history.pairs.len()))
+            .or_else(|| budget.time_limit_cause())
         {
-            return Ok(ObjectResult { verdict: Verdict::Unknown(cause), tested: true });
+            return Ok(ObjectResult { verdict: Verdict::Unknown(cause), is_nonvacuous: true });
         }
-        let Some(numbered) = register_steps::register_steps(&self.specification, part)? else {
-            return self.check_decoded_calls(part, budget);
+        let Some(object_steps) = register_steps::register_steps(&self.specification, object_history)? else {
+            return self.check_decoded_calls(object_history, budget);
         };
-        let tested = numbered.tested;
-        match near_linear::decide(&numbered.steps, numbered.value_count) {
-            ZoneResult::NotUnique => self.check_decoded_calls(part, budget),
-            ZoneResult::Linearizable => Ok(ObjectResult { verdict: Verdict::VALID, tested }),
+        let is_nonvacuous = object_steps.is_nonvacuous;
+        match near_linear::decide(&object_steps.steps, object_steps.value_count) {
+            ZoneResult::NotUnique => self.check_decoded_calls(object_history, budget),
+            ZoneResult::Linearizable => Ok(ObjectResult { verdict: Verdict::VALID, is_nonvacuous }),
             ZoneResult::NotLinearizable(violation, steps) => {
-                let steps = near_linear::with_writers(&numbered.steps, numbered.value_count, &steps);
-                let invoked_at = |&at: &u32| numbered.steps[at as usize].call as usize - 1;
+                let steps = near_linear::with_writers(&object_steps.steps, object_steps.value_count, &steps);
+                let invoked_at = |&step_index: &u32| object_steps.steps[step_index as usize].invoked_at as usize - 1;
                 let positions: Vec<usize> = steps.iter().map(invoked_at).collect();
-                drop(numbered);
-                let evidence = self.zone_evidence(part, violation, &positions, budget)?;
-                Ok(ObjectResult { verdict: Verdict::Invalid(vec![evidence]), tested })
+                drop(object_steps);
+                let evidence = self.zone_evidence(object_history, violation, &positions, budget)?;
+                Ok(ObjectResult { verdict: Verdict::Invalid(vec![evidence]), is_nonvacuous })
             }
         }
     }
@@ -205,35 +214,37 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
     /// of the object's calls if those calls are not contradictory on their own.
     fn zone_evidence<E: Events>(
         &self,
-        part: &ObjectHistory<'_, E>,
+        object_history: &ObjectHistory<'_, E>,
         violation: ZoneViolation,
         positions: &[usize],
         budget: &Budget,
     ) -> Result<Evidence, Undecodable> {
-        let suspects = call::decode_calls_where(&self.specification, part, |at| positions.binary_search(&at).is_ok())?;
-        self.evidence_from_suspects(&suspects, violation.name(), budget, || {
-            call::decode_calls(&self.specification, part)
+        let suspect_calls = call::decode_calls_where(&self.specification, object_history, |position| {
+            positions.binary_search(&position).is_ok()
+        })?;
+        self.evidence_from_suspects(&suspect_calls, violation.name(), budget, || {
+            call::decode_calls(&self.specification, object_history)
         })
     }
 
-    /// Builds evidence from the calls in `suspects`. Falls back to the calls that `all_calls` returns if `suspects`
-    /// yields no explanation.
+    /// Builds evidence from the calls in `suspect_calls`. Falls back to the calls that `all_calls` returns if
+    /// `suspect_calls` yields no explanation.
     fn evidence_from_suspects(
         &self,
-        suspects: &Calls<S::Model>,
+        suspect_calls: &Calls<S::Model>,
         anomaly: &str,
         budget: &Budget,
         all_calls: impl FnOnce() -> Result<call::DecodedCalls<S::Model>, Undecodable>,
     ) -> Result<Evidence, Undecodable> {
         let mut evidence_budget = evidence::EvidenceBudget::for_object(budget);
-        let mut explanation = evidence::explain(&self.specification, suspects, &mut evidence_budget);
+        let mut explanation = evidence::explain(&self.specification, suspect_calls, &mut evidence_budget);
         if explanation.is_none() {
             explanation = evidence::explain(&self.specification, &all_calls()?, &mut evidence_budget);
         }
         let mut explanation = explanation.unwrap_or_else(|| Evidence {
             summary: "These operations have no valid order".to_owned(),
-            operations: suspects.iter().map(|call| call.index).collect(),
-            culprit: suspects.last().map(|call| call.index),
+            operations: suspect_calls.iter().map(|call| call.index).collect(),
+            culprit: suspect_calls.last().map(|call| call.index),
             ..Evidence::default()
         });
         anomaly.clone_into(&mut explanation.anomaly);
@@ -242,33 +253,35 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
 
     fn check_decoded_calls<E: Events>(
         &self,
-        part: &ObjectHistory<'_, E>,
+        object_history: &ObjectHistory<'_, E>,
         budget: &Budget,
     ) -> Result<ObjectResult, Undecodable> {
-        if let Some(cause) = budget.out_of_memory(general::min_memory_bytes::<S::Model>(part.pairs.len())) {
-            return Ok(ObjectResult { verdict: Verdict::Unknown(cause), tested: true });
+        if let Some(cause) =
+            budget.memory_limit_cause(general::min_memory_bytes::<S::Model>(object_history.pairs.len()))
+        {
+            return Ok(ObjectResult { verdict: Verdict::Unknown(cause), is_nonvacuous: true });
         }
-        let calls = call::decode_calls(&self.specification, part)?;
-        let tested = self.is_nonvacuous(&calls);
+        let calls = call::decode_calls(&self.specification, object_history)?;
+        let is_nonvacuous = self.is_nonvacuous(&calls);
         // `Engine::General` serves as a cross-check, so it must not use the near-linear engines.
         let decision =
             if self.engine == Engine::General { None } else { decide_without_search(&self.specification, &calls) };
         match decision {
-            Some(Decision::Linearizable) => return Ok(ObjectResult { verdict: Verdict::VALID, tested }),
-            Some(Decision::Not { why, calls: suspects }) => {
-                let suspects: Vec<_> = suspects.iter().map(|&position| calls[position].clone()).collect();
-                let evidence = self.evidence_from_suspects(&suspects, why, budget, || Ok(calls))?;
-                return Ok(ObjectResult { verdict: Verdict::Invalid(vec![evidence]), tested });
+            Some(Decision::Linearizable) => return Ok(ObjectResult { verdict: Verdict::VALID, is_nonvacuous }),
+            Some(Decision::Not { why: anomaly, calls: suspect_positions }) => {
+                let suspect_calls: Vec<_> = suspect_positions.iter().map(|&position| calls[position].clone()).collect();
+                let evidence = self.evidence_from_suspects(&suspect_calls, anomaly, budget, || Ok(calls))?;
+                return Ok(ObjectResult { verdict: Verdict::Invalid(vec![evidence]), is_nonvacuous });
             }
             None => {}
         }
-        let skippable = self.specification.needless(&calls);
-        let verdict = match general::search(&self.specification.initial(), &calls, &skippable, budget) {
+        let is_skippable = self.specification.needless(&calls);
+        let verdict = match general::search(&self.specification.initial(), &calls, &is_skippable, budget) {
             SearchResult::Linearizable => Verdict::VALID,
             SearchResult::Unknown(cause) => Verdict::Unknown(cause),
             SearchResult::NotLinearizable(dead_end) => {
                 let mut evidence_budget = evidence::EvidenceBudget::for_object(budget);
-                Verdict::Invalid(vec![evidence::explain_stuck(
+                Verdict::Invalid(vec![evidence::explain_dead_end(
                     &self.specification,
                     &calls,
                     dead_end,
@@ -276,22 +289,23 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
                 )])
             }
         };
-        Ok(ObjectResult { verdict, tested })
+        Ok(ObjectResult { verdict, is_nonvacuous })
     }
 
-    /// Checks one object and returns its verdict, or `None` if it is valid. Sets `tested` if the check was not vacuous.
+    /// Checks one object and returns its verdict, or `None` if it is valid. Sets `is_nonvacuous` if the check was not
+    /// vacuous.
     fn check_object<E: Events>(
         &self,
-        part: &ObjectHistory<'_, E>,
+        object_history: &ObjectHistory<'_, E>,
         budget: &Budget,
-        tested: &AtomicBool,
+        is_nonvacuous: &AtomicBool,
     ) -> Option<Verdict> {
-        let result = match self.check_part(part, budget) {
+        let result = match self.check_with_configured_engine(object_history, budget) {
             Ok(result) => result,
             Err(error) => return Some(Verdict::Unknown(Cause::Undecided(error.to_string()))),
         };
-        if result.tested && !tested.load(Ordering::Relaxed) {
-            tested.store(true, Ordering::Relaxed);
+        if result.is_nonvacuous && !is_nonvacuous.load(Ordering::Relaxed) {
+            is_nonvacuous.store(true, Ordering::Relaxed);
         }
         (result.verdict != Verdict::VALID).then_some(result.verdict)
     }
@@ -304,7 +318,7 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
 /// Returns the decision of a near-linear engine, or `None` if no such engine applies to this object and these calls.
 fn decide_without_search<S: Specification>(specification: &S, calls: &Calls<S::Model>) -> Option<Decision> {
     match specification.known_object(calls) {
-        Some(KnownObject::Counter { initial, calls }) => even_counter::decide(initial, calls),
+        Some(KnownObject::Counter { initial, calls }) => uniform_counter::decide(initial, calls),
         Some(KnownObject::GrowSet(calls)) => grow_set::decide(calls),
         Some(KnownObject::Queue { ordered, calls }) => unique_queue::decide(calls, ordered),
         Some(KnownObject::Stack(calls)) => unique_stack::decide(calls),
@@ -316,7 +330,7 @@ fn decide_without_search<S: Specification>(specification: &S, calls: &Calls<S::M
 struct ObjectResult {
     verdict: Verdict,
     /// Whether any operation on the object could have revealed a violation.
-    tested: bool,
+    is_nonvacuous: bool,
 }
 
 impl<S: Specification<Model: 'static>> Checker for Linearizable<S> {
@@ -332,7 +346,7 @@ impl<S: Specification<Model: 'static>> Checker for Linearizable<S> {
         let verdict = self.check_events(history);
         if let Verdict::Invalid(all_evidence) = &verdict {
             let operations = history.operations().unwrap_or_default();
-            findings.extend(all_evidence.iter().filter_map(|evidence| self.finding(&operations, evidence)));
+            findings.extend(all_evidence.iter().filter_map(|evidence| self.to_finding(&operations, evidence)));
         }
         verdict
     }
@@ -345,12 +359,12 @@ impl<S: Specification<Model: 'static>> Checker for Linearizable<S> {
 impl<S: Specification<Model: 'static>> Linearizable<S> {
     fn check_events(&self, events: &impl Events) -> Verdict {
         let budget = Budget::start(self.limits);
-        let split = match Split::new(events, &self.specification, &budget) {
+        let split = match SplitHistory::new(events, &self.specification, &budget) {
             Ok(split) => split,
             Err(verdict) => return verdict,
         };
-        check_objects(split.len(), &budget, &|index, budget, tested| {
-            self.check_object(&split.part(index), budget, tested)
+        check_objects(split.len(), &budget, &|index, budget, is_nonvacuous| {
+            self.check_object(&split.object_history(index), budget, is_nonvacuous)
         })
     }
 }
@@ -361,13 +375,13 @@ type CheckObjectFn<'a> = dyn Fn(usize, &Budget, &AtomicBool) -> Option<Verdict> 
 
 /// Checks `object_count` objects in parallel and combines their verdicts. This function is not generic over the model,
 /// so the threading code is compiled only once.
-fn check_objects(object_count: usize, budget: &Budget, check_one: &CheckObjectFn<'_>) -> Verdict {
+fn check_objects(object_count: usize, budget: &Budget, check_object: &CheckObjectFn<'_>) -> Verdict {
     let concurrency = object_count.min(MAX_CONCURRENT_OBJECTS);
-    let budget_share = budget.share(concurrency, object_count);
-    let tested = AtomicBool::new(false);
+    let budget_share = budget.split_among(concurrency, object_count);
+    let is_nonvacuous = AtomicBool::new(false);
     // Only verdicts other than valid are collected, because nearly all objects in a large history are valid.
-    let non_valid_verdicts = pool::collect(object_count, pool::worker_count(concurrency), |index| {
-        Some((index, check_one(index, &budget_share, &tested)?))
+    let non_valid_verdicts = pool::parallel_filter_map(object_count, pool::worker_count(concurrency), |index| {
+        Some((index, check_object(index, &budget_share, &is_nonvacuous)?))
     });
     let mut found_violation = non_valid_verdicts.iter().any(|(_, verdict)| verdict.is_invalid());
     let mut verdict = Verdict::VALID;
@@ -378,13 +392,13 @@ fn check_objects(object_count: usize, budget: &Budget, check_one: &CheckObjectFn
             && !found_violation
             && matches!(object_verdict, Verdict::Unknown(Cause::Memory(_) | Cause::States(_)))
         {
-            let full_budget = budget.share(1, object_count);
-            object_verdict = check_one(index, &full_budget, &tested).unwrap_or(Verdict::VALID);
+            let full_budget = budget.split_among(1, object_count);
+            object_verdict = check_object(index, &full_budget, &is_nonvacuous).unwrap_or(Verdict::VALID);
             found_violation = object_verdict.is_invalid();
         }
         verdict = verdict.worst(object_verdict);
     }
-    if !tested.into_inner() && verdict == Verdict::VALID {
+    if !is_nonvacuous.into_inner() && verdict == Verdict::VALID {
         return Verdict::vacuous("no completed operation could have violated linearizability");
     }
     verdict
@@ -394,21 +408,23 @@ fn check_objects(object_count: usize, budget: &Budget, check_one: &CheckObjectFn
 mod tests {
     use super::Limits;
     use super::{Options, by_name, register};
-    use crate::history::notation::anomalies;
+    use crate::history::notation::check_and_summarize;
 
     /// Returns a history of concurrent writes that forces the search to backtrack. Duplicate values rule out the zone
     /// check, and the read observes a write other than the last one that the search tries.
     fn hard_history(key: &str) -> String {
-        let writes = |kind: &str| -> String {
-            let line = |(process, value): (usize, &u8)| format!("{process} {kind} write {key}={value}\n");
-            [3, 1, 2, 3, 4, 5, 1].iter().enumerate().map(line).collect()
+        let write_events = |kind: &str| -> String {
+            let format_event = |(process, value): (usize, &u8)| format!("{process} {kind} write {key}={value}\n");
+            [3, 1, 2, 3, 4, 5, 1].iter().enumerate().map(format_event).collect()
         };
-        format!("{}{}9 invoke read {key}=nil\n9 ok read {key}=3\n", writes("invoke"), writes("ok"))
+        format!("{}{}9 invoke read {key}=nil\n9 ok read {key}=3\n", write_events("invoke"), write_events("ok"))
     }
 
     #[test]
     fn a_hard_object_gets_the_full_budget_regardless_of_object_count() {
-        let check = |lines: &str, states| anomalies(&register().limits(Limits { states, ..Limits::default() }), lines);
+        let check = |lines: &str, states| {
+            check_and_summarize(&register().limits(Limits { states, ..Limits::default() }), lines)
+        };
         let min_states =
             (1..1000).find(|&states| check(&hard_history("x"), states) == "valid").expect("some limit is high enough");
         assert!(min_states > 2, "{min_states} states");
@@ -432,11 +448,18 @@ mod tests {
 
     #[test]
     fn an_undecodable_response_does_not_hide_a_violation_on_another_object() {
-        let kv = by_name("kv", None, Options::default()).unwrap();
-        let (invalid, undecodable) = ("0 invoke get x=nil\n0 ok get x=a\n", "0 invoke get y=nil\n0 ok get y=5\n");
-        assert_eq!(anomalies(&*kv, undecodable), "unknown");
-        assert_eq!(anomalies(&*kv, &format!("{invalid}{undecodable}")), anomalies(&*kv, invalid));
-        assert_eq!(anomalies(&*kv, &format!("{undecodable}{invalid}")), anomalies(&*kv, invalid));
-        assert_ne!(anomalies(&*kv, invalid), "valid");
+        let kv_checker = by_name("kv", None, Options::default()).unwrap();
+        let (invalid_history, undecodable_history) =
+            ("0 invoke get x=nil\n0 ok get x=a\n", "0 invoke get y=nil\n0 ok get y=5\n");
+        assert_eq!(check_and_summarize(&*kv_checker, undecodable_history), "unknown");
+        assert_eq!(
+            check_and_summarize(&*kv_checker, &format!("{invalid_history}{undecodable_history}")),
+            check_and_summarize(&*kv_checker, invalid_history)
+        );
+        assert_eq!(
+            check_and_summarize(&*kv_checker, &format!("{undecodable_history}{invalid_history}")),
+            check_and_summarize(&*kv_checker, invalid_history)
+        );
+        assert_ne!(check_and_summarize(&*kv_checker, invalid_history), "valid");
     }
 }

@@ -25,13 +25,14 @@ pub(crate) const INITIAL: u32 = 0;
 /// written at time 0.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Step {
-    pub(crate) call: u32,
+    /// The invocation time.
+    pub(crate) invoked_at: u32,
     /// The return time, or [`NO_RETURN`] if the call never returned. Pending reads must be omitted.
-    pub(crate) ret: u32,
+    pub(crate) returned_at: u32,
     /// The ID of the value that the call observed, or [`NONE`].
-    pub(crate) from: u32,
+    pub(crate) observed_id: u32,
     /// The ID of the value that the call wrote, or [`NONE`].
-    pub(crate) to: u32,
+    pub(crate) written_id: u32,
 }
 
 /// The result of the zone check. Calls are identified by their positions in the slice of steps.
@@ -75,9 +76,10 @@ struct Cluster {
     /// The earliest return time (f in the paper). `min_return_step` is the step with that time.
     min_return: u32,
     min_return_step: u32,
-    /// The step with the latest invocation time. `max_call` is that time.
-    max_call_step: u32,
-    max_call: u32,
+    /// The step with the latest invocation time. `max_invocation` is that time.
+    max_invocation_step: u32,
+    max_invocation: u32,
+    /// The step that wrote the value, or `NONE`.
     writer: u32,
     /// The compare-and-set that replaced the value, or `NONE`.
     successor: u32,
@@ -86,26 +88,26 @@ struct Cluster {
 const NO_CLUSTER: Cluster = Cluster {
     min_return: NO_RETURN,
     min_return_step: NONE,
-    max_call: 0,
-    max_call_step: NONE,
+    max_invocation: 0,
+    max_invocation_step: NONE,
     writer: NONE,
     successor: NONE,
 };
 
 impl Cluster {
-    fn add(&mut self, step: u32, call: u32, ret: u32) {
-        if ret < self.min_return || self.min_return_step == NONE {
-            (self.min_return, self.min_return_step) = (ret, step);
+    fn add(&mut self, step: u32, invoked_at: u32, returned_at: u32) {
+        if returned_at < self.min_return || self.min_return_step == NONE {
+            (self.min_return, self.min_return_step) = (returned_at, step);
         }
-        if call >= self.max_call || self.max_call_step == NONE {
-            (self.max_call, self.max_call_step) = (call, step);
+        if invoked_at >= self.max_invocation || self.max_invocation_step == NONE {
+            (self.max_invocation, self.max_invocation_step) = (invoked_at, step);
         }
     }
 }
 
-/// Returns the bytes needed to check `calls` calls. Each call needs a step, a value ID, a cluster and a zone.
-pub(crate) fn memory_bytes(calls: usize) -> usize {
-    calls * (size_of::<Step>() + 2 * size_of::<u32>() + size_of::<Cluster>() + size_of::<(u32, u32)>())
+/// Returns the bytes needed to check `call_count` calls. Each call needs a step, a value ID, a cluster and a zone.
+pub(crate) fn memory_bytes(call_count: usize) -> usize {
+    call_count * (size_of::<Step>() + 2 * size_of::<u32>() + size_of::<Cluster>() + size_of::<(u32, u32)>())
 }
 
 /// Decides whether `steps` are linearizable. `value_count` is one more than the highest value ID.
@@ -115,20 +117,20 @@ pub(crate) fn decide(steps: &[Step], value_count: usize) -> ZoneResult {
     let mut has_cas = false;
     for (position, step) in steps.iter().enumerate() {
         let position = to_u32(position);
-        if step.from == NONE || (step.ret == NO_RETURN && !effective_cas.get(position)) {
+        if step.observed_id == NONE || (step.returned_at == NO_RETURN && !effective_cas.get(position)) {
             continue;
         }
-        let cluster = &mut clusters[step.from as usize];
-        if step.from != INITIAL {
+        let cluster = &mut clusters[step.observed_id as usize];
+        if step.observed_id != INITIAL {
             if cluster.writer == NONE {
                 return ZoneResult::NotLinearizable(ZoneViolation::NeverWritten, vec![position]);
             }
-            if step.ret < steps[cluster.writer as usize].call {
+            if step.returned_at < steps[cluster.writer as usize].invoked_at {
                 return ZoneResult::NotLinearizable(ZoneViolation::ReadBeforeWrite, vec![cluster.writer, position]);
             }
         }
-        if step.to == NONE {
-            cluster.add(position, step.call, step.ret);
+        if step.written_id == NONE {
+            cluster.add(position, step.invoked_at, step.returned_at);
         } else {
             has_cas = true;
             if cluster.successor != NONE {
@@ -146,11 +148,14 @@ pub(crate) fn decide(steps: &[Step], value_count: usize) -> ZoneResult {
             (cluster.min_return, cluster.min_return_step) = (0, NONE);
         } else if cluster.writer != NONE {
             let step = &steps[cluster.writer as usize];
-            let is_unobserved = step.ret == NO_RETURN && cluster.min_return_step == NONE && cluster.successor == NONE;
-            if is_unobserved || (step.ret == NO_RETURN && step.from != NONE && !effective_cas.get(cluster.writer)) {
+            let is_unobserved =
+                step.returned_at == NO_RETURN && cluster.min_return_step == NONE && cluster.successor == NONE;
+            if is_unobserved
+                || (step.returned_at == NO_RETURN && step.observed_id != NONE && !effective_cas.get(cluster.writer))
+            {
                 cluster.writer = NONE;
             } else {
-                cluster.add(cluster.writer, step.call, step.ret);
+                cluster.add(cluster.writer, step.invoked_at, step.returned_at);
             }
         }
     }
@@ -168,11 +173,11 @@ fn with_writer(cluster: &Cluster, calls: [u32; 2]) -> Vec<u32> {
 fn init_clusters(steps: &[Step], value_count: usize) -> Option<Vec<Cluster>> {
     let mut clusters = vec![NO_CLUSTER; value_count.max(1)];
     for (position, step) in steps.iter().enumerate() {
-        if step.to == NONE {
+        if step.written_id == NONE {
             continue;
         }
-        let cluster = &mut clusters[step.to as usize];
-        if step.to == INITIAL || cluster.writer != NONE {
+        let cluster = &mut clusters[step.written_id as usize];
+        if step.written_id == INITIAL || cluster.writer != NONE {
             return None;
         }
         cluster.writer = to_u32(position);
@@ -182,20 +187,21 @@ fn init_clusters(steps: &[Step], value_count: usize) -> Option<Vec<Cluster>> {
 
 /// Returns the pending compare-and-set operations that must have taken effect. Such an operation wrote a value that was
 /// observed by a completed call or by another operation in this set. The remaining pending operations can be ignored.
-fn find_effective_pending_cas(steps: &[Step], clusters: &[Cluster]) -> Bits {
-    let is_pending_cas = |step: &Step| step.ret == NO_RETURN && step.from != NONE && step.to != NONE;
-    let mut effective_cas = Bits::default();
+fn find_effective_pending_cas(steps: &[Step], clusters: &[Cluster]) -> BitSet {
+    let is_pending_cas =
+        |step: &Step| step.returned_at == NO_RETURN && step.observed_id != NONE && step.written_id != NONE;
+    let mut effective_cas = BitSet::default();
     if !steps.iter().any(is_pending_cas) {
         return effective_cas;
     }
     effective_cas.0 = vec![0; steps.len().div_ceil(64)];
-    let observers = steps.iter().filter(|step| step.ret != NO_RETURN && step.from != NONE);
-    let mut todo: Vec<u32> = observers.map(|step| step.from).collect();
-    while let Some(value) = todo.pop() {
+    let observers = steps.iter().filter(|step| step.returned_at != NO_RETURN && step.observed_id != NONE);
+    let mut worklist: Vec<u32> = observers.map(|step| step.observed_id).collect();
+    while let Some(value) = worklist.pop() {
         let writer = clusters[value as usize].writer;
         if writer != NONE && is_pending_cas(&steps[writer as usize]) && !effective_cas.get(writer) {
             effective_cas.set(writer);
-            todo.push(steps[writer as usize].from);
+            worklist.push(steps[writer as usize].observed_id);
         }
     }
     effective_cas
@@ -203,9 +209,9 @@ fn find_effective_pending_cas(steps: &[Step], clusters: &[Cluster]) -> Bits {
 
 /// A bit set of step positions. The vector must be sized before `set` is called.
 #[derive(Default)]
-struct Bits(Vec<u64>);
+struct BitSet(Vec<u64>);
 
-impl Bits {
+impl BitSet {
     fn get(&self, position: u32) -> bool {
         self.0.get(position as usize / 64).is_some_and(|word| word >> (position % 64) & 1 == 1)
     }
@@ -218,52 +224,58 @@ impl Bits {
 /// Merges each compare-and-set chain into the cluster of its first value, and checks the order within the chain. Any
 /// links that remain form a cycle that no write could have started, which is a violation.
 fn join_chains(steps: &[Step], clusters: &mut [Cluster]) -> Result<(), ZoneResult> {
-    let is_link = |cluster: &Cluster| cluster.writer != NONE && steps[cluster.writer as usize].from != NONE;
+    let is_link = |cluster: &Cluster| cluster.writer != NONE && steps[cluster.writer as usize].observed_id != NONE;
     for root in 0..clusters.len() {
         if is_link(&clusters[root]) || clusters[root].successor == NONE {
             continue;
         }
-        let mut merged = clusters[root];
-        let mut last = merged;
-        while last.successor != NONE {
-            let value = steps[last.successor as usize].to as usize;
+        let mut merged_cluster = clusters[root];
+        let mut chain_tail = merged_cluster;
+        while chain_tail.successor != NONE {
+            let value = steps[chain_tail.successor as usize].written_id as usize;
             let next_cluster = clusters[value];
             // The required order is: all calls on one value, then the compare-and-set, then all calls on the next
             // value.
-            let link = &steps[last.successor as usize];
-            if link.ret < merged.max_call {
+            let link = &steps[chain_tail.successor as usize];
+            if link.returned_at < merged_cluster.max_invocation {
                 return Err(ZoneResult::NotLinearizable(
                     ZoneViolation::Conflict,
-                    sorted_unique([merged.max_call_step, last.successor, last.writer]),
+                    sorted_unique([merged_cluster.max_invocation_step, chain_tail.successor, chain_tail.writer]),
                 ));
             }
-            if next_cluster.min_return < merged.max_call {
+            if next_cluster.min_return < merged_cluster.max_invocation {
                 return Err(ZoneResult::NotLinearizable(
                     ZoneViolation::Conflict,
-                    sorted_unique([merged.max_call_step, last.successor, next_cluster.min_return_step]),
+                    sorted_unique([
+                        merged_cluster.max_invocation_step,
+                        chain_tail.successor,
+                        next_cluster.min_return_step,
+                    ]),
                 ));
             }
-            if next_cluster.min_return < merged.min_return {
-                (merged.min_return, merged.min_return_step) = (next_cluster.min_return, next_cluster.min_return_step);
+            if next_cluster.min_return < merged_cluster.min_return {
+                (merged_cluster.min_return, merged_cluster.min_return_step) =
+                    (next_cluster.min_return, next_cluster.min_return_step);
             }
-            if next_cluster.max_call > merged.max_call {
-                (merged.max_call, merged.max_call_step) = (next_cluster.max_call, next_cluster.max_call_step);
+            if next_cluster.max_invocation > merged_cluster.max_invocation {
+                (merged_cluster.max_invocation, merged_cluster.max_invocation_step) =
+                    (next_cluster.max_invocation, next_cluster.max_invocation_step);
             }
             // This value's cluster is merged into the root's cluster.
             clusters[value] = NO_CLUSTER;
-            last = next_cluster;
+            chain_tail = next_cluster;
         }
-        clusters[root] = Cluster { successor: NONE, ..merged };
+        clusters[root] = Cluster { successor: NONE, ..merged_cluster };
     }
-    let cycle = clusters.iter().find(|cluster| is_link(cluster));
-    match cycle {
+    let cycle_member = clusters.iter().find(|cluster| is_link(cluster));
+    match cycle_member {
         None => Ok(()),
         Some(cluster) => {
             let mut calls = vec![cluster.writer];
-            let mut from = steps[cluster.writer as usize].from;
-            while clusters[from as usize].writer != cluster.writer {
-                calls.push(clusters[from as usize].writer);
-                from = steps[clusters[from as usize].writer as usize].from;
+            let mut observed_id = steps[cluster.writer as usize].observed_id;
+            while clusters[observed_id as usize].writer != cluster.writer {
+                calls.push(clusters[observed_id as usize].writer);
+                observed_id = steps[clusters[observed_id as usize].writer as usize].observed_id;
             }
             Err(ZoneResult::NotLinearizable(ZoneViolation::Conflict, sorted_unique(calls)))
         }
@@ -275,13 +287,16 @@ fn join_chains(steps: &[Step], clusters: &mut [Cluster]) -> Result<(), ZoneResul
 pub(crate) fn with_writers(steps: &[Step], value_count: usize, calls: &[u32]) -> Vec<u32> {
     let Some(clusters) = init_clusters(steps, value_count) else { return calls.to_vec() };
     let mut calls = calls.to_vec();
-    let mut next = 0;
-    while next < calls.len() {
-        let from = steps[calls[next] as usize].from;
-        if from != NONE && clusters[from as usize].writer != NONE && !calls.contains(&clusters[from as usize].writer) {
-            calls.push(clusters[from as usize].writer);
+    let mut next_index = 0;
+    while next_index < calls.len() {
+        let observed_id = steps[calls[next_index] as usize].observed_id;
+        if observed_id != NONE
+            && clusters[observed_id as usize].writer != NONE
+            && !calls.contains(&clusters[observed_id as usize].writer)
+        {
+            calls.push(clusters[observed_id as usize].writer);
         }
-        next += 1;
+        next_index += 1;
     }
     sorted_unique(calls)
 }
@@ -296,34 +311,35 @@ fn sorted_unique(calls: impl IntoIterator<Item = u32>) -> Vec<u32> {
 /// Searches for two clusters that must each precede the other.
 fn find_conflict(clusters: &[Cluster]) -> ZoneResult {
     let zone = |value: u32| &clusters[value as usize];
-    let mut forward: Vec<(u32, u32)> = Vec::new();
+    let mut forward_zones: Vec<(u32, u32)> = Vec::new();
     for (value, cluster) in clusters.iter().enumerate() {
-        if cluster.min_return < cluster.max_call {
-            forward.push((cluster.min_return, to_u32(value)));
+        if cluster.min_return < cluster.max_invocation {
+            forward_zones.push((cluster.min_return, to_u32(value)));
         }
     }
-    forward.sort_unstable();
+    forward_zones.sort_unstable();
     let conflict_between = |a: u32, b: u32| {
-        let calls =
-            [a, b].map(|value| [zone(value).min_return_step, zone(value).max_call_step, zone(value).writer]).concat();
+        let calls = [a, b]
+            .map(|value| [zone(value).min_return_step, zone(value).max_invocation_step, zone(value).writer])
+            .concat();
         ZoneResult::NotLinearizable(ZoneViolation::Conflict, sorted_unique(calls))
     };
-    for pair in forward.windows(2) {
-        if pair[1].0 < zone(pair[0].1).max_call {
+    for pair in forward_zones.windows(2) {
+        if pair[1].0 < zone(pair[0].1).max_invocation {
             return conflict_between(pair[0].1, pair[1].1);
         }
     }
     for (value, cluster) in clusters.iter().enumerate() {
         let is_backward =
-            cluster.min_return >= cluster.max_call && (cluster.writer != NONE || cluster.min_return_step != NONE);
+            cluster.min_return >= cluster.max_invocation && (cluster.writer != NONE || cluster.min_return_step != NONE);
         if !is_backward || value == INITIAL as usize {
             continue;
         }
-        let earlier_count = forward.partition_point(|&(f, _)| f < cluster.max_call);
+        let earlier_count = forward_zones.partition_point(|&(f, _)| f < cluster.max_invocation);
         // The forward zones are disjoint at this point. Among the zones that start before this cluster, only the last
         // can end after it.
-        if earlier_count > 0 && cluster.min_return < zone(forward[earlier_count - 1].1).max_call {
-            return conflict_between(forward[earlier_count - 1].1, to_u32(value));
+        if earlier_count > 0 && cluster.min_return < zone(forward_zones[earlier_count - 1].1).max_invocation {
+            return conflict_between(forward_zones[earlier_count - 1].1, to_u32(value));
         }
     }
     ZoneResult::Linearizable

@@ -8,17 +8,18 @@ use crate::hash::BuildWordHasher;
 
 /// Assigns IDs to the objects of a history, in order of first appearance.
 #[derive(Debug, Default, PartialEq)]
-pub(crate) struct Objects {
+pub(crate) struct ObjectIds {
     ids: HashMap<Value, u32, BuildWordHasher>,
     /// A cache of IDs, keyed by the address of the key's text. Events on one object usually share that allocation, and
     /// comparing addresses avoids loading the text.
-    by_address: HashMap<usize, u32, BuildWordHasher>,
+    ids_by_address: HashMap<usize, u32, BuildWordHasher>,
+    /// The key of each object, indexed by object ID.
     pub(super) keys: Vec<Value>,
     /// The object ID of each pair. This stays empty while there is only one object.
     pub(super) ids_by_pair: Vec<u32>,
 }
 
-impl Objects {
+impl ObjectIds {
     /// Records that the next pair operates on `key`. `pair_count` is the number of earlier pairs.
     pub(crate) fn add(&mut self, key: &Value, pair_count: usize) {
         if self.ids_by_pair.is_empty() && self.keys.first().is_some_and(|only_key| keys_equal(only_key, key)) {
@@ -33,7 +34,7 @@ impl Objects {
 
     fn intern(&mut self, key: &Value) -> u32 {
         let address = key.as_text().map(|text| text.as_ptr().addr());
-        if let Some(id) = address.and_then(|address| self.by_address.get(&address)) {
+        if let Some(id) = address.and_then(|address| self.ids_by_address.get(&address)) {
             return *id;
         }
         let next_id = to_u32(self.keys.len());
@@ -42,16 +43,16 @@ impl Objects {
             self.keys.push(key.clone());
         }
         // Cap the cache, which would be useless if every event had its own copy of the text.
-        if let (Some(address), true) = (address, self.by_address.len() < 2 * self.keys.len()) {
-            self.by_address.insert(address, id);
+        if let (Some(address), true) = (address, self.ids_by_address.len() < 2 * self.keys.len()) {
+            self.ids_by_address.insert(address, id);
         }
         id
     }
 
-    /// Keeps only the pairs whose index satisfies `keep`.
-    pub(crate) fn retain(&mut self, keep: impl Fn(usize) -> bool) {
+    /// Keeps only the pairs whose index satisfies `predicate`.
+    pub(crate) fn retain(&mut self, predicate: impl Fn(usize) -> bool) {
         let mut indices = 0..;
-        self.ids_by_pair.retain(|_| indices.next().is_some_and(&keep));
+        self.ids_by_pair.retain(|_| indices.next().is_some_and(&predicate));
     }
 }
 

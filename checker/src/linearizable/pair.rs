@@ -4,8 +4,8 @@
 
 use super::index::to_u32;
 use super::near_linear::NONE;
-use super::number::{UNDECODED, ValueIds};
-use super::objects::Objects;
+use super::objects::ObjectIds;
+use super::value_ids::{UNDECODED, ValueIds};
 use crate::history::{Events, NO_POSITION, OpenOperations, OperationScratch, PairingError, Span};
 use crate::limits::Budget;
 use crate::models::Specification;
@@ -18,9 +18,9 @@ pub(crate) struct Pair {
     pub(crate) completed_at: u32,
     /// The ID of the value that the operation observed, or [`NONE`]. [`UNDECODED`] means that the operation must still
     /// be decoded.
-    pub(crate) from: u32,
+    pub(crate) observed_id: u32,
     /// The ID of the value that the operation wrote, or [`NONE`].
-    pub(crate) to: u32,
+    pub(crate) written_id: u32,
 }
 
 /// The number of events between two checks of the clock.
@@ -28,7 +28,7 @@ const TIME_CHECK_INTERVAL: usize = 1 << 14;
 
 impl Pair {
     fn from_invocation(event_pos: u32) -> Pair {
-        Pair { invoked_at: event_pos, completed_at: NO_POSITION, from: UNDECODED, to: NONE }
+        Pair { invoked_at: event_pos, completed_at: NO_POSITION, observed_id: UNDECODED, written_id: NONE }
     }
 
     pub(crate) fn span(self) -> Span {
@@ -39,7 +39,7 @@ impl Pair {
 /// The client operations that did not fail, in invocation order, with the IDs of their objects and values.
 pub(crate) struct PairedHistory {
     pub(crate) pairs: Vec<Pair>,
-    pub(crate) objects: Objects,
+    pub(crate) objects: ObjectIds,
     pub(crate) value_ids: ValueIds,
     /// Whether any operation failed.
     has_failures: bool,
@@ -57,22 +57,22 @@ pub(crate) fn pair_events<S: Specification>(
 ) -> Result<PairedHistory, Verdict> {
     /// The minimum number of events that justifies a second thread.
     const MIN_EVENTS_FOR_THREAD: usize = 1 << 16;
-    let mut objects = Objects::default();
-    let mut paired = if events.count() < MIN_EVENTS_FOR_THREAD || has_one_object(events, specification) {
+    let mut objects = ObjectIds::default();
+    let mut paired_history = if events.event_count() < MIN_EVENTS_FOR_THREAD || has_one_object(events, specification) {
         collect_pairs(events, specification, budget, Some(&mut objects))?
     } else {
         std::thread::scope(|scope| {
-            let numbering = scope.spawn(|| number_objects(events, specification));
-            let paired = collect_pairs(events, specification, budget, None);
-            objects = numbering.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
-            paired
+            let numbering_thread = scope.spawn(|| number_objects(events, specification));
+            let paired_history = collect_pairs(events, specification, budget, None);
+            objects = numbering_thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+            paired_history
         })?
     };
-    if paired.has_failures {
-        objects.retain(|event_pos| paired.pairs[event_pos].invoked_at != NO_POSITION);
-        paired.pairs.retain(|pair| pair.invoked_at != NO_POSITION);
+    if paired_history.has_failures {
+        objects.retain(|pair_index| paired_history.pairs[pair_index].invoked_at != NO_POSITION);
+        paired_history.pairs.retain(|pair| pair.invoked_at != NO_POSITION);
     }
-    Ok(PairedHistory { objects, ..paired })
+    Ok(PairedHistory { objects, ..paired_history })
 }
 
 /// Estimates from the first few invocations whether the history uses only one object.
@@ -81,20 +81,21 @@ fn has_one_object<S: Specification>(events: &impl Events, specification: &S) -> 
     let mut keys = invocations(events)
         .take(SAMPLE_SIZE)
         .map(|pair| specification.key(&pair.span().operation(events, &mut OperationScratch::default())).clone());
-    let first = keys.next();
-    keys.all(|key| Some(key) == first)
+    let first_key = keys.next();
+    keys.all(|key| Some(key) == first_key)
 }
 
 fn invocations(events: &impl Events) -> impl Iterator<Item = Pair> {
-    let is_invocation = |event_pos: &usize| events.step(*event_pos).is_some_and(|(_, kind)| kind == Kind::Invoke);
-    (0..events.count()).filter(is_invocation).map(|event_pos| Pair::from_invocation(to_u32(event_pos)))
+    let is_invocation =
+        |event_pos: &usize| events.process_and_kind(*event_pos).is_some_and(|(_, kind)| kind == Kind::Invoke);
+    (0..events.event_count()).filter(is_invocation).map(|event_pos| Pair::from_invocation(to_u32(event_pos)))
 }
 
 /// Numbers the objects without pairing the events.
-fn number_objects<S: Specification>(events: &impl Events, specification: &S) -> Objects {
-    let (mut objects, mut places) = (Objects::default(), OperationScratch::default());
+fn number_objects<S: Specification>(events: &impl Events, specification: &S) -> ObjectIds {
+    let (mut objects, mut scratch) = (ObjectIds::default(), OperationScratch::default());
     for (op_index, pair) in invocations(events).enumerate() {
-        objects.add(specification.key(&pair.span().operation(events, &mut places)), op_index);
+        objects.add(specification.key(&pair.span().operation(events, &mut scratch)), op_index);
     }
     objects
 }
@@ -105,37 +106,37 @@ fn collect_pairs<S: Specification>(
     events: &impl Events,
     specification: &S,
     budget: &Budget,
-    mut objects: Option<&mut Objects>,
+    mut objects: Option<&mut ObjectIds>,
 ) -> Result<PairedHistory, Verdict> {
-    let mut numbers = ValueIds::new(&specification.register_initial(), events.count());
-    let mut pairs: Vec<Pair> = Vec::with_capacity(events.count() / 2 + 1);
-    let (mut open, mut places) = (OpenOperations::default(), OperationScratch::default());
+    let mut value_ids = ValueIds::new(&specification.register_initial(), events.event_count());
+    let mut pairs: Vec<Pair> = Vec::with_capacity(events.event_count() / 2 + 1);
+    let (mut open_operations, mut scratch) = (OpenOperations::default(), OperationScratch::default());
     let mut has_failures = false;
-    for event_pos in 0..events.count() {
+    for event_pos in 0..events.event_count() {
         if event_pos % TIME_CHECK_INTERVAL == 0
-            && let Some(cause) = budget.out_of_time()
+            && let Some(cause) = budget.time_limit_cause()
         {
             return Err(Verdict::Unknown(cause));
         }
-        let Some((process, kind)) = events.step(event_pos) else { continue };
-        let index = || events.index(event_pos);
-        let slot = open.slot(process);
+        let Some((process, kind)) = events.process_and_kind(event_pos) else { continue };
+        let event_index = || events.index(event_pos);
+        let slot = open_operations.slot(process);
         let position = to_u32(event_pos);
         if kind == Kind::Invoke {
             if *slot != NO_POSITION {
-                let open = events.index(pairs[*slot as usize].invoked_at as usize);
-                return Err(PairingError::TwoAtOnce { index: index(), process, open }.into());
+                let open_index = events.index(pairs[*slot as usize].invoked_at as usize);
+                return Err(PairingError::TwoAtOnce { index: event_index(), process, open: open_index }.into());
             }
             *slot = to_u32(pairs.len());
             let pair = Pair::from_invocation(position);
             if let Some(objects) = &mut objects {
-                objects.add(specification.key(&pair.span().operation(events, &mut places)), pairs.len());
+                objects.add(specification.key(&pair.span().operation(events, &mut scratch)), pairs.len());
             }
             pairs.push(pair);
             continue;
         }
         if *slot == NO_POSITION {
-            return Err(PairingError::NotInvoked { index: index(), process }.into());
+            return Err(PairingError::NotInvoked { index: event_index(), process }.into());
         }
         let pair = &mut pairs[std::mem::replace(slot, NO_POSITION) as usize];
         match kind {
@@ -147,11 +148,12 @@ fn collect_pairs<S: Specification>(
             }
             Kind::Info | Kind::Invoke => {}
         }
-        if let Some(access) = specification.register_step_of(&pair.span().operation(events, &mut places)) {
-            (pair.from, pair.to) = (numbers.intern_optional(access.from), numbers.intern_optional(access.to));
+        if let Some(access) = specification.register_step_of(&pair.span().operation(events, &mut scratch)) {
+            (pair.observed_id, pair.written_id) =
+                (value_ids.intern_optional(access.from), value_ids.intern_optional(access.to));
         }
     }
-    Ok(PairedHistory { pairs, objects: Objects::default(), value_ids: numbers, has_failures })
+    Ok(PairedHistory { pairs, objects: ObjectIds::default(), value_ids, has_failures })
 }
 
 #[cfg(test)]
@@ -164,16 +166,17 @@ mod tests {
 
     #[test]
     fn objects_have_the_same_numbers_in_either_pass() {
-        let line = |n: u64| {
+        let operation_lines = |n: u64| {
             let (process, key, kind) = (n % 3, n * n % 5, ["ok", "fail", "ok", "ok"][usize::try_from(n % 4).unwrap()]);
             format!("{process} invoke write k{key}={n}\n{process} {kind} write k{key}={n}\n~ info cut\n")
         };
-        let history = parse_history(&(0..40).map(line).collect::<String>());
+        let history = parse_history(&(0..40).map(operation_lines).collect::<String>());
         let specification = RegisterSpec::new(Value::Nil);
-        let mut same_pass = Objects::default();
+        let mut single_pass_objects = ObjectIds::default();
         let budget = Budget::start(Limits::default());
-        let paired = collect_pairs(&history, &specification, &budget, Some(&mut same_pass)).expect("all are paired");
+        let paired =
+            collect_pairs(&history, &specification, &budget, Some(&mut single_pass_objects)).expect("all are paired");
         assert!(paired.has_failures && !has_one_object(&history, &specification));
-        assert_eq!(number_objects(&history, &specification), same_pass);
+        assert_eq!(number_objects(&history, &specification), single_pass_objects);
     }
 }

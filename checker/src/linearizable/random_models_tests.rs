@@ -36,9 +36,9 @@ type TimedCalls<S> = Vec<(u64, Call<Op<S>, Ret<S>>)>;
 struct Generator<S: Specification> {
     specification: S,
     /// Generates an operation. The second argument is a number that is unique to the call.
-    op: fn(&mut SplitMix, i64) -> Op<S>,
+    generate_op: fn(&mut SplitMix, i64) -> Op<S>,
     /// Returns the responses that the operation could have in any state.
-    responses: fn(&mut SplitMix, &Op<S>) -> Vec<Ret<S>>,
+    possible_responses: fn(&mut SplitMix, &Op<S>) -> Vec<Ret<S>>,
 }
 
 fn pick<T: Clone>(rng: &mut SplitMix, items: &[T]) -> T {
@@ -50,35 +50,37 @@ impl<S: Specification> Generator<S> {
     /// and gets a response that is legal there. Half of the histories then have one response replaced.
     fn generate_calls(&self, rng: &mut SplitMix) -> GeneratedCalls<S> {
         let time_range = 3 + rng.below(12);
-        let mut order: TimedCalls<S> = (0..=rng.below(7))
+        let mut timed_calls: TimedCalls<S> = (0..=rng.below(7))
             .map(|process| {
-                let (call, length) = (1 + rng.below(time_range), rng.below(time_range));
-                let op = (self.op)(rng, process.cast_signed());
-                let call = Call { index: 0, process, call, ret: call + length, op, ret_value: None };
-                (call.call + rng.below(length + 1), call)
+                let (call, duration) = (1 + rng.below(time_range), rng.below(time_range));
+                let op = (self.generate_op)(rng, process.cast_signed());
+                let call = Call { index: 0, process, call, ret: call + duration, op, ret_value: None };
+                (call.call + rng.below(duration + 1), call)
             })
             .collect();
-        order.sort_by_key(|(point, _)| *point);
+        timed_calls.sort_by_key(|(point, _)| *point);
         let mut state = self.specification.initial();
-        for (_, call) in &mut order {
+        for (_, call) in &mut timed_calls {
             let is_legal = |ret: &Ret<S>| state.step(&call.op, Some(ret)).is_some();
-            let legal_responses: Vec<Ret<S>> = (self.responses)(rng, &call.op).into_iter().filter(is_legal).collect();
-            let pending = legal_responses.is_empty() || rng.below(6) == 0;
+            let legal_responses: Vec<Ret<S>> =
+                (self.possible_responses)(rng, &call.op).into_iter().filter(is_legal).collect();
+            let is_pending = legal_responses.is_empty() || rng.below(6) == 0;
             call.ret_value = (!legal_responses.is_empty()).then(|| pick(rng, &legal_responses));
-            if !pending || rng.below(2) == 0 {
+            if !is_pending || rng.below(2) == 0 {
                 state = state.step(&call.op, call.ret_value.as_ref()).unwrap_or(state);
             }
-            if pending {
+            if is_pending {
                 (call.ret, call.ret_value) = (PENDING, None);
             }
         }
-        let completed: Vec<usize> = (0..order.len()).filter(|&i| order[i].1.ret_value.is_some()).collect();
-        if rng.below(2) == 0 && !completed.is_empty() {
-            let corrupted_call = &mut order[pick(rng, &completed)].1;
-            let responses = (self.responses)(rng, &corrupted_call.op);
+        let completed_indices: Vec<usize> =
+            (0..timed_calls.len()).filter(|&i| timed_calls[i].1.ret_value.is_some()).collect();
+        if rng.below(2) == 0 && !completed_indices.is_empty() {
+            let corrupted_call = &mut timed_calls[pick(rng, &completed_indices)].1;
+            let responses = (self.possible_responses)(rng, &corrupted_call.op);
             corrupted_call.ret_value = Some(pick(rng, &responses));
         }
-        let mut calls: GeneratedCalls<S> = order.into_iter().map(|(_, call)| call).collect();
+        let mut calls: GeneratedCalls<S> = timed_calls.into_iter().map(|(_, call)| call).collect();
         calls.retain(|call| !(call.is_pending() && S::Model::is_read(&call.op, None)));
         calls.sort_by_key(|call| call.call);
         for (index, call) in (0..).zip(&mut calls) {
@@ -87,21 +89,21 @@ impl<S: Specification> Generator<S> {
         calls
     }
 
-    /// Compares all engines on `histories` histories. Returns two `[invalid, valid]` pairs: the total counts, and the
-    /// counts that a near-linear engine decided.
-    fn compare(&self, histories: u64) -> [[u64; 2]; 2]
+    /// Compares all engines on `history_count` histories. Returns two `[invalid, valid]` pairs: the total counts, and
+    /// the counts that a near-linear engine decided.
+    fn compare_engines(&self, history_count: u64) -> [[u64; 2]; 2]
     where
         S::Model: 'static,
     {
         let budget = Budget::start(Limits { time: Duration::MAX, ..Limits::default() });
         let initial = self.specification.initial();
         let mut counts = [[0; 2]; 2];
-        for seed in 0..histories {
+        for seed in 0..history_count {
             let calls = self.generate_calls(&mut SplitMix(seed));
-            let is_valid = brute_force(&initial, &calls, 0);
+            let is_valid = has_legal_order(&initial, &calls, 0);
             counts[0][usize::from(is_valid)] += 1;
-            let skippable = self.specification.needless(&calls);
-            match general::search(&initial, &calls, &skippable, &budget) {
+            let is_skippable = self.specification.needless(&calls);
+            match general::search(&initial, &calls, &is_skippable, &budget) {
                 SearchResult::Linearizable => assert!(is_valid, "general engine, seed {seed}: {calls:#?}"),
                 SearchResult::NotLinearizable(_) => assert!(!is_valid, "general engine, seed {seed}: {calls:#?}"),
                 SearchResult::Unknown(cause) => panic!("seed {seed}: {cause}"),
@@ -112,9 +114,12 @@ impl<S: Specification> Generator<S> {
                 Some(Decision::Linearizable) => assert!(is_valid, "near-linear engine, seed {seed}: {calls:#?}"),
                 Some(Decision::Not { calls: counterexample, .. }) => {
                     let counterexample: GeneratedCalls<S> =
-                        counterexample.iter().map(|&at| calls[at].clone()).collect();
-                    let illegal = !brute_force(&initial, &counterexample, 0);
-                    assert!(!is_valid && illegal, "near-linear engine, seed {seed}: {counterexample:#?} of {calls:#?}");
+                        counterexample.iter().map(|&position| calls[position].clone()).collect();
+                    let is_counterexample_invalid = !has_legal_order(&initial, &counterexample, 0);
+                    assert!(
+                        !is_valid && is_counterexample_invalid,
+                        "near-linear engine, seed {seed}: {counterexample:#?} of {calls:#?}"
+                    );
                 }
                 None => {}
             }
@@ -129,15 +134,17 @@ impl<S: Specification> Generator<S> {
     }
 }
 
-/// Returns whether any order of `calls` is legal, by trying every order. `linearized` is a bit set of the calls already
-/// linearized.
-pub(super) fn brute_force<M: Model>(state: &M, calls: &Calls<M>, linearized: u32) -> bool {
-    let is_remaining = |i: usize| linearized >> i & 1 == 0;
+/// Returns whether any order of `calls` is legal, by trying every order. `linearized_mask` is a bit set of the calls
+/// already linearized.
+pub(super) fn has_legal_order<M: Model>(state: &M, calls: &Calls<M>, linearized_mask: u32) -> bool {
+    let is_remaining = |i: usize| linearized_mask >> i & 1 == 0;
     let is_required = |i: &usize| is_remaining(*i) && !calls[*i].is_pending();
-    let Some(horizon) = (0..calls.len()).filter(is_required).map(|i| calls[i].ret).min() else { return true };
-    (0..calls.len()).filter(|&i| is_remaining(i) && calls[i].call <= horizon).any(|i| {
-        let next = state.step(&calls[i].op, calls[i].ret_value.as_ref());
-        next.is_some_and(|next| brute_force(&next, calls, linearized | 1 << i))
+    let Some(earliest_return_time) = (0..calls.len()).filter(is_required).map(|i| calls[i].ret).min() else {
+        return true;
+    };
+    (0..calls.len()).filter(|&i| is_remaining(i) && calls[i].call <= earliest_return_time).any(|i| {
+        let next_state = state.step(&calls[i].op, calls[i].ret_value.as_ref());
+        next_state.is_some_and(|next_state| has_legal_order(&next_state, calls, linearized_mask | 1 << i))
     })
 }
 
@@ -146,16 +153,21 @@ fn histories_per_model() -> u64 {
     random::history_count() / 10
 }
 
-/// Compares the engines and asserts that both verdicts are common. If `near_linear` is set, also asserts that the
-/// near-linear engine often decides.
+/// Compares the engines and asserts that both verdicts are common. If `expect_near_linear` is set, also asserts that
+/// the near-linear engine often decides.
 #[track_caller]
-fn check<S: Specification<Model: 'static>>(generator: &Generator<S>, near_linear: bool) {
-    let counts = generator.compare(histories_per_model());
+fn assert_engines_agree<S: Specification<Model: 'static>>(generator: &Generator<S>, expect_near_linear: bool) {
+    let counts = generator.compare_engines(histories_per_model());
     println!("illegal and legal histories, and how many of each the near-linear engine decided: {counts:?}");
     let min_count = histories_per_model() / 20;
-    assert!(random::history_count() < 20_000 || counts[0].iter().all(|&verdict| verdict >= min_count), "{counts:?}");
     assert!(
-        random::history_count() < 20_000 || !near_linear || counts[1].iter().all(|&decided| decided >= min_count),
+        random::history_count() < 20_000 || counts[0].iter().all(|&verdict_count| verdict_count >= min_count),
+        "{counts:?}"
+    );
+    assert!(
+        random::history_count() < 20_000
+            || !expect_near_linear
+            || counts[1].iter().all(|&decided_count| decided_count >= min_count),
         "{counts:?}"
     );
 }
@@ -185,7 +197,10 @@ fn engines_agree_on_registers_with_claim_create_and_delete() {
         RegisterOp::Read => [Value::Nil].into_iter().chain((0..7).map(Value::Int)).map(RegisterRet::Value).collect(),
         _ => (0..7).flat_map(refused_or_done).skip(usize::from(rng.below(2) == 0)).collect(),
     };
-    check(&Generator { specification: RegisterSpec::new(Value::Nil), op, responses }, false);
+    assert_engines_agree(
+        &Generator { specification: RegisterSpec::new(Value::Nil), generate_op: op, possible_responses: responses },
+        false,
+    );
 }
 
 #[test]
@@ -198,27 +213,37 @@ fn engines_agree_on_name_claims() {
         RegisterOp::Read => [Value::Nil].into_iter().chain((1..8).map(Value::Int)).map(RegisterRet::Value).collect(),
         _ => (0..8).flat_map(refused_or_done).collect(),
     };
-    check(&Generator { specification: RegisterSpec::new(Register(Value::Nil).0), op, responses }, false);
+    assert_engines_agree(
+        &Generator {
+            specification: RegisterSpec::new(Register(Value::Nil).0),
+            generate_op: op,
+            possible_responses: responses,
+        },
+        false,
+    );
 }
 
 #[test]
 fn engines_agree_on_multi_register_transactions() {
     let op = |rng: &mut SplitMix, call_id: i64| {
-        let micro = |rng: &mut SplitMix| {
+        let random_micro_op = |rng: &mut SplitMix| {
             let key = Value::Int(random_int(rng, 2));
             if rng.below(3) == 0 { MicroOp::Write(key, Value::Int(call_id % 3)) } else { MicroOp::Read(key, None) }
         };
-        Arc::from([micro(rng), micro(rng)])
+        Arc::from([random_micro_op(rng), random_micro_op(rng)])
     };
     let responses = |rng: &mut SplitMix, op: &Arc<[MicroOp]>| {
-        let with_random_result = |rng: &mut SplitMix, micro: &MicroOp| match micro {
+        let with_random_result = |rng: &mut SplitMix, micro_op: &MicroOp| match micro_op {
             MicroOp::Read(key, _) => MicroOp::Read(key.clone(), Some(Value::Int(random_int(rng, 3)))),
             write @ MicroOp::Write(..) => write.clone(),
         };
-        (0..24).map(|_| op.iter().map(|micro| with_random_result(rng, micro)).collect()).collect()
+        (0..24).map(|_| op.iter().map(|micro_op| with_random_result(rng, micro_op)).collect()).collect()
     };
     let initial = BTreeMap::from([0, 1].map(|key| (Value::Int(key), Value::Int(0))));
-    check(&Generator { specification: MultiRegisterSpec { initial }, op, responses }, false);
+    assert_engines_agree(
+        &Generator { specification: MultiRegisterSpec { initial }, generate_op: op, possible_responses: responses },
+        false,
+    );
 }
 
 #[test]
@@ -230,15 +255,19 @@ fn engines_agree_on_string_keys() {
     };
     let responses = |rng: &mut SplitMix, op: &KvOp| match op {
         KvOp::Get => {
-            let text = |rng: &mut SplitMix| (0..rng.below(3)).map(|_| pick(rng, &["0", "1", "2", "3"])).collect();
-            (0..40).map(|_| Some(Arc::from(String::as_str(&text(rng))))).collect()
+            let random_text =
+                |rng: &mut SplitMix| (0..rng.below(3)).map(|_| pick(rng, &["0", "1", "2", "3"])).collect();
+            (0..40).map(|_| Some(Arc::from(String::as_str(&random_text(rng))))).collect()
         }
         _ => vec![None],
     };
-    check(&Generator { specification: KvSpec::default(), op, responses }, false);
+    assert_engines_agree(
+        &Generator { specification: KvSpec::default(), generate_op: op, possible_responses: responses },
+        false,
+    );
 }
 
-fn set_op(rng: &mut SplitMix, call_id: i64) -> SetOp {
+fn random_set_op(rng: &mut SplitMix, call_id: i64) -> SetOp {
     if rng.below(2) == 0 { SetOp::Read } else { SetOp::Add(Value::Int(call_id)) }
 }
 
@@ -251,17 +280,26 @@ fn engines_agree_on_sets() {
         }
         SetOp::Add(_) | SetOp::Remove(_) => vec![None],
     };
-    check(&Generator { specification: SetSpec, op: set_op, responses }, true);
-    let op_with_duplicates = |rng: &mut SplitMix, call_id: i64| set_op(rng, call_id % 3);
-    check(&Generator { specification: SetSpec, op: op_with_duplicates, responses }, false);
+    assert_engines_agree(
+        &Generator { specification: SetSpec, generate_op: random_set_op, possible_responses: responses },
+        true,
+    );
+    let op_with_duplicates = |rng: &mut SplitMix, call_id: i64| random_set_op(rng, call_id % 3);
+    assert_engines_agree(
+        &Generator { specification: SetSpec, generate_op: op_with_duplicates, possible_responses: responses },
+        false,
+    );
     let op_with_removes = |rng: &mut SplitMix, call_id: i64| match rng.below(3) {
         0 => SetOp::Remove(Value::Int(call_id % 3)),
-        _ => set_op(rng, call_id % 3),
+        _ => random_set_op(rng, call_id % 3),
     };
-    check(&Generator { specification: SetSpec, op: op_with_removes, responses }, false);
+    assert_engines_agree(
+        &Generator { specification: SetSpec, generate_op: op_with_removes, possible_responses: responses },
+        false,
+    );
 }
 
-fn queue_op(rng: &mut SplitMix, call_id: i64) -> QueueOp {
+fn random_queue_op(rng: &mut SplitMix, call_id: i64) -> QueueOp {
     if rng.below(2) == 0 { QueueOp::Dequeue } else { QueueOp::Enqueue(Value::Int(call_id)) }
 }
 
@@ -275,10 +313,21 @@ fn queue_responses(_: &mut SplitMix, op: &QueueOp) -> Vec<QueueRet> {
 #[test]
 fn engines_agree_on_ordered_and_unordered_queues() {
     for ordered in [true, false] {
-        check(&Generator { specification: QueueSpec { ordered }, op: queue_op, responses: queue_responses }, true);
-        let op_with_duplicates = |rng: &mut SplitMix, call_id: i64| queue_op(rng, call_id % 3);
-        check(
-            &Generator { specification: QueueSpec { ordered }, op: op_with_duplicates, responses: queue_responses },
+        assert_engines_agree(
+            &Generator {
+                specification: QueueSpec { ordered },
+                generate_op: random_queue_op,
+                possible_responses: queue_responses,
+            },
+            true,
+        );
+        let op_with_duplicates = |rng: &mut SplitMix, call_id: i64| random_queue_op(rng, call_id % 3);
+        assert_engines_agree(
+            &Generator {
+                specification: QueueSpec { ordered },
+                generate_op: op_with_duplicates,
+                possible_responses: queue_responses,
+            },
             false,
         );
     }
@@ -294,12 +343,15 @@ fn engines_agree_on_stacks() {
         StackOp::Pop => (0..7).map(|n| StackRet::Value(Value::Int(n))).chain([StackRet::Empty]).collect(),
         StackOp::Push(_) => vec![StackRet::Done],
     };
-    check(&Generator { specification: StackSpec, op, responses }, true);
+    assert_engines_agree(&Generator { specification: StackSpec, generate_op: op, possible_responses: responses }, true);
     let op_with_duplicates = |rng: &mut SplitMix, call_id: i64| match rng.below(2) {
         0 => StackOp::Pop,
         _ => StackOp::Push(Value::Int(call_id % 3)),
     };
-    check(&Generator { specification: StackSpec, op: op_with_duplicates, responses }, false);
+    assert_engines_agree(
+        &Generator { specification: StackSpec, generate_op: op_with_duplicates, possible_responses: responses },
+        false,
+    );
 }
 
 #[test]
@@ -313,8 +365,11 @@ fn engines_agree_on_counters() {
         |rng, _| if rng.below(2) == 0 { CounterOp::Read } else { CounterOp::Add(-2) },
         |rng, call_id| if rng.below(2) == 0 { CounterOp::Read } else { CounterOp::Add(call_id % 3 - 1) },
     ];
-    for (op, near_linear) in op_generators.into_iter().zip([true, true, false]) {
-        check(&Generator { specification: CounterSpec { initial: 2 }, op, responses }, near_linear);
+    for (op, expect_near_linear) in op_generators.into_iter().zip([true, true, false]) {
+        assert_engines_agree(
+            &Generator { specification: CounterSpec { initial: 2 }, generate_op: op, possible_responses: responses },
+            expect_near_linear,
+        );
     }
     assert_eq!(CounterSpec { initial: 2 }.initial(), Counter(2));
 }
@@ -326,16 +381,32 @@ fn engines_agree_on_locks_with_and_without_owners() {
         if rng.below(2) == 0 { MutexOp::Acquire(process) } else { MutexOp::Release(process) }
     };
     let responses = |_: &mut SplitMix, _: &MutexOp| vec![MutexRet::Done, MutexRet::Refused];
-    check(&Generator { specification: MutexSpec { owners: true }, op, responses }, false);
-    check(&Generator { specification: ReentrantMutexSpec, op, responses }, false);
-    let tokens = |_: &mut SplitMix, op: &MutexOp| match op {
+    assert_engines_agree(
+        &Generator { specification: MutexSpec { owners: true }, generate_op: op, possible_responses: responses },
+        false,
+    );
+    assert_engines_agree(
+        &Generator { specification: ReentrantMutexSpec, generate_op: op, possible_responses: responses },
+        false,
+    );
+    let fenced_responses = |_: &mut SplitMix, op: &MutexOp| match op {
         MutexOp::Acquire(_) => (1..5).map(FencedRet::Granted).chain([FencedRet::Refused]).collect(),
         MutexOp::Release(_) => vec![FencedRet::Released, FencedRet::Refused],
     };
-    check(&Generator { specification: FencedMutexSpec, op, responses: tokens }, false);
+    assert_engines_agree(
+        &Generator { specification: FencedMutexSpec, generate_op: op, possible_responses: fenced_responses },
+        false,
+    );
     let ownerless_op = |rng: &mut SplitMix, _: i64| match rng.below(2) {
         0 => MutexOp::Acquire(0),
         _ => MutexOp::Release(0),
     };
-    check(&Generator { specification: MutexSpec { owners: false }, op: ownerless_op, responses }, false);
+    assert_engines_agree(
+        &Generator {
+            specification: MutexSpec { owners: false },
+            generate_op: ownerless_op,
+            possible_responses: responses,
+        },
+        false,
+    );
 }

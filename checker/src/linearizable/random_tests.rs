@@ -21,7 +21,7 @@ type RegisterCall = Call<RegisterOp, RegisterRet>;
 /// the returned flag reports.
 fn random_calls(seed: u64) -> (Vec<RegisterCall>, bool) {
     let mut rng = SplitMix(seed);
-    let unique = rng.below(2) == 0;
+    let has_unique_values = rng.below(2) == 0;
     let time_range = 3 + rng.below(12);
     let max_value = 1 + i64::try_from(rng.below(4)).unwrap();
     let with_cas = rng.below(2) == 0;
@@ -31,7 +31,7 @@ fn random_calls(seed: u64) -> (Vec<RegisterCall>, bool) {
             let call = 1 + rng.below(time_range);
             let random_value =
                 |rng: &mut SplitMix| Value::Int(rng.below(u64::try_from(max_value).unwrap() + 1).cast_signed());
-            let written_value = if unique {
+            let written_value = if has_unique_values {
                 last_unique_value += 1;
                 Value::Int(last_unique_value)
             } else {
@@ -47,9 +47,9 @@ fn random_calls(seed: u64) -> (Vec<RegisterCall>, bool) {
                 ),
                 _ => (RegisterOp::Cas(random_value(&mut rng), written_value), RegisterRet::Done),
             };
-            let pending = rng.below(5) == 0 && op != RegisterOp::Read;
-            let ret = if pending { PENDING } else { call + rng.below(time_range) };
-            let ret_value = (!pending).then_some(ret_value);
+            let is_pending = rng.below(5) == 0 && op != RegisterOp::Read;
+            let ret = if is_pending { PENDING } else { call + rng.below(time_range) };
+            let ret_value = (!is_pending).then_some(ret_value);
             Call { index: 0, process, call, ret, op, ret_value }
         })
         .collect();
@@ -57,30 +57,32 @@ fn random_calls(seed: u64) -> (Vec<RegisterCall>, bool) {
     for (index, call) in (0..).zip(&mut calls) {
         call.index = index;
     }
-    (calls, unique)
+    (calls, has_unique_values)
 }
 
-/// Returns whether any order of `calls` is legal, by trying every order. `linearized` is a bit set of the calls already
-/// linearized.
-fn brute_force(state: &Register, calls: &[RegisterCall], linearized: u32) -> bool {
-    let is_remaining = |i: usize| linearized >> i & 1 == 0;
+/// Returns whether any order of `calls` is legal, by trying every order. `linearized_mask` is a bit set of the calls
+/// already linearized.
+fn has_legal_order(state: &Register, calls: &[RegisterCall], linearized_mask: u32) -> bool {
+    let is_remaining = |i: usize| linearized_mask >> i & 1 == 0;
     let is_required = |i: &usize| is_remaining(*i) && !calls[*i].is_pending();
-    let Some(horizon) = (0..calls.len()).filter(is_required).map(|i| calls[i].ret).min() else { return true };
-    (0..calls.len()).filter(|&i| is_remaining(i) && calls[i].call <= horizon).any(|i| {
-        let next = state.step(&calls[i].op, calls[i].ret_value.as_ref());
-        next.is_some_and(|next| brute_force(&next, calls, linearized | 1 << i))
+    let Some(earliest_return_time) = (0..calls.len()).filter(is_required).map(|i| calls[i].ret).min() else {
+        return true;
+    };
+    (0..calls.len()).filter(|&i| is_remaining(i) && calls[i].call <= earliest_return_time).any(|i| {
+        let next_state = state.step(&calls[i].op, calls[i].ret_value.as_ref());
+        next_state.is_some_and(|next_state| has_legal_order(&next_state, calls, linearized_mask | 1 << i))
     })
 }
 
 fn check_with_zones(spec: &RegisterSpec, calls: &[RegisterCall]) -> Option<bool> {
     let value_id = |value: &Value| u32::try_from(value.as_int().unwrap()).unwrap();
-    let step = |call: &RegisterCall| {
+    let to_step = |call: &RegisterCall| {
         let access = spec.register_step(&call.op, call.ret_value.as_ref())?;
-        let [from, to] = [access.from, access.to].map(|value| value.map_or(NONE, value_id));
+        let [observed_id, written_id] = [access.from, access.to].map(|value| value.map_or(NONE, value_id));
         let time = |time: u64| u32::try_from(time).unwrap_or(NO_RETURN);
-        Some(Step { call: time(call.call), ret: time(call.ret), from, to })
+        Some(Step { invoked_at: time(call.call), returned_at: time(call.ret), observed_id, written_id })
     };
-    let steps: Vec<Step> = calls.iter().map(step).collect::<Option<_>>()?;
+    let steps: Vec<Step> = calls.iter().map(to_step).collect::<Option<_>>()?;
     match near_linear::decide(&steps, 10) {
         ZoneResult::Linearizable => Some(true),
         ZoneResult::NotLinearizable(..) => Some(false),
@@ -90,31 +92,31 @@ fn check_with_zones(spec: &RegisterSpec, calls: &[RegisterCall]) -> Option<bool>
 
 #[test]
 fn all_engines_agree_with_brute_force() {
-    let histories = random::history_count();
+    let history_count = random::history_count();
     let spec = RegisterSpec::new(Value::Int(0));
     let initial = Register(Value::Int(0));
     let budget = Budget::start(Limits { time: Duration::MAX, ..Limits::default() });
-    let (mut legal, mut illegal, mut near_linear_counts) = (0_u64, 0_u64, [0_u64; 2]);
-    for seed in 0..histories {
-        let (calls, unique) = random_calls(seed);
-        let is_valid = brute_force(&initial, &calls, 0);
-        *if is_valid { &mut legal } else { &mut illegal } += 1;
-        let skippable = spec.needless(&calls);
-        let general = match general::search(&initial, &calls, &skippable, &budget) {
+    let (mut valid_count, mut invalid_count, mut near_linear_counts) = (0_u64, 0_u64, [0_u64; 2]);
+    for seed in 0..history_count {
+        let (calls, has_unique_values) = random_calls(seed);
+        let is_valid = has_legal_order(&initial, &calls, 0);
+        *if is_valid { &mut valid_count } else { &mut invalid_count } += 1;
+        let is_skippable = spec.needless(&calls);
+        let general_is_valid = match general::search(&initial, &calls, &is_skippable, &budget) {
             SearchResult::Linearizable => true,
             SearchResult::NotLinearizable(_) => false,
             SearchResult::Unknown(cause) => panic!("seed {seed}: {cause}"),
         };
-        assert_eq!(general, is_valid, "general engine, seed {seed}: {calls:#?}");
-        let zones = check_with_zones(&spec, &calls);
+        assert_eq!(general_is_valid, is_valid, "general engine, seed {seed}: {calls:#?}");
+        let zone_result = check_with_zones(&spec, &calls);
         assert!(
-            zones.is_none_or(|zones| zones == is_valid),
+            zone_result.is_none_or(|zone_result| zone_result == is_valid),
             "near-linear engine, seed {seed}, not {is_valid}: {calls:#?}"
         );
-        near_linear_counts[usize::from(is_valid)] += u64::from(zones.is_some());
+        near_linear_counts[usize::from(is_valid)] += u64::from(zone_result.is_some());
         assert!(
-            zones.is_some()
-                || !unique
+            zone_result.is_some()
+                || !has_unique_values
                 || calls.iter().any(|call| spec.register_step(&call.op, call.ret_value.as_ref()).is_none())
         );
         // Each porcupine-rs check starts a thread, so only a sample of the histories is cross-checked.
@@ -125,7 +127,7 @@ fn all_engines_agree_with_brute_force() {
         }
     }
     println!(
-        "{histories} histories: {legal} legal, {illegal} illegal; near-linear decided {near_linear_counts:?} (illegal, legal)"
+        "{history_count} histories: {valid_count} legal, {invalid_count} illegal; near-linear decided {near_linear_counts:?} (illegal, legal)"
     );
-    assert!(histories < 1000 || near_linear_counts.iter().all(|&decided| decided > histories / 20));
+    assert!(history_count < 1000 || near_linear_counts.iter().all(|&decided| decided > history_count / 20));
 }

@@ -3,9 +3,9 @@
 use hashbrown::HashMap;
 
 use super::near_linear::{INITIAL, NO_RETURN, NONE, Step};
-use super::number::{UNDECODED, ValueIds};
 use super::pair::Pair;
 use super::split::ObjectHistory;
+use super::value_ids::{UNDECODED, ValueIds};
 use crate::Value;
 use crate::hash::BuildWordHasher;
 use crate::history::{Events, OperationScratch};
@@ -17,46 +17,53 @@ pub(crate) struct RegisterSteps {
     /// One more than the highest value ID.
     pub(crate) value_count: usize,
     /// Whether any response could have revealed a violation.
-    pub(crate) tested: bool,
+    pub(crate) is_nonvacuous: bool,
 }
 
 /// Consecutive IDs for the values of one object.
 struct LocalIds<'s> {
     global_ids: &'s ValueIds,
     /// Local IDs, indexed by small global IDs. Zero means that no local ID is assigned yet.
-    dense: Vec<u32>,
-    sparse: HashMap<u32, u32, BuildWordHasher>,
+    dense_ids: Vec<u32>,
+    /// The local IDs for the global IDs that are too large to index `dense_ids`.
+    sparse_ids: HashMap<u32, u32, BuildWordHasher>,
     /// Local IDs of values that first appeared during decoding and have no global ID.
     decoded_ids: HashMap<Value, u32, BuildWordHasher>,
-    count: u32,
+    id_count: u32,
 }
 
 impl<'s> LocalIds<'s> {
-    fn new<E: Events>(part: &ObjectHistory<'s, E>) -> LocalIds<'s> {
-        let dense = vec![0; 2 * part.pairs.len() + 2];
+    fn new<E: Events>(object_history: &ObjectHistory<'s, E>) -> LocalIds<'s> {
+        let dense = vec![0; 2 * object_history.pairs.len() + 2];
         let (sparse, decoded_ids) = (HashMap::default(), HashMap::default());
-        LocalIds { global_ids: part.value_ids, dense, sparse, decoded_ids, count: INITIAL + 1 }
+        LocalIds {
+            global_ids: object_history.value_ids,
+            dense_ids: dense,
+            sparse_ids: sparse,
+            decoded_ids,
+            id_count: INITIAL + 1,
+        }
     }
 
     fn id_for_global(&mut self, global_id: u32) -> u32 {
         if global_id == INITIAL || global_id == NONE {
             return global_id;
         }
-        let next_id = self.count;
-        let local = if let Some(local) = self.dense.get_mut(global_id as usize) {
-            if *local == 0 {
-                *local = next_id;
+        let next_id = self.id_count;
+        let local_id = if let Some(local_id) = self.dense_ids.get_mut(global_id as usize) {
+            if *local_id == 0 {
+                *local_id = next_id;
             }
-            *local
+            *local_id
         } else {
-            if self.sparse.is_empty() {
+            if self.sparse_ids.is_empty() {
                 // Reserve enough that a short history needs only one allocation.
-                self.sparse.reserve(self.dense.len().min(64) / 2);
+                self.sparse_ids.reserve(self.dense_ids.len().min(64) / 2);
             }
-            *self.sparse.entry(global_id).or_insert(next_id)
+            *self.sparse_ids.entry(global_id).or_insert(next_id)
         };
-        self.count += u32::from(local == next_id);
-        local
+        self.id_count += u32::from(local_id == next_id);
+        local_id
     }
 
     fn id_for_value(&mut self, value: Option<&Value>) -> u32 {
@@ -64,51 +71,52 @@ impl<'s> LocalIds<'s> {
         if let Some(global_id) = self.global_ids.lookup(value) {
             return self.id_for_global(global_id);
         }
-        let next_id = self.count;
-        let local = *self.decoded_ids.entry_ref(value).or_insert(next_id);
-        self.count += u32::from(local == next_id);
-        local
+        let next_id = self.id_count;
+        let local_id = *self.decoded_ids.entry_ref(value).or_insert(next_id);
+        self.id_count += u32::from(local_id == next_id);
+        local_id
     }
 }
 
-/// Converts the operations in `part` to register steps. Returns `Ok(None)` if any operation is not a register
+/// Converts the operations in `object_history` to register steps. Returns `Ok(None)` if any operation is not a register
 /// operation.
 pub(crate) fn register_steps<S: Specification, E: Events>(
     specification: &S,
-    part: &ObjectHistory<'_, E>,
+    object_history: &ObjectHistory<'_, E>,
 ) -> Result<Option<RegisterSteps>, Undecodable> {
-    let mut local_ids = LocalIds::new(part);
-    let mut steps = Vec::with_capacity(part.pairs.len());
-    let (mut tested, mut places) = (false, OperationScratch::default());
-    for &pair in part.pairs {
-        if pair.from != UNDECODED {
-            let (from, to) = (local_ids.id_for_global(pair.from), local_ids.id_for_global(pair.to));
-            let step = step_from_pair(pair, from, to);
-            tested |= step.ret != NO_RETURN && from != NONE;
+    let mut local_ids = LocalIds::new(object_history);
+    let mut steps = Vec::with_capacity(object_history.pairs.len());
+    let (mut is_nonvacuous, mut scratch) = (false, OperationScratch::default());
+    for &pair in object_history.pairs {
+        if pair.observed_id != UNDECODED {
+            let (observed_id, written_id) =
+                (local_ids.id_for_global(pair.observed_id), local_ids.id_for_global(pair.written_id));
+            let step = step_from_pair(pair, observed_id, written_id);
+            is_nonvacuous |= step.returned_at != NO_RETURN && observed_id != NONE;
             steps.push(step);
             continue;
         }
-        let Some((op, ret)) = specification.decode(&part.operation(pair, &mut places))? else { continue };
+        let Some((op, ret)) = specification.decode(&object_history.operation(pair, &mut scratch))? else { continue };
         let ret = ret.as_ref();
         if ret.is_none() && S::Model::is_read(&op, ret) {
             continue;
         }
-        tested |= specification.tests(&op, ret);
+        is_nonvacuous |= specification.tests(&op, ret);
         let Some(access) = specification.register_step(&op, ret) else { return Ok(None) };
         let step = step_from_pair(pair, local_ids.id_for_value(access.from), local_ids.id_for_value(access.to));
-        steps.push(if ret.is_some() { step } else { Step { ret: NO_RETURN, ..step } });
+        steps.push(if ret.is_some() { step } else { Step { returned_at: NO_RETURN, ..step } });
     }
-    Ok(Some(RegisterSteps { steps, value_count: local_ids.count as usize, tested }))
+    Ok(Some(RegisterSteps { steps, value_count: local_ids.id_count as usize, is_nonvacuous }))
 }
 
-fn step_from_pair(pair: Pair, from: u32, to: u32) -> Step {
+fn step_from_pair(pair: Pair, observed_id: u32, written_id: u32) -> Step {
     let ret = pair.completed_at.saturating_add(1);
     debug_assert_eq!(
         crate::history::NO_POSITION.saturating_add(1),
         NO_RETURN,
         "a pending operation has no return event"
     );
-    Step { call: pair.invoked_at + 1, ret, from, to }
+    Step { invoked_at: pair.invoked_at + 1, returned_at: ret, observed_id, written_id }
 }
 
 #[cfg(test)]
@@ -118,8 +126,8 @@ mod tests {
     use crate::models::RegisterSpec;
     use crate::{History, Kind};
 
-    fn single_op_history(f: &str, argument: Value, kind: Kind, response: Value) -> History {
-        let mut history = parse_history(&format!("1 invoke {f}\n1 ok {f}"));
+    fn single_op_history(op_name: &str, argument: Value, kind: Kind, response: Value) -> History {
+        let mut history = parse_history(&format!("1 invoke {op_name}\n1 ok {op_name}"));
         history.events[0].value = argument;
         (history.events[1].kind, history.events[1].value) = (kind, response);
         history
@@ -140,8 +148,9 @@ mod tests {
                     fast_path_count += 1;
                     let (op, ret) =
                         specification.decode(&operation).expect("a register's").expect("the operation is not dropped");
-                    let decoded = specification.register_step(&op, ret.as_ref()).expect("expected a register step");
-                    assert_eq!((access.from, access.to), (decoded.from, decoded.to), "{f} {kind:?}");
+                    let decoded_access =
+                        specification.register_step(&op, ret.as_ref()).expect("expected a register step");
+                    assert_eq!((access.from, access.to), (decoded_access.from, decoded_access.to), "{f} {kind:?}");
                     assert_eq!(ret.is_some(), kind == Kind::Ok, "{f} {kind:?}");
                     let tests = kind == Kind::Ok && access.from.is_some();
                     assert_eq!(tests, specification.tests(&op, ret.as_ref()), "{f} {kind:?}");

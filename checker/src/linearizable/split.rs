@@ -2,22 +2,22 @@
 //! bytes.
 
 use super::index::to_u32;
-use super::number::ValueIds;
-use super::objects::Objects;
+use super::objects::ObjectIds;
 use super::pair::{Pair, PairedHistory, pair_events};
+use super::value_ids::ValueIds;
 use crate::history::{Events, OperationScratch};
 use crate::limits::Budget;
 use crate::models::Specification;
 use crate::{Operation, Value, Verdict};
 
 /// The operations of a history that did not fail, grouped by object.
-pub(crate) struct Split<'h, E> {
+pub(crate) struct SplitHistory<'h, E> {
     events: &'h E,
     pairs: Vec<Pair>,
     value_ids: ValueIds,
     keys: Vec<Value>,
     /// The offset in `pairs` at which each key's operations start, followed by the total length.
-    starts: Vec<u32>,
+    start_offsets: Vec<u32>,
 }
 
 /// The operations on one object, in invocation order.
@@ -30,7 +30,7 @@ pub(crate) struct ObjectHistory<'s, E> {
 }
 
 impl<E: Events> ObjectHistory<'_, E> {
-    /// Returns the operation whose invocation has this index.
+    /// Returns the pair whose invocation has this event index.
     pub(crate) fn find_pair(&self, index: u64) -> Option<Pair> {
         let position = self.pairs.binary_search_by_key(&index, |pair| self.events.index(pair.invoked_at as usize));
         position.ok().map(|position| self.pairs[position])
@@ -48,23 +48,23 @@ fn memory_bytes(event_count: usize) -> usize {
     event_count / 2 * (2 * size_of::<Pair>() + size_of::<u32>())
 }
 
-impl<'h, E: Events> Split<'h, E> {
+impl<'h, E: Events> SplitHistory<'h, E> {
     /// Pairs the events and groups them by object. Returns the verdict as an error if the history is malformed or a
     /// limit is exceeded.
     pub(crate) fn new<S: Specification>(
         events: &'h E,
         specification: &S,
         budget: &Budget,
-    ) -> Result<Split<'h, E>, Verdict> {
-        if let Some(cause) = budget.out_of_memory(memory_bytes(events.count())) {
+    ) -> Result<SplitHistory<'h, E>, Verdict> {
+        if let Some(cause) = budget.memory_limit_cause(memory_bytes(events.event_count())) {
             return Err(Verdict::Unknown(cause));
         }
-        let PairedHistory { pairs, objects, value_ids: numbers, .. } = pair_events(events, specification, budget)?;
-        let Objects { mut keys, ids_by_pair, .. } = objects;
+        let PairedHistory { pairs, objects, value_ids, .. } = pair_events(events, specification, budget)?;
+        let ObjectIds { mut keys, ids_by_pair, .. } = objects;
         if ids_by_pair.is_empty() {
             keys.truncate(pairs.len());
             let starts = if pairs.is_empty() { vec![0] } else { vec![0, to_u32(pairs.len())] };
-            return Ok(Split { events, pairs, value_ids: numbers, keys, starts });
+            return Ok(SplitHistory { events, pairs, value_ids, keys, start_offsets: starts });
         }
         let mut starts = start_offsets(&ids_by_pair, keys.len());
         let pairs = sort_by_object(&pairs, &ids_by_pair, &starts);
@@ -72,7 +72,7 @@ impl<'h, E: Events> Split<'h, E> {
         let mut ranges = starts.windows(2);
         keys.retain(|_| ranges.next().is_some_and(|range| range[0] < range[1]));
         starts.dedup();
-        Ok(Split { events, pairs, value_ids: numbers, keys, starts })
+        Ok(SplitHistory { events, pairs, value_ids, keys, start_offsets: starts })
     }
 
     /// Returns the number of objects.
@@ -81,8 +81,8 @@ impl<'h, E: Events> Split<'h, E> {
     }
 
     /// Returns the operations on the object with index `index`. Objects are numbered in order of first appearance.
-    pub(crate) fn part(&self, index: usize) -> ObjectHistory<'_, E> {
-        let pairs = &self.pairs[self.starts[index] as usize..self.starts[index + 1] as usize];
+    pub(crate) fn object_history(&self, index: usize) -> ObjectHistory<'_, E> {
+        let pairs = &self.pairs[self.start_offsets[index] as usize..self.start_offsets[index + 1] as usize];
         ObjectHistory { events: self.events, pairs, value_ids: &self.value_ids, key: &self.keys[index] }
     }
 }
@@ -102,13 +102,13 @@ fn start_offsets(ids_by_pair: &[u32], object_count: usize) -> Vec<u32> {
 /// Groups the pairs by object with a counting sort.
 fn sort_by_object(pairs: &[Pair], ids_by_pair: &[u32], starts: &[u32]) -> Vec<Pair> {
     let mut next_slot = starts.to_vec();
-    let mut sorted = pairs.to_vec();
+    let mut sorted_pairs = pairs.to_vec();
     for (&pair, &object_id) in pairs.iter().zip(ids_by_pair) {
         let next_slot = &mut next_slot[object_id as usize];
-        sorted[*next_slot as usize] = pair;
+        sorted_pairs[*next_slot as usize] = pair;
         *next_slot += 1;
     }
-    sorted
+    sorted_pairs
 }
 
 #[cfg(test)]
@@ -124,10 +124,11 @@ mod tests {
         let history = parse_history(
             &[(1, "fail"), (2, "ok"), (1, "fail"), (3, "ok"), (2, "ok")].map(|(k, o)| write_op(k, o)).concat(),
         );
-        let split = Split::new(&history, &RegisterSpec::new(Value::Nil), &Budget::start(Limits::default()))
+        let split = SplitHistory::new(&history, &RegisterSpec::new(Value::Nil), &Budget::start(Limits::default()))
             .expect("all are paired");
-        let parts: Vec<_> =
-            (0..split.len()).map(|index| (split.part(index).key.clone(), split.part(index).pairs.len())).collect();
-        assert_eq!(parts, [(2.into(), 2), (3.into(), 1)]);
+        let op_counts_by_key: Vec<_> = (0..split.len())
+            .map(|index| (split.object_history(index).key.clone(), split.object_history(index).pairs.len()))
+            .collect();
+        assert_eq!(op_counts_by_key, [(2.into(), 2), (3.into(), 1)]);
     }
 }

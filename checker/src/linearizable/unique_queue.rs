@@ -25,49 +25,51 @@ type QueueCall = Call<QueueOp, QueueRet>;
 
 /// The interval during which a value is definitely in the queue, and the positions of the value's calls.
 #[derive(Clone, Copy)]
-struct Presence {
+struct PresenceInterval {
     enqueue: usize,
     /// The return time of the enqueue, which starts the interval.
-    since: u64,
+    start_time: u64,
     dequeue: Option<usize>,
     /// The invocation time of the dequeue, or `u64::MAX` if the value was never dequeued.
-    until: u64,
+    end_time: u64,
 }
 
 /// Decides whether `calls` are linearizable. Returns `None` if a value is enqueued twice, or if the effect of pending
 /// dequeues cannot be determined without a search.
 pub(crate) fn decide(calls: &[QueueCall], ordered: bool) -> Option<Decision> {
-    let lifecycles = Lifecycles::from_calls(calls, effect)?;
+    let lifecycles = Lifecycles::from_calls(calls, effect_of)?;
     if let Some(violation) = lifecycles.find_invalid_removal(calls, "never-enqueued", "dequeued-before-enqueued") {
         return Some(violation);
     }
-    let Lifecycles { values, empty_removes: empties, pending_removes: mut unanswered } = lifecycles;
-    if !ordered && empties.is_empty() {
-        unanswered.clear();
+    let Lifecycles { values, empty_removes: empty_dequeues, pending_removes: mut pending_dequeues } = lifecycles;
+    if !ordered && empty_dequeues.is_empty() {
+        pending_dequeues.clear();
     }
-    let mut presences: Vec<Presence> = values.iter().filter_map(|lifecycle| Presence::new(calls, *lifecycle)).collect();
-    presences.retain(|presences| unanswered.is_empty() || presences.dequeue.is_some());
-    crate::sort::by_key(&mut presences, |presences| (presences.since, presences.enqueue));
-    let order_violation = if ordered { find_overtaking(calls, &values, &presences) } else { None };
-    let violation = order_violation.or_else(|| find_false_empty(calls, &presences, &empties));
-    if violation.is_some() || unanswered.is_empty() {
+    let mut intervals: Vec<PresenceInterval> =
+        values.iter().filter_map(|lifecycle| PresenceInterval::new(calls, *lifecycle)).collect();
+    intervals.retain(|presence| pending_dequeues.is_empty() || presence.dequeue.is_some());
+    crate::sort::by_key(&mut intervals, |presence| (presence.start_time, presence.enqueue));
+    let order_violation = if ordered { find_overtaking(calls, &values, &intervals) } else { None };
+    let violation = order_violation.or_else(|| find_false_empty(calls, &intervals, &empty_dequeues));
+    if violation.is_some() || pending_dequeues.is_empty() {
         return violation.or(Some(Decision::Linearizable));
     }
     // In an unordered queue, only an empty dequeue forces values to have been removed.
     let ordered_values = if ordered { &values[..] } else { &[] };
-    let removal_deadlines = compute_deadlines(calls, ordered_values, &empties);
-    let resolved_calls = resolve_pending_dequeues(calls, &values, &removal_deadlines, unanswered);
+    let removal_deadlines = compute_deadlines(calls, ordered_values, &empty_dequeues);
+    let resolved_calls = resolve_pending_dequeues(calls, &values, &removal_deadlines, pending_dequeues);
     decide(&resolved_calls, ordered).filter(|decision| *decision == Decision::Linearizable)
 }
 
 /// Returns sorted `(time, deadline)` pairs. A value that was enqueued before `time` must be removed by `deadline`. Each
 /// deadline is the minimum over its own pair and all later pairs.
 fn compute_deadlines(calls: &[QueueCall], ordered_values: &[Lifecycle], empty_dequeues: &[usize]) -> Vec<(u64, u64)> {
-    let dequeued = ordered_values
+    let dequeued_value_deadlines = ordered_values
         .iter()
         .filter_map(|lifecycle| Some((calls[lifecycle.insert?].call, calls[lifecycle.remove?].ret)));
-    let mut removal_deadlines: Vec<(u64, u64)> =
-        dequeued.chain(empty_dequeues.iter().map(|&index| (calls[index].call, calls[index].ret))).collect();
+    let mut removal_deadlines: Vec<(u64, u64)> = dequeued_value_deadlines
+        .chain(empty_dequeues.iter().map(|&index| (calls[index].call, calls[index].ret)))
+        .collect();
     removal_deadlines.sort_unstable();
     for index in (1..removal_deadlines.len()).rev() {
         removal_deadlines[index - 1].1 = removal_deadlines[index - 1].1.min(removal_deadlines[index].1);
@@ -85,14 +87,14 @@ fn resolve_pending_dequeues(
 ) -> Vec<QueueCall> {
     let deadline_for = |lifecycle: &Lifecycle| {
         let enqueue = lifecycle.insert.filter(|&index| lifecycle.remove.is_none() && !calls[index].is_pending())?;
-        let first = removal_deadlines.partition_point(|(start_time, _)| *start_time < calls[enqueue].ret);
-        Some((removal_deadlines.get(first)?.1, enqueue))
+        let deadline_index = removal_deadlines.partition_point(|(start_time, _)| *start_time < calls[enqueue].ret);
+        Some((removal_deadlines.get(deadline_index)?.1, enqueue))
     };
-    let mut must_remove: Vec<(u64, usize)> = values.iter().filter_map(deadline_for).collect();
-    must_remove.sort_unstable();
+    let mut required_removals: Vec<(u64, usize)> = values.iter().filter_map(deadline_for).collect();
+    required_removals.sort_unstable();
     crate::sort::by_key(&mut pending_dequeues, |&index| calls[index].call);
     let mut resolved_calls = calls.to_vec();
-    for (&index, (_, enqueue)) in pending_dequeues.iter().zip(must_remove) {
+    for (&index, (_, enqueue)) in pending_dequeues.iter().zip(required_removals) {
         let QueueOp::Enqueue(value) = &calls[enqueue].op else { continue };
         resolved_calls[index].ret_value = Some(QueueRet::Value(value.clone()));
     }
@@ -100,7 +102,7 @@ fn resolve_pending_dequeues(
     resolved_calls
 }
 
-fn effect(call: &QueueCall) -> Effect<'_> {
+fn effect_of(call: &QueueCall) -> Effect<'_> {
     match (&call.op, &call.ret_value) {
         (QueueOp::Enqueue(value), _) => Effect::Insert(value),
         (QueueOp::Dequeue, Some(QueueRet::Value(value))) => Effect::Remove(value),
@@ -109,29 +111,30 @@ fn effect(call: &QueueCall) -> Effect<'_> {
     }
 }
 
-impl Presence {
-    fn new(calls: &[QueueCall], lifecycle: Lifecycle) -> Option<Presence> {
+impl PresenceInterval {
+    fn new(calls: &[QueueCall], lifecycle: Lifecycle) -> Option<PresenceInterval> {
         let enqueue = lifecycle.insert?;
-        let until = lifecycle.remove.map_or(u64::MAX, |dequeue| calls[dequeue].call);
-        let presence = Presence { enqueue, since: calls[enqueue].ret, dequeue: lifecycle.remove, until };
+        let end_time = lifecycle.remove.map_or(u64::MAX, |dequeue| calls[dequeue].call);
+        let presence =
+            PresenceInterval { enqueue, start_time: calls[enqueue].ret, dequeue: lifecycle.remove, end_time };
         (!calls[enqueue].is_pending()).then_some(presence)
     }
 }
 
 /// Finds two values where the value that was definitely enqueued later was definitely dequeued earlier.
-fn find_overtaking(calls: &[QueueCall], values: &[Lifecycle], presences: &[Presence]) -> Option<Decision> {
+fn find_overtaking(calls: &[QueueCall], values: &[Lifecycle], presences: &[PresenceInterval]) -> Option<Decision> {
     let mut later_values: Vec<(usize, usize)> =
         values.iter().filter_map(|lifecycle| lifecycle.insert.zip(lifecycle.remove)).collect();
     crate::sort::by_key(&mut later_values, |(enqueue, _)| (calls[*enqueue].call, *enqueue));
     let mut earlier_values = presences.iter().peekable();
-    let mut last_dequeued: Option<&Presence> = None;
+    let mut last_dequeued: Option<&PresenceInterval> = None;
     for (enqueue, dequeue) in later_values {
-        while let Some(candidate) = earlier_values.next_if(|candidate| candidate.since < calls[enqueue].call) {
-            if last_dequeued.is_none_or(|last| last.until < candidate.until) {
+        while let Some(candidate) = earlier_values.next_if(|candidate| candidate.start_time < calls[enqueue].call) {
+            if last_dequeued.is_none_or(|last| last.end_time < candidate.end_time) {
                 last_dequeued = Some(candidate);
             }
         }
-        if let Some(overtaken) = last_dequeued.filter(|last| calls[dequeue].ret < last.until) {
+        if let Some(overtaken) = last_dequeued.filter(|last| calls[dequeue].ret < last.end_time) {
             let calls = [Some(overtaken.enqueue), overtaken.dequeue, Some(enqueue), Some(dequeue)];
             return Some(Decision::violation("out-of-order", calls.into_iter().flatten()));
         }
@@ -140,55 +143,55 @@ fn find_overtaking(calls: &[QueueCall], values: &[Lifecycle], presences: &[Prese
 }
 
 /// Finds a dequeue that returned empty although some value was definitely in the queue throughout the call.
-fn find_false_empty(calls: &[QueueCall], presences: &[Presence], empty_dequeues: &[usize]) -> Option<Decision> {
-    // Merge the presence intervals into disjoint `(since, until)` intervals during which the queue is definitely not
+fn find_false_empty(calls: &[QueueCall], presences: &[PresenceInterval], empty_dequeues: &[usize]) -> Option<Decision> {
+    // Merge the presence intervals into disjoint `(start, end)` intervals during which the queue is definitely not
     // empty.
     let mut nonempty_intervals: Vec<(u64, u64)> = Vec::new();
-    for presence in presences.iter().filter(|presence| presence.since < presence.until) {
+    for presence in presences.iter().filter(|presence| presence.start_time < presence.end_time) {
         match nonempty_intervals.last_mut() {
-            Some((_, until)) if presence.since < *until => *until = presence.until.max(*until),
-            _ => nonempty_intervals.push((presence.since, presence.until)),
+            Some((_, end_time)) if presence.start_time < *end_time => *end_time = presence.end_time.max(*end_time),
+            _ => nonempty_intervals.push((presence.start_time, presence.end_time)),
         }
     }
-    for &empty in empty_dequeues {
-        let call = &calls[empty];
-        let started_count = nonempty_intervals.partition_point(|(since, _)| *since < call.call);
+    for &empty_dequeue in empty_dequeues {
+        let call = &calls[empty_dequeue];
+        let started_count = nonempty_intervals.partition_point(|(start_time, _)| *start_time < call.call);
         if started_count > 0 && call.ret < nonempty_intervals[started_count - 1].1 {
-            return Some(Decision::violation("not-empty", covering_calls(call, presences).chain([empty])));
+            return Some(Decision::violation("not-empty", covering_calls(call, presences).chain([empty_dequeue])));
         }
     }
     None
 }
 
-/// Returns the calls of a small set of values whose presence intervals together cover the call `empty`.
-fn covering_calls(empty: &QueueCall, presences: &[Presence]) -> impl Iterator<Item = usize> {
-    let (mut call_positions, mut covered_until) = (Vec::new(), empty.call);
-    let mut candidates = presences.iter().filter(|presence| presence.since < presence.until).peekable();
-    while covered_until <= empty.ret {
-        let mut longest: Option<&Presence> = None;
-        while let Some(presence) = candidates.next_if(|presence| presence.since < covered_until) {
-            if longest.is_none_or(|longest| longest.until < presence.until) {
-                longest = Some(presence);
+/// Returns the calls of a small set of values whose presence intervals together cover the call `empty_dequeue`.
+fn covering_calls(empty_dequeue: &QueueCall, presences: &[PresenceInterval]) -> impl Iterator<Item = usize> {
+    let (mut call_positions, mut covered_until) = (Vec::new(), empty_dequeue.call);
+    let mut candidates = presences.iter().filter(|presence| presence.start_time < presence.end_time).peekable();
+    while covered_until <= empty_dequeue.ret {
+        let mut longest_interval: Option<&PresenceInterval> = None;
+        while let Some(presence) = candidates.next_if(|presence| presence.start_time < covered_until) {
+            if longest_interval.is_none_or(|longest_interval| longest_interval.end_time < presence.end_time) {
+                longest_interval = Some(presence);
             }
         }
-        let Some(longest) = longest else { break };
-        covered_until = longest.until;
-        call_positions.push([Some(longest.enqueue), longest.dequeue]);
+        let Some(longest_interval) = longest_interval else { break };
+        covered_until = longest_interval.end_time;
+        call_positions.push([Some(longest_interval.enqueue), longest_interval.dequeue]);
     }
     call_positions.into_iter().flatten().flatten()
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::history::notation::anomalies;
+    use crate::history::notation::check_and_summarize;
     use crate::linearizable::{Limits, Linearizable};
     use crate::models::queue::QueueSpec;
 
     /// Returns the verdict for a fixed prefix followed by `suffix`, with the general search disabled.
     fn check_without_search(ordered: bool, suffix: &str) -> String {
-        let lines = "0 invoke enqueue 1\n0 ok enqueue 1\n0 invoke enqueue 2\n0 ok enqueue 2\n9 invoke dequeue\n9 info dequeue\n";
+        let prefix = "0 invoke enqueue 1\n0 ok enqueue 1\n0 invoke enqueue 2\n0 ok enqueue 2\n9 invoke dequeue\n9 info dequeue\n";
         let limits = Limits { states: 0, ..Limits::default() };
-        anomalies(&Linearizable::new(QueueSpec { ordered }).limits(limits), &format!("{lines}{suffix}"))
+        check_and_summarize(&Linearizable::new(QueueSpec { ordered }).limits(limits), &format!("{prefix}{suffix}"))
     }
 
     #[test]

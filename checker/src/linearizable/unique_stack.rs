@@ -20,8 +20,8 @@
 
 use std::ops::Range;
 
-use super::heights::{Heights, LOW};
 use super::lifecycles::{Effect, Lifecycle, Lifecycles};
+use super::segment_tree::{MIN_HEIGHT, MaxSegmentTree};
 use super::{Call, Decision, PENDING};
 use crate::models::stack::{StackOp, StackRet};
 
@@ -30,7 +30,7 @@ type StackCall = Call<StackOp, StackRet>;
 /// Decides whether `calls` are linearizable. Returns `None` if a value is pushed twice, or if a pending pop could
 /// affect the result.
 pub(crate) fn decide(calls: &[StackCall]) -> Option<Decision> {
-    let lifecycles = Lifecycles::from_calls(calls, effect)?;
+    let lifecycles = Lifecycles::from_calls(calls, effect_of)?;
     if let Some(violation) = lifecycles.find_invalid_removal(calls, "never-pushed", "popped-before-pushed") {
         return Some(violation);
     }
@@ -42,7 +42,7 @@ pub(crate) fn decide(calls: &[StackCall]) -> Option<Decision> {
     }
 }
 
-fn effect(call: &StackCall) -> Effect<'_> {
+fn effect_of(call: &StackCall) -> Effect<'_> {
     match (&call.op, &call.ret_value) {
         (StackOp::Push(value), _) => Effect::Insert(value),
         (StackOp::Pop, Some(StackRet::Value(value))) => Effect::Remove(value),
@@ -62,7 +62,7 @@ struct Presence {
     /// The widest interval during which the value can be present. The push can take effect as early as endpoint
     /// `start`, and the pop as late as endpoint `end - 1`.
     widest_interval: Range<usize>,
-    eliminated: bool,
+    is_eliminated: bool,
 }
 
 /// An endpoint of a presence interval. At equal times, interval ends sort before interval starts, so the stack can be
@@ -71,7 +71,7 @@ struct Presence {
 struct Endpoint {
     time: u64,
     is_start: bool,
-    value: usize,
+    value_index: usize,
 }
 
 /// The presence intervals of all values. Gap `r` is the span between endpoint `r` and endpoint `r + 1`.
@@ -79,12 +79,12 @@ struct Timeline {
     endpoints: Vec<Endpoint>,
     values: Vec<Presence>,
     /// For each gap, the negated number of values that are definitely present.
-    occupancy: Heights,
+    occupancy: MaxSegmentTree,
     /// At each value's start rank, the negated start of its widest interval. The entry is cleared once the value can be
     /// pushed first.
-    earliest_push: Heights,
+    earliest_push: MaxSegmentTree,
     /// At the start rank of each value that can be pushed first, the end of its widest interval.
-    latest_pop: Heights,
+    latest_pop: MaxSegmentTree,
 }
 
 impl Timeline {
@@ -92,27 +92,28 @@ impl Timeline {
         let mut values: Vec<Presence> =
             lifecycles.iter().filter_map(|lifecycle| Presence::new(calls, *lifecycle)).collect();
         let mut endpoints: Vec<Endpoint> = Vec::with_capacity(2 * values.len());
-        for (value, presence) in values.iter().enumerate() {
-            endpoints.push(Endpoint { time: calls[presence.push].ret, is_start: true, value });
+        for (value_index, presence) in values.iter().enumerate() {
+            endpoints.push(Endpoint { time: calls[presence.push].ret, is_start: true, value_index });
             endpoints.push(Endpoint {
                 time: presence.pop.map_or(PENDING, |pop| calls[pop].call),
                 is_start: false,
-                value,
+                value_index,
             });
         }
         endpoints.sort_unstable();
         for (rank, endpoint) in endpoints.iter().enumerate() {
-            let interval = &mut values[endpoint.value].interval;
+            let interval = &mut values[endpoint.value_index].interval;
             *if endpoint.is_start { &mut interval.start } else { &mut interval.end } = rank;
         }
-        let new_tree = |height| Heights::filled(endpoints.len(), height);
-        let (mut occupancy, mut earliest_push, latest_pop) = (new_tree(0), new_tree(LOW), new_tree(LOW));
+        let new_tree = |height| MaxSegmentTree::filled(endpoints.len(), height);
+        let (mut occupancy, mut earliest_push, latest_pop) = (new_tree(0), new_tree(MIN_HEIGHT), new_tree(MIN_HEIGHT));
         for presence in &mut values {
-            let (from, until) = (calls[presence.push].call, presence.pop.map_or(PENDING, |pop| calls[pop].ret));
-            presence.widest_interval.start = endpoints.partition_point(|endpoint| endpoint.time < from);
-            presence.widest_interval.end = endpoints.partition_point(|endpoint| endpoint.time <= until);
-            occupancy.raise(presence.interval.clone(), -1);
-            earliest_push.raise(presence.tree_slot(), -to_i32(presence.widest_interval.start) - LOW);
+            let (push_invoked_at, pop_returned_at) =
+                (calls[presence.push].call, presence.pop.map_or(PENDING, |pop| calls[pop].ret));
+            presence.widest_interval.start = endpoints.partition_point(|endpoint| endpoint.time < push_invoked_at);
+            presence.widest_interval.end = endpoints.partition_point(|endpoint| endpoint.time <= pop_returned_at);
+            occupancy.add_to_range(presence.interval.clone(), -1);
+            earliest_push.add_to_range(presence.tree_slot(), -to_i32(presence.widest_interval.start) - MIN_HEIGHT);
         }
         Timeline { endpoints, values, occupancy, earliest_push, latest_pop }
     }
@@ -122,10 +123,11 @@ impl Timeline {
         // At exactly `moment`, an interval end counts as passed and an interval start does not.
         let endpoints_before =
             |moment| self.endpoints.partition_point(|endpoint| (endpoint.time, endpoint.is_start) < (moment, true));
-        empty_pops.iter().find_map(|&empty| {
-            let gaps = endpoints_before(calls[empty].call).checked_sub(1)?..endpoints_before(calls[empty].ret);
-            let never_empty = self.occupancy.find(&gaps, 0).is_none();
-            never_empty.then(|| Decision::violation("not-empty", self.covering_calls(&gaps).into_iter().chain([empty])))
+        empty_pops.iter().find_map(|&empty_pop| {
+            let gaps = endpoints_before(calls[empty_pop].call).checked_sub(1)?..endpoints_before(calls[empty_pop].ret);
+            let is_never_empty = self.occupancy.find_first_at_least(&gaps, 0).is_none();
+            is_never_empty
+                .then(|| Decision::violation("not-empty", self.covering_calls(&gaps).into_iter().chain([empty_pop])))
         })
     }
 
@@ -138,10 +140,10 @@ impl Timeline {
             if gaps.is_empty() {
                 continue;
             }
-            if let Some(empty_gap) = self.occupancy.find(&gaps, 0) {
+            if let Some(empty_gap) = self.occupancy.find_first_at_least(&gaps, 0) {
                 worklist.extend([gaps.start..empty_gap, empty_gap + 1..gaps.end]);
-            } else if let Some(value) = self.find_bottom_value(&gaps) {
-                self.eliminate(value);
+            } else if let Some(value_index) = self.find_bottom_value(&gaps) {
+                self.eliminate(value_index);
                 worklist.push(gaps);
             } else {
                 return Some(Decision::violation("out-of-order", self.covering_calls(&gaps)));
@@ -155,38 +157,42 @@ impl Timeline {
     fn find_bottom_value(&mut self, gaps: &Range<usize>) -> Option<usize> {
         // Subranges never start earlier, so a value that can be pushed first now can also be pushed first in a later
         // call.
-        while let Some(rank) = self.earliest_push.find(gaps, -to_i32(gaps.start)) {
-            let presence = &self.values[self.endpoints[rank].value];
-            self.earliest_push.raise(presence.tree_slot(), LOW);
-            self.latest_pop.raise(presence.tree_slot(), to_i32(presence.widest_interval.end) - LOW);
+        while let Some(rank) = self.earliest_push.find_first_at_least(gaps, -to_i32(gaps.start)) {
+            let presence = &self.values[self.endpoints[rank].value_index];
+            self.earliest_push.add_to_range(presence.tree_slot(), MIN_HEIGHT);
+            self.latest_pop.add_to_range(presence.tree_slot(), to_i32(presence.widest_interval.end) - MIN_HEIGHT);
         }
-        let rank = self.latest_pop.find(gaps, to_i32(gaps.end) + 1)?;
-        Some(self.endpoints[rank].value)
+        let rank = self.latest_pop.find_first_at_least(gaps, to_i32(gaps.end) + 1)?;
+        Some(self.endpoints[rank].value_index)
     }
 
-    fn eliminate(&mut self, value: usize) {
-        let presence = &mut self.values[value];
-        presence.eliminated = true;
-        self.occupancy.raise(presence.interval.clone(), 1);
-        self.latest_pop.raise(presence.tree_slot(), LOW);
+    fn eliminate(&mut self, value_index: usize) {
+        let presence = &mut self.values[value_index];
+        presence.is_eliminated = true;
+        self.occupancy.add_to_range(presence.interval.clone(), 1);
+        self.latest_pop.add_to_range(presence.tree_slot(), MIN_HEIGHT);
     }
 
     /// Returns the calls of a small set of values whose presence intervals together cover `gaps`.
     fn covering_calls(&self, gaps: &Range<usize>) -> Vec<usize> {
         let (mut call_positions, mut covered_until) = (Vec::new(), gaps.start);
-        let values =
-            self.endpoints.iter().filter(|endpoint| endpoint.is_start).map(|endpoint| &self.values[endpoint.value]);
-        let mut values = values.filter(|presence| !presence.eliminated).peekable();
+        let values = self
+            .endpoints
+            .iter()
+            .filter(|endpoint| endpoint.is_start)
+            .map(|endpoint| &self.values[endpoint.value_index]);
+        let mut values = values.filter(|presence| !presence.is_eliminated).peekable();
         while covered_until < gaps.end {
-            let mut longest: Option<&Presence> = None;
+            let mut longest_presence: Option<&Presence> = None;
             while let Some(presence) = values.next_if(|presence| presence.interval.start <= covered_until) {
-                if longest.is_none_or(|longest| longest.interval.end < presence.interval.end) {
-                    longest = Some(presence);
+                if longest_presence.is_none_or(|longest_presence| longest_presence.interval.end < presence.interval.end)
+                {
+                    longest_presence = Some(presence);
                 }
             }
-            let Some(longest) = longest else { break };
-            covered_until = longest.interval.end;
-            call_positions.extend([Some(longest.push), longest.pop].into_iter().flatten());
+            let Some(longest_presence) = longest_presence else { break };
+            covered_until = longest_presence.interval.end;
+            call_positions.extend([Some(longest_presence.push), longest_presence.pop].into_iter().flatten());
         }
         call_positions
     }
@@ -197,10 +203,10 @@ impl Presence {
     /// fills in the ranks.
     fn new(calls: &[StackCall], lifecycle: Lifecycle) -> Option<Presence> {
         let push = lifecycle.insert?;
-        let until = lifecycle.remove.map_or(PENDING, |pop| calls[pop].call);
+        let pop_invoked_at = lifecycle.remove.map_or(PENDING, |pop| calls[pop].call);
         let presence =
-            Presence { push, pop: lifecycle.remove, interval: 0..0, widest_interval: 0..0, eliminated: false };
-        (calls[push].ret < until).then_some(presence)
+            Presence { push, pop: lifecycle.remove, interval: 0..0, widest_interval: 0..0, is_eliminated: false };
+        (calls[push].ret < pop_invoked_at).then_some(presence)
     }
 
     /// Returns the one-element range at which the segment trees store this value's entry.

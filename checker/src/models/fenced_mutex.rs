@@ -64,17 +64,17 @@ impl Model for FencedMutex {
 pub struct FencedMutexSpec;
 
 /// The specification of the same lock without tokens.
-const UNFENCED: MutexSpec = MutexSpec { owners: true };
+const UNFENCED_SPEC: MutexSpec = MutexSpec { owners: true };
 
 impl Specification for FencedMutexSpec {
     type Model = FencedMutex;
 
     fn initial(&self) -> FencedMutex {
-        FencedMutex { lock: UNFENCED.initial(), last_token: i64::MIN }
+        FencedMutex { lock: UNFENCED_SPEC.initial(), last_token: i64::MIN }
     }
 
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<FencedMutex>>, Undecodable> {
-        let Some((op, _)) = UNFENCED.decode(operation)? else { return Ok(None) };
+        let Some((op, _)) = UNFENCED_SPEC.decode(operation)? else { return Ok(None) };
         let ret = match (op, operation.outcome()) {
             (_, Outcome::Fail | Outcome::Info) => None,
             (_, Outcome::Ok(response)) if response.as_refused().is_some() => Some(FencedRet::Refused),

@@ -63,8 +63,8 @@ impl Specification for KvSpec {
     }
 
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Entry>>, Undecodable> {
-        let text = |value: &Value| match value {
-            Value::Text(text) => Ok(text.clone()),
+        let expect_text = |value: &Value| match value {
+            Value::Text(string) => Ok(string.clone()),
             other => Err(Undecodable::wrong_shape(operation, other, "a string")),
         };
         let argument = &operation.invocation.value;
@@ -74,9 +74,9 @@ impl Specification for KvSpec {
         };
         match (operation.f(), response) {
             ("get", None) => Ok(None),
-            ("get", Some(response)) => Ok(Some((KvOp::Get, Some(Some(text(response)?))))),
-            ("put", response) => Ok(Some((KvOp::Put(text(argument)?), response.map(|_| None)))),
-            ("append", response) => Ok(Some((KvOp::Append(text(argument)?), response.map(|_| None)))),
+            ("get", Some(response)) => Ok(Some((KvOp::Get, Some(Some(expect_text(response)?))))),
+            ("put", response) => Ok(Some((KvOp::Put(expect_text(argument)?), response.map(|_| None)))),
+            ("append", response) => Ok(Some((KvOp::Append(expect_text(argument)?), response.map(|_| None)))),
             _ => Err(Undecodable::unknown_operation(operation, "get, put, append")),
         }
     }

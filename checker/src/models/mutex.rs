@@ -34,13 +34,13 @@ impl Model for Mutex {
     type Ret = MutexRet;
 
     fn step(&self, op: &MutexOp, ret: Option<&MutexRet>) -> Option<Mutex> {
-        let (is_allowed, next_holder) = match op {
+        let (is_legal, next_holder) = match op {
             MutexOp::Acquire(process) => (self.0.is_none(), Some(*process)),
             MutexOp::Release(process) => (self.0 == Some(*process), None),
         };
         match ret {
-            Some(MutexRet::Refused) => (!is_allowed).then_some(*self),
-            _ => is_allowed.then_some(Mutex(next_holder)),
+            Some(MutexRet::Refused) => (!is_legal).then_some(*self),
+            _ => is_legal.then_some(Mutex(next_holder)),
         }
     }
 

@@ -55,10 +55,10 @@ pub enum Decision {
 
 impl Decision {
     /// Creates a violation from `calls`, which may be unsorted and contain duplicates.
-    pub(crate) fn violation(why: &'static str, calls: impl IntoIterator<Item = usize>) -> Decision {
+    pub(crate) fn violation(anomaly: &'static str, calls: impl IntoIterator<Item = usize>) -> Decision {
         let mut calls: Vec<usize> = calls.into_iter().collect();
         calls.sort_unstable();
         calls.dedup();
-        Decision::Not { why, calls }
+        Decision::Not { why: anomaly, calls }
     }
 }

@@ -44,7 +44,7 @@ impl QueueRet {
 }
 
 impl Queue {
-    fn with_change(&self, change: impl FnOnce(&mut Vec<Value>)) -> Queue {
+    fn with_modified_values(&self, change: impl FnOnce(&mut Vec<Value>)) -> Queue {
         let mut values = self.values.clone();
         change(Arc::make_mut(&mut values));
         Queue { values, ordered: self.ordered }
@@ -57,7 +57,7 @@ impl Model for Queue {
 
     fn step(&self, op: &QueueOp, ret: Option<&QueueRet>) -> Option<Queue> {
         match (op, ret) {
-            (QueueOp::Enqueue(value), _) => Some(self.with_change(|values| {
+            (QueueOp::Enqueue(value), _) => Some(self.with_modified_values(|values| {
                 let index = if self.ordered { values.len() } else { values.partition_point(|other| other < value) };
                 values.insert(index, value.clone());
             })),
@@ -68,12 +68,12 @@ impl Model for Queue {
                 } else {
                     self.values.binary_search(value).ok()
                 }?;
-                Some(self.with_change(|values| drop(values.remove(index))))
+                Some(self.with_modified_values(|values| drop(values.remove(index))))
             }
             // A pending dequeue on an unordered queue may have removed any value. The choice only matters to a later
             // empty dequeue, which requires all values to be gone, so removing the first value is sufficient.
             (QueueOp::Dequeue, _) => {
-                (!self.values.is_empty()).then(|| self.with_change(|values| drop(values.remove(0))))
+                (!self.values.is_empty()).then(|| self.with_modified_values(|values| drop(values.remove(0))))
             }
         }
     }
@@ -165,16 +165,16 @@ impl Specification for QueueSpec {
     /// Groups the enqueues and dequeues of each value. Returns no groups if there is a pending dequeue, because it may
     /// have removed any value.
     fn bundles(&self, calls: &Calls<Queue>) -> Vec<Vec<usize>> {
-        let mut bundles: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
-        for (i, call) in calls.iter().enumerate() {
+        let mut calls_by_value: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
+        for (call_index, call) in calls.iter().enumerate() {
             match (&call.op, &call.ret_value) {
                 (QueueOp::Enqueue(value), _) | (QueueOp::Dequeue, Some(QueueRet::Value(value))) => {
-                    bundles.entry(value).or_default().push(i);
+                    calls_by_value.entry(value).or_default().push(call_index);
                 }
                 (QueueOp::Dequeue, None) => return Vec::new(),
                 _ => {}
             }
         }
-        bundles.into_values().collect()
+        calls_by_value.into_values().collect()
     }
 }

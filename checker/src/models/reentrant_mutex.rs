@@ -48,7 +48,7 @@ impl Model for ReentrantMutex {
 pub struct ReentrantMutexSpec;
 
 /// The specification of a plain lock with owners, which decodes and describes operations in the same way.
-const OWNED_MUTEX: MutexSpec = MutexSpec { owners: true };
+const MUTEX_WITH_OWNERS: MutexSpec = MutexSpec { owners: true };
 
 impl Specification for ReentrantMutexSpec {
     type Model = ReentrantMutex;
@@ -58,7 +58,7 @@ impl Specification for ReentrantMutexSpec {
     }
 
     fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<ReentrantMutex>>, Undecodable> {
-        OWNED_MUTEX.decode(operation)
+        MUTEX_WITH_OWNERS.decode(operation)
     }
 
     fn tests(&self, _: &MutexOp, ret: Option<&MutexRet>) -> bool {
@@ -66,6 +66,6 @@ impl Specification for ReentrantMutexSpec {
     }
 
     fn say(&self, op: &MutexOp, ret: Option<&MutexRet>) -> String {
-        OWNED_MUTEX.say(op, ret)
+        MUTEX_WITH_OWNERS.say(op, ret)
     }
 }

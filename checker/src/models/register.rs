@@ -49,7 +49,7 @@ impl Model for Register {
     type Ret = RegisterRet;
 
     fn step(&self, op: &RegisterOp, ret: Option<&RegisterRet>) -> Option<Register> {
-        let is_allowed = match (op, ret) {
+        let precondition_holds = match (op, ret) {
             (RegisterOp::Cas(old, _), Some(RegisterRet::Refused(current))) => {
                 return (current == &self.0 && current != old).then(|| self.clone());
             }
@@ -62,7 +62,7 @@ impl Model for Register {
             (RegisterOp::Create(new), _) => self.0.is_nil() || self.0 == *new,
             (RegisterOp::Delete, _) => !self.0.is_nil(),
         };
-        is_allowed.then(|| Register(op.written_value().cloned().unwrap_or_else(|| self.0.clone())))
+        precondition_holds.then(|| Register(op.written_value().cloned().unwrap_or_else(|| self.0.clone())))
     }
 
     fn is_read(op: &RegisterOp, ret: Option<&RegisterRet>) -> bool {
@@ -139,7 +139,8 @@ impl RegisterSpec {
         RegisterSpec { initial, nil_reads, tuples: false }
     }
 
-    fn untuple<'a>(&self, operation: &Operation<'_>, value: &'a Value) -> Result<&'a Value, Undecodable> {
+    /// Returns the value part of a `[key value]` tuple, or `value` itself if the operation does not use tuples.
+    fn strip_key_from_tuple<'a>(&self, operation: &Operation<'_>, value: &'a Value) -> Result<&'a Value, Undecodable> {
         if !self.tuples || !operation.invocation.key.is_nil() {
             return Ok(value);
         }
@@ -151,7 +152,7 @@ impl RegisterSpec {
 }
 
 /// The name of a delete that also succeeds on an empty register.
-pub(crate) const CLEAR: &str = "clear";
+pub(crate) const CLEAR_OPERATION: &str = "clear";
 
 const SUPPORTED_OPERATIONS: &str = "read, write, cas, claim, create, delete";
 
@@ -179,12 +180,12 @@ impl Specification for RegisterSpec {
         let refusal = response.and_then(Value::as_refused);
         if operation.f() == "read" {
             let Some(response) = response else { return Ok(None) };
-            let value = refusal.map_or_else(|| self.untuple(operation, response), Ok)?;
-            let unknown = value.is_nil() && self.nil_reads == NilReads::Unknown;
-            let read = || (RegisterOp::Read, Some(RegisterRet::Value(value.clone())));
-            return Ok((!unknown).then(read));
+            let value = refusal.map_or_else(|| self.strip_key_from_tuple(operation, response), Ok)?;
+            let is_result_unknown = value.is_nil() && self.nil_reads == NilReads::Unknown;
+            let make_read = || (RegisterOp::Read, Some(RegisterRet::Value(value.clone())));
+            return Ok((!is_result_unknown).then(make_read));
         }
-        let argument = self.untuple(operation, argument)?;
+        let argument = self.strip_key_from_tuple(operation, argument)?;
         let op = match operation.f() {
             "write" => RegisterOp::Write(argument.clone()),
             "cas" => match argument.as_list() {
@@ -194,7 +195,7 @@ impl Specification for RegisterSpec {
             "claim" => RegisterOp::Claim(argument.clone()),
             "create" => RegisterOp::Create(argument.clone()),
             "delete" => RegisterOp::Delete,
-            CLEAR => RegisterOp::Write(Value::Nil),
+            CLEAR_OPERATION => RegisterOp::Write(Value::Nil),
             _ => return Err(Undecodable::unknown_operation(operation, SUPPORTED_OPERATIONS)),
         };
         let ret = match (response, refusal) {
@@ -237,14 +238,14 @@ impl Specification for RegisterSpec {
         if *op == RegisterOp::Delete {
             return None;
         }
-        let from = op.observed_value(ret);
+        let observed_value = op.observed_value(ret);
         if let (RegisterOp::Cas(old, _), Some(RegisterRet::Refused(current))) = (op, ret)
             && old == current
         {
             return None;
         }
-        let to = if Register::is_read(op, ret) { None } else { op.written_value() };
-        Some(RegisterStep { from, to })
+        let written_value = if Register::is_read(op, ret) { None } else { op.written_value() };
+        Some(RegisterStep { from: observed_value, to: written_value })
     }
 
     fn register_step_of<'h>(&self, operation: &Operation<'h>) -> Option<RegisterStep<'h>> {
@@ -278,18 +279,18 @@ impl Specification for RegisterSpec {
         let has_deletes = calls.iter().any(|call| call.op == RegisterOp::Delete);
         let mut skippable: Vec<bool> = calls.iter().map(|call| call.is_pending() && !has_deletes).collect();
         let mut needed_values: Vec<&Value> = Vec::new();
-        let mut writers: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
-        for (i, call) in calls.iter().enumerate() {
-            if !skippable[i] {
+        let mut pending_writes_by_value: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
+        for (call_index, call) in calls.iter().enumerate() {
+            if !skippable[call_index] {
                 needed_values.extend(call.op.expected_values(call.ret_value.as_ref()));
             } else if let Some(value) = call.op.written_value() {
-                writers.entry(value).or_default().push(i);
+                pending_writes_by_value.entry(value).or_default().push(call_index);
             }
         }
         while let Some(value) = needed_values.pop() {
-            for i in writers.remove(value).unwrap_or_default() {
-                skippable[i] = false;
-                needed_values.extend(calls[i].op.expected_values(None));
+            for call_index in pending_writes_by_value.remove(value).unwrap_or_default() {
+                skippable[call_index] = false;
+                needed_values.extend(calls[call_index].op.expected_values(None));
             }
         }
         skippable
@@ -302,20 +303,20 @@ impl Specification for RegisterSpec {
         }
         let mut value_groups = UnionFind::default();
         for call in calls {
-            let written =
+            let written_value =
                 if Register::is_read(&call.op, call.ret_value.as_ref()) { None } else { call.op.written_value() };
-            if let (Some(from), Some(to)) = (call.op.observed_value(call.ret_value.as_ref()), written) {
+            if let (Some(from), Some(to)) = (call.op.observed_value(call.ret_value.as_ref()), written_value) {
                 value_groups.union(from, to);
             }
         }
-        let mut bundles: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
-        for (i, call) in calls.iter().enumerate() {
-            let observed = call.op.observed_value(call.ret_value.as_ref());
-            if let Some(value) = observed.or_else(|| call.op.written_value()) {
-                bundles.entry(value_groups.root(value)).or_default().push(i);
+        let mut calls_by_group: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
+        for (call_index, call) in calls.iter().enumerate() {
+            let observed_value = call.op.observed_value(call.ret_value.as_ref());
+            if let Some(value) = observed_value.or_else(|| call.op.written_value()) {
+                calls_by_group.entry(value_groups.find_root(value)).or_default().push(call_index);
             }
         }
-        bundles.into_values().collect()
+        calls_by_group.into_values().collect()
     }
 }
 
@@ -327,7 +328,7 @@ struct UnionFind<'v> {
 }
 
 impl<'v> UnionFind<'v> {
-    fn root(&mut self, value: &'v Value) -> usize {
+    fn find_root(&mut self, value: &'v Value) -> usize {
         let next_id = self.parents.len();
         let mut id = *self.ids.entry(value).or_insert(next_id);
         if id == next_id {
@@ -341,7 +342,7 @@ impl<'v> UnionFind<'v> {
     }
 
     fn union(&mut self, a: &'v Value, b: &'v Value) {
-        let (a, b) = (self.root(a), self.root(b));
+        let (a, b) = (self.find_root(a), self.find_root(b));
         self.parents[a.max(b)] = a.min(b);
     }
 }

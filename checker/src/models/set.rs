@@ -81,8 +81,8 @@ impl Specification for SetSpec {
             ("read", None | Some(Value::Nil)) => Ok(None),
             ("read", Some(Value::List(elements))) => {
                 let set: BTreeSet<Value> = elements.iter().cloned().collect();
-                let is_set = set.len() == elements.len();
-                Ok(Some((SetOp::Read, Some(is_set.then(|| Arc::new(set))))))
+                let has_no_duplicates = set.len() == elements.len();
+                Ok(Some((SetOp::Read, Some(has_no_duplicates.then(|| Arc::new(set))))))
             }
             ("read", Some(other)) => Err(Undecodable::wrong_shape(operation, other, "a set or a list")),
             ("add", Some(response)) if response.as_refused().is_some() => Ok(None),
@@ -118,14 +118,14 @@ impl Specification for SetSpec {
 
     /// Skips each pending add whose element was never read.
     fn needless(&self, calls: &Calls<GrowSet>) -> Vec<bool> {
-        let observed = observed_elements(calls);
-        calls.iter().map(|call| call.is_pending() && is_unobserved_add(&call.op, &observed)).collect()
+        let read_elements = observed_elements(calls);
+        calls.iter().map(|call| call.is_pending() && is_unobserved_add(&call.op, &read_elements)).collect()
     }
 
     /// Returns the adds whose elements were never read, each as its own group.
     fn bundles(&self, calls: &Calls<GrowSet>) -> Vec<Vec<usize>> {
-        let observed = observed_elements(calls);
-        (0..calls.len()).filter(|&i| is_unobserved_add(&calls[i].op, &observed)).map(|i| vec![i]).collect()
+        let read_elements = observed_elements(calls);
+        (0..calls.len()).filter(|&i| is_unobserved_add(&calls[i].op, &read_elements)).map(|i| vec![i]).collect()
     }
 }
 
@@ -133,6 +133,6 @@ fn observed_elements(calls: &Calls<GrowSet>) -> BTreeSet<&Value> {
     calls.iter().filter_map(|call| call.ret_value.as_ref()?.as_ref()).flat_map(|elements| elements.iter()).collect()
 }
 
-fn is_unobserved_add(op: &SetOp, observed: &BTreeSet<&Value>) -> bool {
-    matches!(op, SetOp::Add(element) if !observed.contains(element))
+fn is_unobserved_add(op: &SetOp, read_elements: &BTreeSet<&Value>) -> bool {
+    matches!(op, SetOp::Add(element) if !read_elements.contains(element))
 }

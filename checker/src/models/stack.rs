@@ -40,14 +40,14 @@ impl StackRet {
 }
 
 impl Stack {
-    fn with_change(&self, change: impl FnOnce(&mut Vec<Value>)) -> Stack {
+    fn with_modified_values(&self, change: impl FnOnce(&mut Vec<Value>)) -> Stack {
         let mut values = self.0.clone();
         change(Arc::make_mut(&mut values));
         Stack(values)
     }
 
     fn without_top(&self) -> Stack {
-        self.with_change(|values| drop(values.pop()))
+        self.with_modified_values(|values| drop(values.pop()))
     }
 }
 
@@ -57,7 +57,7 @@ impl Model for Stack {
 
     fn step(&self, op: &StackOp, ret: Option<&StackRet>) -> Option<Stack> {
         match (op, ret) {
-            (StackOp::Push(value), _) => Some(self.with_change(|values| values.push(value.clone()))),
+            (StackOp::Push(value), _) => Some(self.with_modified_values(|values| values.push(value.clone()))),
             (StackOp::Pop, Some(StackRet::Empty)) => self.0.is_empty().then(|| self.clone()),
             (StackOp::Pop, Some(StackRet::Value(value))) => (self.0.last() == Some(value)).then(|| self.without_top()),
             (StackOp::Pop, _) => (!self.0.is_empty()).then(|| self.without_top()),
@@ -140,16 +140,16 @@ impl Specification for StackSpec {
     /// Groups the pushes and pops of each value. Returns no groups if there is a pending pop, because it may have
     /// removed any value.
     fn bundles(&self, calls: &Calls<Stack>) -> Vec<Vec<usize>> {
-        let mut bundles: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
-        for (i, call) in calls.iter().enumerate() {
+        let mut calls_by_value: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
+        for (call_index, call) in calls.iter().enumerate() {
             match (&call.op, &call.ret_value) {
                 (StackOp::Push(value), _) | (StackOp::Pop, Some(StackRet::Value(value))) => {
-                    bundles.entry(value).or_default().push(i);
+                    calls_by_value.entry(value).or_default().push(call_index);
                 }
                 (StackOp::Pop, None) => return Vec::new(),
                 _ => {}
             }
         }
-        bundles.into_values().collect()
+        calls_by_value.into_values().collect()
     }
 }

@@ -20,24 +20,25 @@ impl Checker for AdyaG2 {
     fn check(&self, history: &History) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
-        let (mut attempts, mut commits) = (BTreeMap::<&Value, u32>::new(), BTreeMap::<&Value, Vec<u64>>::new());
+        let (mut attempts_by_key, mut commits_by_key) =
+            (BTreeMap::<&Value, u32>::new(), BTreeMap::<&Value, Vec<u64>>::new());
         for operation in operations.iter().filter(|operation| operation.f() == "insert") {
             let invocation = &operation.invocation;
-            let tuple = invocation.value.as_list().and_then(<[Value]>::first);
-            let key = tuple.filter(|_| invocation.key.is_nil()).unwrap_or(&invocation.key);
-            *attempts.entry(key).or_default() += 1;
+            let tuple_key = invocation.value.as_list().and_then(<[Value]>::first);
+            let key = tuple_key.filter(|_| invocation.key.is_nil()).unwrap_or(&invocation.key);
+            *attempts_by_key.entry(key).or_default() += 1;
             if matches!(operation.outcome(), Outcome::Ok(response) if response.as_refused().is_none()) {
-                commits.entry(key).or_default().push(operation.index());
+                commits_by_key.entry(key).or_default().push(operation.index());
             }
         }
         let violations: Vec<Evidence> =
-            commits.iter().filter(|(_, indices)| indices.len() > 1).map(build_evidence).collect();
+            commits_by_key.iter().filter(|(_, indices)| indices.len() > 1).map(build_evidence).collect();
         if !violations.is_empty() {
             return Verdict::Invalid(violations);
         }
-        if attempts.values().all(|count| *count < 2) {
+        if attempts_by_key.values().all(|count| *count < 2) {
             return Verdict::vacuous("no two transactions queried the same rows");
         }
         Verdict::VALID
@@ -55,7 +56,7 @@ fn build_evidence((key, indices): (&&Value, &Vec<u64>)) -> Evidence {
         operations: indices.clone(),
         steps: labels.iter().map(|label| format!("{label} found no row for {key} and inserted one")).collect(),
         culprit: indices.last().copied(),
-        key: key.as_key(),
+        key: key.to_key_string(),
         ..Evidence::default()
     }
 }
@@ -63,11 +64,11 @@ fn build_evidence((key, indices): (&&Value, &Vec<u64>)) -> Evidence {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::anomalies;
+    use crate::history::notation::check_and_summarize;
 
     fn check_second_insert(completion: &str) -> String {
         let lines = "0 invoke insert [7 [1 nil]]\n1 invoke insert [7 [nil 2]]\n0 ok insert [7 [1 nil]]\n";
-        anomalies(&AdyaG2, &(lines.to_owned() + completion))
+        check_and_summarize(&AdyaG2, &(lines.to_owned() + completion))
     }
 
     #[test]
@@ -75,6 +76,6 @@ mod tests {
         assert_eq!(check_second_insert("1 fail insert [7 [nil 2]]"), "valid");
         assert_eq!(check_second_insert("1 info insert [7 [nil 2]]"), "valid");
         assert_eq!(check_second_insert("1 ok insert [7 [nil 2]]"), "G2");
-        assert_eq!(anomalies(&AdyaG2, "0 invoke insert [7 [1 nil]]\n0 ok insert [7 [1 nil]]"), "vacuous");
+        assert_eq!(check_and_summarize(&AdyaG2, "0 invoke insert [7 [1 nil]]\n0 ok insert [7 [1 nil]]"), "vacuous");
     }
 }

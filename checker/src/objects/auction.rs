@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use crate::finding::data::AuctionAnomaly;
-use crate::finding::{Finding, record};
+use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
@@ -24,7 +24,8 @@ pub struct Auction {
 
 /// The operations on one item.
 #[derive(Default)]
-struct Item<'h> {
+struct ItemHistory<'h> {
+    /// The bids that did not fail, each with its amount.
     bids: Vec<(i64, Operation<'h>)>,
     /// The announcements that may have taken effect.
     announcements: Vec<Operation<'h>>,
@@ -33,12 +34,12 @@ struct Item<'h> {
 }
 
 /// The items by key, and the error message for the first announcement whose response could not be decoded.
-type Items<'h> = (BTreeMap<&'h Value, Item<'h>>, Option<String>);
+type GroupedItems<'h> = (BTreeMap<&'h Value, ItemHistory<'h>>, Option<String>);
 
 /// Groups the operations by item. Fails if the history is malformed or the bids cannot be determined.
-fn group_by_item(history: &History) -> Result<Items<'_>, String> {
-    let (mut items, mut decode_error) = (BTreeMap::<&Value, Item<'_>>::new(), None);
-    for operation in history.operations().map_err(|unpaired| unpaired.to_string())? {
+fn group_by_item(history: &History) -> Result<GroupedItems<'_>, String> {
+    let (mut items, mut decode_error) = (BTreeMap::<&Value, ItemHistory<'_>>::new(), None);
+    for operation in history.operations().map_err(|pairing_error| pairing_error.to_string())? {
         let item = items.entry(&operation.invocation.key).or_default();
         let parse_amount =
             |value: &Value| value.as_int().ok_or_else(|| format!("#{}: {value} is not an integer", operation.index()));
@@ -62,7 +63,7 @@ fn group_by_item(history: &History) -> Result<Items<'_>, String> {
     Ok((items, decode_error))
 }
 
-impl<'h> Item<'h> {
+impl<'h> ItemHistory<'h> {
     /// Finds an announced winner that had not been bid by the time the announcement completed.
     fn find_phantom_winner(&self) -> Option<[(i64, Operation<'h>); 1]> {
         let was_bid = |(winner, announcement): &&(i64, Operation<'_>)| {
@@ -75,17 +76,17 @@ impl<'h> Item<'h> {
     fn find_conflicting_winners(&self, start_index: u64) -> Option<[(i64, Operation<'h>); 2]> {
         let mut announcements = self.winners.iter().filter(|(_, announce)| announce.index() >= start_index);
         let first = announcements.next()?;
-        announcements.find(|(winner, _)| *winner != first.0).map(|other| [*first, *other])
+        announcements.find(|(winner, _)| *winner != first.0).map(|conflicting| [*first, *conflicting])
     }
 
     /// Finds a bid that was acknowledged before the first announcement was invoked, but lost to a lower bid.
     fn find_ignored_higher_bid(&self) -> Option<[(i64, Operation<'h>); 2]> {
         let first_announced_at = self.announcements.first()?.invoked_at;
-        let is_acknowledged_in_time = |(_, bid): &&(i64, Operation<'_>)| {
+        let is_acked_before_announcement = |(_, bid): &&(i64, Operation<'_>)| {
             matches!(bid.outcome(), Outcome::Ok(_)) && bid.completed_at < Some(first_announced_at)
         };
-        let highest = self.bids.iter().filter(is_acknowledged_in_time).max_by_key(|(amount, _)| *amount)?;
-        self.winners.iter().find(|(winner, _)| *winner < highest.0).map(|lower| [*highest, *lower])
+        let highest_bid = self.bids.iter().filter(is_acked_before_announcement).max_by_key(|(amount, _)| *amount)?;
+        self.winners.iter().find(|(winner, _)| *winner < highest_bid.0).map(|lower| [*highest_bid, *lower])
     }
 }
 
@@ -116,7 +117,7 @@ impl Checker for Auction {
                     .map(|culprits| build_finding("outbid", key, &culprits)),
             );
         }
-        Verdict::from_violations(record(violations, findings), decode_error, || {
+        Verdict::from_violations(append_findings(violations, findings), decode_error, || {
             if items.values().any(|item| item.winners.len() > 1) {
                 Verdict::VALID
             } else {
@@ -142,7 +143,7 @@ pub fn winners(history: &History) -> Result<Vec<usize>, String> {
     Ok(sold_items.map(|item| count_distinct(item.winners.iter().map(|(winner, _)| *winner).collect())).collect())
 }
 
-fn build_finding(name: &str, item: &Value, culprits: &[(i64, Operation<'_>)]) -> Finding {
+fn build_finding(anomaly_name: &str, item: &Value, culprits: &[(i64, Operation<'_>)]) -> Finding {
     let describe = |(amount, operation): &(i64, Operation<'_>)| {
         let node = operation.invocation.node.as_deref().unwrap_or("somebody");
         match operation.f() {
@@ -152,20 +153,20 @@ fn build_finding(name: &str, item: &Value, culprits: &[(i64, Operation<'_>)]) ->
     };
     let (first, last) = (&culprits[0], &culprits[culprits.len() - 1]);
     let index_of = |entry: &(i64, Operation<'_>)| entry.1.index();
-    let [a, b] = [first, last].map(|entry| (index_of(entry), entry.0));
-    let anomaly = match name {
-        "phantom" => AuctionAnomaly::Phantom(a),
-        "two-winners" => AuctionAnomaly::TwoWinners([a, b]),
-        _ => AuctionAnomaly::Outbid { bid: a, winner: b },
+    let [first_entry, last_entry] = [first, last].map(|entry| (index_of(entry), entry.0));
+    let anomaly = match anomaly_name {
+        "phantom" => AuctionAnomaly::Phantom(first_entry),
+        "two-winners" => AuctionAnomaly::TwoWinners([first_entry, last_entry]),
+        _ => AuctionAnomaly::Outbid { bid: first_entry, winner: last_entry },
     };
     let mut operations: Vec<u64> = culprits.iter().map(index_of).collect();
     operations.sort_unstable();
     let evidence = Evidence {
-        anomaly: name.to_owned(),
+        anomaly: anomaly_name.to_owned(),
         operations,
         steps: culprits.iter().map(describe).collect(),
         culprit: Some(index_of(last)),
-        key: item.as_key(),
+        key: item.to_key_string(),
         ..Evidence::default()
     };
     Finding::new(Box::new(anomaly), evidence)
@@ -174,7 +175,7 @@ fn build_finding(name: &str, item: &Value, culprits: &[(i64, Operation<'_>)]) ->
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::{anomalies, parse_history};
+    use crate::history::notation::{check_and_summarize, parse_history};
 
     const BIDS: &str = "0 invoke bid x=10\n0 ok bid x=10\n1 invoke bid x=20\n1 ok bid x=20\n";
 
@@ -183,7 +184,7 @@ mod tests {
     }
 
     fn check(lines: &str) -> String {
-        anomalies(&Auction { linearizable: true, settled_from: 0 }, lines)
+        check_and_summarize(&Auction { linearizable: true, settled_from: 0 }, lines)
     }
 
     #[test]
@@ -238,10 +239,14 @@ mod tests {
     #[test]
     fn eventual_consistency_allows_two_winners_before_settling() {
         let lines = [BIDS, &announce(0, "10"), &announce(1, "20")].concat();
-        let eventual = |lines: &str, settled_from| anomalies(&Auction { linearizable: false, settled_from }, lines);
-        assert_eq!(eventual(&lines, 8), "valid");
-        assert_eq!(eventual(&lines, 4), "two-winners");
-        assert_eq!(eventual(&[&lines, announce(0, "10").as_str(), &announce(1, "20")].concat(), 8), "two-winners");
+        let check_eventual =
+            |lines: &str, settled_from| check_and_summarize(&Auction { linearizable: false, settled_from }, lines);
+        assert_eq!(check_eventual(&lines, 8), "valid");
+        assert_eq!(check_eventual(&lines, 4), "two-winners");
+        assert_eq!(
+            check_eventual(&[&lines, announce(0, "10").as_str(), &announce(1, "20")].concat(), 8),
+            "two-winners"
+        );
         assert_eq!(winners(&parse_history(&lines)), Ok(vec![2]));
     }
 
@@ -253,10 +258,10 @@ mod tests {
 
     #[test]
     fn an_undecodable_announcement_does_not_hide_a_violation() {
-        let (undecodable, invalid) = (announce(0, "soon"), announce(1, "30"));
-        assert_eq!(check(&[BIDS, &undecodable].concat()), "unknown");
-        assert_eq!(check(&[BIDS, &undecodable, &invalid].concat()), "phantom");
-        assert_eq!(check(&[BIDS, &invalid, &undecodable].concat()), "phantom");
-        assert!(winners(&parse_history(&[BIDS, &undecodable].concat())).is_err());
+        let (undecodable_announcement, phantom_announcement) = (announce(0, "soon"), announce(1, "30"));
+        assert_eq!(check(&[BIDS, &undecodable_announcement].concat()), "unknown");
+        assert_eq!(check(&[BIDS, &undecodable_announcement, &phantom_announcement].concat()), "phantom");
+        assert_eq!(check(&[BIDS, &phantom_announcement, &undecodable_announcement].concat()), "phantom");
+        assert!(winners(&parse_history(&[BIDS, &undecodable_announcement].concat())).is_err());
     }
 }

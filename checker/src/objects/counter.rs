@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::finding::data::{CounterAnomaly, Updates};
-use crate::finding::{Finding, record};
+use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
@@ -36,7 +36,7 @@ pub struct Counter {
 }
 
 /// Returns the amount by which `operation` changes the counter, or `None` if it is not a valid update.
-pub(crate) fn amount(operation: &Operation<'_>) -> Option<i64> {
+pub(crate) fn update_amount(operation: &Operation<'_>) -> Option<i64> {
     let argument = &operation.invocation.value;
     let amount = if argument.is_nil() { Some(1) } else { argument.as_int() };
     match operation.f() {
@@ -49,12 +49,13 @@ pub(crate) fn amount(operation: &Operation<'_>) -> Option<i64> {
 /// A read and the value that it returned.
 type ObservedRead<'h> = (Operation<'h>, i64);
 
-struct Add<'h> {
+/// An increment or decrement that may have taken effect.
+struct CounterUpdate<'h> {
     operation: Operation<'h>,
     amount: i128,
 }
 
-impl Add<'_> {
+impl CounterUpdate<'_> {
     fn acknowledged_before(&self, position: usize) -> bool {
         matches!(self.operation.outcome(), Outcome::Ok(_))
             && self.operation.completed_at.is_some_and(|end| end < position)
@@ -72,71 +73,93 @@ struct PrefixSums(Vec<(usize, i128, i128)>);
 impl PrefixSums {
     fn new(mut amounts: Vec<(usize, i128)>) -> PrefixSums {
         amounts.sort_unstable();
-        let (mut positive, mut negative) = (0, 0);
+        let (mut positive_sum, mut negative_sum) = (0, 0);
         let accumulate = |(position, amount): (usize, i128)| {
-            positive += amount.max(0);
-            negative += amount.min(0);
-            (position, positive, negative)
+            positive_sum += amount.max(0);
+            negative_sum += amount.min(0);
+            (position, positive_sum, negative_sum)
         };
         PrefixSums(amounts.into_iter().map(accumulate).collect())
     }
 
     /// Returns the number of updates before position `position`, followed by their positive and negative sums.
-    fn before(&self, position: usize) -> (usize, i128, i128) {
+    fn totals_before(&self, position: usize) -> (usize, i128, i128) {
         let count = self.0.partition_point(|(update_position, ..)| *update_position < position);
-        let (_, positive, negative) = count.checked_sub(1).map_or((0, 0, 0), |last| self.0[last]);
-        (count, positive, negative)
+        let (_, positive_sum, negative_sum) = count.checked_sub(1).map_or((0, 0, 0), |last| self.0[last]);
+        (count, positive_sum, negative_sum)
     }
 }
 
 impl Counter {
     /// Returns a finding for each invalid read. Also returns the index of the first read that is within its bounds but
     /// could not be checked exactly.
-    fn check_reads(&self, key: &Value, adds: &[Add<'_>], reads: &[ObservedRead<'_>]) -> (Vec<Finding>, Option<u64>) {
+    fn check_reads(
+        &self,
+        key: &Value,
+        adds: &[CounterUpdate<'_>],
+        reads: &[ObservedRead<'_>],
+    ) -> (Vec<Finding>, Option<u64>) {
         let mut violations = Vec::new();
-        let mut undecided = None;
+        let mut undecided_read = None;
         let invoked_sums = PrefixSums::new(adds.iter().map(|add| (add.operation.invoked_at, add.amount)).collect());
-        let acked = adds.iter().filter(|add| matches!(add.operation.outcome(), Outcome::Ok(_)));
-        let acked = PrefixSums::new(acked.filter_map(|add| Some((add.operation.completed_at?, add.amount))).collect());
+        let acked_updates = adds.iter().filter(|add| matches!(add.operation.outcome(), Outcome::Ok(_)));
+        let acked_updates =
+            PrefixSums::new(acked_updates.filter_map(|add| Some((add.operation.completed_at?, add.amount))).collect());
         // Reads that follow the same updates have the same possible sums, so cache the last set.
-        let mut cache: Option<(UpdateCounts, PossibleSums)> = None;
-        for (read, observed) in reads {
+        let mut sums_cache: Option<(UpdateCounts, PossibleSums)> = None;
+        for (read, read_value) in reads {
             if violations.len() == MAX_REPORTED_READS {
                 break;
             }
             let read_end = read.completed_at.expect("only successful reads are checked");
-            let (invoked_count, invoked_positive, invoked_negative) = invoked_sums.before(read_end);
-            let (acked_count, acked_positive, acked_negative) = acked.before(read.invoked_at);
+            let (invoked_count, invoked_positive, invoked_negative) = invoked_sums.totals_before(read_end);
+            let (acked_count, acked_positive, acked_negative) = acked_updates.totals_before(read.invoked_at);
             let initial = i128::from(self.initial);
-            let (lower, upper) =
+            let (lower_bound, upper_bound) =
                 (initial + acked_positive + invoked_negative, initial + acked_negative + invoked_positive);
-            let observed = i128::from(*observed);
-            let settled = self.settled_from.is_some_and(|start_index| read.index() >= start_index);
-            let lower = if self.may_lag && !settled { i128::MIN } else { lower };
-            if observed < lower || observed > upper {
-                let anomaly = if observed < lower { "below-lower-bound" } else { "above-upper-bound" };
-                violations.push(self.build_finding(anomaly, key, adds, read, observed, &[(lower, upper)]));
-            } else if settled {
-                let sums = match &mut cache {
+            let read_value = i128::from(*read_value);
+            let is_final_read = self.settled_from.is_some_and(|start_index| read.index() >= start_index);
+            let lower_bound = if self.may_lag && !is_final_read { i128::MIN } else { lower_bound };
+            if read_value < lower_bound || read_value > upper_bound {
+                let anomaly = if read_value < lower_bound { "below-lower-bound" } else { "above-upper-bound" };
+                violations.push(self.build_finding(
+                    anomaly,
+                    key,
+                    adds,
+                    read,
+                    read_value,
+                    &[(lower_bound, upper_bound)],
+                ));
+            } else if is_final_read {
+                let sums = match &mut sums_cache {
                     Some((counts, sums)) if *counts == (invoked_count, acked_count) => sums,
-                    cache => &mut cache.insert(((invoked_count, acked_count), self.possible_sums(adds, read))).1,
+                    sums_cache => {
+                        &mut sums_cache.insert(((invoked_count, acked_count), self.possible_sums(adds, read))).1
+                    }
                 };
                 match sums {
-                    None => undecided = undecided.or(Some(read.index())),
-                    Some(sums) if sums.contains(&observed) => {}
+                    None => undecided_read = undecided_read.or(Some(read.index())),
+                    Some(sums) if sums.contains(&read_value) => {}
                     Some(sums) => {
-                        let legal: Vec<(i128, i128)> = sums.iter().take(16).map(|&sum| (sum, sum)).collect();
-                        violations.push(self.build_finding("inexact-final-read", key, adds, read, observed, &legal));
+                        let legal_ranges: Vec<(i128, i128)> = sums.iter().take(16).map(|&sum| (sum, sum)).collect();
+                        violations.push(self.build_finding(
+                            "inexact-final-read",
+                            key,
+                            adds,
+                            read,
+                            read_value,
+                            &legal_ranges,
+                        ));
                     }
                 }
             }
         }
-        (violations, undecided)
+        (violations, undecided_read)
     }
 
     /// Returns every total formed by the acknowledged amounts plus any subset of the other amounts. Returns `None` if
     /// there are more than `MAX_SUMS` totals.
-    fn possible_sums(&self, adds: &[Add<'_>], read: &Operation<'_>) -> PossibleSums {
+    fn possible_sums(&self, adds: &[CounterUpdate<'_>], read: &Operation<'_>) -> PossibleSums {
         let read_end = read.completed_at.expect("only successful reads are checked");
         let mut sums = BTreeSet::from([i128::from(self.initial)]);
         for add in adds.iter().take_while(|add| add.operation.invoked_at < read_end) {
@@ -154,34 +177,34 @@ impl Counter {
 
     fn build_finding(
         &self,
-        name: &str,
+        anomaly_name: &str,
         key: &Value,
-        adds: &[Add<'_>],
+        adds: &[CounterUpdate<'_>],
         read: &Operation<'_>,
-        observed: i128,
-        legal: &[(i128, i128)],
+        read_value: i128,
+        legal_ranges: &[(i128, i128)],
     ) -> Finding {
-        let is_too_low = name == "below-lower-bound";
+        let is_too_low = anomaly_name == "below-lower-bound";
         let read_end = read.completed_at.expect("only successful reads are checked");
         // The evidence lists only the updates that contribute to the violated bound.
-        let affects_bound = |add: &&Add<'_>| {
+        let affects_bound = |add: &&CounterUpdate<'_>| {
             add.operation.invoked_at < read_end
                 && (add.acknowledged_before(read.invoked_at)
-                    || name == "inexact-final-read"
+                    || anomaly_name == "inexact-final-read"
                     || (add.amount < 0) == is_too_low)
         };
-        let relevant_adds: Vec<&Add<'_>> = adds.iter().filter(affects_bound).collect();
+        let relevant_adds: Vec<&CounterUpdate<'_>> = adds.iter().filter(affects_bound).collect();
         let updates = Updates {
             indices: relevant_adds.iter().map(|add| add.operation.index()).collect(),
             has_decrements: relevant_adds.iter().any(|add| add.amount < 0),
         };
-        let (index, value) = (read.index(), observed);
-        let anomaly = match (name, legal) {
+        let (index, value) = (read.index(), read_value);
+        let anomaly = match (anomaly_name, legal_ranges) {
             ("below-lower-bound", &[(bound, _)]) => CounterAnomaly::TooLow { read: index, value, bound, updates },
             ("above-upper-bound", &[(_, bound)]) => CounterAnomaly::TooHigh { read: index, value, bound, updates },
-            _ => CounterAnomaly::NoSuchSum { read: index, value, updates },
+            _ => CounterAnomaly::ImpossibleSum { read: index, value, updates },
         };
-        let legal: Vec<String> = legal
+        let legal_ranges: Vec<String> = legal_ranges
             .iter()
             .map(|&(from, to)| match from {
                 i128::MIN => format!("at most {to}"),
@@ -189,7 +212,7 @@ impl Counter {
                 _ => format!("{from} to {to}"),
             })
             .collect();
-        let describe_add = |add: &&Add<'_>| {
+        let describe_add = |add: &&CounterUpdate<'_>| {
             let status = if add.acknowledged_before(read.invoked_at) {
                 "was acknowledged before the read"
             } else {
@@ -198,14 +221,14 @@ impl Counter {
             format!("#{} adds {} and {status}", add.operation.index(), add.amount)
         };
         let evidence = Evidence {
-            anomaly: name.to_owned(),
+            anomaly: anomaly_name.to_owned(),
             operations: relevant_adds.iter().map(|add| add.operation.index()).chain([read.index()]).collect(),
             steps: std::iter::once(format!("the counter starts at {}", self.initial))
                 .chain(relevant_adds.iter().map(describe_add))
                 .collect(),
             culprit: Some(read.index()),
-            legal,
-            key: key.as_key(),
+            legal: legal_ranges,
+            key: key.to_key_string(),
             ..Evidence::default()
         };
         Finding::new(Box::new(anomaly), evidence)
@@ -225,12 +248,12 @@ impl Checker for Counter {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
-        let mut keys: BTreeMap<&Value, (Vec<Add<'_>>, Vec<ObservedRead<'_>>)> = BTreeMap::new();
+        let mut ops_by_key: BTreeMap<&Value, (Vec<CounterUpdate<'_>>, Vec<ObservedRead<'_>>)> = BTreeMap::new();
         let mut decode_error = None;
         for operation in operations {
-            let (adds, reads) = keys.entry(&operation.invocation.key).or_default();
+            let (adds, reads) = ops_by_key.entry(&operation.invocation.key).or_default();
             match (operation.f(), operation.outcome()) {
                 (_, Outcome::Fail) => {}
                 // A refused update has no effect.
@@ -242,15 +265,17 @@ impl Checker for Counter {
                         decode_error = decode_error.or(Some(reason));
                     }
                 },
-                _ => adds.extend(amount(&operation).map(|amount| Add { operation, amount: i128::from(amount) })),
+                _ => adds.extend(
+                    update_amount(&operation).map(|amount| CounterUpdate { operation, amount: i128::from(amount) }),
+                ),
             }
         }
         let mut violations = Vec::new();
-        let mut undecided = None;
-        for (key, (adds, reads)) in &keys {
+        let mut first_undecided_read = None;
+        for (key, (adds, reads)) in &ops_by_key {
             let (key_violations, undecided_read) = self.check_reads(key, adds, reads);
             violations.extend(key_violations);
-            undecided = undecided.or(undecided_read);
+            first_undecided_read = first_undecided_read.or(undecided_read);
         }
         let too_many_sums_message = |read| {
             format!(
@@ -259,10 +284,10 @@ impl Checker for Counter {
             )
         };
         Verdict::from_violations(
-            record(violations, findings),
-            decode_error.or_else(|| undecided.map(too_many_sums_message)),
+            append_findings(violations, findings),
+            decode_error.or_else(|| first_undecided_read.map(too_many_sums_message)),
             || {
-                if keys.values().all(|(_, reads)| reads.is_empty()) {
+                if ops_by_key.values().all(|(_, reads)| reads.is_empty()) {
                     return Verdict::vacuous("no read succeeded");
                 }
                 Verdict::VALID
@@ -274,14 +299,14 @@ impl Checker for Counter {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::{anomalies, parse_history};
+    use crate::history::notation::{check_and_summarize, parse_history};
 
     fn check(lines: &str) -> String {
-        anomalies(&Counter { initial: 0, settled_from: None, may_lag: false }, lines)
+        check_and_summarize(&Counter { initial: 0, settled_from: None, may_lag: false }, lines)
     }
 
     fn check_settled(lines: &str) -> String {
-        anomalies(&Counter { initial: 0, settled_from: Some(0), may_lag: false }, lines)
+        check_and_summarize(&Counter { initial: 0, settled_from: Some(0), may_lag: false }, lines)
     }
 
     #[test]
@@ -293,12 +318,13 @@ mod tests {
 
     #[test]
     fn a_stale_read_may_be_low_before_settling_but_never_high() {
-        let lagging = |lines: &str| anomalies(&Counter { initial: 0, settled_from: Some(4), may_lag: true }, lines);
-        assert_eq!(lagging("0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 0"), "valid");
-        assert_eq!(lagging("0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 3"), "above-upper-bound");
-        let settled = "0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 0\n1 invoke read\n1 ok read ";
-        assert_eq!(lagging(&format!("{settled}0")), "below-lower-bound");
-        assert_eq!(lagging(&format!("{settled}2")), "valid");
+        let check_with_lag =
+            |lines: &str| check_and_summarize(&Counter { initial: 0, settled_from: Some(4), may_lag: true }, lines);
+        assert_eq!(check_with_lag("0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 0"), "valid");
+        assert_eq!(check_with_lag("0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 3"), "above-upper-bound");
+        let final_read_prefix = "0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 0\n1 invoke read\n1 ok read ";
+        assert_eq!(check_with_lag(&format!("{final_read_prefix}0")), "below-lower-bound");
+        assert_eq!(check_with_lag(&format!("{final_read_prefix}2")), "valid");
     }
 
     #[test]
@@ -318,10 +344,10 @@ mod tests {
 
     #[test]
     fn too_many_possible_sums_is_inconclusive() {
-        let add =
+        let pending_add_lines =
             |bit: u32| [format!("{bit} invoke add {}", 1 << bit), format!("{bit} info add {}", 1 << bit)].join("\n");
-        let pending: Vec<String> = (1..=18).map(add).collect();
-        assert_eq!(check_settled(&format!("{}\n0 invoke read\n0 ok read 3", pending.join("\n"))), "unknown");
+        let pending_adds: Vec<String> = (1..=18).map(pending_add_lines).collect();
+        assert_eq!(check_settled(&format!("{}\n0 invoke read\n0 ok read 3", pending_adds.join("\n"))), "unknown");
     }
 
     #[test]
@@ -346,12 +372,15 @@ mod tests {
         let counter = Counter { initial: 1, ..Counter::default() };
         let lines = |n: u64| format!("0 invoke add 1\n0 ok add 1\n1 invoke read\n1 ok read {n}\n");
         let valid_history: String = (2..20_002).map(lines).collect();
-        assert_eq!(anomalies(&counter, &valid_history), "valid");
+        assert_eq!(check_and_summarize(&counter, &valid_history), "valid");
         let invalid_history: String = (0..20_000).map(lines).collect();
-        assert_eq!(anomalies(&counter, &invalid_history), ["below-lower-bound"; MAX_REPORTED_READS].join(" "));
-        let settled = Counter { settled_from: Some(0), ..counter };
+        assert_eq!(
+            check_and_summarize(&counter, &invalid_history),
+            ["below-lower-bound"; MAX_REPORTED_READS].join(" ")
+        );
+        let settled_counter = Counter { settled_from: Some(0), ..counter };
         let final_reads = "0 invoke add 1\n0 ok add 1\n".repeat(2000) + &"1 invoke read\n1 ok read 2001\n".repeat(2000);
-        assert_eq!(anomalies(&settled, &final_reads), "valid");
+        assert_eq!(check_and_summarize(&settled_counter, &final_reads), "valid");
     }
 
     #[test]
@@ -369,8 +398,8 @@ mod tests {
 
     #[test]
     fn a_refused_add_has_no_effect() {
-        let refused = "0 invoke add 2\n0 ok add {refused 0}\n1 invoke read\n1 ok read ";
-        assert_eq!(check(&format!("{refused}0")), "valid");
-        assert_eq!(check(&format!("{refused}2")), "above-upper-bound");
+        let refused_add_prefix = "0 invoke add 2\n0 ok add {refused 0}\n1 invoke read\n1 ok read ";
+        assert_eq!(check(&format!("{refused_add_prefix}0")), "valid");
+        assert_eq!(check(&format!("{refused_add_prefix}2")), "above-upper-bound");
     }
 }

@@ -13,7 +13,7 @@
 use std::collections::BTreeMap;
 
 use crate::finding::locks::{IndexedToken, LockAnomaly};
-use crate::finding::{Finding, record};
+use crate::finding::{Finding, append_findings};
 use crate::history::{Operation, PairingError};
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
@@ -32,7 +32,7 @@ struct TokenOp<'h> {
 }
 
 impl TokenOp<'_> {
-    fn token(&self) -> IndexedToken {
+    fn indexed_token(&self) -> IndexedToken {
         (self.operation.index(), self.token)
     }
 }
@@ -73,11 +73,11 @@ impl<'h> KeyHistories<'h> {
 
     fn add(&mut self, operation: Operation<'h>, response: &Value) -> Result<(), String> {
         let (key, index, process) = (&operation.invocation.key, operation.index(), operation.process());
-        let parse_token =
+        let decode_token =
             |value: &Value| value.as_int().ok_or_else(|| format!("#{index}: {value} is not an integer token"));
         let held_token = self.last_token.get(&(key, process)).copied();
         let write_token = || match (operation.invocation.value.as_list(), held_token) {
-            (Some([first, _]), _) => parse_token(first),
+            (Some([first, _]), _) => decode_token(first),
             (None, Some(held_token)) => Ok(held_token),
             _ => Err(format!("#{index}: a write needs [token value], found {}", operation.invocation.value)),
         };
@@ -86,15 +86,15 @@ impl<'h> KeyHistories<'h> {
             ("acquire", None) => {
                 // Forget the old token first. If the response is not a token, the process's token is unknown.
                 self.last_token.remove(&(key, process));
-                let parse_token = parse_token(response)?;
-                self.last_token.insert((key, process), parse_token);
-                key_history.acquisitions.push(TokenOp { operation, token: parse_token });
+                let token = decode_token(response)?;
+                self.last_token.insert((key, process), token);
+                key_history.acquisitions.push(TokenOp { operation, token });
             }
             ("write", None) => key_history.write_tokens.push(TokenOp { operation, token: write_token()? }),
-            ("write", Some(newest)) => {
-                let newest = parse_token(newest)?;
-                key_history.write_tokens.push(TokenOp { operation, token: newest });
-                key_history.refused_writes.push((TokenOp { operation, token: write_token()? }, newest));
+            ("write", Some(newest_token)) => {
+                let newest_token = decode_token(newest_token)?;
+                key_history.write_tokens.push(TokenOp { operation, token: newest_token });
+                key_history.refused_writes.push((TokenOp { operation, token: write_token()? }, newest_token));
             }
             ("acquire" | "release" | "read" | "create" | "delete" | "retarget", _) => {}
             (other, _) => {
@@ -105,70 +105,77 @@ impl<'h> KeyHistories<'h> {
     }
 }
 
-/// Finds the first operation that was invoked after an operation with a larger token completed. If `strict` is set, an
-/// equal token also counts. Returns `(earlier, later)`.
-fn find_token_regression<'a, 'h>(ops: &'a [TokenOp<'h>], strict: bool) -> Option<(&'a TokenOp<'h>, &'a TokenOp<'h>)> {
+/// Finds the first operation that was invoked after an operation with a larger token completed. If `reject_equal` is
+/// set, an equal token also counts. Returns `(earlier, later)`.
+fn find_token_regression<'a, 'h>(
+    ops: &'a [TokenOp<'h>],
+    reject_equal: bool,
+) -> Option<(&'a TokenOp<'h>, &'a TokenOp<'h>)> {
     let mut by_completion: Vec<&TokenOp<'_>> = ops.iter().collect();
     crate::sort::by_key(&mut by_completion, |op| op.operation.completed_at);
-    let mut completed = by_completion.into_iter().peekable();
-    let mut newest: Option<&TokenOp<'_>> = None;
+    let mut completed_ops = by_completion.into_iter().peekable();
+    let mut newest_op: Option<&TokenOp<'_>> = None;
     // The operations are already sorted by invocation time.
     ops.iter().find_map(|op| {
         while let Some(earlier) =
-            completed.next_if(|earlier| earlier.operation.completed_at < Some(op.operation.invoked_at))
+            completed_ops.next_if(|earlier| earlier.operation.completed_at < Some(op.operation.invoked_at))
         {
-            newest = newest.filter(|newest| newest.token >= earlier.token).or(Some(earlier));
+            newest_op = newest_op.filter(|newest_op| newest_op.token >= earlier.token).or(Some(earlier));
         }
-        newest
-            .filter(|newest| newest.token > op.token || (strict && newest.token == op.token))
-            .map(|newest| (newest, op))
+        newest_op
+            .filter(|newest_op| newest_op.token > op.token || (reject_equal && newest_op.token == op.token))
+            .map(|newest_op| (newest_op, op))
     })
 }
 
 fn find_violations(key: &Value, key_history: &KeyHistory<'_>) -> Vec<Finding> {
     let mut violations = Vec::new();
-    if let Some((newest, stale)) = find_token_regression(&key_history.write_tokens, false) {
-        let anomaly = LockAnomaly::StaleToken { newest: newest.token(), stale: stale.token() };
-        violations.push(build_finding("stale-token-accepted", anomaly, key, &[newest, stale]));
+    if let Some((newest_op, stale_op)) = find_token_regression(&key_history.write_tokens, false) {
+        let anomaly = LockAnomaly::StaleToken { newest: newest_op.indexed_token(), stale: stale_op.indexed_token() };
+        violations.push(build_finding("stale-token-accepted", anomaly, key, &[newest_op, stale_op]));
     }
-    let mut holders: BTreeMap<i64, &TokenOp<'_>> = BTreeMap::new();
-    let duplicate =
-        key_history.acquisitions.iter().find_map(|op| holders.insert(op.token, op).map(|first| (first, op)));
-    let not_newer = find_token_regression(&key_history.acquisitions, true).map(|pair| ("token-not-newer", pair));
-    if let Some((name, (first, second))) = not_newer.or(duplicate.map(|pair| ("token-given-twice", pair))) {
-        let anomaly = LockAnomaly::TokenReused { first: first.token(), second: second.token() };
-        violations.push(build_finding(name, anomaly, key, &[first, second]));
-    }
-    if let Some((refused, newest)) =
-        key_history.refused_writes.iter().find(|(refused, newest)| *newest <= refused.token)
+    let mut acquisitions_by_token: BTreeMap<i64, &TokenOp<'_>> = BTreeMap::new();
+    let duplicate = key_history
+        .acquisitions
+        .iter()
+        .find_map(|op| acquisitions_by_token.insert(op.token, op).map(|first| (first, op)));
+    let token_regression = find_token_regression(&key_history.acquisitions, true).map(|pair| ("token-not-newer", pair));
+    if let Some((anomaly_name, (first, second))) =
+        token_regression.or(duplicate.map(|pair| ("token-given-twice", pair)))
     {
-        let anomaly = LockAnomaly::WronglyRejected { write: refused.token(), newest: *newest };
+        let anomaly = LockAnomaly::TokenReused { first: first.indexed_token(), second: second.indexed_token() };
+        violations.push(build_finding(anomaly_name, anomaly, key, &[first, second]));
+    }
+    if let Some((refused, newest_op)) =
+        key_history.refused_writes.iter().find(|(refused, newest_op)| *newest_op <= refused.token)
+    {
+        let anomaly = LockAnomaly::WronglyRejected { write: refused.indexed_token(), newest: *newest_op };
         violations.push(build_finding("bogus-refusal", anomaly, key, &[refused]));
     }
     violations
 }
 
-fn build_finding(name: &str, anomaly: LockAnomaly, key: &Value, ops: &[&TokenOp<'_>]) -> Finding {
+fn build_finding(anomaly_name: &str, anomaly: LockAnomaly, key: &Value, ops: &[&TokenOp<'_>]) -> Finding {
     let describe = |op: &&TokenOp<'_>| {
         let TokenOp { operation, token } = op;
-        let newest = match operation.outcome() {
+        let newest_token = match operation.outcome() {
             Outcome::Ok(response) => response.as_refused().and_then(Value::as_int),
             _ => None,
         };
         let (index, process, f) = (operation.index(), operation.process(), operation.f());
-        match newest {
-            Some(newest) if newest == *token => {
-                format!("#{index}, process {process}: {f} refused because the newest token is {newest}")
+        match newest_token {
+            Some(newest_token) if newest_token == *token => {
+                format!("#{index}, process {process}: {f} refused because the newest token is {newest_token}")
             }
             _ => format!("#{index}, process {process}: {f} with token {token}"),
         }
     };
     let evidence = Evidence {
-        anomaly: name.to_owned(),
+        anomaly: anomaly_name.to_owned(),
         operations: ops.iter().map(|op| op.operation.index()).collect(),
         steps: ops.iter().map(describe).collect(),
         culprit: ops.last().map(|op| op.operation.index()),
-        key: key.as_key(),
+        key: key.to_key_string(),
         ..Evidence::default()
     };
     Finding::new(Box::new(anomaly), evidence)
@@ -186,13 +193,13 @@ impl Checker for Fencing {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let KeyHistories { by_key: histories, decode_error, .. } = match KeyHistories::from_history(history) {
             Ok(histories) => histories,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
         let violations: Vec<Finding> =
             histories.iter().flat_map(|(key, key_history)| find_violations(key, key_history)).collect();
         let has_comparable_tokens =
             |key_history: &KeyHistory<'_>| key_history.write_tokens.len() > 1 || key_history.acquisitions.len() > 1;
-        Verdict::from_violations(record(violations, findings), decode_error, || {
+        Verdict::from_violations(append_findings(violations, findings), decode_error, || {
             if histories.values().any(has_comparable_tokens) {
                 Verdict::VALID
             } else {
@@ -207,11 +214,11 @@ mod tests {
     use std::fmt::Write;
 
     use super::*;
-    use crate::history::notation::{anomalies, parse_history};
+    use crate::history::notation::{check_and_summarize, parse_history};
     use crate::history::random::{self, SplitMix};
 
     fn check(lines: &str) -> String {
-        anomalies(&Fencing, lines)
+        check_and_summarize(&Fencing, lines)
     }
 
     const WRITE_WITH_TOKEN_2: &str = "1 invoke write [2 a]\n1 ok write\n";
@@ -228,27 +235,28 @@ mod tests {
 
     #[test]
     fn an_undecodable_token_does_not_hide_a_stale_write() {
-        let (stale, undecodable) = ("2 invoke write [1 b]\n2 ok write\n", "3 invoke acquire\n3 ok acquire soon\n");
-        assert_eq!(check(&format!("{undecodable}{WRITE_WITH_TOKEN_2}{stale}")), "stale-token-accepted");
-        assert_eq!(check(&format!("{undecodable}{WRITE_WITH_TOKEN_2}")), "unknown");
+        let (stale_write, undecodable_acquire) =
+            ("2 invoke write [1 b]\n2 ok write\n", "3 invoke acquire\n3 ok acquire soon\n");
+        assert_eq!(check(&format!("{undecodable_acquire}{WRITE_WITH_TOKEN_2}{stale_write}")), "stale-token-accepted");
+        assert_eq!(check(&format!("{undecodable_acquire}{WRITE_WITH_TOKEN_2}")), "unknown");
         // After an undecodable acquisition, the process's earlier token no longer applies.
-        let reacquire = "3 invoke acquire\n3 ok acquire 1\n".to_owned() + undecodable;
+        let reacquire = "3 invoke acquire\n3 ok acquire 1\n".to_owned() + undecodable_acquire;
         assert_eq!(check(&format!("{reacquire}{WRITE_WITH_TOKEN_2}3 invoke write c\n3 ok write c")), "unknown");
     }
 
     #[test]
     fn a_token_reported_in_a_refusal_counts_as_seen() {
-        let refused = "1 invoke write [2 a]\n1 info write\n2 invoke write [1 b]\n2 ok write {refused 2}\n";
-        assert_eq!(check(&format!("{refused}2 invoke write [1 c]\n2 ok write")), "stale-token-accepted");
+        let refused_write = "1 invoke write [2 a]\n1 info write\n2 invoke write [1 b]\n2 ok write {refused 2}\n";
+        assert_eq!(check(&format!("{refused_write}2 invoke write [1 c]\n2 ok write")), "stale-token-accepted");
         let Verdict::Invalid(evidence) =
-            Fencing.check(&parse_history(&format!("{refused}2 invoke write [1 c]\n2 ok write")))
+            Fencing.check(&parse_history(&format!("{refused_write}2 invoke write [1 c]\n2 ok write")))
         else {
             panic!("an older token is accepted")
         };
         assert_eq!(evidence[0].steps[0], "#2, process 2: write refused because the newest token is 2");
-        assert_eq!(check(&format!("{refused}2 invoke write [1 c]\n2 ok write {{refused 2}}")), "valid");
+        assert_eq!(check(&format!("{refused_write}2 invoke write [1 c]\n2 ok write {{refused 2}}")), "valid");
         assert_eq!(
-            check(&format!("{WRITE_WITH_TOKEN_2}{refused}3 invoke write [0 d]\n3 ok write {{refused 1}}")),
+            check(&format!("{WRITE_WITH_TOKEN_2}{refused_write}3 invoke write [0 d]\n3 ok write {{refused 1}}")),
             "stale-token-accepted"
         );
     }
@@ -264,43 +272,44 @@ mod tests {
 
     #[test]
     fn a_write_without_a_token_uses_the_last_acquired_token() {
-        let acquired =
+        let two_acquisitions =
             "1 invoke acquire\n1 ok acquire 1\n2 invoke acquire\n2 ok acquire 2\n2 invoke write b\n2 ok write b\n";
-        assert_eq!(check(&format!("{acquired}1 invoke write a\n1 ok write a")), "stale-token-accepted");
-        assert_eq!(check(&format!("{acquired}1 invoke write a\n1 ok write {{refused 2}}")), "valid");
+        assert_eq!(check(&format!("{two_acquisitions}1 invoke write a\n1 ok write a")), "stale-token-accepted");
+        assert_eq!(check(&format!("{two_acquisitions}1 invoke write a\n1 ok write {{refused 2}}")), "valid");
         assert_eq!(
-            check(&format!("{acquired}1 invoke write a\n1 ok write {{refused 1}}")),
+            check(&format!("{two_acquisitions}1 invoke write a\n1 ok write {{refused 1}}")),
             "stale-token-accepted bogus-refusal"
         );
-        assert_eq!(check(&format!("{acquired}3 invoke write a\n3 ok write a")), "unknown");
+        assert_eq!(check(&format!("{two_acquisitions}3 invoke write a\n3 ok write a")), "unknown");
     }
 
     #[test]
     fn every_acquisition_gets_a_newer_token() {
-        let first = "1 invoke acquire\n1 ok acquire 5\n";
-        assert_eq!(check(&format!("{first}2 invoke acquire\n2 ok acquire 6")), "valid");
-        assert_eq!(check(&format!("{first}2 invoke acquire\n2 ok acquire 4")), "token-not-newer");
-        assert_eq!(check(&format!("{first}2 invoke acquire\n2 ok acquire 5")), "token-not-newer");
-        assert_eq!(check(&format!("2 invoke acquire\n{first}2 ok acquire 5")), "token-given-twice");
-        assert_eq!(check(&format!("{first}2 invoke acquire\n2 ok acquire soon")), "unknown");
+        let first_acquire = "1 invoke acquire\n1 ok acquire 5\n";
+        assert_eq!(check(&format!("{first_acquire}2 invoke acquire\n2 ok acquire 6")), "valid");
+        assert_eq!(check(&format!("{first_acquire}2 invoke acquire\n2 ok acquire 4")), "token-not-newer");
+        assert_eq!(check(&format!("{first_acquire}2 invoke acquire\n2 ok acquire 5")), "token-not-newer");
+        assert_eq!(check(&format!("2 invoke acquire\n{first_acquire}2 ok acquire 5")), "token-given-twice");
+        assert_eq!(check(&format!("{first_acquire}2 invoke acquire\n2 ok acquire soon")), "unknown");
     }
 
     /// Returns whether the accepted writes have an order that respects real time and never decreases the token.
-    fn has_valid_order(writes: &[TokenOp<'_>], placed: u32, min_token: i64) -> bool {
-        let is_remaining = |index: &usize| placed >> index & 1 == 0;
+    fn has_valid_order(writes: &[TokenOp<'_>], placed_mask: u32, min_token: i64) -> bool {
+        let is_remaining = |index: &usize| placed_mask >> index & 1 == 0;
         let can_go_next = |index: &usize| {
             let invoked_at = Some(writes[*index].operation.invoked_at);
             (0..writes.len()).filter(is_remaining).all(|other| writes[other].operation.completed_at > invoked_at)
         };
-        placed.count_ones() as usize == writes.len()
+        placed_mask.count_ones() as usize == writes.len()
             || (0..writes.len()).filter(is_remaining).filter(can_go_next).any(|index| {
-                writes[index].token >= min_token && has_valid_order(writes, placed | 1 << index, writes[index].token)
+                writes[index].token >= min_token
+                    && has_valid_order(writes, placed_mask | 1 << index, writes[index].token)
             })
     }
 
     #[test]
     fn agrees_with_brute_force_on_random_histories() {
-        let mut counts = [0_u64; 2];
+        let mut verdict_counts = [0_u64; 2];
         for seed in 0..random::history_count() {
             let mut rng = SplitMix(seed);
             let (mut lines, mut in_flight) = (String::new(), [None; 3]);
@@ -319,8 +328,11 @@ mod tests {
                 .values()
                 .all(|key_history| has_valid_order(&key_history.write_tokens, 0, 0));
             assert_eq!(Fencing.check(&history).is_invalid(), !is_valid, "seed {seed}:\n{lines}");
-            counts[usize::from(is_valid)] += 1;
+            verdict_counts[usize::from(is_valid)] += 1;
         }
-        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 100), "{counts:?}");
+        assert!(
+            random::history_count() < 20_000 || verdict_counts.iter().all(|count| *count > 100),
+            "{verdict_counts:?}"
+        );
     }
 }

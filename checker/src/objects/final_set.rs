@@ -21,9 +21,9 @@ fn with_final_reads(events: &impl Events) -> Result<Option<History>, PairingErro
     let mut final_reads = BTreeMap::<Value, Span>::new();
     let mut keys_with_adds: BTreeSet<Value> = BTreeSet::new();
     let mut dropped_events: BTreeSet<u32> = BTreeSet::new();
-    let mut places = OperationScratch::default();
+    let mut scratch = OperationScratch::default();
     for span in spans {
-        let operation = span.operation(events, &mut places);
+        let operation = span.operation(events, &mut scratch);
         let key = &operation.invocation.key;
         match operation.f() {
             "read" => {
@@ -47,8 +47,9 @@ fn with_final_reads(events: &impl Events) -> Result<Option<History>, PairingErro
         dropped_events.remove(&final_read.completed_at);
     }
     let is_kept = |position: &usize| u32::try_from(*position).is_ok_and(|position| !dropped_events.contains(&position));
-    let kept_events =
-        (0..events.count()).filter(is_kept).map(|position| events.see(position, &mut Event::placeholder()).clone());
+    let kept_events = (0..events.event_count())
+        .filter(is_kept)
+        .map(|position| events.event_at(position, &mut Event::placeholder()).clone());
     Ok(Some(History { events: kept_events.collect() }))
 }
 
@@ -70,11 +71,11 @@ fn check_events(events: &impl Events) -> Verdict {
     let filtered_history = match with_final_reads(events) {
         Ok(Some(filtered_history)) => filtered_history,
         Ok(None) => return Verdict::Unknown(Cause::Undecided("the set was never read".to_owned())),
-        Err(unpaired) => return unpaired.into(),
+        Err(pairing_error) => return pairing_error.into(),
     };
     let report = match SetFull::default().report(&filtered_history) {
         Ok(report) => report,
-        Err(unpaired) => return unpaired.into(),
+        Err(pairing_error) => return pairing_error.into(),
     };
     let is_decided = |outcome| matches!(outcome, ElementOutcome::Stable | ElementOutcome::Failed);
     match report.verdict(false) {
@@ -93,38 +94,38 @@ fn check_events(events: &impl Events) -> Verdict {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::anomalies;
+    use crate::history::notation::check_and_summarize;
 
     fn check(lines: &str) -> String {
-        anomalies(&FinalSet, lines)
+        check_and_summarize(&FinalSet, lines)
     }
 
-    const ADDED: &str = "0 invoke add 7\n0 ok add 7\n";
+    const ACKED_ADD: &str = "0 invoke add 7\n0 ok add 7\n";
 
     #[test]
     fn only_the_final_read_is_checked() {
-        assert_eq!(check(&format!("{ADDED}1 invoke read\n1 ok read [7]")), "valid");
-        assert_eq!(check(&format!("{ADDED}1 invoke read\n1 ok read [9]\n1 invoke read\n1 ok read [7]")), "valid");
-        assert_eq!(check(&format!("{ADDED}1 invoke read\n1 ok read [7]\n1 invoke read\n1 ok read []")), "lost");
-        assert_eq!(check(&format!("{ADDED}1 invoke read\n1 ok read [7 9]")), "phantom");
+        assert_eq!(check(&format!("{ACKED_ADD}1 invoke read\n1 ok read [7]")), "valid");
+        assert_eq!(check(&format!("{ACKED_ADD}1 invoke read\n1 ok read [9]\n1 invoke read\n1 ok read [7]")), "valid");
+        assert_eq!(check(&format!("{ACKED_ADD}1 invoke read\n1 ok read [7]\n1 invoke read\n1 ok read []")), "lost");
+        assert_eq!(check(&format!("{ACKED_ADD}1 invoke read\n1 ok read [7 9]")), "phantom");
         // The final read is the last to complete, not the last to be invoked.
-        assert_eq!(check(&format!("1 invoke read\n{ADDED}2 invoke read\n2 ok read []\n1 ok read [7]")), "valid");
+        assert_eq!(check(&format!("1 invoke read\n{ACKED_ADD}2 invoke read\n2 ok read []\n1 ok read [7]")), "valid");
     }
 
     #[test]
     fn allows_pending_adds_and_rejects_failed_adds() {
-        let read = "1 invoke read\n1 ok read ";
-        assert_eq!(check(&format!("0 invoke add 7\n0 info add 7\n{read}[7]")), "valid");
-        assert_eq!(check(&format!("{ADDED}2 invoke add 8\n2 info add 8\n{read}[7]")), "valid");
-        assert_eq!(check(&format!("0 invoke add 7\n0 fail add 7\n{read}[7]")), "failed-but-visible");
-        assert_eq!(check(&format!("0 invoke add 7\n0 fail add 7\n{read}[]")), "valid");
-        assert_eq!(check(&format!("{read}[]")), "vacuous");
+        let read_prefix = "1 invoke read\n1 ok read ";
+        assert_eq!(check(&format!("0 invoke add 7\n0 info add 7\n{read_prefix}[7]")), "valid");
+        assert_eq!(check(&format!("{ACKED_ADD}2 invoke add 8\n2 info add 8\n{read_prefix}[7]")), "valid");
+        assert_eq!(check(&format!("0 invoke add 7\n0 fail add 7\n{read_prefix}[7]")), "failed-but-visible");
+        assert_eq!(check(&format!("0 invoke add 7\n0 fail add 7\n{read_prefix}[]")), "valid");
+        assert_eq!(check(&format!("{read_prefix}[]")), "vacuous");
     }
 
     #[test]
     fn is_inconclusive_without_a_successful_read() {
-        assert_eq!(check(ADDED), "unknown");
-        assert_eq!(check(&format!("{ADDED}1 invoke read\n1 fail read")), "unknown");
+        assert_eq!(check(ACKED_ADD), "unknown");
+        assert_eq!(check(&format!("{ACKED_ADD}1 invoke read\n1 fail read")), "unknown");
         assert_eq!(check("0 invoke add a=7\n0 ok add a=7\n1 invoke read b=nil\n1 ok read b=[]"), "unknown");
     }
 }

@@ -27,7 +27,7 @@ use std::collections::BTreeMap;
 use crate::{Cause, Checker, Evidence, History, Value, Verdict};
 
 use offsets::OffsetIndex;
-use traffic::Traffic;
+use traffic::ParsedHistory;
 
 /// A checker for Kafka-style logs. `send`, `poll` and `txn` take a list of micro-operations. `assign` and `subscribe`
 /// take a list of keys.
@@ -49,7 +49,7 @@ struct Findings {
 }
 
 impl Findings {
-    fn add(&mut self, anomaly: &str, log: &Value, evidence: impl FnOnce() -> Evidence) {
+    fn add(&mut self, anomaly: &str, log_key: &Value, evidence: impl FnOnce() -> Evidence) {
         let count = self.counts.entry(anomaly.to_owned()).or_default();
         *count += 1;
         if *count > MAX_REPORTS_PER_ANOMALY {
@@ -58,7 +58,7 @@ impl Findings {
         let mut evidence = evidence();
         evidence.operations.sort_unstable();
         evidence.operations.dedup();
-        self.evidence.push(Evidence { anomaly: anomaly.to_owned(), key: log.as_key(), ..evidence });
+        self.evidence.push(Evidence { anomaly: anomaly.to_owned(), key: log_key.to_key_string(), ..evidence });
     }
 }
 
@@ -68,7 +68,7 @@ impl Checker for Kafka {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let traffic = match Traffic::from_history(history) {
+        let traffic = match ParsedHistory::from_history(history) {
             Ok(traffic) => traffic,
             Err(reason) => return Verdict::Unknown(Cause::Undecided(reason)),
         };
@@ -92,9 +92,9 @@ impl Checker for Kafka {
 }
 
 /// If a value was sent twice, returns a message explaining that the log's order cannot be checked.
-fn describe_duplicate_send(traffic: &Traffic<'_>) -> Option<String> {
+fn describe_duplicate_send(traffic: &ParsedHistory<'_>) -> Option<String> {
     let duplicate = traffic.messages.iter().find(|message| message.senders.len() > 1)?;
-    let (second_sender, log) = (traffic.index(duplicate.senders[1]), &traffic.keys[duplicate.key as usize]);
+    let (second_sender, log) = (traffic.history_index(duplicate.senders[1]), &traffic.keys[duplicate.key as usize]);
     Some(format!(
         "#{second_sender} sent {} to {log} a second time; the messages in a log must be unique",
         duplicate.value

@@ -12,8 +12,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::finding::locks::{Conflict, JobRun, LeaderAnomaly};
-use crate::finding::{Finding, record};
+use crate::finding::locks::{JobRun, JobRunConflict, LeaderAnomaly};
+use crate::finding::{Finding, append_findings};
 use crate::history::{Operation, PairingError};
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
@@ -22,14 +22,15 @@ use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 pub struct Leader;
 
 /// A successful `act` operation and its response.
-struct Act<'h> {
+struct LeaderAction<'h> {
     operation: Operation<'h>,
     token: i64,
+    /// The sequence number that the leader issued.
     number: i64,
     node: &'h Value,
 }
 
-impl Act<'_> {
+impl LeaderAction<'_> {
     fn index(&self) -> u64 {
         self.operation.index()
     }
@@ -37,12 +38,12 @@ impl Act<'_> {
 
 /// Returns the successful actions in invocation order, and the error message for the first response that could not be
 /// decoded.
-fn parse_acts(history: &History) -> Result<(Vec<Act<'_>>, Option<String>), PairingError> {
+fn parse_acts(history: &History) -> Result<(Vec<LeaderAction<'_>>, Option<String>), PairingError> {
     let (mut acts, mut decode_error) = (Vec::new(), None);
     for operation in history.operations()? {
         let ("act", Outcome::Ok(response)) = (operation.f(), operation.outcome()) else { continue };
         if let Some([Value::Int(token), Value::Int(number), node]) = response.as_list() {
-            acts.push(Act { operation, token: *token, number: *number, node });
+            acts.push(LeaderAction { operation, token: *token, number: *number, node });
         } else {
             let reason = format!("#{} returned {response}; expected [token number node]", operation.index());
             decode_error = decode_error.or(Some(reason));
@@ -53,63 +54,76 @@ fn parse_acts(history: &History) -> Result<(Vec<Act<'_>>, Option<String>), Pairi
 
 /// Finds the first action whose `value_of` value is lower than that of an action that completed before it was invoked.
 /// Returns `[earlier, later]`.
-fn find_regression<'a, 'h>(acts: &'a [Act<'h>], value_of: impl Fn(&Act<'h>) -> i64) -> Option<[&'a Act<'h>; 2]> {
-    let mut by_completion: Vec<&Act<'_>> = acts.iter().collect();
+fn find_regression<'a, 'h>(
+    acts: &'a [LeaderAction<'h>],
+    value_of: impl Fn(&LeaderAction<'h>) -> i64,
+) -> Option<[&'a LeaderAction<'h>; 2]> {
+    let mut by_completion: Vec<&LeaderAction<'_>> = acts.iter().collect();
     crate::sort::by_key(&mut by_completion, |act| act.operation.completed_at);
-    let mut completed = by_completion.into_iter().peekable();
-    let mut highest: Option<&Act<'_>> = None;
+    let mut completed_acts = by_completion.into_iter().peekable();
+    let mut highest_act: Option<&LeaderAction<'_>> = None;
     acts.iter().find_map(|act| {
         while let Some(earlier) =
-            completed.next_if(|candidate| candidate.operation.completed_at < Some(act.operation.invoked_at))
+            completed_acts.next_if(|candidate| candidate.operation.completed_at < Some(act.operation.invoked_at))
         {
-            highest = highest.filter(|highest| value_of(highest) >= value_of(earlier)).or(Some(earlier));
+            highest_act =
+                highest_act.filter(|highest_act| value_of(highest_act) >= value_of(earlier)).or(Some(earlier));
         }
-        highest.filter(|highest| value_of(highest) > value_of(act)).map(|highest| [highest, act])
+        highest_act.filter(|highest_act| value_of(highest_act) > value_of(act)).map(|highest_act| [highest_act, act])
     })
 }
 
 /// Finds the first action that has an older token than the action with the preceding number. The numbers show which
 /// action built on which. Returns the pair in number order.
-fn find_token_inversion<'a, 'h>(acts: &'a [Act<'h>]) -> Option<[&'a Act<'h>; 2]> {
-    let mut by_number: Vec<&Act<'_>> = acts.iter().collect();
+fn find_token_inversion<'a, 'h>(acts: &'a [LeaderAction<'h>]) -> Option<[&'a LeaderAction<'h>; 2]> {
+    let mut by_number: Vec<&LeaderAction<'_>> = acts.iter().collect();
     crate::sort::by_key(&mut by_number, |act| act.number);
     by_number.windows(2).find_map(|pair| {
         let [before, after] = [pair[0], pair[1]];
-        let built_upon = after.operation.completed_at >= Some(before.operation.invoked_at);
-        (before.number < after.number && before.token > after.token && built_upon).then_some([before, after])
+        let may_follow_in_real_time = after.operation.completed_at >= Some(before.operation.invoked_at);
+        (before.number < after.number && before.token > after.token && may_follow_in_real_time)
+            .then_some([before, after])
     })
 }
 
-/// Finds the first action that has the same `key` as an earlier action and conflicts with it according to `conflicts`.
-/// Returns `[earlier, later]`.
+/// Finds the first action that has the same `key_of` as an earlier action and conflicts with it according to
+/// `conflicts`. Returns `[earlier, later]`.
 fn find_conflict<'a, 'h>(
-    acts: &'a [Act<'h>],
-    key: impl Fn(&Act<'h>) -> i64,
-    conflicts: impl Fn(&Act<'h>, &Act<'h>) -> bool,
-) -> Option<[&'a Act<'h>; 2]> {
-    let mut first_by_key: BTreeMap<i64, &Act<'_>> = BTreeMap::new();
+    acts: &'a [LeaderAction<'h>],
+    key_of: impl Fn(&LeaderAction<'h>) -> i64,
+    conflicts: impl Fn(&LeaderAction<'h>, &LeaderAction<'h>) -> bool,
+) -> Option<[&'a LeaderAction<'h>; 2]> {
+    let mut first_by_key: BTreeMap<i64, &LeaderAction<'_>> = BTreeMap::new();
     acts.iter().find_map(|act| {
-        let earlier = *first_by_key.entry(key(act)).or_insert(act);
+        let earlier = *first_by_key.entry(key_of(act)).or_insert(act);
         (earlier.index() != act.index() && conflicts(earlier, act)).then_some([earlier, act])
     })
 }
 
-fn find_violations(acts: &[Act<'_>]) -> Vec<Finding> {
-    let to_finding = |name, conflict, pair: Option<[&Act<'_>; 2]>| pair.map(|pair| build_finding(name, conflict, pair));
-    let older_token = to_finding("two-leaders", Conflict::OlderToken, find_regression(acts, |act| act.token));
-    let token_inversion = to_finding("two-leaders", Conflict::Overtaken, find_token_inversion(acts));
-    let shared_token =
-        to_finding("two-leaders", Conflict::SameToken, find_conflict(acts, |act| act.token, |a, b| a.node != b.node));
+fn find_violations(acts: &[LeaderAction<'_>]) -> Vec<Finding> {
+    let to_finding =
+        |name, conflict, pair: Option<[&LeaderAction<'_>; 2]>| pair.map(|pair| build_finding(name, conflict, pair));
+    let older_token = to_finding("two-leaders", JobRunConflict::OlderToken, find_regression(acts, |act| act.token));
+    let token_inversion = to_finding("two-leaders", JobRunConflict::OlderTokenHigherNumber, find_token_inversion(acts));
+    let shared_token = to_finding(
+        "two-leaders",
+        JobRunConflict::SameToken,
+        find_conflict(acts, |act| act.token, |a, b| a.node != b.node),
+    );
     let duplicate_number =
-        to_finding("duplicated", Conflict::SameNumber, find_conflict(acts, |act| act.number, |_, _| true));
-    let lower_number = to_finding("went-back", Conflict::LowerNumber, find_regression(acts, |act| act.number));
+        to_finding("duplicated", JobRunConflict::SameNumber, find_conflict(acts, |act| act.number, |_, _| true));
+    let lower_number = to_finding("went-back", JobRunConflict::LowerNumber, find_regression(acts, |act| act.number));
     [older_token.or(token_inversion), shared_token, duplicate_number, lower_number].into_iter().flatten().collect()
 }
 
-fn build_finding(name: &str, conflict: Conflict, pair: [&Act<'_>; 2]) -> Finding {
-    let runs =
-        pair.map(|act| JobRun { index: act.index(), leader: act.node.clone(), token: act.token, number: act.number });
-    let describe = |act: &&Act<'_>| {
+fn build_finding(anomaly_name: &str, conflict: JobRunConflict, pair: [&LeaderAction<'_>; 2]) -> Finding {
+    let runs = pair.map(|act| JobRun {
+        index: act.index(),
+        leader: act.node.clone(),
+        token: act.token,
+        sequence_number: act.number,
+    });
+    let describe = |act: &&LeaderAction<'_>| {
         format!(
             "#{}, process {}: {} acted with token {} and issued number {}",
             act.index(),
@@ -120,7 +134,7 @@ fn build_finding(name: &str, conflict: Conflict, pair: [&Act<'_>; 2]) -> Finding
         )
     };
     let evidence = Evidence {
-        anomaly: name.to_owned(),
+        anomaly: anomaly_name.to_owned(),
         operations: pair.iter().map(|act| act.index()).collect(),
         steps: pair.iter().map(describe).collect(),
         culprit: Some(pair[1].index()),
@@ -141,10 +155,10 @@ impl Checker for Leader {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let (acts, decode_error) = match parse_acts(history) {
             Ok(parsed) => parsed,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
         let violations = find_violations(&acts);
-        Verdict::from_violations(record(violations, findings), decode_error, || match acts.len() {
+        Verdict::from_violations(append_findings(violations, findings), decode_error, || match acts.len() {
             0 | 1 => Verdict::vacuous("fewer than two `act` operations succeeded"),
             _ => Verdict::VALID,
         })
@@ -156,66 +170,68 @@ mod tests {
     use std::fmt::Write;
 
     use super::*;
-    use crate::history::notation::{anomalies, parse_history};
+    use crate::history::notation::{check_and_summarize, parse_history};
     use crate::history::random::{self, SplitMix};
 
     fn check(lines: &str) -> String {
-        anomalies(&Leader, lines)
+        check_and_summarize(&Leader, lines)
     }
 
-    const FIRST: &str = "0 invoke act\n0 ok act [2 7 a]\n1 invoke act\n1 ok act ";
+    const SEQUENTIAL_ACTS_PREFIX: &str = "0 invoke act\n0 ok act [2 7 a]\n1 invoke act\n1 ok act ";
 
     #[test]
     fn a_later_act_has_a_later_number_and_no_older_token() {
-        assert_eq!(check(&format!("{FIRST}[2 8 a]")), "valid");
-        assert_eq!(check(&format!("{FIRST}[3 20 b]")), "valid");
-        assert_eq!(check(&format!("{FIRST}[1 8 b]")), "two-leaders");
-        assert_eq!(check(&format!("{FIRST}[2 8 b]")), "two-leaders");
-        assert_eq!(check(&format!("{FIRST}[3 7 b]")), "duplicated");
-        assert_eq!(check(&format!("{FIRST}[3 6 b]")), "went-back");
-        assert_eq!(check(&format!("{FIRST}[1 6 b]")), "two-leaders went-back");
+        assert_eq!(check(&format!("{SEQUENTIAL_ACTS_PREFIX}[2 8 a]")), "valid");
+        assert_eq!(check(&format!("{SEQUENTIAL_ACTS_PREFIX}[3 20 b]")), "valid");
+        assert_eq!(check(&format!("{SEQUENTIAL_ACTS_PREFIX}[1 8 b]")), "two-leaders");
+        assert_eq!(check(&format!("{SEQUENTIAL_ACTS_PREFIX}[2 8 b]")), "two-leaders");
+        assert_eq!(check(&format!("{SEQUENTIAL_ACTS_PREFIX}[3 7 b]")), "duplicated");
+        assert_eq!(check(&format!("{SEQUENTIAL_ACTS_PREFIX}[3 6 b]")), "went-back");
+        assert_eq!(check(&format!("{SEQUENTIAL_ACTS_PREFIX}[1 6 b]")), "two-leaders went-back");
     }
 
     #[test]
     fn concurrent_acts_may_be_in_any_order_but_must_not_conflict() {
-        let overlapping = "0 invoke act\n1 invoke act\n0 ok act [2 7 a]\n1 ok act ";
-        assert_eq!(check(&format!("{overlapping}[1 6 b]")), "valid");
-        assert_eq!(check(&format!("{overlapping}[1 7 b]")), "duplicated");
+        let concurrent_acts_prefix = "0 invoke act\n1 invoke act\n0 ok act [2 7 a]\n1 ok act ";
+        assert_eq!(check(&format!("{concurrent_acts_prefix}[1 6 b]")), "valid");
+        assert_eq!(check(&format!("{concurrent_acts_prefix}[1 7 b]")), "duplicated");
         assert_eq!(
-            check(&format!("{overlapping}[1 8 b]")),
+            check(&format!("{concurrent_acts_prefix}[1 8 b]")),
             "two-leaders",
             "an older leader builds on a newer one's act"
         );
-        assert_eq!(check(&format!("{overlapping}[2 6 b]")), "two-leaders");
+        assert_eq!(check(&format!("{concurrent_acts_prefix}[2 6 b]")), "two-leaders");
     }
 
     #[test]
     fn does_not_pass_with_fewer_than_two_responses() {
         assert_eq!(check("0 invoke act\n0 ok act [2 7 a]\n1 invoke act\n1 fail act"), "vacuous");
         assert_eq!(check("0 invoke act\n0 ok act soon"), "unknown");
-        assert_eq!(check(&format!("0 invoke act\n0 ok act soon\n{FIRST}[3 7 b]")), "duplicated");
+        assert_eq!(check(&format!("0 invoke act\n0 ok act soon\n{SEQUENTIAL_ACTS_PREFIX}[3 7 b]")), "duplicated");
     }
 
     /// Returns whether the actions have an order that respects real time, in which numbers increase and tokens never
     /// decrease.
-    fn has_valid_order(acts: &[Act<'_>], placed: u32, previous: (i64, i64)) -> bool {
-        let is_remaining = |at: &usize| placed >> at & 1 == 0;
-        let can_go_next = |at: &usize| {
-            let invoked_at = Some(acts[*at].operation.invoked_at);
+    fn has_valid_order(acts: &[LeaderAction<'_>], placed_mask: u32, previous_token_and_number: (i64, i64)) -> bool {
+        let is_remaining = |index: &usize| placed_mask >> index & 1 == 0;
+        let can_go_next = |index: &usize| {
+            let invoked_at = Some(acts[*index].operation.invoked_at);
             (0..acts.len()).filter(is_remaining).all(|other| acts[other].operation.completed_at > invoked_at)
         };
-        let follows_previous = |at: &usize| acts[*at].token >= previous.0 && acts[*at].number > previous.1;
-        placed.count_ones() as usize == acts.len()
+        let follows_previous = |index: &usize| {
+            acts[*index].token >= previous_token_and_number.0 && acts[*index].number > previous_token_and_number.1
+        };
+        placed_mask.count_ones() as usize == acts.len()
             || (0..acts.len())
                 .filter(is_remaining)
                 .filter(can_go_next)
                 .filter(follows_previous)
-                .any(|at| has_valid_order(acts, placed | 1 << at, (acts[at].token, acts[at].number)))
+                .any(|index| has_valid_order(acts, placed_mask | 1 << index, (acts[index].token, acts[index].number)))
     }
 
     #[test]
     fn agrees_with_brute_force_on_random_histories() {
-        let mut counts = [0_u64; 2];
+        let mut verdict_counts = [0_u64; 2];
         for seed in 0..random::history_count() {
             let mut rng = SplitMix(seed);
             let (mut lines, mut in_flight) = (String::new(), [false; 3]);
@@ -233,11 +249,14 @@ mod tests {
             let history = parse_history(&lines);
             let (acts, _) = parse_acts(&history).unwrap();
             let token_has_one_node =
-                |act: &Act<'_>| acts.iter().all(|other| other.token != act.token || other.node == act.node);
+                |act: &LeaderAction<'_>| acts.iter().all(|other| other.token != act.token || other.node == act.node);
             let is_valid = has_valid_order(&acts, 0, (i64::MIN, i64::MIN)) && acts.iter().all(token_has_one_node);
             assert_eq!(Leader.check(&history).is_invalid(), !is_valid, "seed {seed}:\n{lines}");
-            counts[usize::from(is_valid)] += 1;
+            verdict_counts[usize::from(is_valid)] += 1;
         }
-        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 100), "{counts:?}");
+        assert!(
+            random::history_count() < 20_000 || verdict_counts.iter().all(|count| *count > 100),
+            "{verdict_counts:?}"
+        );
     }
 }

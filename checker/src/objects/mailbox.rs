@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 #[doc(hidden)]
 pub use crate::compat::in_objects_mailbox::*;
 use crate::finding::processes::MailboxAnomaly;
-use crate::finding::{Finding, record};
+use crate::finding::{Finding, append_findings};
 use crate::history::{Operation, PairingError};
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
@@ -35,12 +35,12 @@ type SendIndex<'h> = BTreeMap<(&'h str, &'h Value), Operation<'h>>;
 
 fn index_sends<'h>(operations: &[Operation<'h>]) -> SendIndex<'h> {
     let sends = operations.iter().filter(|operation| operation.f() == "send");
-    let receiver = |send: &Operation<'h>| send.invocation.key.as_text().unwrap_or_default();
-    sends.map(|send| ((receiver(send), &send.invocation.value), *send)).collect()
+    let receiver_of = |send: &Operation<'h>| send.invocation.key.as_text().unwrap_or_default();
+    sends.map(|send| ((receiver_of(send), &send.invocation.value), *send)).collect()
 }
 
 /// Returns the node whose mailbox is read.
-fn owner<'h>(read: &Operation<'h>) -> &'h str {
+fn mailbox_owner<'h>(read: &Operation<'h>) -> &'h str {
     read.invocation.node.as_deref().unwrap_or_default()
 }
 
@@ -74,9 +74,9 @@ fn precedes(first: &Operation<'_>, second: &Operation<'_>) -> bool {
 /// order.
 fn find_reordering<'h>(arrivals: &[Operation<'h>]) -> Option<[Operation<'h>; 2]> {
     // For each sender, track the most recently invoked send so far. If any message arrived too early, that one did.
-    let mut latest: BTreeMap<&str, Operation<'_>> = BTreeMap::new();
+    let mut latest_by_sender: BTreeMap<&str, Operation<'_>> = BTreeMap::new();
     arrivals.iter().find_map(|send| {
-        let latest_send = latest.entry(send.invocation.node.as_deref()?).or_insert(*send);
+        let latest_send = latest_by_sender.entry(send.invocation.node.as_deref()?).or_insert(*send);
         if precedes(send, latest_send) {
             return Some([*latest_send, *send]);
         }
@@ -89,7 +89,7 @@ fn find_reordering<'h>(arrivals: &[Operation<'h>]) -> Option<[Operation<'h>; 2]>
 
 /// Checks one read for phantom and reordered messages.
 fn check_read<'h>(read: &Operation<'h>, sends: &SendIndex<'h>, entries: &[(&str, &'h Value)]) -> Option<Finding> {
-    let (read_index, owner) = (read.index(), owner(read));
+    let (read_index, owner) = (read.index(), mailbox_owner(read));
     let mut first_arrivals: Vec<Operation<'_>> = Vec::new();
     let mut seen_messages = std::collections::BTreeSet::new();
     for (sender_name, message) in entries {
@@ -112,23 +112,28 @@ fn check_read<'h>(read: &Operation<'h>, sends: &SendIndex<'h>, entries: &[(&str,
             }
         }
     }
-    let [later, earlier] = find_reordering(&first_arrivals)?;
-    let sender = earlier.invocation.node.as_deref()?.to_owned();
-    let sends = [earlier, later].map(|send| (send.index(), send.invocation.value.clone()));
+    let [later_send, earlier_send] = find_reordering(&first_arrivals)?;
+    let sender = earlier_send.invocation.node.as_deref()?.to_owned();
+    let sends = [earlier_send, later_send].map(|send| (send.index(), send.invocation.value.clone()));
     Some(build_finding(
         "reordered",
         MailboxAnomaly::Reordered { read: read_index, sender, sends },
-        &[earlier, later],
+        &[earlier_send, later_send],
         read,
     ))
 }
 
-fn build_finding(name: &str, anomaly: MailboxAnomaly, sends: &[Operation<'_>], read: &Operation<'_>) -> Finding {
+fn build_finding(
+    anomaly_name: &str,
+    anomaly: MailboxAnomaly,
+    sends: &[Operation<'_>],
+    read: &Operation<'_>,
+) -> Finding {
     let describe = |send: &Operation<'_>| {
         let node = send.invocation.node.as_deref().unwrap_or("a node");
         format!("#{}: {node} sent {}", send.index(), send.invocation.value)
     };
-    let order = match sends {
+    let order_step = match sends {
         [first, second] => Some(format!(
             "#{} was acknowledged before #{} was sent, so it must arrive first",
             first.index(),
@@ -137,11 +142,11 @@ fn build_finding(name: &str, anomaly: MailboxAnomaly, sends: &[Operation<'_>], r
         _ => None,
     };
     let evidence = Evidence {
-        anomaly: name.to_owned(),
+        anomaly: anomaly_name.to_owned(),
         operations: sends.iter().chain([read]).map(Operation::index).collect(),
-        steps: sends.iter().map(describe).chain(order).collect(),
+        steps: sends.iter().map(describe).chain(order_step).collect(),
         culprit: Some(read.index()),
-        key: owner(read).to_owned(),
+        key: mailbox_owner(read).to_owned(),
         ..Evidence::default()
     };
     Finding::new(Box::new(anomaly), evidence)
@@ -155,14 +160,14 @@ impl Mailbox {
         let send_index = index_sends(&operations);
         let mut last_reads: BTreeMap<&str, Vec<(&str, &Value)>> = BTreeMap::new();
         for (read, response) in successful_reads(&operations) {
-            last_reads.insert(owner(&read), parse_mailbox(response).unwrap_or_default());
+            last_reads.insert(mailbox_owner(&read), parse_mailbox(response).unwrap_or_default());
         }
         let mut stats = DeliveryStats::default();
         for ((receiver, message), send) in &send_index {
             let Some(contents) = last_reads.get(receiver) else { continue };
-            let copies = contents.iter().filter(|(_, contents)| contents == message).count();
-            stats.lost += u64::from(copies == 0 && matches!(send.outcome(), Outcome::Ok(_)));
-            stats.duplicated += u64::from(copies > 1);
+            let copy_count = contents.iter().filter(|(_, contents)| contents == message).count();
+            stats.lost += u64::from(copy_count == 0 && matches!(send.outcome(), Outcome::Ok(_)));
+            stats.duplicated += u64::from(copy_count > 1);
         }
         for (receiver, contents) in &last_reads {
             let is_out_of_order = |pair: &&[(&str, &Value)]| {
@@ -187,13 +192,13 @@ impl Checker for Mailbox {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
         let send_index = index_sends(&operations);
         if send_index.len() < operations.iter().filter(|operation| operation.f() == "send").count() {
             return Verdict::Unknown(Cause::Undecided("a message was sent twice; messages must be unique".into()));
         }
-        let (mut violations, mut decode_error, mut tested) = (Vec::new(), None, false);
+        let (mut violations, mut decode_error, mut any_order_checked) = (Vec::new(), None, false);
         for (read, response) in successful_reads(&operations) {
             let Some(entries) = parse_mailbox(response) else {
                 let reason =
@@ -201,11 +206,11 @@ impl Checker for Mailbox {
                 decode_error.get_or_insert_with(reason);
                 continue;
             };
-            tested |= entries.len() > 1;
+            any_order_checked |= entries.len() > 1;
             violations.extend(check_read(&read, &send_index, &entries));
         }
-        Verdict::from_violations(record(violations, findings), decode_error, || {
-            if tested { Verdict::VALID } else { Verdict::vacuous("no mailbox contained two messages") }
+        Verdict::from_violations(append_findings(violations, findings), decode_error, || {
+            if any_order_checked { Verdict::VALID } else { Verdict::vacuous("no mailbox contained two messages") }
         })
     }
 }
@@ -213,17 +218,17 @@ impl Checker for Mailbox {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::{anomalies, parse_history};
+    use crate::history::notation::{check_and_summarize, parse_history};
 
-    const SENT: &str = "1@a invoke send c=m1\n1@a ok send c=m1\n1@a invoke send c=m2\n1@a ok send c=m2\n\
+    const THREE_SENDS: &str = "1@a invoke send c=m1\n1@a ok send c=m1\n1@a invoke send c=m2\n1@a ok send c=m2\n\
                         1@b invoke send c=m3\n1@b ok send c=m3\n";
 
-    fn read(mailbox: &str) -> String {
-        format!("{SENT}9@c invoke read\n9@c ok read [{mailbox}]")
+    fn history_with_read(mailbox: &str) -> String {
+        format!("{THREE_SENDS}9@c invoke read\n9@c ok read [{mailbox}]")
     }
 
     fn check(mailbox: &str) -> String {
-        anomalies(&Mailbox, &read(mailbox))
+        check_and_summarize(&Mailbox, &history_with_read(mailbox))
     }
 
     #[test]
@@ -233,14 +238,14 @@ mod tests {
         assert_eq!(check("[b m3] [a m2] [b m3] [a m1]"), "reordered");
         let concurrent_sends = "1@a invoke send c=m1\n2@a invoke send c=m2\n1@a ok send c=m1\n2@a ok send c=m2\n";
         let reversed_read = "9@c invoke read\n9@c ok read [[a m2] [a m1]]";
-        assert_eq!(anomalies(&Mailbox, &format!("{concurrent_sends}{reversed_read}")), "valid");
+        assert_eq!(check_and_summarize(&Mailbox, &format!("{concurrent_sends}{reversed_read}")), "valid");
     }
 
     #[test]
     fn allowed_anomalies_are_counted_but_valid() {
         let verdict_and_stats = |mailbox: &str| {
             let DeliveryStats { lost, duplicated, crossed } =
-                Mailbox.delivery_stats(&parse_history(&read(mailbox))).unwrap();
+                Mailbox.delivery_stats(&parse_history(&history_with_read(mailbox))).unwrap();
             (check(mailbox), lost, duplicated, crossed)
         };
         assert_eq!(verdict_and_stats("[a m1] [a m2] [b m3]"), ("valid".into(), 0, 0, 0));
@@ -253,9 +258,12 @@ mod tests {
     fn rejects_a_message_that_was_never_sent() {
         assert_eq!(check("[a m1] [a m9]"), "phantom");
         assert_eq!(check("[b m1]"), "phantom");
-        assert_eq!(anomalies(&Mailbox, "9@c invoke read\n9@c ok read []"), "vacuous");
-        let undecodable = "9@c invoke read\n9@c ok read soon";
-        assert_eq!(anomalies(&Mailbox, undecodable), "unknown");
-        assert_eq!(anomalies(&Mailbox, &format!("{undecodable}\n{}", read("[b m1]"))), "phantom");
+        assert_eq!(check_and_summarize(&Mailbox, "9@c invoke read\n9@c ok read []"), "vacuous");
+        let undecodable_read = "9@c invoke read\n9@c ok read soon";
+        assert_eq!(check_and_summarize(&Mailbox, undecodable_read), "unknown");
+        assert_eq!(
+            check_and_summarize(&Mailbox, &format!("{undecodable_read}\n{}", history_with_read("[b m1]"))),
+            "phantom"
+        );
     }
 }

@@ -4,9 +4,9 @@
 //! |---|---|
 //! | Sets | [`set_full`], [`final_set`] |
 //! | Queues and logs | [`total_queue`], [`unordered_queue`], [`kafka`], [`mailbox`] |
-//! | Counters and monotonic numbers | [`counter`], [`pn_counter`], [`growing`], [`growing_map`] |
+//! | Counters and monotonic numbers | [`counter`], [`pn_counter`], [`monotonic`], [`monotonic_map`] |
 //! | Predicate reads | [`adya_g2`] |
-//! | Locks, leaders and names | [`fencing`], [`leader`], [`single_holder`], [`kept_names`], [`unique`] |
+//! | Locks, leaders and names | [`fencing`], [`leader`], [`single_holder`], [`name_retention`], [`unique`] |
 //! | Processes | [`runs_once`] |
 //! | Applications | [`auction`], [`presence`], [`word_count`] |
 
@@ -17,16 +17,16 @@ pub mod auction;
 pub mod counter;
 pub mod fencing;
 pub mod final_set;
-#[doc(hidden)]
-pub mod growing;
-#[doc(hidden)]
-pub mod growing_map;
 pub mod kafka;
-#[doc(hidden)]
-pub mod kept_names;
 pub mod leader;
 #[doc(hidden)]
 pub mod mailbox;
+#[doc(hidden)]
+pub mod monotonic;
+#[doc(hidden)]
+pub mod monotonic_map;
+#[doc(hidden)]
+pub mod name_retention;
 pub mod pn_counter;
 #[doc(hidden)]
 pub mod presence;
@@ -39,3 +39,5 @@ pub mod unique;
 pub mod unordered_queue;
 #[doc(hidden)]
 pub mod word_count;
+#[doc(hidden)]
+pub use crate::compat::in_objects::*;

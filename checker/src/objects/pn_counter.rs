@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use crate::finding::Finding;
 use crate::history::Operation;
-use crate::objects::counter::{Counter, amount};
+use crate::objects::counter::{Counter, update_amount};
 use crate::{Checker, History, Outcome, Verdict};
 
 /// A checker for eventually consistent counters. It accepts the same operations as [`Counter`].
@@ -27,7 +27,7 @@ fn last_update_position(operations: &[Operation<'_>]) -> Option<usize> {
         Outcome::Info => operation.invoked_at,
         _ => operation.completed_at.unwrap_or(operation.invoked_at),
     };
-    operations.iter().filter(|operation| amount(operation).is_some()).map(end_position).max()
+    operations.iter().filter(|operation| update_amount(operation).is_some()).map(end_position).max()
 }
 
 impl Checker for PnCounter {
@@ -42,22 +42,22 @@ impl Checker for PnCounter {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
         let last_update = last_update_position(&operations);
-        let is_early = |operation: &Operation<'_>| match self.settled_from {
+        let is_before_settling = |operation: &Operation<'_>| match self.settled_from {
             Some(start_index) => operation.index() < start_index,
             None => Some(operation.invoked_at) < last_update,
         };
         let reads = || operations.iter().filter(|operation| operation.f() == "read");
         // An early read may return any value, so it is dropped.
         let dropped_events: BTreeSet<usize> = reads()
-            .filter(|read| is_early(read))
+            .filter(|read| is_before_settling(read))
             .flat_map(|read| [Some(read.invoked_at), read.completed_at])
             .flatten()
             .collect();
         let final_read_count =
-            reads().filter(|read| !is_early(read) && matches!(read.outcome(), Outcome::Ok(_))).count();
+            reads().filter(|read| !is_before_settling(read) && matches!(read.outcome(), Outcome::Ok(_))).count();
         if final_read_count == 0 {
             return Verdict::vacuous("no read succeeded after the last increment");
         }
@@ -70,27 +70,27 @@ impl Checker for PnCounter {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::anomalies;
+    use crate::history::notation::check_and_summarize;
 
     fn check(lines: &str) -> String {
-        anomalies(&PnCounter::default(), lines)
+        check_and_summarize(&PnCounter::default(), lines)
     }
 
-    const ADDED: &str = "0 invoke add 2\n0 ok add 2\n0 invoke add 3\n0 ok add 3\n";
+    const TWO_ACKED_ADDS: &str = "0 invoke add 2\n0 ok add 2\n0 invoke add 3\n0 ok add 3\n";
 
     #[test]
     fn every_final_read_shows_the_exact_sum() {
-        assert_eq!(check(&format!("{ADDED}1 invoke read\n1 ok read 5\n1 invoke read\n1 ok read 5")), "valid");
+        assert_eq!(check(&format!("{TWO_ACKED_ADDS}1 invoke read\n1 ok read 5\n1 invoke read\n1 ok read 5")), "valid");
         assert_eq!(
-            check(&format!("{ADDED}1 invoke read\n1 ok read 5\n1 invoke read\n1 ok read 4")),
+            check(&format!("{TWO_ACKED_ADDS}1 invoke read\n1 ok read 5\n1 invoke read\n1 ok read 4")),
             "below-lower-bound"
         );
     }
 
     #[test]
     fn early_reads_are_ignored() {
-        assert_eq!(check(&format!("1 invoke read\n1 ok read 9\n{ADDED}1 invoke read\n1 ok read 5")), "valid");
-        assert_eq!(check(&format!("1 invoke read\n1 ok read 9\n{ADDED}")), "vacuous");
+        assert_eq!(check(&format!("1 invoke read\n1 ok read 9\n{TWO_ACKED_ADDS}1 invoke read\n1 ok read 5")), "valid");
+        assert_eq!(check(&format!("1 invoke read\n1 ok read 9\n{TWO_ACKED_ADDS}")), "vacuous");
     }
 
     #[test]

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::finding::processes::{MemberAnomaly, MemberProblem};
-use crate::finding::{Finding, record};
+use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::registers::monotonic::Monotonic;
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
@@ -41,12 +41,12 @@ struct Member<'h> {
 }
 
 impl<'h> Member<'h> {
-    fn status(&self, stops: &BTreeMap<&str, Vec<usize>>) -> MemberStatus {
+    fn status(&self, stop_positions: &BTreeMap<&str, Vec<usize>>) -> MemberStatus {
         let Some(join) = self.join.filter(|join| join.outcome() != Outcome::Fail) else { return MemberStatus::Gone };
         let leave_outcome = self.leave.map(|leave| leave.outcome());
         let node = join.invocation.node.as_deref().unwrap_or_default();
-        let stops = stops.get(node).map_or(&[][..], Vec::as_slice);
-        let stopped_after = |position: usize| stops.last().is_some_and(|&last_stop| last_stop > position);
+        let stop_positions = stop_positions.get(node).map_or(&[][..], Vec::as_slice);
+        let stopped_after = |position: usize| stop_positions.last().is_some_and(|&last_stop| last_stop > position);
         match (join.outcome(), join.completed_at) {
             (_, _) if leave_outcome == Some(Outcome::Ok(&Value::Bool(true))) => MemberStatus::Gone,
             (Outcome::Ok(_), Some(joined_at)) if stopped_after(joined_at) => MemberStatus::Gone,
@@ -81,7 +81,7 @@ type Groups<'h> = BTreeMap<&'h Value, BTreeMap<&'h Value, Member<'h>>>;
 fn collect_groups<'h>(operations: &[Operation<'h>]) -> Result<Groups<'h>, String> {
     let mut groups = Groups::new();
     for operation in operations {
-        let replace_operation = |member: &mut Member<'h>| match operation.f() {
+        let record_operation = |member: &mut Member<'h>| match operation.f() {
             "join" => member.join.replace(*operation),
             _ => member.leave.replace(*operation),
         };
@@ -89,7 +89,7 @@ fn collect_groups<'h>(operations: &[Operation<'h>]) -> Result<Groups<'h>, String
             continue;
         }
         let members = groups.entry(&operation.invocation.key).or_default();
-        if let Some(previous) = replace_operation(members.entry(&operation.invocation.value).or_default()) {
+        if let Some(previous) = record_operation(members.entry(&operation.invocation.value).or_default()) {
             let (f, member, previous) = (operation.f(), &operation.invocation.value, previous.index());
             return Err(format!(
                 "#{}: a second {f} of {member} after #{previous}; each member may join and leave only once",
@@ -101,16 +101,16 @@ fn collect_groups<'h>(operations: &[Operation<'h>]) -> Result<Groups<'h>, String
 }
 
 /// A read after the quiet period, with the members that it returned.
-struct Read<'h> {
+struct FinalRead<'h> {
     operation: Operation<'h>,
     members: BTreeSet<&'h Value>,
 }
 
 impl Presence {
     fn check_read<'h>(
-        read: &Read<'h>,
+        read: &FinalRead<'h>,
         members: &BTreeMap<&'h Value, Member<'h>>,
-        stops: &BTreeMap<&str, Vec<usize>>,
+        stops_by_node: &BTreeMap<&str, Vec<usize>>,
     ) -> Option<Finding> {
         if let Some(unknown_member) = read.members.iter().find(|member| !members.contains_key(*member)) {
             return Some(build_finding(
@@ -122,7 +122,7 @@ impl Presence {
             ));
         }
         members.iter().find_map(|(name, member)| {
-            let (kind, problem) = match (member.status(stops), read.members.contains(*name)) {
+            let (anomaly_name, problem) = match (member.status(stops_by_node), read.members.contains(*name)) {
                 (MemberStatus::Alive, false) => {
                     let leave = member.leave.map(|leave| leave.index());
                     ("lost-member", MemberProblem::Missing { join: member.join?.index(), leave })
@@ -130,17 +130,17 @@ impl Presence {
                 (MemberStatus::Gone, true) => ("dead-member", member.departure_reason()),
                 _ => return None,
             };
-            Some(build_finding(kind, name, problem, &member.operations().collect::<Vec<_>>(), read))
+            Some(build_finding(anomaly_name, name, problem, &member.operations().collect::<Vec<_>>(), read))
         })
     }
 }
 
 fn build_finding(
-    name: &str,
+    anomaly_name: &str,
     member: &Value,
     problem: MemberProblem,
     related_ops: &[Operation<'_>],
-    read: &Read<'_>,
+    read: &FinalRead<'_>,
 ) -> Finding {
     let death_step = match &problem {
         MemberProblem::Died { node, .. } => Some(format!("{node} was then stopped, which killed {member}")),
@@ -151,11 +151,11 @@ fn build_finding(
         format!("#{}: {} {} at {node}", op.index(), op.f(), op.invocation.value)
     };
     let evidence = Evidence {
-        anomaly: name.to_owned(),
+        anomaly: anomaly_name.to_owned(),
         operations: related_ops.iter().chain([&read.operation]).map(Operation::index).collect(),
         steps: related_ops.iter().map(describe).chain(death_step).collect(),
         culprit: Some(read.operation.index()),
-        key: read.operation.invocation.key.as_key(),
+        key: read.operation.invocation.key.to_key_string(),
         ..Evidence::default()
     };
     Finding::new(Box::new(MemberAnomaly { member: member.clone(), read: read.operation.index(), problem }), evidence)
@@ -173,39 +173,39 @@ impl Checker for Presence {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
         let groups = match collect_groups(&operations) {
             Ok(groups) => groups,
             Err(reason) => return Verdict::Unknown(Cause::Undecided(reason)),
         };
-        let stops = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
+        let stops_by_node = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
         let (empty_group, mut violations, mut decode_error) = (BTreeMap::new(), Vec::new(), None);
-        let mut first_reads: BTreeMap<&Value, Read<'_>> = BTreeMap::new();
+        let mut first_reads: BTreeMap<&Value, FinalRead<'_>> = BTreeMap::new();
         for operation in operations.iter().filter(|op| op.f() == "read" && op.index() >= self.settled_from) {
             let Outcome::Ok(response) = operation.outcome() else { continue };
-            let Some(listed) = response.as_list() else {
+            let Some(listed_members) = response.as_list() else {
                 let reason = || format!("#{} returned {response}, which is not a list of members", operation.index());
                 decode_error.get_or_insert_with(reason);
                 continue;
             };
             let key = &operation.invocation.key;
-            let read = Read { operation: *operation, members: listed.iter().collect() };
-            let violation = Presence::check_read(&read, groups.get(key).unwrap_or(&empty_group), &stops);
+            let read = FinalRead { operation: *operation, members: listed_members.iter().collect() };
+            let violation = Presence::check_read(&read, groups.get(key).unwrap_or(&empty_group), &stops_by_node);
             let differing_read = first_reads.get(key).filter(|first_reads| first_reads.members != read.members);
-            let divergence = || {
+            let find_divergence = || {
                 let differing_read = differing_read?;
                 let member = differing_read.members.symmetric_difference(&read.members).next()?;
-                let problem = MemberProblem::Disputed {
-                    other: differing_read.operation.index(),
-                    is_in_other: differing_read.members.contains(member),
+                let problem = MemberProblem::ReadsDisagree {
+                    other_read: differing_read.operation.index(),
+                    is_in_other_read: differing_read.members.contains(member),
                 };
                 Some(build_finding("divergence", member, problem, &[differing_read.operation], &read))
             };
-            violations.extend(violation.or_else(divergence));
+            violations.extend(violation.or_else(find_divergence));
             first_reads.entry(key).or_insert(read);
         }
-        Verdict::from_violations(record(violations, findings), decode_error, || {
+        Verdict::from_violations(append_findings(violations, findings), decode_error, || {
             if first_reads.is_empty() {
                 Verdict::vacuous("no group was read after the settle time")
             } else {
@@ -234,32 +234,32 @@ mod tests {
         }
     }
 
-    const JOINED: &str = "1@a invoke join g=m\n1@a ok join g=m";
+    const ACKED_JOIN: &str = "1@a invoke join g=m\n1@a ok join g=m";
 
     #[test]
     fn a_read_lists_exactly_the_live_members() {
-        assert_eq!(check(JOINED, "m"), "valid");
-        assert_eq!(check(JOINED, ""), "lost-member");
-        assert_eq!(check(JOINED, "m n"), "phantom");
+        assert_eq!(check(ACKED_JOIN, "m"), "valid");
+        assert_eq!(check(ACKED_JOIN, ""), "lost-member");
+        assert_eq!(check(ACKED_JOIN, "m n"), "phantom");
         assert_eq!(check("1@a invoke join g=m\n1@a fail join g=m", "m"), "dead-member");
         for members in ["", "m"] {
             assert_eq!(check("1@a invoke join g=m\n1@a info join g=m", members), "valid");
         }
-        assert_eq!(check(&format!("{JOINED}\n{JOINED}"), "m"), "unknown");
+        assert_eq!(check(&format!("{ACKED_JOIN}\n{ACKED_JOIN}"), "m"), "unknown");
     }
 
     #[test]
     fn a_member_that_left_or_crashed_is_not_listed() {
-        let after_leave = format!("{JOINED}\n2@a invoke leave g=m\n2@a ok leave g=m");
+        let after_leave = format!("{ACKED_JOIN}\n2@a invoke leave g=m\n2@a ok leave g=m");
         assert_eq!(check(&after_leave, ""), "valid");
         assert_eq!(check(&after_leave, "m"), "dead-member");
         for members in ["", "m"] {
             assert_eq!(check(&after_leave.replace("2@a ok", "2@a info"), members), "valid");
         }
-        let crashed = |node: &str| format!("{JOINED}\n~ info crash 0:{node}");
-        assert_eq!(check(&crashed("a"), "m"), "dead-member");
-        assert_eq!(check(&crashed("a"), ""), "valid");
-        assert_eq!(check(&crashed("b"), ""), "lost-member");
+        let join_then_crash = |node: &str| format!("{ACKED_JOIN}\n~ info crash 0:{node}");
+        assert_eq!(check(&join_then_crash("a"), "m"), "dead-member");
+        assert_eq!(check(&join_then_crash("a"), ""), "valid");
+        assert_eq!(check(&join_then_crash("b"), ""), "lost-member");
         for members in ["", "m"] {
             let crash_during_join = "1@a invoke join g=m\n~ info crash 0:a\n1@a ok join g=m";
             assert_eq!(check(crash_during_join, members), "valid");
@@ -275,8 +275,8 @@ mod tests {
 
     #[test]
     fn an_undecodable_read_does_not_hide_a_violation() {
-        let undecodable = format!("{JOINED}\n8@a invoke read g=nil\n8@a ok read g=soon");
-        assert_eq!(check(&undecodable, "m"), "unknown");
-        assert_eq!(check(&undecodable, "m n"), "phantom");
+        let undecodable_read = format!("{ACKED_JOIN}\n8@a invoke read g=nil\n8@a ok read g=soon");
+        assert_eq!(check(&undecodable_read, "m"), "unknown");
+        assert_eq!(check(&undecodable_read, "m n"), "phantom");
     }
 }

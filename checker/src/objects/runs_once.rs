@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use crate::finding::processes::PlacementAnomaly;
-use crate::finding::{Finding, record};
+use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
@@ -24,7 +24,7 @@ impl RunsOnce {
     /// Checks one lookup. For a violation, returns the anomaly's name, its details, and the index of the conflicting
     /// operation, if any.
     fn check_lookup<'h>(
-        lookup: u64,
+        lookup_index: u64,
         nodes: &[Value],
         start_op: Option<&Operation<'h>>,
         first_lookup: Option<&(Operation<'h>, &[Value])>,
@@ -32,15 +32,17 @@ impl RunsOnce {
         match (nodes, start_op, first_lookup) {
             ([], Some(start), _) => Some((
                 "not-running",
-                PlacementAnomaly::NotRunning { start: start.index(), lookup },
+                PlacementAnomaly::NotRunning { start: start.index(), lookup: lookup_index },
                 Some(start.index()),
             )),
             ([_], _, Some((other_lookup, other_nodes))) if *other_nodes != nodes => {
-                let lookups = [(other_lookup.index(), other_nodes.to_vec()), (lookup, nodes.to_vec())];
-                Some(("divergence", PlacementAnomaly::Disputed(lookups), Some(other_lookup.index())))
+                let lookups = [(other_lookup.index(), other_nodes.to_vec()), (lookup_index, nodes.to_vec())];
+                Some(("divergence", PlacementAnomaly::LookupsDisagree(lookups), Some(other_lookup.index())))
             }
             ([] | [_], ..) => None,
-            _ => Some(("runs-twice", PlacementAnomaly::RunsTwice { lookup, nodes: nodes.to_vec() }, None)),
+            _ => {
+                Some(("runs-twice", PlacementAnomaly::RunsTwice { lookup: lookup_index, nodes: nodes.to_vec() }, None))
+            }
         }
     }
 }
@@ -57,7 +59,7 @@ impl Checker for RunsOnce {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
         let (mut violations, mut decode_error) = (Vec::new(), None);
         let mut starts: BTreeMap<&Value, Operation<'_>> = BTreeMap::new();
@@ -83,7 +85,7 @@ impl Checker for RunsOnce {
             }
             first_lookups.entry(key).or_insert((*operation, nodes));
         }
-        Verdict::from_violations(record(violations, findings), decode_error, || {
+        Verdict::from_violations(append_findings(violations, findings), decode_error, || {
             if first_lookups.is_empty() {
                 Verdict::vacuous("no process was located after the settle time")
             } else {
@@ -95,14 +97,14 @@ impl Checker for RunsOnce {
 
 fn build_finding(
     lookup: &Operation<'_>,
-    (name, anomaly, conflicting_op): (&str, PlacementAnomaly, Option<u64>),
+    (anomaly_name, anomaly, conflicting_op): (&str, PlacementAnomaly, Option<u64>),
 ) -> Finding {
     let (index, process) = (lookup.index(), &lookup.invocation.key);
     let evidence = Evidence {
-        anomaly: name.to_owned(),
+        anomaly: anomaly_name.to_owned(),
         operations: conflicting_op.into_iter().chain([index]).collect(),
         culprit: Some(index),
-        key: process.as_key(),
+        key: process.to_key_string(),
         ..Evidence::default()
     };
     Finding::new(Box::new(anomaly), evidence)
@@ -111,30 +113,30 @@ fn build_finding(
 #[cfg(test)]
 mod tests {
     use super::RunsOnce;
-    use crate::history::notation::anomalies;
+    use crate::history::notation::check_and_summarize;
 
-    const STARTED: &str = "0 invoke start c=nil\n0 ok start c=nil\n";
+    const ACKED_START: &str = "0 invoke start c=nil\n0 ok start c=nil\n";
 
     /// Returns the verdict for the history `prefix`, followed by one lookup for each node list in `node_lists`.
     fn check(prefix: &str, node_lists: &[&str]) -> String {
-        let lookup = |nodes: &&str| format!("1 invoke where c=nil\n1 ok where c=[{nodes}]\n");
-        anomalies(
+        let lookup_lines = |nodes: &&str| format!("1 invoke where c=nil\n1 ok where c=[{nodes}]\n");
+        check_and_summarize(
             &RunsOnce { settled_from: 2 },
-            &(prefix.to_owned() + &node_lists.iter().map(lookup).collect::<String>()),
+            &(prefix.to_owned() + &node_lists.iter().map(lookup_lines).collect::<String>()),
         )
     }
 
     #[test]
     fn all_lookups_find_the_process_on_one_node() {
-        assert_eq!(check(STARTED, &["n1", "n1"]), "valid");
-        assert_eq!(check(STARTED, &["n1 n2"]), "runs-twice");
-        assert_eq!(check(STARTED, &["n1", "n2"]), "divergence");
+        assert_eq!(check(ACKED_START, &["n1", "n1"]), "valid");
+        assert_eq!(check(ACKED_START, &["n1 n2"]), "runs-twice");
+        assert_eq!(check(ACKED_START, &["n1", "n2"]), "divergence");
     }
 
     #[test]
     fn only_a_started_process_must_be_running() {
-        assert_eq!(check(STARTED, &[""]), "not-running");
-        assert_eq!(check(&STARTED.replace(" ok ", " info "), &[""]), "valid");
+        assert_eq!(check(ACKED_START, &[""]), "not-running");
+        assert_eq!(check(&ACKED_START.replace(" ok ", " info "), &[""]), "valid");
         assert_eq!(
             check("1 invoke where c=nil\n0 invoke start c=nil\n0 ok start c=nil\n1 ok where c=[]", &[]),
             "vacuous"
@@ -143,15 +145,15 @@ mod tests {
 
     #[test]
     fn a_process_may_run_twice_before_settling() {
-        let early = "1 invoke where c=nil\n1 ok where c=[n1 n2]\n";
-        assert_eq!(check(early, &["n1"]), "valid");
-        assert_eq!(check(early, &[]), "vacuous");
+        let early_lookup = "1 invoke where c=nil\n1 ok where c=[n1 n2]\n";
+        assert_eq!(check(early_lookup, &["n1"]), "valid");
+        assert_eq!(check(early_lookup, &[]), "vacuous");
     }
 
     #[test]
     fn an_undecodable_lookup_does_not_hide_a_violation() {
-        let undecodable = format!("{STARTED}1 invoke where c=nil\n1 ok where c=soon\n");
-        assert_eq!(check(&undecodable, &["n1"]), "unknown");
-        assert_eq!(check(&undecodable, &["n1 n2"]), "runs-twice");
+        let undecodable_lookup = format!("{ACKED_START}1 invoke where c=nil\n1 ok where c=soon\n");
+        assert_eq!(check(&undecodable_lookup, &["n1"]), "unknown");
+        assert_eq!(check(&undecodable_lookup, &["n1 n2"]), "runs-twice");
     }
 }

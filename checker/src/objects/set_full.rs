@@ -4,7 +4,7 @@
 //! from the last read invoked after that point, and *stale* if it is missing only from earlier reads. Unlike Jepsen's
 //! checker, this checker also rejects duplicated, phantom and failed-but-visible elements.
 
-mod facts;
+mod element_stats;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,13 +12,13 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::finding::data::{SetAnomaly, SetProblem};
-use crate::finding::{Finding, record};
+use crate::finding::{Finding, append_findings};
 use crate::history::{Events, Operation, OperationScratch, PairingError, Span, operation_spans};
 use crate::{Cause, Checker, CompactHistory, Event, Evidence, History, Outcome, Value, Verdict};
 
 #[doc(hidden)]
 pub use crate::compat::in_objects_set_full::*;
-use facts::{ElementStats, NONE, SetState};
+use element_stats::{ABSENT_INDEX, ElementStats, SetState};
 
 /// The maximum number of violations of each kind that are reported in full. The rest are only counted.
 const MAX_REPORTS_PER_ANOMALY: usize = 4;
@@ -123,10 +123,10 @@ pub struct Report {
 impl SetFull {
     /// Returns the outcome of every element. Fails if the history's events cannot be paired.
     pub fn report(&self, history: &History) -> Result<Report, PairingError> {
-        self.report_on(history)
+        self.report_from_events(history)
     }
 
-    fn report_on(&self, events: &impl Events) -> Result<Report, PairingError> {
+    fn report_from_events(&self, events: &impl Events) -> Result<Report, PairingError> {
         let mut report = Report::default();
         let spans = operation_spans(events)?;
         let (mut sets, mut scratch) = (collect_adds(events, &spans), OperationScratch::default());
@@ -144,12 +144,12 @@ impl SetFull {
                 }
                 _ => continue,
             };
-            set_for_key(&mut sets, &operation.invocation.key).read(span, returned_elements);
+            set_for_key(&mut sets, &operation.invocation.key).record_read(span, returned_elements);
         }
         for (key, elements) in &sets {
-            for (element, facts) in elements.sorted() {
-                let element = self.summarize_element((key, element), facts, &elements.reads, events);
-                report.counts.add(&element, facts);
+            for (element, stats) in elements.sorted_elements() {
+                let element = self.summarize_element((key, element), stats, &elements.reads, events);
+                report.counts.count_element(&element, stats);
                 report.elements.push(element);
             }
         }
@@ -160,55 +160,55 @@ impl SetFull {
     fn summarize_element(
         &self,
         (key, element): (&Value, &Value),
-        facts: &ElementStats,
+        stats: &ElementStats,
         reads: &[Span],
         events: &impl Events,
     ) -> Element {
-        let index_at = |position: u32| (position != NONE).then(|| events.index(position as usize));
-        let time_at = |position: u32| events.see(position as usize, &mut Event::placeholder()).time;
+        let index_at = |position: u32| (position != ABSENT_INDEX).then(|| events.index(position as usize));
+        let time_at = |position: u32| events.event_at(position as usize, &mut Event::placeholder()).time;
         let read_index = |rank: u32| index_at(reads.get(rank as usize)?.invoked_at);
         let mut summary = Element {
-            key: key.as_key(),
+            key: key.to_key_string(),
             element: element.to_string(),
-            added: index_at(facts.added_at),
+            added: index_at(stats.added_at),
             known: None,
-            last_present: read_index(facts.last_present),
+            last_present: read_index(stats.last_present_rank),
             last_absent: None,
             fate: ElementOutcome::NeverRead,
             stale_for: None,
-            duplicated_in: read_index(facts.first_duplicate),
+            duplicated_in: read_index(stats.first_duplicate_rank),
             recovered: false,
         };
-        if facts.first_phantom != NONE {
-            summary.known = read_index(facts.first_phantom);
+        if stats.first_phantom_rank != ABSENT_INDEX {
+            summary.known = read_index(stats.first_phantom_rank);
             summary.fate = ElementOutcome::Phantom;
             return summary;
         }
-        let was_read = facts.last_present != NONE;
-        if !facts.may_be_present {
+        let was_read = stats.last_present_rank != ABSENT_INDEX;
+        if !stats.may_be_present {
             summary.fate = if was_read { ElementOutcome::FailedButVisible } else { ElementOutcome::Failed };
             return summary;
         }
-        summary.recovered = !facts.acknowledged && was_read;
-        if facts.known_by.completed_at == NONE {
+        summary.recovered = !stats.is_acknowledged && was_read;
+        if stats.first_confirmation.completed_at == ABSENT_INDEX {
             return summary;
         }
-        summary.known = index_at(facts.known_by.invoked_at);
+        summary.known = index_at(stats.first_confirmation.invoked_at);
 
-        let last_absent_rank = facts.last_absent(reads.len());
+        let last_absent_rank = stats.last_absent_rank(reads.len());
         summary.last_absent = last_absent_rank.and_then(|rank| index_at(reads[rank].invoked_at));
-        let missed_after_known = last_absent_rank
+        let missing_read_position = last_absent_rank
             .map(|rank| reads[rank].invoked_at)
-            .filter(|position| *position > facts.known_by.completed_at);
-        if index_at(missed_after_known.unwrap_or(NONE))
+            .filter(|position| *position > stats.first_confirmation.completed_at);
+        if index_at(missing_read_position.unwrap_or(ABSENT_INDEX))
             .is_some_and(|read_index| self.settled_from.is_some_and(|start_index| read_index >= start_index))
         {
             summary.fate = ElementOutcome::Lost;
-        } else if was_read && last_absent_rank.is_none_or(|rank| rank < facts.last_present as usize) {
+        } else if was_read && last_absent_rank.is_none_or(|rank| rank < stats.last_present_rank as usize) {
             summary.fate = ElementOutcome::Stable;
-            summary.stale_for = missed_after_known
-                .map(|read_index| time_at(read_index).saturating_sub(time_at(facts.known_by.completed_at)));
-        } else if missed_after_known.is_some() {
+            summary.stale_for = missing_read_position
+                .map(|read_index| time_at(read_index).saturating_sub(time_at(stats.first_confirmation.completed_at)));
+        } else if missing_read_position.is_some() {
             summary.fate = ElementOutcome::Lost;
         }
         summary
@@ -220,10 +220,10 @@ fn collect_adds(events: &impl Events, spans: &[Span]) -> BTreeMap<Value, SetStat
     let (mut sets, mut event_buffer, mut scratch) =
         (BTreeMap::new(), Event::placeholder(), OperationScratch::default());
     for span in spans {
-        if *events.see(span.invoked_at as usize, &mut event_buffer).f == *"add" {
+        if *events.event_at(span.invoked_at as usize, &mut event_buffer).f == *"add" {
             let add = span.operation(events, &mut scratch);
-            let facts = set_for_key(&mut sets, &add.invocation.key).stats_mut(&add.invocation.value);
-            facts.record_add(*span, is_acknowledged_add(&add), is_failed_add(&add));
+            let stats = set_for_key(&mut sets, &add.invocation.key).stats_mut(&add.invocation.value);
+            stats.record_add(*span, is_acknowledged_add(&add), is_failed_add(&add));
         }
     }
     sets
@@ -245,10 +245,10 @@ fn is_failed_add(add: &Operation<'_>) -> bool {
 }
 
 impl Counts {
-    fn add(&mut self, element: &Element, facts: &ElementStats) {
-        if facts.added_at != NONE {
+    fn count_element(&mut self, element: &Element, stats: &ElementStats) {
+        if stats.added_at != ABSENT_INDEX {
             self.attempted += 1;
-            match (facts.acknowledged, facts.may_be_present) {
+            match (stats.is_acknowledged, stats.may_be_present) {
                 (true, _) => self.acknowledged += 1,
                 (_, false) => self.failed += 1,
                 _ => self.indeterminate += 1,
@@ -269,8 +269,8 @@ impl Counts {
 }
 
 impl Element {
-    fn build_finding(&self, name: &str, problem: SetProblem, read: u64, related_ops: &[u64]) -> Finding {
-        let mut operations: Vec<u64> = related_ops.iter().copied().chain([read]).collect();
+    fn build_finding(&self, anomaly_name: &str, problem: SetProblem, read_index: u64, related_ops: &[u64]) -> Finding {
+        let mut operations: Vec<u64> = related_ops.iter().copied().chain([read_index]).collect();
         operations.sort_unstable();
         operations.dedup();
         let key = self.key.clone();
@@ -287,25 +287,25 @@ impl Element {
             describe(self.last_absent, "is a read that does not include the element"),
         ];
         let evidence = Evidence {
-            anomaly: name.to_owned(),
+            anomaly: anomaly_name.to_owned(),
             steps: steps.into_iter().flatten().collect(),
             culprit: operations.last().copied(),
             operations,
             key,
             ..Evidence::default()
         };
-        Finding::new(Box::new(SetAnomaly { element: self.element.clone(), read, problem }), evidence)
+        Finding::new(Box::new(SetAnomaly { element: self.element.clone(), read: read_index, problem }), evidence)
     }
 
     /// Returns the violations that involve this element.
     fn violations(&self, linearizable: bool) -> Vec<Finding> {
-        let missing_finding = |name, reappears| {
-            let (add, known) = (self.added?, self.known?);
+        let missing_finding = |anomaly_name, reappears| {
+            let (add_index, known_index) = (self.added?, self.known?);
             Some(self.build_finding(
-                name,
-                SetProblem::Missing { add, known, reappears },
+                anomaly_name,
+                SetProblem::Missing { add: add_index, confirmed_by: known_index, reappears },
                 self.last_absent?,
-                &[add, known],
+                &[add_index, known_index],
             ))
         };
         let outcome_finding = match self.fate {
@@ -314,13 +314,14 @@ impl Element {
             ElementOutcome::Phantom => {
                 self.known.map(|read| self.build_finding("phantom", SetProblem::Phantom, read, &[]))
             }
-            ElementOutcome::FailedButVisible => (self.added.zip(self.last_present))
-                .map(|(add, read)| self.build_finding("failed-but-visible", SetProblem::Failed { add }, read, &[add])),
+            ElementOutcome::FailedButVisible => (self.added.zip(self.last_present)).map(|(add_index, read)| {
+                self.build_finding("failed-but-visible", SetProblem::Failed { add: add_index }, read, &[add_index])
+            }),
             _ => None,
         };
-        let duplicated =
+        let duplicate_finding =
             self.duplicated_in.map(|read| self.build_finding("duplicated", SetProblem::Duplicated, read, &[]));
-        outcome_finding.into_iter().chain(duplicated).collect()
+        outcome_finding.into_iter().chain(duplicate_finding).collect()
     }
 }
 
@@ -342,12 +343,12 @@ impl Report {
                 violations.push(finding.allow_stale_reads_until(settled_from.filter(|_| may_lag)));
             }
         }
-        let undecided = |reason: &str| Verdict::Unknown(Cause::Undecided(reason.to_owned()));
+        let unknown_verdict = |reason: &str| Verdict::Unknown(Cause::Undecided(reason.to_owned()));
         match (violations.is_empty(), self.unreadable.first()) {
-            (false, _) => Verdict::Invalid(record(violations, findings)),
-            (_, Some(read)) => undecided(&format!("the result of read #{read} is not a list of elements")),
+            (false, _) => Verdict::Invalid(append_findings(violations, findings)),
+            (_, Some(read)) => unknown_verdict(&format!("the result of read #{read} is not a list of elements")),
             _ if self.counts.stable == 0 => {
-                undecided("no element is stable: no added element was visible through the last read")
+                unknown_verdict("no element is stable: no added element was visible through the last read")
             }
             _ => Verdict::VALID,
         }
@@ -368,7 +369,7 @@ impl Checker for SetFull {
     }
 
     fn check_compact(&self, compact: &CompactHistory) -> Verdict {
-        self.report_on(compact)
+        self.report_from_events(compact)
             .map_or_else(Verdict::from, |report| report.verdict_with_findings(*self, &mut Vec::new()))
     }
 }

@@ -8,8 +8,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::finding::processes::{NameAnomaly, Tenure};
-use crate::finding::{Finding, record};
+use crate::finding::processes::{HoldingPeriod, NameAnomaly};
+use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::registers::monotonic::Monotonic;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
@@ -27,14 +27,19 @@ type Observations<'h> = BTreeMap<&'h Value, Vec<Operation<'h>>>;
 
 /// Returns the observations of each name. Refusals are ignored, because the holder that they report may be out of date.
 fn collect_observations<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value, Observations<'h>> {
-    let mut names: BTreeMap<&Value, Observations<'_>> = BTreeMap::new();
+    let mut observations_by_name: BTreeMap<&Value, Observations<'_>> = BTreeMap::new();
     for operation in operations {
         let Outcome::Ok(response) = operation.outcome() else { continue };
         if matches!(operation.f(), "claim" | "read") && !response.is_nil() && response.as_refused().is_none() {
-            names.entry(&operation.invocation.key).or_default().entry(response).or_default().push(*operation);
+            observations_by_name
+                .entry(&operation.invocation.key)
+                .or_default()
+                .entry(response)
+                .or_default()
+                .push(*operation);
         }
     }
-    names
+    observations_by_name
 }
 
 /// The interval during which a process definitely held a name. It runs from the observation that completed first to the
@@ -43,19 +48,19 @@ fn collect_observations<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value,
 #[derive(Clone, Copy)]
 struct HoldInterval<'a, 'h> {
     holder: &'h Value,
-    first: &'a Operation<'h>,
-    last: &'a Operation<'h>,
+    first_completed: &'a Operation<'h>,
+    last_invoked: &'a Operation<'h>,
 }
 
 impl<'a, 'h> HoldInterval<'a, 'h> {
     fn new(holder: &'h Value, observations: &'a [Operation<'h>]) -> Option<HoldInterval<'a, 'h>> {
         let first = observations.iter().min_by_key(|observation| observation.completed_at)?;
-        Some(HoldInterval { holder, first, last: observations.last()? })
+        Some(HoldInterval { holder, first_completed: first, last_invoked: observations.last()? })
     }
 
     /// Returns whether this process definitely acquired the name before `other` released it.
     fn began_before(&self, other: &HoldInterval<'_, '_>) -> bool {
-        self.first.completed_at < Some(other.last.invoked_at)
+        self.first_completed.completed_at < Some(other.last_invoked.invoked_at)
     }
 }
 
@@ -64,32 +69,39 @@ impl<'a, 'h> HoldInterval<'a, 'h> {
 fn find_overlapping_holders<'a, 'h>(observations: &'a Observations<'h>) -> Option<[HoldInterval<'a, 'h>; 2]> {
     let mut intervals: Vec<HoldInterval<'_, '_>> =
         observations.iter().filter_map(|(holder, observations)| HoldInterval::new(holder, observations)).collect();
-    crate::sort::by_key(&mut intervals, |interval| interval.first.completed_at);
+    crate::sort::by_key(&mut intervals, |interval| interval.first_completed.completed_at);
     // For each prefix of the holders, record the holder that was observed last.
-    let mut latest: Vec<HoldInterval<'_, '_>> = Vec::with_capacity(intervals.len());
+    let mut latest_by_prefix: Vec<HoldInterval<'_, '_>> = Vec::with_capacity(intervals.len());
     for interval in &intervals {
-        let is_later = |latest: &&HoldInterval<'_, '_>| latest.last.invoked_at >= interval.last.invoked_at;
-        latest.push(*latest.last().filter(is_later).unwrap_or(interval));
+        let is_later = |latest_by_prefix: &&HoldInterval<'_, '_>| {
+            latest_by_prefix.last_invoked.invoked_at >= interval.last_invoked.invoked_at
+        };
+        latest_by_prefix.push(*latest_by_prefix.last().filter(is_later).unwrap_or(interval));
     }
     intervals.iter().enumerate().find_map(|(index, interval)| {
         let earlier_count = intervals[..index].partition_point(|other| other.began_before(interval));
-        let other = latest[..earlier_count].last()?;
+        let other = latest_by_prefix[..earlier_count].last()?;
         interval.began_before(other).then_some([*other, *interval])
     })
 }
 
-fn two_holders_finding(name: &Value, [a, b]: [HoldInterval<'_, '_>; 2]) -> Finding {
+fn two_holders_finding(name: &Value, [first_holder, second_holder]: [HoldInterval<'_, '_>; 2]) -> Finding {
     let describe = |observation: &&Operation<'_>| {
         let node = observation.invocation.node.as_deref().unwrap_or("a node");
         let process = observation.completion.map_or(&Value::Nil, |event| &event.value);
         format!("#{}: {} at {node} returned {process}", observation.index(), observation.f())
     };
-    let tenure = |interval: HoldInterval<'_, '_>| Tenure {
+    let to_tenure = |interval: HoldInterval<'_, '_>| HoldingPeriod {
         process: interval.holder.clone(),
-        first: interval.first.index(),
-        last: interval.last.index(),
+        first_seen_by: interval.first_completed.index(),
+        last_seen_by: interval.last_invoked.index(),
     };
-    let mut observations = vec![a.first, a.last, b.first, b.last];
+    let mut observations = vec![
+        first_holder.first_completed,
+        first_holder.last_invoked,
+        second_holder.first_completed,
+        second_holder.last_invoked,
+    ];
     crate::sort::by_key(&mut observations, |observation| observation.index());
     observations.dedup_by_key(|observation| observation.index());
     let evidence = Evidence {
@@ -97,24 +109,27 @@ fn two_holders_finding(name: &Value, [a, b]: [HoldInterval<'_, '_>; 2]) -> Findi
         operations: observations.iter().map(|observation| observation.index()).collect(),
         steps: observations.iter().map(describe).collect(),
         culprit: observations.last().map(|observation| observation.index()),
-        key: name.as_key(),
+        key: name.to_key_string(),
         ..Evidence::default()
     };
-    Finding::new(Box::new(NameAnomaly::TwoHolders([a, b].map(tenure))), evidence)
+    Finding::new(Box::new(NameAnomaly::TwoHolders([first_holder, second_holder].map(to_tenure))), evidence)
 }
 
 /// Finds a read that returned a process whose node had been stopped after the process held the name and before the read
 /// was invoked.
 fn find_dead_holder(
     home_nodes: &BTreeMap<(&Value, &Value), &str>,
-    stops: &BTreeMap<&str, Vec<usize>>,
+    stops_by_node: &BTreeMap<&str, Vec<usize>>,
     (name, observations): (&Value, &Observations<'_>),
 ) -> Option<Finding> {
     observations.iter().find_map(|(process, observations)| {
         let node = *home_nodes.get(&(name, *process))?;
         let first_observation = observations.iter().min_by_key(|observation| observation.completed_at)?;
-        let stop = *stops.get(node)?.iter().find(|stop| Some(**stop) > first_observation.completed_at)?;
-        let read = observations.iter().find(|observation| observation.invoked_at > stop)?;
+        let stop_position = *stops_by_node
+            .get(node)?
+            .iter()
+            .find(|stop_position| Some(**stop_position) > first_observation.completed_at)?;
+        let read = observations.iter().find(|observation| observation.invoked_at > stop_position)?;
         let (observed_index, read_index) = (first_observation.index(), read.index());
         let evidence = Evidence {
             anomaly: "dead-holder".to_owned(),
@@ -125,13 +140,13 @@ fn find_dead_holder(
                 format!("#{read_index}, which started later, got a response from {process}"),
             ],
             culprit: Some(read_index),
-            key: name.as_key(),
+            key: name.to_key_string(),
             ..Evidence::default()
         };
         let anomaly = NameAnomaly::DeadHolder {
             process: (*process).clone(),
             node: node.to_owned(),
-            seen: observed_index,
+            observed_by: observed_index,
             read: read_index,
         };
         Some(Finding::new(Box::new(anomaly), evidence))
@@ -150,21 +165,22 @@ impl Checker for SingleHolder {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
-        let names = collect_observations(&operations);
+        let observations_by_name = collect_observations(&operations);
         let mut violations = Vec::new();
-        let stops = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
+        let stops_by_node = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
         let claims = operations.iter().filter(|operation| operation.f() == "claim").map(|claim| claim.invocation);
         let home_nodes =
             claims.filter_map(|claim| Some(((&claim.key, &claim.value), claim.node.as_deref()?))).collect();
-        for (name, observations) in &names {
+        for (name, observations) in &observations_by_name {
             violations.extend(find_overlapping_holders(observations).map(|holders| two_holders_finding(name, holders)));
-            violations.extend(find_dead_holder(&home_nodes, &stops, (name, observations)));
+            violations.extend(find_dead_holder(&home_nodes, &stops_by_node, (name, observations)));
         }
-        let tested = names.values().any(|observations| observations.values().map(Vec::len).sum::<usize>() > 2);
-        match (violations.is_empty(), tested) {
-            (false, _) => Verdict::Invalid(record(violations, findings)),
+        let has_enough_observations =
+            observations_by_name.values().any(|observations| observations.values().map(Vec::len).sum::<usize>() > 2);
+        match (violations.is_empty(), has_enough_observations) {
+            (false, _) => Verdict::Invalid(append_findings(violations, findings)),
             (true, false) => Verdict::vacuous("no name was observed three times"),
             (true, true) => Verdict::VALID,
         }
@@ -176,12 +192,12 @@ mod tests {
     use std::fmt::Write;
 
     use super::*;
-    use crate::history::notation::{anomalies, parse_history};
+    use crate::history::notation::{check_and_summarize, parse_history};
     use crate::history::random::{self, SplitMix};
 
     fn check(observations: &[(&str, &str)]) -> String {
-        let line = |(f, process): &(&str, &str)| format!("0 invoke {f} x={process}\n0 ok {f} x={process}\n");
-        anomalies(&SingleHolder::default(), &observations.iter().map(line).collect::<String>())
+        let to_lines = |(f, process): &(&str, &str)| format!("0 invoke {f} x={process}\n0 ok {f} x={process}\n");
+        check_and_summarize(&SingleHolder::default(), &observations.iter().map(to_lines).collect::<String>())
     }
 
     #[test]
@@ -194,11 +210,14 @@ mod tests {
 
     #[test]
     fn concurrent_observations_may_be_in_either_order() {
-        let overlapping = "0 invoke read x=nil\n1 invoke read x=nil\n0 ok read x=a\n1 ok read x=b\n";
+        let concurrent_reads = "0 invoke read x=nil\n1 invoke read x=nil\n0 ok read x=a\n1 ok read x=b\n";
         let later_read = "0 invoke read x=nil\n0 ok read x=";
-        assert_eq!(anomalies(&SingleHolder::default(), &format!("{overlapping}{later_read}a")), "valid");
+        assert_eq!(check_and_summarize(&SingleHolder::default(), &format!("{concurrent_reads}{later_read}a")), "valid");
         assert_eq!(
-            anomalies(&SingleHolder::default(), &format!("{overlapping}{later_read}a\n{later_read}b\n{later_read}a")),
+            check_and_summarize(
+                &SingleHolder::default(),
+                &format!("{concurrent_reads}{later_read}a\n{later_read}b\n{later_read}a")
+            ),
             "two-holders"
         );
     }
@@ -206,28 +225,31 @@ mod tests {
     #[test]
     fn rejects_a_read_of_a_holder_whose_node_crashed() {
         let claim = "0@n1 invoke claim x=a\n0@n1 ok claim x=a\n";
-        let (begin, end) = ("1@n2 invoke read x=nil\n", "1@n2 ok read x=a\n");
+        let (read_start, read_end) = ("1@n2 invoke read x=nil\n", "1@n2 ok read x=a\n");
         let crash = "~@n1 info crash n1\n";
-        let check = |lines: &[&str]| anomalies(&SingleHolder { deadly: &["crash"] }, &lines.concat());
-        assert_eq!(check(&[claim, begin, end, crash, begin, end]), "dead-holder");
-        assert_eq!(check(&[claim, begin, end, begin, crash, end]), "valid");
-        assert_eq!(check(&[claim, begin, end, &crash.replace("n1", "n2"), begin, end]), "valid");
+        let check = |lines: &[&str]| check_and_summarize(&SingleHolder { deadly: &["crash"] }, &lines.concat());
+        assert_eq!(check(&[claim, read_start, read_end, crash, read_start, read_end]), "dead-holder");
+        assert_eq!(check(&[claim, read_start, read_end, read_start, crash, read_end]), "valid");
+        assert_eq!(check(&[claim, read_start, read_end, &crash.replace("n1", "n2"), read_start, read_end]), "valid");
     }
 
     #[test]
     fn rejects_overlapping_hold_intervals() {
-        let begin = "0 invoke read x=nil\n1 invoke read x=nil\n";
+        let read_invocations = "0 invoke read x=nil\n1 invoke read x=nil\n";
         let first_responses = "0 ok read x=a\n1 ok read x=b\n";
         let second_responses = "1 ok read x=b\n0 ok read x=a\n";
         assert_eq!(
-            anomalies(&SingleHolder::default(), &[begin, first_responses, begin, second_responses].concat()),
+            check_and_summarize(
+                &SingleHolder::default(),
+                &[read_invocations, first_responses, read_invocations, second_responses].concat()
+            ),
             "two-holders"
         );
     }
 
     #[test]
     fn agrees_with_pairwise_comparison_on_random_histories() {
-        let mut counts = [0_u64; 2];
+        let mut verdict_counts = [0_u64; 2];
         for seed in 0..random::history_count() {
             let mut rng = SplitMix(seed);
             let (mut lines, mut in_flight) = (String::new(), [false; 3]);
@@ -243,8 +265,8 @@ mod tests {
             }
             let history = parse_history(&lines);
             let operations = history.operations().unwrap();
-            let names = collect_observations(&operations);
-            let intervals: Vec<HoldInterval<'_, '_>> = names
+            let observations_by_name = collect_observations(&operations);
+            let intervals: Vec<HoldInterval<'_, '_>> = observations_by_name
                 .values()
                 .flatten()
                 .filter_map(|(holder, observations)| HoldInterval::new(holder, observations))
@@ -255,17 +277,23 @@ mod tests {
                 .enumerate()
                 .any(|(index, interval)| intervals[..index].iter().any(|other| overlaps(interval, other)));
             assert_eq!(SingleHolder::default().check(&history).is_invalid(), has_overlap, "seed {seed}:\n{lines}");
-            counts[usize::from(has_overlap)] += 1;
+            verdict_counts[usize::from(has_overlap)] += 1;
         }
-        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 100), "{counts:?}");
+        assert!(
+            random::history_count() < 20_000 || verdict_counts.iter().all(|count| *count > 100),
+            "{verdict_counts:?}"
+        );
     }
 
     #[test]
     fn a_refusal_is_not_an_observation() {
-        let refused = "0 invoke claim x=c\n0 ok claim x={refused b}\n";
+        let refused_claim = "0 invoke claim x=c\n0 ok claim x={refused b}\n";
         let observation = "0 invoke read x=nil\n0 ok read x=a\n";
         assert_eq!(
-            anomalies(&SingleHolder::default(), &[observation, refused, observation, observation].concat()),
+            check_and_summarize(
+                &SingleHolder::default(),
+                &[observation, refused_claim, observation, observation].concat()
+            ),
             "valid"
         );
     }

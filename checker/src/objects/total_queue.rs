@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::finding::data::QueueAnomaly;
-use crate::finding::{Finding, record};
+use crate::finding::{Finding, append_findings};
 use crate::history::{Operation, PairingError};
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
@@ -46,33 +46,34 @@ pub struct Counts {
 /// The enqueues of one value, grouped by outcome, and the operations that dequeued it.
 #[derive(Default)]
 struct ValueHistory<'h> {
-    acknowledged: Vec<u64>,
-    pending: Vec<u64>,
-    failed: Vec<u64>,
-    dequeued: Vec<Operation<'h>>,
+    acked_enqueues: Vec<u64>,
+    pending_enqueues: Vec<u64>,
+    failed_enqueues: Vec<u64>,
+    dequeues: Vec<Operation<'h>>,
 }
 
 impl ValueHistory<'_> {
     fn dequeue_indices(&self) -> Vec<u64> {
-        self.dequeued.iter().map(Operation::index).collect()
+        self.dequeues.iter().map(Operation::index).collect()
     }
 
-    fn surplus(&self) -> usize {
-        self.dequeued.len().saturating_sub(self.acknowledged.len() + self.pending.len())
+    fn excess_dequeue_count(&self) -> usize {
+        self.dequeues.len().saturating_sub(self.acked_enqueues.len() + self.pending_enqueues.len())
     }
 
-    fn lost(&self) -> usize {
-        self.acknowledged.len().saturating_sub(self.dequeued.len())
+    fn lost_count(&self) -> usize {
+        self.acked_enqueues.len().saturating_sub(self.dequeues.len())
     }
 }
 
+/// The history of each value, indexed by `(queue key, value)`.
 type ValueHistories<'h> = BTreeMap<(&'h Value, &'h Value), ValueHistory<'h>>;
 
 /// The removals from one queue whose outcome is unknown.
 #[derive(Clone, Copy, Default)]
 struct PendingRemovals {
-    dequeues: usize,
-    drains: usize,
+    dequeue_count: usize,
+    drain_count: usize,
     /// The last drain that completed successfully.
     last_drain: Option<u64>,
 }
@@ -88,23 +89,25 @@ fn collect_value_histories(
             ("enqueue", outcome) => {
                 let value_history = histories.entry((key, &operation.invocation.value)).or_default();
                 match outcome {
-                    Outcome::Ok(response) if response.as_refused().is_some() => value_history.failed.push(index),
-                    Outcome::Ok(_) => value_history.acknowledged.push(index),
-                    Outcome::Fail => value_history.failed.push(index),
-                    Outcome::Info => value_history.pending.push(index),
+                    Outcome::Ok(response) if response.as_refused().is_some() => {
+                        value_history.failed_enqueues.push(index)
+                    }
+                    Outcome::Ok(_) => value_history.acked_enqueues.push(index),
+                    Outcome::Fail => value_history.failed_enqueues.push(index),
+                    Outcome::Info => value_history.pending_enqueues.push(index),
                 }
             }
             ("dequeue", Outcome::Ok(value)) if !value.is_nil() => {
-                histories.entry((key, value)).or_default().dequeued.push(operation);
+                histories.entry((key, value)).or_default().dequeues.push(operation);
             }
             ("drain", Outcome::Ok(Value::List(values))) => {
                 pending_removals.entry(key).or_default().last_drain = Some(index);
                 for value in values.iter() {
-                    histories.entry((key, value)).or_default().dequeued.push(operation);
+                    histories.entry((key, value)).or_default().dequeues.push(operation);
                 }
             }
-            ("dequeue", Outcome::Info) => pending_removals.entry(key).or_default().dequeues += 1,
-            ("drain", Outcome::Info) => pending_removals.entry(key).or_default().drains += 1,
+            ("dequeue", Outcome::Info) => pending_removals.entry(key).or_default().dequeue_count += 1,
+            ("drain", Outcome::Info) => pending_removals.entry(key).or_default().drain_count += 1,
             _ => {}
         }
     }
@@ -116,54 +119,60 @@ impl TotalQueue {
     pub fn counts(&self, history: &History) -> Result<Counts, PairingError> {
         let mut counts = Counts::default();
         for value_history in collect_value_histories(history)?.0.values() {
-            let possible_enqueues = value_history.acknowledged.len() + value_history.pending.len();
-            counts.attempted += (possible_enqueues + value_history.failed.len()) as u64;
-            counts.acknowledged += value_history.acknowledged.len() as u64;
-            counts.dequeued += value_history.dequeued.len() as u64;
-            counts.lost += value_history.lost() as u64;
-            let surplus = value_history.surplus() as u64;
-            *(if possible_enqueues == 0 { &mut counts.unexpected } else { &mut counts.duplicated }) += surplus;
+            let possible_enqueues = value_history.acked_enqueues.len() + value_history.pending_enqueues.len();
+            counts.attempted += (possible_enqueues + value_history.failed_enqueues.len()) as u64;
+            counts.acknowledged += value_history.acked_enqueues.len() as u64;
+            counts.dequeued += value_history.dequeues.len() as u64;
+            counts.lost += value_history.lost_count() as u64;
+            let excess_dequeues = value_history.excess_dequeue_count() as u64;
+            *(if possible_enqueues == 0 { &mut counts.unexpected } else { &mut counts.duplicated }) += excess_dequeues;
             counts.recovered +=
-                value_history.dequeued.len().min(possible_enqueues).saturating_sub(value_history.acknowledged.len())
+                value_history.dequeues.len().min(possible_enqueues).saturating_sub(value_history.acked_enqueues.len())
                     as u64;
         }
         Ok(counts)
     }
 }
 
-fn check_value(key: &Value, value: &Value, value_history: &ValueHistory<'_>, drain: Option<u64>) -> Option<Finding> {
+fn check_value(
+    key: &Value,
+    value: &Value,
+    value_history: &ValueHistory<'_>,
+    last_drain: Option<u64>,
+) -> Option<Finding> {
     let dequeues = value_history.dequeue_indices();
-    let (name, mut operations) = if value_history.lost() > 0 {
-        ("lost", value_history.acknowledged.clone())
-    } else if value_history.surplus() == 0 {
+    let (anomaly_name, mut operations) = if value_history.lost_count() > 0 {
+        ("lost", value_history.acked_enqueues.clone())
+    } else if value_history.excess_dequeue_count() == 0 {
         return None;
-    } else if value_history.acknowledged.is_empty() && value_history.pending.is_empty() {
-        ("unexpected", [&value_history.failed[..], &dequeues].concat())
+    } else if value_history.acked_enqueues.is_empty() && value_history.pending_enqueues.is_empty() {
+        ("unexpected", [&value_history.failed_enqueues[..], &dequeues].concat())
     } else {
-        ("duplicated", [&value_history.acknowledged[..], &value_history.pending, &dequeues].concat())
+        ("duplicated", [&value_history.acked_enqueues[..], &value_history.pending_enqueues, &dequeues].concat())
     };
     operations.sort_unstable();
     operations.dedup();
-    let enqueue_steps = value_history.acknowledged.iter().map(|index| format!("#{index} enqueued {value}"));
-    let pending_steps = value_history.pending.iter().map(|index| format!("#{index} may have enqueued {value}"));
+    let enqueue_steps = value_history.acked_enqueues.iter().map(|index| format!("#{index} enqueued {value}"));
+    let pending_steps =
+        value_history.pending_enqueues.iter().map(|index| format!("#{index} may have enqueued {value}"));
     let evidence = Evidence {
-        anomaly: name.to_owned(),
+        anomaly: anomaly_name.to_owned(),
         steps: enqueue_steps
             .chain(pending_steps)
             .chain(dequeues.iter().map(|index| format!("#{index} dequeued {value}")))
             .collect(),
-        culprit: if name == "lost" { operations.first() } else { dequeues.last() }.copied(),
+        culprit: if anomaly_name == "lost" { operations.first() } else { dequeues.last() }.copied(),
         operations,
-        key: key.as_key(),
+        key: key.to_key_string(),
         ..Evidence::default()
     };
     let anomaly = QueueAnomaly {
         message: value.clone(),
-        acknowledged: value_history.acknowledged.clone(),
-        unknown: value_history.pending.clone(),
-        failed: value_history.failed.clone(),
+        acknowledged_enqueues: value_history.acked_enqueues.clone(),
+        indeterminate_enqueues: value_history.pending_enqueues.clone(),
+        failed_enqueues: value_history.failed_enqueues.clone(),
         dequeues,
-        drain: drain.filter(|drain| value_history.acknowledged.iter().all(|enqueue| enqueue < drain)),
+        drain: last_drain.filter(|last_drain| value_history.acked_enqueues.iter().all(|enqueue| enqueue < last_drain)),
     };
     Some(Finding::new(Box::new(anomaly), evidence))
 }
@@ -180,34 +189,34 @@ impl Checker for TotalQueue {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let (histories, pending_removals) = match collect_value_histories(history) {
             Ok(collected) => collected,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
         if histories
             .values()
-            .all(|value_history| value_history.dequeued.is_empty() && value_history.acknowledged.is_empty())
+            .all(|value_history| value_history.dequeues.is_empty() && value_history.acked_enqueues.is_empty())
         {
             return Verdict::vacuous("nothing was enqueued or dequeued");
         }
         // Each indeterminate dequeue can explain one missing value. An indeterminate drain can explain all of them.
-        let mut missing: BTreeMap<&Value, usize> = BTreeMap::new();
+        let mut excused_losses: BTreeMap<&Value, usize> = BTreeMap::new();
         for ((key, _), value_history) in &histories {
-            *missing.entry(key).or_default() += value_history.lost();
+            *excused_losses.entry(key).or_default() += value_history.lost_count();
         }
-        missing.retain(|key, missing| {
+        excused_losses.retain(|key, missing_count| {
             let pending = pending_removals.get(key).copied().unwrap_or_default();
-            *missing > 0 && (*missing <= pending.dequeues || pending.drains > 0)
+            *missing_count > 0 && (*missing_count <= pending.dequeue_count || pending.drain_count > 0)
         });
         let checked_values = histories
             .iter()
-            .filter(|((key, _), value_history)| value_history.lost() == 0 || !missing.contains_key(key));
+            .filter(|((key, _), value_history)| value_history.lost_count() == 0 || !excused_losses.contains_key(key));
         let violations: Vec<Finding> = checked_values
             .filter_map(|((key, value), value_history)| {
                 check_value(key, value, value_history, pending_removals.get(key).and_then(|queue| queue.last_drain))
             })
             .collect();
-        let excused_count: usize = missing.values().sum();
+        let excused_count: usize = excused_losses.values().sum();
         match (violations.is_empty(), excused_count) {
-            (false, _) => Verdict::Invalid(record(violations, findings)),
+            (false, _) => Verdict::Invalid(append_findings(violations, findings)),
             (true, 0) => Verdict::VALID,
             (true, _) => Verdict::Unknown(Cause::Undecided(format!(
                 "{excused_count} values were never dequeued, but dequeues with unknown outcomes may have removed them"
@@ -219,10 +228,10 @@ impl Checker for TotalQueue {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::{anomalies, parse_history};
+    use crate::history::notation::{check_and_summarize, parse_history};
 
     fn check(lines: &str) -> String {
-        anomalies(&TotalQueue, lines)
+        check_and_summarize(&TotalQueue, lines)
     }
 
     const ENQUEUE_A: &str = "0 invoke enqueue a\n0 ok enqueue a\n";
@@ -245,10 +254,10 @@ mod tests {
     }
 
     #[test]
-    fn a_pending_enqueue_that_comes_out_is_recovered_and_a_failed_one_is_unexpected() {
-        let recovered = format!("0 invoke enqueue a\n0 info enqueue a\n{DEQUEUE_A}");
-        assert_eq!(check(&recovered), "valid");
-        assert_eq!(TotalQueue.counts(&parse_history(&recovered)).unwrap().recovered, 1);
+    fn a_dequeued_value_is_recovered_if_its_enqueue_is_pending_and_unexpected_if_it_failed() {
+        let recovered_history = format!("0 invoke enqueue a\n0 info enqueue a\n{DEQUEUE_A}");
+        assert_eq!(check(&recovered_history), "valid");
+        assert_eq!(TotalQueue.counts(&parse_history(&recovered_history)).unwrap().recovered, 1);
         assert_eq!(check(&format!("0 invoke enqueue a\n0 fail enqueue a\n{DEQUEUE_A}")), "unexpected");
     }
 
@@ -261,15 +270,15 @@ mod tests {
 
     #[test]
     fn a_pending_dequeue_does_not_explain_losses_in_another_queue() {
-        let lost = "0 invoke enqueue x=a\n0 ok enqueue x=a\n1 invoke dequeue y=nil\n1 info dequeue y=nil";
-        assert_eq!(check(lost), "lost");
-        assert_eq!(check(&lost.replace("y=", "x=")), "unknown");
+        let lost_history = "0 invoke enqueue x=a\n0 ok enqueue x=a\n1 invoke dequeue y=nil\n1 info dequeue y=nil";
+        assert_eq!(check(lost_history), "lost");
+        assert_eq!(check(&lost_history.replace("y=", "x=")), "unknown");
     }
 
     #[test]
     fn a_refused_enqueue_has_no_effect() {
-        let refused = "0 invoke enqueue a\n0 ok enqueue {refused nil}\n";
-        assert_eq!(check(refused), "vacuous");
-        assert_eq!(check(&format!("{refused}{DEQUEUE_A}")), "unexpected");
+        let refused_enqueue = "0 invoke enqueue a\n0 ok enqueue {refused nil}\n";
+        assert_eq!(check(refused_enqueue), "vacuous");
+        assert_eq!(check(&format!("{refused_enqueue}{DEQUEUE_A}")), "unexpected");
     }
 }

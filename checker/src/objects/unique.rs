@@ -16,7 +16,7 @@ impl Checker for Unique {
     fn check(&self, history: &History) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
         let mut requests_by_id: BTreeMap<(&Value, &Value), Vec<u64>> = BTreeMap::new();
         for operation in operations.iter().filter(|operation| operation.f() == "generate") {
@@ -48,20 +48,20 @@ fn build_evidence(key: &Value, value: &Value, requests: &[u64]) -> Evidence {
         steps: requests.iter().map(|index| format!("#{index} received {value}")).collect(),
         culprit: Some(requests[1]),
         legal: Vec::new(),
-        key: key.as_key(),
+        key: key.to_key_string(),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::anomalies;
+    use crate::history::notation::check_and_summarize;
 
     #[test]
     fn rejects_a_duplicate_id() {
-        let first = "0 invoke generate\n0 ok generate 1\n1 invoke generate\n1 ok generate ";
-        assert_eq!(anomalies(&Unique, &format!("{first}2")), "valid");
-        assert_eq!(anomalies(&Unique, &format!("{first}1")), "duplicated");
-        assert_eq!(anomalies(&Unique, "0 invoke generate\n0 info generate 1"), "vacuous");
+        let history_prefix = "0 invoke generate\n0 ok generate 1\n1 invoke generate\n1 ok generate ";
+        assert_eq!(check_and_summarize(&Unique, &format!("{history_prefix}2")), "valid");
+        assert_eq!(check_and_summarize(&Unique, &format!("{history_prefix}1")), "duplicated");
+        assert_eq!(check_and_summarize(&Unique, "0 invoke generate\n0 info generate 1"), "vacuous");
     }
 }

@@ -18,7 +18,7 @@ impl Checker for UnorderedQueue {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let mut queued: BTreeMap<(&Value, &Value), i64> = BTreeMap::new();
+        let mut queued_counts: BTreeMap<(&Value, &Value), i64> = BTreeMap::new();
         // The value and index of each process's in-flight invocation.
         let mut in_flight: BTreeMap<&Actor, (&Value, u64)> = BTreeMap::new();
         let mut any_dequeued = false;
@@ -32,14 +32,16 @@ impl Checker for UnorderedQueue {
             match (&*event.f, event.kind, invocation) {
                 // An acknowledgment without an invocation also counts as an enqueue.
                 ("enqueue", Kind::Invoke, _) | ("enqueue", Kind::Ok, None) => {
-                    *queued.entry((&event.key, &event.value)).or_default() += 1;
+                    *queued_counts.entry((&event.key, &event.value)).or_default() += 1;
                 }
-                ("enqueue", Kind::Fail, Some((value, _))) => *queued.entry((&event.key, value)).or_default() -= 1,
+                ("enqueue", Kind::Fail, Some((value, _))) => {
+                    *queued_counts.entry((&event.key, value)).or_default() -= 1
+                }
                 ("dequeue", Kind::Ok, _) => {
                     any_dequeued = true;
-                    let remaining = queued.entry((&event.key, &event.value)).or_default();
-                    *remaining -= 1;
-                    if *remaining < 0 {
+                    let remaining_count = queued_counts.entry((&event.key, &event.value)).or_default();
+                    *remaining_count -= 1;
+                    if *remaining_count < 0 {
                         return Verdict::Invalid(vec![build_evidence(
                             event,
                             invocation.map_or(event.index, |(_, index)| index),
@@ -69,10 +71,10 @@ fn build_evidence(event: &crate::Event, index: u64) -> Evidence {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::anomalies;
+    use crate::history::notation::check_and_summarize;
 
     fn check(lines: &str) -> String {
-        anomalies(&UnorderedQueue, lines)
+        check_and_summarize(&UnorderedQueue, lines)
     }
 
     #[test]

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use crate::finding::processes::WordCountAnomaly;
-use crate::finding::{Finding, record};
+use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
@@ -14,10 +14,10 @@ use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 pub struct WordCount;
 
 /// The number of occurrences of each word.
-type Counts<'h> = BTreeMap<&'h str, i64>;
+type WordCounts<'h> = BTreeMap<&'h str, i64>;
 
-fn count_words(text: &str) -> Counts<'_> {
-    text.split_whitespace().fold(Counts::new(), |mut counts, word| {
+fn count_words(text: &str) -> WordCounts<'_> {
+    text.split_whitespace().fold(WordCounts::new(), |mut counts, word| {
         *counts.entry(word).or_default() += 1;
         counts
     })
@@ -25,25 +25,25 @@ fn count_words(text: &str) -> Counts<'_> {
 
 /// Parses the counts in a read's response. Returns `Ok(None)` for nil, and an error for anything that is not a map of
 /// counts.
-fn parse_counts(response: &Value) -> Result<Option<Counts<'_>>, String> {
+fn parse_counts(response: &Value) -> Result<Option<WordCounts<'_>>, String> {
     match response {
         Value::Nil => Ok(None),
         Value::Map(entries) => {
             let counts = entries.iter().map(|(word, count)| Some((word.as_text()?, count.as_int()?)));
-            let counts: Option<Counts<'_>> = counts.collect();
+            let counts: Option<WordCounts<'_>> = counts.collect();
             counts.map(Some).ok_or_else(|| format!("{response} is not a map from words to counts"))
         }
         other => Err(format!("{other} is not a map from words to counts")),
     }
 }
 
-/// Finds the first word with a wrong count. Returns `(word, expected, counted)`.
-fn find_miscount<'h>(expected: &Counts<'h>, counted: &Counts<'h>) -> Option<(&'h str, i64, i64)> {
-    let count_of = |counts: &Counts<'h>, word: &str| counts.get(word).copied().unwrap_or(0);
-    let words = expected.keys().chain(counted.keys());
+/// Finds the first word with a wrong count. Returns the word, its expected count and its actual count.
+fn find_miscount<'h>(expected: &WordCounts<'h>, actual: &WordCounts<'h>) -> Option<(&'h str, i64, i64)> {
+    let count_of = |counts: &WordCounts<'h>, word: &str| counts.get(word).copied().unwrap_or(0);
+    let words = expected.keys().chain(actual.keys());
     words
-        .map(|word| (*word, count_of(expected, word), count_of(counted, word)))
-        .find(|(_, expected, counted)| expected != counted)
+        .map(|word| (*word, count_of(expected, word), count_of(actual, word)))
+        .find(|(_, expected, actual)| expected != actual)
 }
 
 /// Checks one read, and returns the anomaly's name and details if it is invalid. `earlier_read` is an earlier read that
@@ -52,35 +52,37 @@ fn check_read(
     submit: Option<&Operation<'_>>,
     earlier_read: Option<&Operation<'_>>,
     read: &Operation<'_>,
-    counted: Option<&Counts<'_>>,
+    reported_counts: Option<&WordCounts<'_>>,
 ) -> Option<(&'static str, WordCountAnomaly)> {
     let read_index = read.index();
     // The job did not exist if its submission failed or was invoked after the read completed.
     let submit =
         submit.filter(|submit| submit.outcome() != Outcome::Fail && Some(submit.invoked_at) < read.completed_at);
-    match (submit, counted) {
+    match (submit, reported_counts) {
         (None, None) => None,
         (None, Some(_)) => Some(("phantom", WordCountAnomaly::Phantom { read: read_index })),
         (Some(submit), None) => {
-            let completed_before_read = |op: &&Operation<'_>| {
-                op.completed_at.is_some_and(|completed_before_read| completed_before_read < read.invoked_at)
+            let ended_before_read =
+                |op: &&Operation<'_>| op.completed_at.is_some_and(|completed_at| completed_at < read.invoked_at);
+            let was_accepted = matches!(submit.outcome(), Outcome::Ok(_)) && ended_before_read(&submit);
+            let lost_anomaly = |earlier_read| {
+                ("lost", WordCountAnomaly::Lost { submit: submit.index(), earlier_read, read: read_index })
             };
-            let accepted = matches!(submit.outcome(), Outcome::Ok(_)) && completed_before_read(&submit);
-            let lost = |earlier_read| {
-                ("lost", WordCountAnomaly::Lost { submit: submit.index(), seen: earlier_read, read: read_index })
-            };
-            if accepted {
-                Some(lost(None))
+            if was_accepted {
+                Some(lost_anomaly(None))
             } else {
-                earlier_read.filter(completed_before_read).map(|earlier_read| lost(Some(earlier_read.index())))
+                earlier_read.filter(ended_before_read).map(|earlier_read| lost_anomaly(Some(earlier_read.index())))
             }
         }
-        (Some(submit), Some(counted)) => {
+        (Some(submit), Some(actual_count)) => {
             let text = submit.invocation.value.as_text().unwrap_or_default();
-            let (word, expected, counted) = find_miscount(&count_words(text), counted)?;
-            let name = if counted > expected { "double-counted" } else { "under-counted" };
+            let (word, expected_count, actual_count) = find_miscount(&count_words(text), actual_count)?;
+            let anomaly_name = if actual_count > expected_count { "double-counted" } else { "under-counted" };
             let (submit, word) = (submit.index(), word.to_owned());
-            Some((name, WordCountAnomaly::Miscounted { submit, read: read_index, word, expected, counted }))
+            Some((
+                anomaly_name,
+                WordCountAnomaly::Miscounted { submit, read: read_index, word, expected_count, actual_count },
+            ))
         }
     }
 }
@@ -97,7 +99,7 @@ impl Checker for WordCount {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
         let ops_named = |f: &'static str| operations.iter().filter(move |operation| operation.f() == f);
         let submits: BTreeMap<&Value, &Operation<'_>> =
@@ -118,35 +120,35 @@ impl Checker for WordCount {
             };
             let (key, counts) = (&read.invocation.key, counts.as_ref());
             let (submit, earlier_read) = (submits.get(key).copied(), first_reads.get(key).copied());
-            if let Some((name, anomaly)) = check_read(submit, earlier_read, read, counts) {
-                violations.push(build_finding(name, anomaly, submit, earlier_read, read));
+            if let Some((anomaly_name, anomaly)) = check_read(submit, earlier_read, read, counts) {
+                violations.push(build_finding(anomaly_name, anomaly, submit, earlier_read, read));
             }
             if counts.is_some() && earlier_read.is_none_or(|earlier_read| read.completed_at < earlier_read.completed_at)
             {
                 first_reads.insert(key, read);
             }
         }
-        Verdict::from_violations(record(violations, findings), decode_error, || {
+        Verdict::from_violations(append_findings(violations, findings), decode_error, || {
             if first_reads.is_empty() { Verdict::vacuous("no job's counts were read") } else { Verdict::VALID }
         })
     }
 }
 
 fn build_finding(
-    name: &str,
+    anomaly_name: &str,
     anomaly: WordCountAnomaly,
     submit: Option<&Operation<'_>>,
     earlier_read: Option<&Operation<'_>>,
     read: &Operation<'_>,
 ) -> Finding {
-    let earlier_read = earlier_read.filter(|_| matches!(anomaly, WordCountAnomaly::Lost { seen: Some(_), .. }));
+    let earlier_read = earlier_read.filter(|_| matches!(anomaly, WordCountAnomaly::Lost { earlier_read: Some(_), .. }));
     let mut operations: Vec<u64> = submit.into_iter().chain(earlier_read).chain([read]).map(Operation::index).collect();
     operations.sort_unstable();
     let evidence = Evidence {
-        anomaly: name.to_owned(),
+        anomaly: anomaly_name.to_owned(),
         operations,
         culprit: Some(read.index()),
-        key: read.invocation.key.as_key(),
+        key: read.invocation.key.to_key_string(),
         ..Evidence::default()
     };
     Finding::new(Box::new(anomaly), evidence)
@@ -171,18 +173,18 @@ mod tests {
         }
     }
 
-    const SUBMITTED: &str = "0 invoke submit x=nil\n0 ok submit x=nil\n1 invoke read x=nil\n1 ok read x=";
+    const SUBMIT_THEN_READ_PREFIX: &str = "0 invoke submit x=nil\n0 ok submit x=nil\n1 invoke read x=nil\n1 ok read x=";
 
     #[test]
     fn counts_must_match_the_text() {
-        assert_eq!(check(&format!("{SUBMITTED}{{a 2 b 1}}")), "valid");
-        assert_eq!(check(&format!("{SUBMITTED}{{a 4 b 1}}")), "double-counted");
-        assert_eq!(check(&format!("{SUBMITTED}{{a 2 b 1 c 1}}")), "double-counted");
-        assert_eq!(check(&format!("{SUBMITTED}{{a 2}}")), "under-counted");
-        assert_eq!(check(&format!("{SUBMITTED}soon")), "unknown");
+        assert_eq!(check(&format!("{SUBMIT_THEN_READ_PREFIX}{{a 2 b 1}}")), "valid");
+        assert_eq!(check(&format!("{SUBMIT_THEN_READ_PREFIX}{{a 4 b 1}}")), "double-counted");
+        assert_eq!(check(&format!("{SUBMIT_THEN_READ_PREFIX}{{a 2 b 1 c 1}}")), "double-counted");
+        assert_eq!(check(&format!("{SUBMIT_THEN_READ_PREFIX}{{a 2}}")), "under-counted");
+        assert_eq!(check(&format!("{SUBMIT_THEN_READ_PREFIX}soon")), "unknown");
         let second_read = "1 invoke read x=nil\n1 ok read x=";
         assert_eq!(
-            check(&format!("{SUBMITTED}soon\n{second_read}{{a 2}}")),
+            check(&format!("{SUBMIT_THEN_READ_PREFIX}soon\n{second_read}{{a 2}}")),
             "under-counted",
             "the other response is wrong"
         );
@@ -190,7 +192,7 @@ mod tests {
 
     #[test]
     fn an_accepted_job_exists_and_a_failed_job_does_not() {
-        assert_eq!(check(&format!("{SUBMITTED}nil")), "lost");
+        assert_eq!(check(&format!("{SUBMIT_THEN_READ_PREFIX}nil")), "lost");
         let submit_then_read = |outcome: &str| {
             format!("0 invoke submit x=nil\n0 {outcome} submit x=nil\n1 invoke read x=nil\n1 ok read x=")
         };

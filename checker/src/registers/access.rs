@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::history::PairingError;
-use crate::models::register::{CLEAR, Register, RegisterOp, RegisterRet, RegisterSpec};
+use crate::models::register::{CLEAR_OPERATION, Register, RegisterOp, RegisterRet, RegisterSpec};
 use crate::models::{Model, NilReads, Specification, Undecodable};
 use crate::{Cause, History, Operation, Outcome, Value, Verdict};
 
@@ -60,7 +60,7 @@ pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Resu
     let mut accesses = Vec::new();
     let (mut current_incarnations, mut incarnation_count) = (BTreeMap::new(), 0);
     let operations = history.operations()?;
-    if operations.iter().any(|operation| matches!(operation.f(), "delete" | CLEAR)) {
+    if operations.iter().any(|operation| matches!(operation.f(), "delete" | CLEAR_OPERATION)) {
         specification.nil_reads = NilReads::Absent;
     }
     for operation in operations.iter().filter(|operation| operation.outcome() != Outcome::Fail) {
@@ -68,7 +68,7 @@ pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Resu
             let key = specification.key(operation);
             let (index, process) = (operation.index(), operation.process());
             let node = operation.invocation.node.as_deref();
-            let completed = operation.completion.map(|event| event.index);
+            let completion_index = operation.completion.map(|event| event.index);
             let incarnation = *current_incarnations.entry(process).or_insert_with(|| {
                 incarnation_count += 1;
                 incarnation_count
@@ -82,7 +82,7 @@ pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Resu
                 incarnation,
                 key,
                 node,
-                completion_index: completed,
+                completion_index,
                 op,
                 ret,
                 found_empty: false,
@@ -105,28 +105,31 @@ pub(crate) enum SourceError {
 /// not have taken effect.
 pub(crate) fn drop_unobserved_writes(mut accesses: Vec<Access<'_>>) -> Vec<Access<'_>> {
     let observed_values: BTreeSet<(&Value, &Value)> =
-        accesses.iter().filter_map(|access| Some((access.key, access.observed()?))).collect();
+        accesses.iter().filter_map(|access| Some((access.key, access.observed_value()?))).collect();
     let is_observed =
         |access: &Access<'_>| access.written_value().is_some_and(|new| observed_values.contains(&(access.key, new)));
-    let keep: Vec<bool> = accesses.iter().map(|access| !access.is_pending() || is_observed(access)).collect();
-    let unique_create = find_unique_creates(&accesses);
-    accesses.iter_mut().zip(unique_create).for_each(|(access, unique_create)| access.found_empty = unique_create);
-    let mut keep = keep.into_iter();
-    accesses.retain(|_| keep.next().is_some_and(|keep| keep));
+    let keep_flags: Vec<bool> = accesses.iter().map(|access| !access.is_pending() || is_observed(access)).collect();
+    let unique_create_flags = find_unique_creates(&accesses);
+    accesses
+        .iter_mut()
+        .zip(unique_create_flags)
+        .for_each(|(access, is_unique_create)| access.found_empty = is_unique_create);
+    let mut keep_flags = keep_flags.into_iter();
+    accesses.retain(|_| keep_flags.next().is_some_and(|keep_flags| keep_flags));
     accesses
 }
 
 /// Returns one flag per access, which is true for a create whose value no other access writes, not even a pending one.
 /// Such a create cannot have found its own value.
 fn find_unique_creates(accesses: &[Access<'_>]) -> Vec<bool> {
-    let mut writes: BTreeMap<(&Value, &Value), usize> = BTreeMap::new();
+    let mut write_counts: BTreeMap<(&Value, &Value), usize> = BTreeMap::new();
     for access in accesses {
         if let Some(new) = access.written_value() {
-            *writes.entry((access.key, new)).or_default() += 1;
+            *write_counts.entry((access.key, new)).or_default() += 1;
         }
     }
     let is_only_writer =
-        |access: &Access<'_>| access.written_value().is_some_and(|new| writes[&(access.key, new)] == 1);
+        |access: &Access<'_>| access.written_value().is_some_and(|new| write_counts[&(access.key, new)] == 1);
     accesses.iter().map(|access| matches!(access.op, RegisterOp::Create(_)) && is_only_writer(access)).collect()
 }
 
@@ -135,7 +138,7 @@ fn find_unique_creates(accesses: &[Access<'_>]) -> Vec<bool> {
 pub(crate) fn find_source_writes(accesses: &[Access<'_>], initial: &Value) -> Result<Vec<Option<usize>>, SourceError> {
     let mut writers: BTreeMap<(&Value, &Value), usize> = BTreeMap::new();
     for (position, access) in accesses.iter().enumerate() {
-        if !access.is_plain() {
+        if !access.is_fully_described_by_values() {
             let reason = format!(
                 "#{} is a create or delete, but this model needs every written value to be unique",
                 access.index
@@ -151,7 +154,7 @@ pub(crate) fn find_source_writes(accesses: &[Access<'_>], initial: &Value) -> Re
             return Err(SourceError::Undecided(reason));
         }
     }
-    let source_of = |(position, access): (usize, &Access<'_>)| match access.observed() {
+    let source_of = |(position, access): (usize, &Access<'_>)| match access.observed_value() {
         _ if access.is_bogus_refusal() => Err(SourceError::BadPattern("BogusRefusal", position)),
         Some(observed_value) if observed_value != initial => {
             let writer = writers.get(&(access.key, observed_value)).copied();
@@ -184,7 +187,7 @@ impl Access<'_> {
     }
 
     /// Returns the value that the access definitely observed.
-    pub(crate) fn observed(&self) -> Option<&Value> {
+    pub(crate) fn observed_value(&self) -> Option<&Value> {
         match (&self.op, self.ret.as_ref()?) {
             (_, RegisterRet::Value(current) | RegisterRet::Refused(current)) => Some(current),
             (RegisterOp::Cas(old, _), RegisterRet::Done) => Some(old),
@@ -222,7 +225,7 @@ impl Access<'_> {
 
     /// Returns whether the observed and written values fully describe the access. That is not true of a delete, or of a
     /// create that may have found its own value. Both constrain the previous value without identifying it.
-    pub(crate) fn is_plain(&self) -> bool {
+    pub(crate) fn is_fully_described_by_values(&self) -> bool {
         match (&self.op, &self.ret) {
             (_, Some(RegisterRet::Refused(_))) => true,
             (RegisterOp::Create(_), _) => self.found_empty,
@@ -249,21 +252,21 @@ mod tests {
         let accesses = decode_accesses(&history, initial).unwrap();
         let format_value = |value: Option<&Value>| value.map_or(placeholder.clone(), ToString::to_string);
         let describe = |access: &Access<'_>| {
-            format!("{} {}", format_value(access.observed()), format_value(access.written_value()))
+            format!("{} {}", format_value(access.observed_value()), format_value(access.written_value()))
         };
         accesses.iter().map(describe).collect::<Vec<_>>().join(", ")
     }
 
     #[test]
     fn refusals_are_reads_and_claims_observe_nil() {
-        let read = |line: &str| summarize(line, &Value::Nil);
-        assert_eq!(read("0 invoke cas [1 2]\n0 ok cas [1 2]"), "1 2");
-        assert_eq!(read("0 invoke cas [1 2]\n0 ok cas {refused 3}"), "3 -");
-        assert_eq!(read("0 invoke cas [1 2]\n0 info cas"), "- 2");
-        assert_eq!(read("0 invoke claim 2\n0 ok claim 2"), "nil 2");
-        assert_eq!(read("0 invoke claim 2\n0 ok claim {refused 3}"), "3 -");
-        assert_eq!(read("0 invoke write 2\n0 fail write 2"), "");
-        assert_eq!(read("0 invoke read\n0 info read"), "");
+        let summary_of = |line: &str| summarize(line, &Value::Nil);
+        assert_eq!(summary_of("0 invoke cas [1 2]\n0 ok cas [1 2]"), "1 2");
+        assert_eq!(summary_of("0 invoke cas [1 2]\n0 ok cas {refused 3}"), "3 -");
+        assert_eq!(summary_of("0 invoke cas [1 2]\n0 info cas"), "- 2");
+        assert_eq!(summary_of("0 invoke claim 2\n0 ok claim 2"), "nil 2");
+        assert_eq!(summary_of("0 invoke claim 2\n0 ok claim {refused 3}"), "3 -");
+        assert_eq!(summary_of("0 invoke write 2\n0 fail write 2"), "");
+        assert_eq!(summary_of("0 invoke read\n0 info read"), "");
     }
 
     #[test]

@@ -5,13 +5,14 @@
 //! `WriteCOInitRead` and `WriteCORead`. It satisfies causal memory (CM) if and only if it also contains neither
 //! `WriteHBInitRead` nor `CyclicHB`. Under CM, a single order of writes explains all reads of a process.
 //!
-//! That order extends happens-before, so the check starts from the vector clocks of [`past`](super::past). The clocks
+//! That order extends happens-before, so the check starts from the vector clocks of
+//! [`happens_before`](super::happens_before). The clocks
 //! advance as each read reveals which writes preceded the write that it observed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::limits::{Budget, Limits};
-use crate::registers::past::{
+use crate::registers::happens_before::{
     BadPattern, CausalOrder, CheckError, VectorClocks, decode_with_sources, pattern_evidence,
 };
 use crate::txn::graph::Graph;
@@ -56,7 +57,7 @@ impl ProcessView<'_, '_, '_> {
             let visible_writes: Vec<usize> = self.order.latest_visible_writes(&self.clocks, read).collect();
             for write in visible_writes {
                 let happens_before = |first, second| self.order.happens_before_in(&self.clocks, first, second);
-                match self.order.source[read] {
+                match self.order.source_writes[read] {
                     None => return Err(CheckError::Violation(("WriteHBInitRead", vec![write, read]))),
                     Some(source) if source == write || happens_before(write, source) => {}
                     Some(source) if happens_before(source, write) => {
@@ -72,16 +73,16 @@ impl ProcessView<'_, '_, '_> {
         Ok(())
     }
 
-    /// Propagates the clock of `first` to `second` and to all of its successors.
-    fn propagate_clock(&mut self, first: usize, second: usize, budget: &Budget) -> Result<(), Cause> {
-        let mut worklist = vec![(first, second)];
+    /// Propagates the clock of `source` to `destination` and to all of its successors.
+    fn propagate_clock(&mut self, source: usize, destination: usize, budget: &Budget) -> Result<(), Cause> {
+        let mut worklist = vec![(source, destination)];
         while let Some((from, target)) = worklist.pop() {
             if !self.clocks.merge(target, from) {
                 continue;
             }
             budget.check_deadline()?;
             let is_same_process = self.order.process_seq[target].0 == self.order.process_seq[self.last_access].0;
-            if is_same_process && self.order.accesses[target].observed().is_some() {
+            if is_same_process && self.order.accesses[target].observed_value().is_some() {
                 self.unchecked_reads.insert(target);
             }
             let is_visible =
@@ -103,16 +104,16 @@ impl Causal {
         if !self.memory || conflicts.is_empty() {
             return Ok(());
         }
-        let graph = order.graph(&[]).build();
-        let mut processes: Vec<(usize, BTreeSet<usize>)> = vec![(0, BTreeSet::new()); order.process_count];
+        let graph = order.dependency_graph(&[]).build();
+        let mut last_access_and_reads: Vec<(usize, BTreeSet<usize>)> = vec![(0, BTreeSet::new()); order.process_count];
         for (position, access) in order.accesses.iter().enumerate() {
-            let (last_access, reads) = &mut processes[order.process_seq[position].0];
+            let (last_access, reads) = &mut last_access_and_reads[order.process_seq[position].0];
             *last_access = position;
-            if access.observed().is_some() {
+            if access.observed_value().is_some() {
                 reads.insert(position);
             }
         }
-        for (last_access, unchecked_reads) in processes {
+        for (last_access, unchecked_reads) in last_access_and_reads {
             let clocks = order.clocks.try_clone(budget)?;
             ProcessView {
                 order,
@@ -135,8 +136,8 @@ impl Checker for Causal {
 
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
-        let (accesses, source) = match decode_with_sources(history, &self.initial, &budget) {
-            Ok(traced) => traced,
+        let (accesses, source_writes) = match decode_with_sources(history, &self.initial, &budget) {
+            Ok(decoded) => decoded,
             Err(verdict) => return verdict,
         };
         if accesses.len() > self.operations {
@@ -144,14 +145,16 @@ impl Checker for Causal {
         }
         let to_verdict =
             |(pattern, positions): BadPattern| Verdict::Invalid(vec![pattern_evidence(pattern, &positions, &accesses)]);
-        let mut order = CausalOrder::new(&accesses, source);
-        if let Some(cause) = budget.out_of_memory(order.memory_bytes(2)) {
+        let mut order = CausalOrder::new(&accesses, source_writes);
+        if let Some(cause) = budget.memory_limit_cause(order.memory_bytes(2)) {
             return Verdict::Unknown(cause);
         }
         match self.find_bad_pattern(&mut order, &budget) {
             Err(CheckError::Unknown(cause)) => Verdict::Unknown(cause),
-            Err(CheckError::Violation(bad)) => to_verdict(bad),
-            Ok(()) if accesses.iter().all(|access| access.observed().is_none()) => Verdict::vacuous("nothing was read"),
+            Err(CheckError::Violation(bad_pattern)) => to_verdict(bad_pattern),
+            Ok(()) if accesses.iter().all(|access| access.observed_value().is_none()) => {
+                Verdict::vacuous("nothing was read")
+            }
             Ok(()) => Verdict::VALID,
         }
     }
@@ -160,12 +163,12 @@ impl Checker for Causal {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::{anomalies, expand_register_ops};
+    use crate::history::notation::{check_and_summarize, expand_register_ops};
     use crate::history::random;
     use crate::registers::access::{Access, decode_accesses, drop_unobserved_writes, find_source_writes};
 
     fn check(memory: bool, operations: &str) -> String {
-        anomalies(&Causal { memory, ..Causal::default() }, &expand_register_ops(operations))
+        check_and_summarize(&Causal { memory, ..Causal::default() }, &expand_register_ops(operations))
     }
 
     #[test]
@@ -188,9 +191,9 @@ mod tests {
     #[test]
     fn a_pending_write_may_take_effect_after_later_operations_of_its_process() {
         let late_write = "1 invoke write 1\n1 info write 1\n1 invoke read\n1 ok read nil\n1 invoke read\n1 ok read 1\n";
-        assert_eq!(anomalies(&Causal::default(), late_write), "valid");
-        let reverted = format!("{late_write}1 invoke read\n1 ok read nil");
-        assert_eq!(anomalies(&Causal::default(), &reverted), "WriteCOInitRead");
+        assert_eq!(check_and_summarize(&Causal::default(), late_write), "valid");
+        let reverted_history = format!("{late_write}1 invoke read\n1 ok read nil");
+        assert_eq!(check_and_summarize(&Causal::default(), &reverted_history), "WriteCOInitRead");
     }
 
     #[test]
@@ -199,46 +202,48 @@ mod tests {
         assert_eq!(check(true, "1cx1 2rx0 2rx1 2wx2 1rx2"), "valid");
         assert_eq!(check(true, "1wx1 1cx2 1rx2"), "WriteCOInitRead");
         // The create may have succeeded because the pending write had already stored the same value.
-        let pending = "3 invoke write x=2\n3 info write x=2\n";
-        let lines = pending.to_owned() + &expand_register_ops("1wx1 1cx2");
-        assert_eq!(anomalies(&Causal::default(), &lines), "unknown");
+        let pending_write = "3 invoke write x=2\n3 info write x=2\n";
+        let lines = pending_write.to_owned() + &expand_register_ops("1wx1 1cx2");
+        assert_eq!(check_and_summarize(&Causal::default(), &lines), "unknown");
     }
 
     /// A brute-force implementation of the definition. Some order of each operation's causal past must explain that
     /// operation. For CM, the order must also explain all earlier operations of the same process. Checking the smallest
     /// causal order is enough, because a larger order only adds constraints.
-    struct Definition<'a, 'h> {
+    struct BruteForce<'a, 'h> {
         accesses: &'a [Access<'h>],
         /// `before[a][b]` is true if access `a` causally precedes access `b`.
-        before: Vec<Vec<bool>>,
+        precedes: Vec<Vec<bool>>,
         memory: bool,
     }
 
-    impl Definition<'_, '_> {
+    impl BruteForce<'_, '_> {
         fn holds(&self) -> bool {
-            let acyclic = (0..self.accesses.len()).all(|at| !self.before[at][at]);
-            acyclic && (0..self.accesses.len()).all(|at| self.can_extend_order(at, &mut Vec::new()))
+            let is_acyclic = (0..self.accesses.len()).all(|position| !self.precedes[position][position]);
+            is_acyclic && (0..self.accesses.len()).all(|position| self.can_extend_order(position, &mut Vec::new()))
         }
 
-        /// Returns whether `order` can be extended to the whole causal past of `last` so that every checked read is
+        /// Returns whether `order` can be extended to the whole causal past of `target` so that every checked read is
         /// legal.
-        fn can_extend_order(&self, last: usize, order: &mut Vec<usize>) -> bool {
-            let past: Vec<usize> = (0..self.accesses.len()).filter(|&at| at == last || self.before[at][last]).collect();
-            if order.len() == past.len() {
+        fn can_extend_order(&self, target: usize, order: &mut Vec<usize>) -> bool {
+            let causal_past: Vec<usize> = (0..self.accesses.len())
+                .filter(|&position| position == target || self.precedes[position][target])
+                .collect();
+            if order.len() == causal_past.len() {
                 return true;
             }
-            past.iter().any(|&next| {
-                let is_ready =
-                    !order.contains(&next) && past.iter().all(|&at| !self.before[at][next] || order.contains(&at));
-                let is_same_process = self.accesses[next].incarnation == self.accesses[last].incarnation;
-                let is_checked = next == last || (self.memory && is_same_process);
+            causal_past.iter().any(|&next| {
+                let is_ready = !order.contains(&next)
+                    && causal_past.iter().all(|&position| !self.precedes[position][next] || order.contains(&position));
+                let is_same_process = self.accesses[next].incarnation == self.accesses[target].incarnation;
+                let is_checked = next == target || (self.memory && is_same_process);
                 if !is_ready || (is_checked && !self.observes_latest_write(next, order)) {
                     return false;
                 }
                 order.push(next);
-                let explained = self.can_extend_order(last, order);
+                let is_explained = self.can_extend_order(target, order);
                 order.pop();
-                explained
+                is_explained
             })
         }
 
@@ -247,41 +252,41 @@ mod tests {
             let current_value = order
                 .iter()
                 .rev()
-                .filter(|&&at| self.accesses[at].key == read.key)
-                .find_map(|&at| self.accesses[at].written_value());
-            read.observed().is_none_or(|observed| observed == current_value.unwrap_or(&Value::Nil))
+                .filter(|&&position| self.accesses[position].key == read.key)
+                .find_map(|&position| self.accesses[position].written_value());
+            read.observed_value().is_none_or(|observed| observed == current_value.unwrap_or(&Value::Nil))
                 && !read.is_bogus_refusal()
         }
     }
 
     fn causal_order(accesses: &[Access<'_>], sources: &[Option<usize>]) -> Vec<Vec<bool>> {
-        let mut before = vec![vec![false; accesses.len()]; accesses.len()];
-        for at in 0..accesses.len() {
-            (0..at)
-                .filter(|&first| accesses[first].incarnation == accesses[at].incarnation)
-                .for_each(|first| before[first][at] = true);
-            sources[at].into_iter().for_each(|write| before[write][at] = true);
+        let mut precedes = vec![vec![false; accesses.len()]; accesses.len()];
+        for position in 0..accesses.len() {
+            (0..position)
+                .filter(|&first| accesses[first].incarnation == accesses[position].incarnation)
+                .for_each(|first| precedes[first][position] = true);
+            sources[position].into_iter().for_each(|write| precedes[write][position] = true);
         }
         for middle in 0..accesses.len() {
             for first in 0..accesses.len() {
                 for second in 0..accesses.len() {
-                    before[first][second] |= before[first][middle] && before[middle][second];
+                    precedes[first][second] |= precedes[first][middle] && precedes[middle][second];
                 }
             }
         }
-        before
+        precedes
     }
 
     #[test]
     fn agrees_with_brute_force_on_random_histories() {
-        let mut counts = [[0_u64; 2]; 2];
+        let mut verdict_counts = [[0_u64; 2]; 2];
         for seed in 0..random::history_count() {
             let history = random::register_history(seed);
             let accesses = drop_unobserved_writes(decode_accesses(&history, &Value::Nil).unwrap());
             let Ok(sources) = find_source_writes(&accesses, &Value::Nil) else { continue };
-            let before = causal_order(&accesses, &sources);
-            for (memory, counts) in [false, true].into_iter().zip(&mut counts) {
-                let is_valid = Definition { accesses: &accesses, before: before.clone(), memory }.holds();
+            let precedes = causal_order(&accesses, &sources);
+            for (memory, verdict_counts) in [false, true].into_iter().zip(&mut verdict_counts) {
+                let is_valid = BruteForce { accesses: &accesses, precedes: precedes.clone(), memory }.holds();
                 let verdict = Causal { memory, ..Causal::default() }.check(&history);
                 let describe_all = || accesses.iter().map(Access::describe).collect::<Vec<_>>().join("\n");
                 assert_eq!(
@@ -290,13 +295,13 @@ mod tests {
                     "memory {memory}, seed {seed}: {verdict:?}\n{}",
                     describe_all()
                 );
-                counts[usize::from(is_valid)] += 1;
+                verdict_counts[usize::from(is_valid)] += 1;
             }
         }
-        println!("(violated, satisfied) for CC and CM: {counts:?}");
+        println!("(violated, satisfied) for CC and CM: {verdict_counts:?}");
         assert!(
             random::history_count() < 20_000
-                || counts.iter().all(|[violated, satisfied]| *violated > 100 && *satisfied > 100)
+                || verdict_counts.iter().all(|[violated, satisfied]| *violated > 100 && *satisfied > 100)
         );
     }
 }

@@ -5,11 +5,11 @@
 //! OOPSLA 2019). It is the `CCv` model of Bouajjani, Enea, Guerraoui and Hamza (POPL 2017), and the checker searches
 //! for their bad patterns.
 //!
-//! Causal memory ([`Causal`](super::check_causal_patterns::Causal)) is a different model. A last-writer-wins store
-//! satisfies convergence but not causal memory.
+//! Causal memory ([`Causal`](super::causal::Causal)) is a different model. A last-writer-wins store satisfies
+//! convergence but not causal memory.
 
 use crate::limits::{Budget, Limits};
-use crate::registers::past::{BadPattern, CausalOrder, CheckError, decode_with_sources, pattern_evidence};
+use crate::registers::happens_before::{BadPattern, CausalOrder, CheckError, decode_with_sources, pattern_evidence};
 use crate::{Checker, History, Value, Verdict};
 
 /// A checker for causal convergence of registers. All keys are checked together, and all written values must be
@@ -29,24 +29,26 @@ impl Checker for Convergence {
 
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
-        let (accesses, source) = match decode_with_sources(history, &self.initial, &budget) {
-            Ok(traced) => traced,
+        let (accesses, source_writes) = match decode_with_sources(history, &self.initial, &budget) {
+            Ok(decoded) => decoded,
             Err(verdict) => return verdict,
         };
         let to_verdict =
             |(pattern, positions): BadPattern| Verdict::Invalid(vec![pattern_evidence(pattern, &positions, &accesses)]);
-        let mut order = CausalOrder::new(&accesses, source);
-        if let Some(cause) = budget.out_of_memory(order.memory_bytes(1)) {
+        let mut order = CausalOrder::new(&accesses, source_writes);
+        if let Some(cause) = budget.memory_limit_cause(order.memory_bytes(1)) {
             return Verdict::Unknown(cause);
         }
         let violation = match order.check_causal_patterns(&budget) {
             Ok(conflicts) => order.find_cycle("CyclicCF", &conflicts),
-            Err(CheckError::Violation(bad)) => Some(bad),
+            Err(CheckError::Violation(bad_pattern)) => Some(bad_pattern),
             Err(CheckError::Unknown(cause)) => return Verdict::Unknown(cause),
         };
         match violation {
-            Some(bad) => to_verdict(bad),
-            None if accesses.iter().all(|access| access.observed().is_none()) => Verdict::vacuous("nothing was read"),
+            Some(bad_pattern) => to_verdict(bad_pattern),
+            None if accesses.iter().all(|access| access.observed_value().is_none()) => {
+                Verdict::vacuous("nothing was read")
+            }
             None => Verdict::VALID,
         }
     }
@@ -55,12 +57,12 @@ impl Checker for Convergence {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::{anomalies, expand_register_ops};
+    use crate::history::notation::{check_and_summarize, expand_register_ops};
     use crate::history::random;
     use crate::registers::access::{Access, decode_accesses, drop_unobserved_writes, find_source_writes};
 
     fn check(operations: &str) -> String {
-        anomalies(&Convergence::default(), &expand_register_ops(operations))
+        check_and_summarize(&Convergence::default(), &expand_register_ops(operations))
     }
 
     #[test]
@@ -78,20 +80,23 @@ mod tests {
     /// Returns whether some total order that extends happens-before has each read observe the last write in its causal
     /// past.
     fn has_valid_order(order: &CausalOrder<'_, '_>, prefix: &mut Vec<usize>) -> bool {
-        let count = order.accesses.len();
-        (prefix.len() == count)
-            || (0..count).any(|next| {
+        let access_count = order.accesses.len();
+        (prefix.len() == access_count)
+            || (0..access_count).any(|next| {
                 let is_ready = !prefix.contains(&next)
-                    && (0..count).all(|at| !order.happens_before(at, next) || prefix.contains(&at));
+                    && (0..access_count)
+                        .all(|position| !order.happens_before(position, next) || prefix.contains(&position));
                 let access = &order.accesses[next];
-                let visible = prefix
-                    .iter()
-                    .rev()
-                    .copied()
-                    .filter(|at| order.happens_before(*at, next) && order.accesses[*at].key == access.key);
-                let current_value =
-                    || visible.clone().find_map(|at| order.accesses[at].written_value()).unwrap_or(&Value::Nil);
-                if !is_ready || access.observed().is_some_and(|observed| observed != current_value()) {
+                let visible_accesses = prefix.iter().rev().copied().filter(|position| {
+                    order.happens_before(*position, next) && order.accesses[*position].key == access.key
+                });
+                let current_value = || {
+                    visible_accesses
+                        .clone()
+                        .find_map(|position| order.accesses[position].written_value())
+                        .unwrap_or(&Value::Nil)
+                };
+                if !is_ready || access.observed_value().is_some_and(|observed| observed != current_value()) {
                     return false;
                 }
                 prefix.push(next);
@@ -103,13 +108,13 @@ mod tests {
 
     #[test]
     fn agrees_with_brute_force_on_random_histories() {
-        let mut counts = [0_u64; 2];
+        let mut verdict_counts = [0_u64; 2];
         for seed in 0..random::history_count() {
             let history = random::register_history(seed);
             let accesses = drop_unobserved_writes(decode_accesses(&history, &Value::Nil).unwrap());
-            let Ok(source) = find_source_writes(&accesses, &Value::Nil) else { continue };
-            let mut order = CausalOrder::new(&accesses, source);
-            let reads_itself = (0..accesses.len()).any(|at| order.source[at] == Some(at));
+            let Ok(source_writes) = find_source_writes(&accesses, &Value::Nil) else { continue };
+            let mut order = CausalOrder::new(&accesses, source_writes);
+            let reads_itself = (0..accesses.len()).any(|position| order.source_writes[position] == Some(position));
             let is_valid = !reads_itself
                 && order.compute_clocks(&[], &Budget::start(Limits::default())).unwrap()
                 && !accesses.iter().any(Access::is_bogus_refusal)
@@ -117,9 +122,9 @@ mod tests {
             let verdict = Convergence::default().check(&history);
             let describe_all = || accesses.iter().map(Access::describe).collect::<Vec<_>>().join("\n");
             assert_eq!(verdict.is_invalid(), !is_valid, "seed {seed}: {verdict:?}\n{}", describe_all());
-            counts[usize::from(is_valid)] += 1;
+            verdict_counts[usize::from(is_valid)] += 1;
         }
-        println!("(violated, satisfied): {counts:?}");
-        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 100));
+        println!("(violated, satisfied): {verdict_counts:?}");
+        assert!(random::history_count() < 20_000 || verdict_counts.iter().all(|count| *count > 100));
     }
 }

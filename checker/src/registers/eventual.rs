@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::finding::replicas::ReplicaAnomaly;
-use crate::finding::{Finding, record};
+use crate::finding::{Finding, append_findings};
 use crate::registers::access::{Access, decode_accesses};
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
@@ -34,7 +34,7 @@ impl Eventual {
     /// Returns the time from `healed_at` to the completion of the last read that did not return its key's final value.
     ///
     /// Returns `None` if the history is not valid, or if nothing was read after the quiet period.
-    pub fn converged_after(&self, history: &History, healed_at: Duration) -> Option<Duration> {
+    pub fn convergence_time(&self, history: &History, healed_at: Duration) -> Option<Duration> {
         if self.check(history) != Verdict::VALID {
             return None;
         }
@@ -69,30 +69,30 @@ impl Checker for Eventual {
         let mut first_reads: BTreeMap<&Value, (u64, &Value)> = BTreeMap::new();
         let mut violations = self.find_impossible_responses(&accesses);
         for read in accesses.iter().filter(|access| access.index >= self.settled_from) {
-            let Some(observed) = read.observed() else { continue };
-            let (first_index, first_value) = *first_reads.entry(read.key).or_insert((read.index, observed));
+            let Some(observed_value) = read.observed_value() else { continue };
+            let (first_index, first_value) = *first_reads.entry(read.key).or_insert((read.index, observed_value));
             let read_index = read.index;
-            if first_value != observed {
+            if first_value != observed_value {
                 let find_write = |value| find_acknowledged_write(&accesses, read.key, value);
                 // The search scans the whole history, so it is limited to the first violations.
                 let writes = (violations.len() < MAX_REPORTED_RESPONSES)
-                    .then(|| Some([find_write(first_value)?, find_write(observed)?]))
+                    .then(|| Some([find_write(first_value)?, find_write(observed_value)?]))
                     .flatten();
-                let reads = [(first_index, first_value.clone()), (read_index, observed.clone())];
+                let reads = [(first_index, first_value.clone()), (read_index, observed_value.clone())];
                 let anomaly = ReplicaAnomaly::Diverged { reads, writes };
                 let describe_read = |index, value| (index, format!("started after the settle time and read {value}"));
                 violations.push(build_finding(
                     "divergence",
                     anomaly,
-                    &[describe_read(first_index, first_value), describe_read(read_index, observed)],
+                    &[describe_read(first_index, first_value), describe_read(read_index, observed_value)],
                     read.key,
                 ));
             } else if first_index == read_index {
-                violations.extend(self.check_final_value(&accesses, read, observed));
+                violations.extend(self.check_final_value(&accesses, read, observed_value));
             }
         }
         match (violations.is_empty(), first_reads.is_empty()) {
-            (false, _) => Verdict::Invalid(record(violations, findings)),
+            (false, _) => Verdict::Invalid(append_findings(violations, findings)),
             (true, true) => Verdict::vacuous("nothing was read after the settle time"),
             (true, false) => Verdict::VALID,
         }
@@ -112,31 +112,38 @@ impl Eventual {
     fn find_impossible_responses(&self, accesses: &[Access<'_>]) -> Vec<Finding> {
         let mut first_writes: BTreeMap<(&Value, &Value), u64> = BTreeMap::new();
         for write in accesses {
-            if let Some(new) = write.written_value() {
-                first_writes.entry((write.key, new)).or_insert(write.index);
+            if let Some(written_value) = write.written_value() {
+                first_writes.entry((write.key, written_value)).or_insert(write.index);
             }
         }
         let check_access = |access: &Access<'_>| {
-            let (observed, index) = (access.observed()?, access.index);
+            let (observed_value, index) = (access.observed_value()?, access.index);
             if access.is_bogus_refusal() {
-                let steps = [(index, format!("was refused and reported the current value {observed}"))];
-                let anomaly = ReplicaAnomaly::WronglyRejected { write: index, current: observed.clone() };
+                let steps = [(index, format!("was refused and reported the current value {observed_value}"))];
+                let anomaly = ReplicaAnomaly::WronglyRejected { write: index, current: observed_value.clone() };
                 return Some(build_finding("bogus-refusal", anomaly, &steps, access.key));
             }
             let write_was_invoked = || {
-                first_writes.get(&(access.key, observed)).is_some_and(|write| Some(*write) < access.completion_index)
+                first_writes
+                    .get(&(access.key, observed_value))
+                    .is_some_and(|write| Some(*write) < access.completion_index)
             };
-            if index >= self.settled_from || observed.is_nil() || *observed == self.initial || write_was_invoked() {
+            if index >= self.settled_from
+                || observed_value.is_nil()
+                || *observed_value == self.initial
+                || write_was_invoked()
+            {
                 return None;
             }
-            let anomaly = ReplicaAnomaly::NeverWritten { read: index, value: observed.clone() };
-            Some(build_finding("thin-air-read", anomaly, &[(index, format!("read {observed}"))], access.key))
+            let anomaly = ReplicaAnomaly::NeverWritten { read: index, value: observed_value.clone() };
+            Some(build_finding("thin-air-read", anomaly, &[(index, format!("read {observed_value}"))], access.key))
         };
         accesses.iter().filter_map(check_access).take(MAX_REPORTED_RESPONSES).collect()
     }
 
-    /// Returns a finding if `observed` cannot be the final value of the key of `read`, given the updates to that key.
-    fn check_final_value(&self, accesses: &[Access<'_>], read: &Access<'_>, observed: &Value) -> Option<Finding> {
+    /// Returns a finding if `observed_value` cannot be the final value of the key of `read`, given the updates to that
+    /// key.
+    fn check_final_value(&self, accesses: &[Access<'_>], read: &Access<'_>, observed_value: &Value) -> Option<Finding> {
         let key_accesses =
             || accesses.iter().filter(|access| access.key == read.key && Some(access.index) < read.completion_index);
         let completed_before_read =
@@ -147,45 +154,53 @@ impl Eventual {
                 .filter(completed_before_read)
         };
         let writers: Vec<&Access<'_>> =
-            key_accesses().filter(|access| access.written_value() == Some(observed)).collect();
-        let read_step = (read.index, format!("started after the settle time and read {observed}"));
+            key_accesses().filter(|access| access.written_value() == Some(observed_value)).collect();
+        let read_step = (read.index, format!("started after the settle time and read {observed_value}"));
         let index_and_value = |write: &Access<'_>| (write.index, write.written_value().cloned().unwrap_or_default());
-        if *observed == self.initial {
+        if *observed_value == self.initial {
             if self.ephemeral {
                 return None;
             }
             // A delete that completed before the write was invoked cannot have removed the value.
             let survives_deletes = |write: &Access<'_>| {
-                let precedes_write = |deletion: &&Access<'_>| {
-                    deletion.completion_index.is_some_and(|precedes_write| precedes_write < write.index)
+                let is_before_write = |deletion: &&Access<'_>| {
+                    deletion.completion_index.is_some_and(|completed_at| completed_at < write.index)
                 };
-                writers.iter().all(|deletion| !deletion.is_pending() && precedes_write(deletion))
+                writers.iter().all(|deletion| !deletion.is_pending() && is_before_write(deletion))
             };
             let lost_write =
-                updates().find(|update| update.written_value() != Some(observed) && survives_deletes(update))?;
+                updates().find(|update| update.written_value() != Some(observed_value) && survives_deletes(update))?;
             let anomaly =
-                ReplicaAnomaly::Lost { write: index_and_value(lost_write), read: (read.index, observed.clone()) };
+                ReplicaAnomaly::Lost { write: index_and_value(lost_write), read: (read.index, observed_value.clone()) };
             return Some(build_finding("lost", anomaly, &[describe_write(lost_write), read_step], read.key));
         }
         if writers.is_empty() {
-            let anomaly = ReplicaAnomaly::NeverWritten { read: read.index, value: observed.clone() };
+            let anomaly = ReplicaAnomaly::NeverWritten { read: read.index, value: observed_value.clone() };
             return Some(build_finding("thin-air-read", anomaly, &[read_step], read.key));
         }
         let find_replacement = |write: &Access<'_>| {
-            updates().find(|replacements| {
+            updates().find(|update| {
                 let is_after_write = !write.is_pending()
-                    && write.completion_index.is_some_and(|precedes_write| precedes_write < replacements.index);
+                    && write.completion_index.is_some_and(|completed_at| completed_at < update.index);
                 is_after_write
-                    && replacements.node.is_some()
-                    && replacements.node == write.node
-                    && replacements.written_value() != Some(observed)
+                    && update.node.is_some()
+                    && update.node == write.node
+                    && update.written_value() != Some(observed_value)
             })
         };
-        let replacements: Option<Vec<&Access<'_>>> = writers.iter().map(|write| find_replacement(write)).collect();
-        let (old, new) = (*writers.first()?, *replacements?.first()?);
-        let anomaly =
-            ReplicaAnomaly::Overwritten { old: index_and_value(old), new: index_and_value(new), read: read.index };
-        Some(build_finding("overwritten", anomaly, &[describe_write(old), describe_write(new), read_step], read.key))
+        let overwrites: Option<Vec<&Access<'_>>> = writers.iter().map(|write| find_replacement(write)).collect();
+        let (old_write, new_write) = (*writers.first()?, *overwrites?.first()?);
+        let anomaly = ReplicaAnomaly::Overwritten {
+            old: index_and_value(old_write),
+            new: index_and_value(new_write),
+            read: read.index,
+        };
+        Some(build_finding(
+            "overwritten",
+            anomaly,
+            &[describe_write(old_write), describe_write(new_write), read_step],
+            read.key,
+        ))
     }
 }
 
@@ -199,38 +214,49 @@ fn describe_write(write: &Access<'_>) -> (u64, String) {
 
 /// Builds a finding. `op_descriptions` lists each operation's index and description in explanation order, with the
 /// culprit last.
-fn build_finding(name: &str, anomaly: ReplicaAnomaly, op_descriptions: &[(u64, String)], key: &Value) -> Finding {
+fn build_finding(
+    anomaly_name: &str,
+    anomaly: ReplicaAnomaly,
+    op_descriptions: &[(u64, String)],
+    key: &Value,
+) -> Finding {
     let mut operations: Vec<u64> = op_descriptions.iter().map(|(index, _)| *index).collect();
     let culprit = operations.last().copied();
     operations.sort_unstable();
     operations.dedup();
     let steps = op_descriptions.iter().map(|(index, description)| format!("#{index} {description}")).collect();
-    let evidence =
-        Evidence { anomaly: name.to_owned(), steps, operations, culprit, key: key.as_key(), ..Evidence::default() };
+    let evidence = Evidence {
+        anomaly: anomaly_name.to_owned(),
+        steps,
+        operations,
+        culprit,
+        key: key.to_key_string(),
+        ..Evidence::default()
+    };
     Finding::new(Box::new(anomaly), evidence)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::{anomalies, parse_history};
+    use crate::history::notation::{check_and_summarize, parse_history};
 
     const WRITES: &str = "1 invoke write 1\n1 ok write 1\n1 invoke write 2\n1 ok write 2\n2 invoke read\n2 ok read 1\n";
 
     fn check(lines: &str) -> String {
-        anomalies(&Eventual { settled_from: 6, ..Eventual::default() }, lines)
+        check_and_summarize(&Eventual { settled_from: 6, ..Eventual::default() }, lines)
     }
 
     #[test]
     fn an_ephemeral_value_may_disappear() {
         let history = parse_history("1 invoke write 1\n1 ok write 1\n2 invoke read\n2 ok read nil");
-        let anomaly = |ephemeral| match (Eventual { settled_from: 2, ephemeral, ..Eventual::default() }).check(&history)
-        {
-            Verdict::Invalid(evidence) => evidence[0].anomaly.clone(),
-            other => format!("{other:?}"),
-        };
-        assert_eq!(anomaly(false), "lost");
-        assert_eq!(anomaly(true), format!("{:?}", Verdict::VALID));
+        let anomaly_for =
+            |ephemeral| match (Eventual { settled_from: 2, ephemeral, ..Eventual::default() }).check(&history) {
+                Verdict::Invalid(evidence) => evidence[0].anomaly.clone(),
+                other => format!("{other:?}"),
+            };
+        assert_eq!(anomaly_for(false), "lost");
+        assert_eq!(anomaly_for(true), format!("{:?}", Verdict::VALID));
     }
 
     #[test]
@@ -248,7 +274,7 @@ mod tests {
     fn only_a_delete_that_may_have_seen_a_write_can_remove_it() {
         let eventual = Eventual { settled_from: 4, ..Eventual::default() };
         let final_read = "3@c invoke read\n3@c ok read nil";
-        let check_after = |lines: &str| anomalies(&eventual, &format!("{lines}\n{final_read}"));
+        let check_after = |lines: &str| check_and_summarize(&eventual, &format!("{lines}\n{final_read}"));
         let (write, delete) = ("1@a invoke write 1\n1@a ok write 1", "2@b invoke delete\n2@b ok delete");
         assert_eq!(check_after(&format!("{write}\n{delete}")), "valid");
         assert_eq!(check_after(&format!("{delete}\n{write}")), "lost");
@@ -259,9 +285,12 @@ mod tests {
     #[test]
     fn an_overwrite_must_win_only_on_the_same_node() {
         let eventual = Eventual { settled_from: 4, ..Eventual::default() };
-        let check = |second: &str| {
+        let check = |second_update: &str| {
             let final_read = "3@c invoke read\n3@c ok read 1";
-            anomalies(&eventual, &format!("1@a invoke write 1\n1@a ok write 1\n{second}\n{final_read}"))
+            check_and_summarize(
+                &eventual,
+                &format!("1@a invoke write 1\n1@a ok write 1\n{second_update}\n{final_read}"),
+            )
         };
         assert_eq!(check("2@a invoke write 2\n2@a ok write 2"), "overwritten");
         assert_eq!(check("2@a invoke delete\n2@a ok delete"), "overwritten");
@@ -275,7 +304,7 @@ mod tests {
         let final_read = "3@c invoke read\n3@c ok read 1";
         let check_with = |request: &str, response: &str| {
             let write = "1@a invoke write 1\n1@a ok write 1";
-            anomalies(
+            check_and_summarize(
                 &eventual,
                 &format!(
                     "{write}\n2@b invoke {request}\n2@b ok {response}\n4@b invoke read\n4@b ok read nil\n{final_read}"
@@ -292,7 +321,8 @@ mod tests {
     #[test]
     fn a_read_is_checked_only_against_writes_that_may_precede_it() {
         let eventual = Eventual { settled_from: 2, ..Eventual::default() };
-        let check = |lines: &str| anomalies(&eventual, &format!("1@a invoke write 1\n1@a ok write 1\n{lines}"));
+        let check =
+            |lines: &str| check_and_summarize(&eventual, &format!("1@a invoke write 1\n1@a ok write 1\n{lines}"));
         let read = "3@c invoke read\n3@c ok read 1\n";
         assert_eq!(
             check(&format!("{read}2@a invoke write 2\n2@a ok write 2")),
@@ -308,6 +338,6 @@ mod tests {
     fn convergence_time_ends_at_the_last_stale_read() {
         let history = parse_history(&format!("{WRITES}2@a invoke read\n2@a ok read 2"));
         let checker = Eventual { settled_from: 6, ..Eventual::default() };
-        assert_eq!(checker.converged_after(&history, Duration::from_millis(3)), Some(Duration::from_millis(2)));
+        assert_eq!(checker.convergence_time(&history, Duration::from_millis(3)), Some(Duration::from_millis(2)));
     }
 }

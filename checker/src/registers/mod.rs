@@ -10,16 +10,18 @@
 //! | [`monotonic`] | A read never returns an older value than the same node has already returned. |
 //! | [`eventual`] | Reads may be stale until the quiet period ends. |
 //!
-//! [`ladder`] finds the strongest model that a history satisfies.
+//! [`hierarchy`] finds the strongest model that a history satisfies.
 
 mod access;
 pub mod causal;
 pub mod convergence;
 pub mod eventual;
-pub mod ladder;
+mod happens_before;
+pub mod hierarchy;
 pub mod monotonic;
-mod past;
 pub mod sequential;
 pub mod session;
 pub mod timeline;
 mod total_order;
+#[doc(hidden)]
+pub use crate::compat::in_registers::*;

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::finding::data::CounterAnomaly;
-use crate::finding::{Finding, record};
+use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::{Actor, Checker, Event, Evidence, History, Outcome, Value, Verdict};
 
@@ -61,12 +61,13 @@ fn group_reads<'h>(operations: &[Operation<'h>]) -> BTreeMap<(&'h Arc<str>, &'h 
         if let (Outcome::Ok(Value::Int(value)), Some(node), Some(completed_at)) =
             (read.outcome(), &read.invocation.node, read.completed_at)
         {
-            let entry = CompletedRead { invoked_at: read.invoked_at, completed_at, index: read.index(), value: *value };
-            groups.entry((node, &read.invocation.key)).or_default().push(entry);
+            let completed_read =
+                CompletedRead { invoked_at: read.invoked_at, completed_at, index: read.index(), value: *value };
+            groups.entry((node, &read.invocation.key)).or_default().push(completed_read);
         }
     }
-    for entry in groups.values_mut() {
-        crate::sort::by_key(entry, |entry| entry.completed_at);
+    for group in groups.values_mut() {
+        crate::sort::by_key(group, |group| group.completed_at);
     }
     groups
 }
@@ -83,25 +84,27 @@ impl Checker for Monotonic {
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
-            Err(unpaired) => return unpaired.into(),
+            Err(pairing_error) => return pairing_error.into(),
         };
         let (mut violations, mut any_compared) = (Vec::new(), false);
         for ((node, key), reads) in group_reads(&operations) {
-            let stops = self.stop_positions(history, node);
+            let stop_positions = self.stop_positions(history, node);
             // A response may be in flight when its node stops, so any stop after the earlier read's invocation excuses
             // a decrease.
-            let life_at = |position: usize| stops.partition_point(|&stop| stop < position);
+            let incarnation_at = |position: usize| stop_positions.partition_point(|&stop| stop < position);
             // For each period between two stops: the completion of each read, and the highest read up to that point.
-            let mut maxima_by_life: BTreeMap<usize, Vec<(usize, &CompletedRead)>> = BTreeMap::new();
+            let mut maxima_by_incarnation: BTreeMap<usize, Vec<(usize, &CompletedRead)>> = BTreeMap::new();
             for read in &reads {
-                let maxima = maxima_by_life.entry(life_at(read.invoked_at)).or_default();
-                let higher = maxima.last().map(|(_, highest)| *highest).filter(|highest| highest.value > read.value);
-                maxima.push((read.completed_at, higher.unwrap_or(read)));
+                let maxima = maxima_by_incarnation.entry(incarnation_at(read.invoked_at)).or_default();
+                let higher_read =
+                    maxima.last().map(|(_, highest)| *highest).filter(|highest| highest.value > read.value);
+                maxima.push((read.completed_at, higher_read.unwrap_or(read)));
             }
             for read in &reads {
-                let maxima = maxima_by_life.get(&life_at(read.completed_at)).map_or(&[][..], Vec::as_slice);
-                let completed_before = maxima.partition_point(|(completed_at, _)| *completed_at < read.invoked_at);
-                let Some((_, highest)) = maxima[..completed_before].last() else { continue };
+                let maxima =
+                    maxima_by_incarnation.get(&incarnation_at(read.completed_at)).map_or(&[][..], Vec::as_slice);
+                let earlier_read_count = maxima.partition_point(|(completed_at, _)| *completed_at < read.invoked_at);
+                let Some((_, highest)) = maxima[..earlier_read_count].last() else { continue };
                 any_compared = true;
                 if read.value < highest.value {
                     violations.push(build_finding(highest, read, node, key));
@@ -109,7 +112,7 @@ impl Checker for Monotonic {
             }
         }
         match (violations.is_empty(), any_compared) {
-            (false, _) => Verdict::Invalid(record(violations, findings)),
+            (false, _) => Verdict::Invalid(append_findings(violations, findings)),
             (true, false) => Verdict::vacuous("no key was read twice from the same node without a restart in between"),
             (true, true) => Verdict::VALID,
         }
@@ -117,19 +120,19 @@ impl Checker for Monotonic {
 }
 
 fn build_finding(earlier: &CompletedRead, read: &CompletedRead, node: &str, key: &Value) -> Finding {
-    let (highest, earlier_index, value, read_index) = (earlier.value, earlier.index, read.value, read.index);
+    let (highest_value, earlier_index, value, read_index) = (earlier.value, earlier.index, read.value, read.index);
     let evidence = Evidence {
         anomaly: "went-back".to_owned(),
         operations: vec![earlier_index, read_index],
         culprit: Some(read_index),
-        legal: vec![format!("{highest} or more")],
-        key: key.as_key(),
+        legal: vec![format!("{highest_value} or more")],
+        key: key.to_key_string(),
         ..Evidence::default()
     };
     Finding::new(
-        Box::new(CounterAnomaly::WentBack {
+        Box::new(CounterAnomaly::NonMonotonicRead {
             node: node.to_owned(),
-            reads: [(earlier_index, highest), (read_index, value)],
+            reads: [(earlier_index, highest_value), (read_index, value)],
         }),
         evidence,
     )
@@ -138,10 +141,10 @@ fn build_finding(earlier: &CompletedRead, read: &CompletedRead, node: &str, key:
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::anomalies;
+    use crate::history::notation::check_and_summarize;
 
     fn check(lines: &str) -> String {
-        anomalies(&Monotonic { forgetful: &["crash"] }, lines)
+        check_and_summarize(&Monotonic { forgetful: &["crash"] }, lines)
     }
 
     #[test]
@@ -154,11 +157,11 @@ mod tests {
 
     #[test]
     fn does_not_compare_across_nodes_keys_or_concurrent_reads() {
-        let first = "1@a invoke read x=nil\n1@a ok read x=2\n";
-        assert_eq!(check(&format!("{first}2@b invoke read x=nil\n2@b ok read x=1")), "vacuous");
-        assert_eq!(check(&format!("{first}2@a invoke read y=nil\n2@a ok read y=1")), "vacuous");
-        let overlapping = "1@a invoke read x=nil\n2@a invoke read x=nil\n1@a ok read x=2\n2@a ok read x=1";
-        assert_eq!(check(overlapping), "vacuous");
+        let first_read = "1@a invoke read x=nil\n1@a ok read x=2\n";
+        assert_eq!(check(&format!("{first_read}2@b invoke read x=nil\n2@b ok read x=1")), "vacuous");
+        assert_eq!(check(&format!("{first_read}2@a invoke read y=nil\n2@a ok read y=1")), "vacuous");
+        let concurrent_reads = "1@a invoke read x=nil\n2@a invoke read x=nil\n1@a ok read x=2\n2@a ok read x=1";
+        assert_eq!(check(concurrent_reads), "vacuous");
     }
 
     #[test]

@@ -10,7 +10,9 @@ use crate::limits::{Budget, Limits};
 use crate::linearizable::Linearizable;
 use crate::models::RegisterSpec;
 use crate::registers::access::{self, Access};
-use crate::registers::past::{CausalOrder, CheckError, decode_with_sources, decode_within_budget, pattern_evidence};
+use crate::registers::happens_before::{
+    CausalOrder, CheckError, decode_with_sources, decode_within_budget, pattern_evidence,
+};
 use crate::registers::total_order;
 use crate::{Cause, Checker, Evidence, History, Value, Verdict};
 
@@ -51,12 +53,12 @@ enum SearchResult {
 /// An access, with the IDs of its key and its written value.
 struct InternedAccess<'a, 'h> {
     access: &'a Access<'h>,
-    key: usize,
+    key_id: usize,
     written_id: Option<u32>,
 }
 
 struct Search<'a, 'h> {
-    processes: Vec<Vec<InternedAccess<'a, 'h>>>,
+    accesses_by_process: Vec<Vec<InternedAccess<'a, 'h>>>,
     key_count: usize,
     /// The values, indexed by ID. The initial value has ID 0.
     values: Vec<&'a Value>,
@@ -64,34 +66,34 @@ struct Search<'a, 'h> {
 
 impl<'a, 'h> Search<'a, 'h> {
     fn new(accesses: &'a [Access<'h>], initial: &'a Value) -> Search<'a, 'h> {
-        let mut keys: BTreeMap<&Value, usize> = BTreeMap::new();
+        let mut key_ids: BTreeMap<&Value, usize> = BTreeMap::new();
         let (mut values, mut value_ids) = (vec![initial], BTreeMap::from([(initial, 0)]));
         let mut processes: BTreeMap<usize, Vec<InternedAccess<'_, '_>>> = BTreeMap::new();
         for access in accesses {
-            let next_id = keys.len();
-            let key = *keys.entry(access.key).or_insert(next_id);
+            let next_id = key_ids.len();
+            let key_id = *key_ids.entry(access.key).or_insert(next_id);
             let written_id = access.written_value().map(|value| {
                 *value_ids.entry(value).or_insert_with(|| {
                     values.push(value);
                     u32::try_from(values.len() - 1).expect("values are counted in 32 bits")
                 })
             });
-            processes.entry(access.incarnation).or_default().push(InternedAccess { access, key, written_id });
+            processes.entry(access.incarnation).or_default().push(InternedAccess { access, key_id, written_id });
         }
-        Search { processes: processes.into_values().collect(), key_count: keys.len(), values }
+        Search { accesses_by_process: processes.into_values().collect(), key_count: key_ids.len(), values }
     }
 
     fn next_access(&self, state: &State, process: usize) -> Option<&InternedAccess<'a, 'h>> {
-        self.processes[process].get(state[process] as usize)
+        self.accesses_by_process[process].get(state[process] as usize)
     }
 
     fn is_legal(&self, state: &State, next: &InternedAccess<'_, '_>) -> bool {
-        next.access.is_legal_in(self.values[state[self.processes.len() + next.key] as usize])
+        next.access.is_legal_in(self.values[state[self.accesses_by_process.len() + next.key_id] as usize])
     }
 
     /// Applies every read that is legal in `state`. A read changes nothing, so delaying it never helps.
     fn apply_reads(&self, state: &mut State) {
-        for process in 0..self.processes.len() {
+        for process in 0..self.accesses_by_process.len() {
             while self
                 .next_access(state, process)
                 .is_some_and(|next| next.written_id.is_none() && self.is_legal(state, next))
@@ -105,16 +107,16 @@ impl<'a, 'h> Search<'a, 'h> {
     /// first. A nearly linearizable history is usually explained by an order close to real time.
     fn successors(&self, state: &State) -> Vec<State> {
         let mut candidates = Vec::new();
-        for process in 0..self.processes.len() {
-            let Some(entry) = self.next_access(state, process) else { continue };
-            let mut next = state.clone();
-            next[process] += 1;
-            if entry.access.is_pending() {
-                candidates.push((entry.access.index, next.clone()));
+        for process in 0..self.accesses_by_process.len() {
+            let Some(interned_access) = self.next_access(state, process) else { continue };
+            let mut next_state = state.clone();
+            next_state[process] += 1;
+            if interned_access.access.is_pending() {
+                candidates.push((interned_access.access.index, next_state.clone()));
             }
-            if let (true, Some(written_id)) = (self.is_legal(state, entry), entry.written_id) {
-                next[self.processes.len() + entry.key] = written_id;
-                candidates.push((entry.access.index, next));
+            if let (true, Some(written_id)) = (self.is_legal(state, interned_access), interned_access.written_id) {
+                next_state[self.accesses_by_process.len() + interned_access.key_id] = written_id;
+                candidates.push((interned_access.access.index, next_state));
             }
         }
         crate::sort::by_key(&mut candidates, |(index, _)| std::cmp::Reverse(*index));
@@ -123,49 +125,50 @@ impl<'a, 'h> Search<'a, 'h> {
 
     /// Returns whether only pending accesses remain. Pending accesses need not take effect.
     fn is_done(&self, state: &State) -> bool {
-        self.processes.iter().zip(state).all(|(process_accesses, &progress)| {
+        self.accesses_by_process.iter().zip(state).all(|(process_accesses, &progress)| {
             process_accesses[progress as usize..].iter().all(|entry| entry.access.is_pending())
         })
     }
 
-    /// Runs the search, and adds the number of visited states to `explored`.
-    fn run(&self, budget: &Budget, explored: &mut u64) -> SearchResult {
-        let mut stack = vec![vec![0; self.processes.len() + self.key_count].into_boxed_slice()];
-        let (mut visited, mut furthest, mut blocked_ops) = (BTreeSet::new(), 0, Vec::new());
+    /// Runs the search, and adds the number of visited states to `explored_count`.
+    fn run(&self, budget: &Budget, explored_count: &mut u64) -> SearchResult {
+        let mut stack = vec![vec![0; self.accesses_by_process.len() + self.key_count].into_boxed_slice()];
+        let (mut visited_states, mut max_depth, mut blocked_ops) = (BTreeSet::new(), 0, Vec::new());
         while let Some(mut state) = stack.pop() {
             self.apply_reads(&mut state);
-            if visited.contains(&state) {
+            if visited_states.contains(&state) {
                 continue;
             }
             if self.is_done(&state) {
                 return SearchResult::OrderFound;
             }
-            if let Some(cause) = self.exceeded_limit(budget, *explored, visited.len() + stack.len()) {
+            if let Some(cause) = self.exceeded_limit(budget, *explored_count, visited_states.len() + stack.len()) {
                 return SearchResult::LimitReached(cause);
             }
-            let depth = state[..self.processes.len()].iter().sum::<u32>() + 1;
-            if depth > furthest {
-                furthest = depth;
-                let waiting = (0..self.processes.len()).filter_map(|process| self.next_access(&state, process));
-                blocked_ops = waiting.map(|entry| entry.access.index).collect();
+            let depth = state[..self.accesses_by_process.len()].iter().sum::<u32>() + 1;
+            if depth > max_depth {
+                max_depth = depth;
+                let next_accesses =
+                    (0..self.accesses_by_process.len()).filter_map(|process| self.next_access(&state, process));
+                blocked_ops = next_accesses.map(|entry| entry.access.index).collect();
             }
             stack.extend(self.successors(&state));
-            visited.insert(state);
-            *explored += 1;
+            visited_states.insert(state);
+            *explored_count += 1;
         }
         SearchResult::NoOrder(blocked_ops)
     }
 
     /// Returns the limit that the next state would exceed, if any. `stored_states` states are in memory, and the next
     /// state adds up to two successors per process.
-    fn exceeded_limit(&self, budget: &Budget, explored: u64, stored_states: usize) -> Option<Cause> {
+    fn exceeded_limit(&self, budget: &Budget, explored_count: u64, stored_states: usize) -> Option<Cause> {
         // B-tree nodes are at least half full, and the stack grows by doubling.
-        let payload_bytes = (self.processes.len() + self.key_count) * size_of::<u32>();
+        let payload_bytes = (self.accesses_by_process.len() + self.key_count) * size_of::<u32>();
         let state_bytes = 3 * size_of::<State>() + payload_bytes + access::ALLOCATION_BYTES;
-        let bytes = (stored_states + 2 * self.processes.len() + 1) * state_bytes;
-        let states = budget.limits.states;
-        let too_many = (explored >= states).then_some(Cause::States(states));
-        too_many.or_else(|| budget.out_of_memory(bytes)).or_else(|| budget.out_of_time())
+        let bytes = (stored_states + 2 * self.accesses_by_process.len() + 1) * state_bytes;
+        let max_states = budget.limits.states;
+        let state_limit_exceeded = (explored_count >= max_states).then_some(Cause::States(max_states));
+        state_limit_exceeded.or_else(|| budget.memory_limit_cause(bytes)).or_else(|| budget.time_limit_cause())
     }
 }
 
@@ -174,33 +177,36 @@ impl Sequential {
     /// remaining access observes it.
     fn shrink<'h>(&self, accesses: &[Access<'h>]) -> Vec<Access<'h>> {
         let limits = Limits { states: self.limits.states.min(MAX_SHRINK_STATES), time: Duration::MAX, ..self.limits };
-        let (budget, mut explored) = (Budget::start(limits), 0);
-        let mut remaining = accesses.to_vec();
+        let (budget, mut explored_count) = (Budget::start(limits), 0);
+        let mut kept_accesses = accesses.to_vec();
         for position in (0..accesses.len()).rev().filter(|_| accesses.len() <= MAX_ACCESSES_TO_SHRINK) {
-            let entry = &remaining[position];
-            let observes_entry = |other: &Access<'_>| {
-                other.index != entry.index
-                    && other.key == entry.key
-                    && other.observed().is_some()
-                    && other.observed() == entry.written_value()
+            let access = &kept_accesses[position];
+            let observes_access = |other: &Access<'_>| {
+                other.index != access.index
+                    && other.key == access.key
+                    && other.observed_value().is_some()
+                    && other.observed_value() == access.written_value()
             };
-            if remaining.iter().any(observes_entry) {
+            if kept_accesses.iter().any(observes_access) {
                 continue;
             }
-            let mut candidate = remaining.clone();
+            let mut candidate = kept_accesses.clone();
             candidate.remove(position);
-            if matches!(Search::new(&candidate, &self.initial).run(&budget, &mut explored), SearchResult::NoOrder(_)) {
-                remaining = candidate;
+            if matches!(
+                Search::new(&candidate, &self.initial).run(&budget, &mut explored_count),
+                SearchResult::NoOrder(_)
+            ) {
+                kept_accesses = candidate;
             }
         }
-        remaining
+        kept_accesses
     }
 }
 
 impl Sequential {
     /// Checks a history that is too long for an exhaustive search. An error gives the reason that only a search can
     /// decide.
-    fn check_long(&self, history: &History, budget: &Budget) -> Result<Verdict, Cause> {
+    fn check_long_history(&self, history: &History, budget: &Budget) -> Result<Verdict, Cause> {
         // Linearizability implies sequential consistency, and can be checked for histories of any length.
         let specification = RegisterSpec::new(self.initial.clone());
         let quick_limits = Limits { time: self.limits.time / 8, ..self.limits };
@@ -208,26 +214,27 @@ impl Sequential {
         if matches!(linearizable_verdict, Verdict::Valid { .. }) {
             return Ok(linearizable_verdict);
         }
-        let (accesses, source) = match decode_with_sources(history, &self.initial, budget) {
-            Ok(traced) => traced,
+        let (accesses, source_writes) = match decode_with_sources(history, &self.initial, budget) {
+            Ok(decoded) => decoded,
             Err(Verdict::Unknown(cause @ Cause::Undecided(_))) => return Err(cause),
             Err(verdict) => return Ok(verdict),
         };
-        let mut order = CausalOrder::new(&accesses, source);
-        if let Some(cause) = budget.out_of_memory(order.memory_bytes(1)) {
+        let mut order = CausalOrder::new(&accesses, source_writes);
+        if let Some(cause) = budget.memory_limit_cause(order.memory_bytes(1)) {
             return Ok(Verdict::Unknown(cause));
         }
         let edges = match total_order::infer_dependencies(&mut order, budget) {
             Ok(edges) => edges,
-            Err(CheckError::Violation((pattern, at))) => {
-                return Ok(Verdict::Invalid(vec![pattern_evidence(pattern, &at, &accesses)]));
+            Err(CheckError::Violation((pattern, positions))) => {
+                return Ok(Verdict::Invalid(vec![pattern_evidence(pattern, &positions, &accesses)]));
             }
             Err(CheckError::Unknown(cause)) => return Ok(Verdict::Unknown(cause)),
         };
         let try_order =
             |time_of: &dyn Fn(usize) -> u64| total_order::greedy_order_is_valid(&order, &self.initial, &edges, time_of);
-        let found_order = try_order(&|at| accesses[at].completion_index.unwrap_or(accesses[at].index))
-            || try_order(&|at| accesses[at].index);
+        let found_order =
+            try_order(&|position| accesses[position].completion_index.unwrap_or(accesses[position].index))
+                || try_order(&|position| accesses[position].index);
         let reason = "no violation was found, but neither was an order that explains every read; make each process read \
              more often, or check fewer operations at a time";
         Ok(if found_order { Verdict::VALID } else { Verdict::Unknown(Cause::Undecided(reason.to_owned())) })
@@ -245,7 +252,7 @@ impl Checker for Sequential {
             Ok(accesses) => accesses,
             Err(verdict) => return verdict,
         };
-        let fast_result = (accesses.len() > LONG_HISTORY_THRESHOLD).then(|| self.check_long(history, &budget));
+        let fast_result = (accesses.len() > LONG_HISTORY_THRESHOLD).then(|| self.check_long_history(history, &budget));
         let reason = match fast_result {
             Some(Ok(verdict)) => return verdict,
             Some(Err(reason)) => Some(reason),
@@ -258,7 +265,7 @@ impl Checker for Sequential {
                 )),
                 None => cause,
             }),
-            SearchResult::OrderFound if accesses.iter().all(|access| access.observed().is_none()) => {
+            SearchResult::OrderFound if accesses.iter().all(|access| access.observed_value().is_none()) => {
                 Verdict::vacuous("nothing was read")
             }
             SearchResult::OrderFound => Verdict::VALID,
@@ -283,26 +290,27 @@ impl Checker for Sequential {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::{anomalies, parse_history};
+    use crate::history::notation::{check_and_summarize, parse_history};
     use crate::history::random;
     use crate::registers::access::decode_accesses;
 
     fn check(lines: &str) -> String {
-        anomalies(&Sequential::default(), lines)
+        check_and_summarize(&Sequential::default(), lines)
     }
 
     const WRITES: &str = "1 invoke write 1\n1 ok write 1\n1 invoke write 2\n1 ok write 2\n";
 
     #[test]
-    fn a_stale_read_is_sequential_and_a_read_that_goes_back_is_not() {
+    fn allows_stale_reads_but_rejects_nonmonotonic_reads() {
         assert_eq!(check(&format!("{WRITES}2 invoke read\n2 ok read 1\n2 invoke read\n2 ok read 2")), "valid");
         assert_eq!(check(&format!("{WRITES}2 invoke read\n2 ok read 2\n2 invoke read\n2 ok read 1")), "not-sequential");
     }
 
     #[test]
     fn long_histories_are_decided_by_the_linearizable_and_causal_checks() {
-        let write = |at: usize| format!("{} invoke write {at}\n{} ok write {at}\n", at % 7, at % 7);
-        let many_writes: String = (1..=2 * LONG_HISTORY_THRESHOLD).map(write).collect();
+        let write_lines =
+            |value: usize| format!("{} invoke write {value}\n{} ok write {value}\n", value % 7, value % 7);
+        let many_writes: String = (1..=2 * LONG_HISTORY_THRESHOLD).map(write_lines).collect();
         assert_eq!(check(&format!("{many_writes}8 invoke read\n8 ok read {}", 2 * LONG_HISTORY_THRESHOLD)), "valid");
         let backward_reads = format!("{many_writes}8 invoke read\n8 ok read 8\n8 invoke read\n8 ok read 1");
         assert_eq!(check(&backward_reads), "WriteCORead");
@@ -310,8 +318,9 @@ mod tests {
 
     #[test]
     fn an_unknown_verdict_mentions_repeated_values() {
-        let write = |at: usize| format!("{} invoke write {}\n{} ok write {}\n", at % 7, at % 9, at % 7, at % 9);
-        let many_writes: String = (1..=LONG_HISTORY_THRESHOLD).map(write).collect();
+        let write_lines =
+            |index: usize| format!("{} invoke write {}\n{} ok write {}\n", index % 7, index % 9, index % 7, index % 9);
+        let many_writes: String = (1..=LONG_HISTORY_THRESHOLD).map(write_lines).collect();
         let lines = format!("{many_writes}8 invoke read\n8 ok read 3\n9 invoke read\n9 ok read 4");
         let limited_checker =
             Sequential { limits: Limits { states: 10, ..Limits::default() }, ..Sequential::default() };
@@ -323,9 +332,9 @@ mod tests {
 
     #[test]
     fn sequential_consistency_is_not_local() {
-        let dekker = "1 invoke write x=1\n1 ok write x=1\n2 invoke write y=1\n2 ok write y=1\n\
+        let store_buffering_history = "1 invoke write x=1\n1 ok write x=1\n2 invoke write y=1\n2 ok write y=1\n\
             1 invoke read y=nil\n1 ok read y=nil\n2 invoke read x=nil\n2 ok read x=nil";
-        assert_eq!(check(dekker), "not-sequential");
+        assert_eq!(check(store_buffering_history), "not-sequential");
     }
 
     #[test]
@@ -348,7 +357,7 @@ mod tests {
         let lines =
             format!("{WRITES}2 invoke read\n2 ok read 2\n2 invoke read\n2 ok read 1\n3 invoke read\n3 ok read 2");
         let limited_checker = Sequential { limits: Limits { states: 1, ..Limits::default() }, ..Sequential::default() };
-        assert_eq!(anomalies(&limited_checker, &lines), "unknown");
+        assert_eq!(check_and_summarize(&limited_checker, &lines), "unknown");
         let Verdict::Invalid(evidence) = Sequential::default().check(&parse_history(&lines)) else {
             panic!("the value goes backward")
         };
@@ -356,38 +365,39 @@ mod tests {
     }
 
     /// Returns whether any order that preserves process order is legal, by trying every such order.
-    fn brute_force(accesses: &[Access<'_>], placed: u32, values: &BTreeMap<&Value, Value>) -> bool {
-        let is_remaining = |at: &usize| placed >> at & 1 == 0;
-        let can_go_next = |at: &usize| {
-            !(0..*at).any(|first| is_remaining(&first) && accesses[first].incarnation == accesses[*at].incarnation)
+    fn has_legal_order(accesses: &[Access<'_>], placed_mask: u32, values: &BTreeMap<&Value, Value>) -> bool {
+        let is_remaining = |position: &usize| placed_mask >> position & 1 == 0;
+        let can_go_next = |position: &usize| {
+            !(0..*position)
+                .any(|first| is_remaining(&first) && accesses[first].incarnation == accesses[*position].incarnation)
         };
-        (0..accesses.len()).filter(is_remaining).all(|at| accesses[at].is_pending())
-            || (0..accesses.len()).filter(is_remaining).filter(can_go_next).any(|at| {
-                let (access, placed) = (&accesses[at], placed | 1 << at);
+        (0..accesses.len()).filter(is_remaining).all(|position| accesses[position].is_pending())
+            || (0..accesses.len()).filter(is_remaining).filter(can_go_next).any(|position| {
+                let (access, placed_mask) = (&accesses[position], placed_mask | 1 << position);
                 let mut next_values = values.clone();
                 let current = values.get(access.key).cloned().unwrap_or_default();
                 if let Some(new) = access.written_value() {
                     next_values.insert(access.key, new.clone());
                 }
-                (access.is_legal_in(&current) && brute_force(accesses, placed, &next_values))
-                    || (access.is_pending() && brute_force(accesses, placed, values))
+                (access.is_legal_in(&current) && has_legal_order(accesses, placed_mask, &next_values))
+                    || (access.is_pending() && has_legal_order(accesses, placed_mask, values))
             })
     }
 
     #[test]
     fn agrees_with_brute_force_on_random_histories() {
-        let mut counts = [0_u64; 2];
+        let mut verdict_counts = [0_u64; 2];
         for seed in 0..random::history_count() {
             let history = random::register_history(seed);
             let accesses = decode_accesses(&history, &Value::Nil).unwrap();
-            let is_valid = brute_force(&accesses, 0, &BTreeMap::new());
+            let is_valid = has_legal_order(&accesses, 0, &BTreeMap::new());
             let verdict = Sequential::default().check(&history);
             let describe_all = || accesses.iter().map(Access::describe).collect::<Vec<_>>().join("\n");
             assert_eq!(verdict.is_invalid(), !is_valid, "seed {seed}: {verdict:?}\n{}", describe_all());
             assert!(!matches!(verdict, Verdict::Unknown(_)), "seed {seed}: {verdict:?}");
-            counts[usize::from(is_valid)] += 1;
+            verdict_counts[usize::from(is_valid)] += 1;
         }
-        println!("(violated, satisfied): {counts:?}");
-        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 100));
+        println!("(violated, satisfied): {verdict_counts:?}");
+        assert!(random::history_count() < 20_000 || verdict_counts.iter().all(|count| *count > 100));
     }
 }

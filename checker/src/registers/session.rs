@@ -20,7 +20,7 @@ mod view;
 
 use crate::limits::{Budget, Limits};
 use crate::registers::access::Access;
-use crate::registers::past::decode_with_sources;
+use crate::registers::happens_before::decode_with_sources;
 use crate::{Checker, Evidence, History, Value, Verdict};
 
 use order::{Edge, EdgeReason};
@@ -85,13 +85,15 @@ impl Checker for Session {
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
         let (accesses, sources) = match decode_with_sources(history, &self.initial, &budget) {
-            Ok(traced) => traced,
+            Ok(decoded) => decoded,
             Err(verdict) => return verdict,
         };
         let sessions = Sessions::new(&accesses, &sources, self.guarantee);
         match sessions.check(&budget) {
-            CheckResult::Satisfied { tested: false } => Verdict::vacuous("no read was constrained by this guarantee"),
-            CheckResult::Satisfied { tested: true } => Verdict::VALID,
+            CheckResult::Satisfied { any_read_constrained: false } => {
+                Verdict::vacuous("no read was constrained by this guarantee")
+            }
+            CheckResult::Satisfied { any_read_constrained: true } => Verdict::VALID,
             CheckResult::Violated(violation) => Verdict::Invalid(vec![self.build_evidence(&violation, &accesses)]),
             CheckResult::Unknown(cause) => Verdict::Unknown(cause),
         }
@@ -101,7 +103,7 @@ impl Checker for Session {
 impl Session {
     fn build_evidence(&self, violation: &Violation, accesses: &[Access<'_>]) -> Evidence {
         let (read, summary, mut steps) = match violation {
-            Violation::ReadInitialValue { read, required: requirement } => {
+            Violation::ReadInitialValue { read, requirement } => {
                 let observation = format!("#{} returned the initial value", accesses[*read].index);
                 let summary = format!(
                     "{observation}, although process {} must see #{}",
@@ -138,7 +140,7 @@ impl Session {
             operations: operations.iter().map(|&position| accesses[position].index).collect(),
             steps,
             culprit: Some(accesses[read].index),
-            key: accesses[read].key.as_key(),
+            key: accesses[read].key.to_key_string(),
             ..Evidence::default()
         }
     }
@@ -146,53 +148,56 @@ impl Session {
     /// Explains why a read must include a write.
     fn explain_requirement(&self, read: usize, requirement: view::RequiredWrite, accesses: &[Access<'_>]) -> String {
         let label = |position: usize| format!("#{}", accesses[position].index);
-        let (read, since, write) = (label(read), label(requirement.since), label(requirement.write));
-        let observation = if since == read {
+        let (read, cause_label, write) = (label(read), label(requirement.caused_by), label(requirement.write));
+        let observation = if cause_label == read {
             format!("{read} returned")
         } else {
-            format!("{since}, which precedes {read}, returned")
+            format!("{cause_label}, which precedes {read}, returned")
         };
-        match (self.guarantee, requirement.through.map(label)) {
+        match (self.guarantee, requirement.implied_by.map(label)) {
             (Guarantee::ReadYourWrites, _) => {
                 format!("{read} must return {write} or a later write, because the same process wrote {write}")
             }
-            (Guarantee::MonotonicWrites, Some(through)) => {
+            (Guarantee::MonotonicWrites, Some(intermediate_write)) => {
                 format!(
-                    "{read} must return {write} or a later write, because {observation} {through}, whose process had \
+                    "{read} must return {write} or a later write, because {observation} {intermediate_write}, whose process had \
                      already written {write}"
                 )
             }
-            (Guarantee::WritesFollowReads, Some(through)) => {
+            (Guarantee::WritesFollowReads, Some(intermediate_write)) => {
                 format!(
-                    "{read} must return {write} or a later write, because {observation} {through}, whose process had \
+                    "{read} must return {write} or a later write, because {observation} {intermediate_write}, whose process had \
                      already seen {write}"
                 )
             }
             _ => format!(
-                "{read} must return {write} or a later write, because the same process had already seen it in {since}"
+                "{read} must return {write} or a later write, because the same process had already seen it in {cause_label}"
             ),
         }
     }
 
     fn explain_edge(&self, edge: &Edge, accesses: &[Access<'_>]) -> String {
-        let (from, to) = (&accesses[edge.from], &accesses[edge.to]);
+        let (older_write, newer_write) = (&accesses[edge.from], &accesses[edge.to]);
         match edge.reason {
             EdgeReason::ProcessOrder => {
-                format!("process {} performed #{} before #{}", from.process, from.index, to.index)
+                format!(
+                    "process {} performed #{} before #{}",
+                    older_write.process, older_write.index, newer_write.index
+                )
             }
-            EdgeReason::Replaced => format!("#{} overwrote the value of #{}", to.index, from.index),
+            EdgeReason::Overwrote => format!("#{} overwrote the value of #{}", newer_write.index, older_write.index),
             EdgeReason::ReadBefore { read } => {
                 format!(
                     "process {} saw #{} in #{} before it performed #{}",
-                    to.process, from.index, accesses[read].index, to.index
+                    newer_write.process, older_write.index, accesses[read].index, newer_write.index
                 )
             }
             EdgeReason::ObservedByRead { read, requirement } => format!(
                 "{}; it returned #{}, so #{} precedes #{}",
                 self.explain_requirement(read, requirement, accesses),
-                to.index,
-                from.index,
-                to.index
+                newer_write.index,
+                older_write.index,
+                newer_write.index
             ),
         }
     }

@@ -15,7 +15,7 @@
 use std::collections::BTreeMap;
 
 use crate::finding::replicas::ReplicaAnomaly;
-use crate::finding::{Finding, record};
+use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::linearizable::cas_register;
 use crate::registers::access::{Access, decode_accesses};
@@ -36,7 +36,7 @@ pub struct Timeline {
 struct EarlyObservation<'h> {
     value: &'h Value,
     /// The history index of the first such read to complete. `completed_at` is the position of its completion.
-    read: u64,
+    read_index: u64,
     completed_at: usize,
     /// The writes that could have produced the value. None had completed when the read did, but at least one had taken
     /// effect.
@@ -56,8 +56,8 @@ impl Checker for Timeline {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let items = match decode_accesses(history, &Value::Nil) {
-            Ok(items) => items,
+        let accesses = match decode_accesses(history, &Value::Nil) {
+            Ok(decoded) => decoded,
             Err(error) => return error.into(),
         };
         let operations = match history.operations() {
@@ -68,7 +68,7 @@ impl Checker for Timeline {
             .iter()
             .filter_map(|operation| Some((operation.completion?.index, operation.completed_at?)))
             .collect();
-        let (mut observations, thin_air_reads) = self.early_observations(&items, &completion_positions);
+        let (mut observations, thin_air_reads) = self.early_observations(&accesses, &completion_positions);
         let mut operations_by_key: BTreeMap<&Value, Vec<&Operation<'_>>> = BTreeMap::new();
         let must_linearize =
             |operation: &&Operation<'_>| operation.f() != "read" || operation.index() >= self.settled_from;
@@ -83,11 +83,11 @@ impl Checker for Timeline {
                 verdict = verdict.worst(check_combinations(operations, &observations));
             }
         }
-        if let Verdict::Invalid(items) = &mut verdict {
+        if let Verdict::Invalid(violations) = &mut verdict {
             // The search saw only some of the reads, and some writes had their completions moved. Rebuild each finding
             // from the real operations.
-            for evidence in items {
-                let Some(finding) = cas_register().finding(&operations, evidence) else { continue };
+            for evidence in violations {
+                let Some(finding) = cas_register().to_finding(&operations, evidence) else { continue };
                 let finding = finding.allow_stale_reads_until(Some(self.settled_from));
                 evidence.clone_from(finding.evidence());
                 findings.push(finding);
@@ -96,7 +96,7 @@ impl Checker for Timeline {
         if thin_air_reads.is_empty() {
             verdict
         } else {
-            verdict.worst(Verdict::Invalid(record(thin_air_reads, findings)))
+            verdict.worst(Verdict::Invalid(append_findings(thin_air_reads, findings)))
         }
     }
 }
@@ -111,25 +111,26 @@ impl Timeline {
         accesses: &'a [Access<'_>],
         completion_positions: &BTreeMap<u64, usize>,
     ) -> (BTreeMap<&'a Value, Vec<EarlyObservation<'a>>>, Vec<Finding>) {
-        let mut writers: BTreeMap<(&Value, &Value), Vec<&Access<'_>>> = BTreeMap::new();
+        let mut writes_by_value: BTreeMap<(&Value, &Value), Vec<&Access<'_>>> = BTreeMap::new();
         for write in accesses {
             if let Some(written_value) = write.written_value() {
-                writers.entry((write.key, written_value)).or_default().push(write);
+                writes_by_value.entry((write.key, written_value)).or_default().push(write);
             }
         }
         let mut earliest_reads: BTreeMap<(&Value, &Value), (u64, u64)> = BTreeMap::new();
         let (mut observations, mut thin_air_reads) = (BTreeMap::<_, Vec<EarlyObservation<'_>>>::new(), Vec::new());
         for read in accesses.iter().filter(|access| access.is_read() && access.index < self.settled_from) {
-            let (Some(observed_value), Some(completion_index)) = (read.observed(), read.completion_index) else {
+            let (Some(observed_value), Some(completion_index)) = (read.observed_value(), read.completion_index) else {
                 continue;
             };
             // Every key starts out as nil, so reading nil proves nothing about writes.
             if observed_value.is_nil() {
                 continue;
             }
-            let started_writes =
-                writers.get(&(read.key, observed_value)).is_some_and(|accesses| accesses[0].index < completion_index);
-            if started_writes {
+            let has_started_write = writes_by_value
+                .get(&(read.key, observed_value))
+                .is_some_and(|accesses| accesses[0].index < completion_index);
+            if has_started_write {
                 let earliest =
                     earliest_reads.entry((read.key, observed_value)).or_insert((completion_index, read.index));
                 *earliest = (*earliest).min((completion_index, read.index));
@@ -138,19 +139,20 @@ impl Timeline {
             }
         }
         for ((key, value), (completion_index, read)) in earliest_reads {
-            let started_writes = || writers[&(key, value)].iter().filter(|write| write.index < completion_index);
+            let has_started_write =
+                || writes_by_value[&(key, value)].iter().filter(|write| write.index < completion_index);
             let completed_before_read = |write: &&Access<'_>| {
                 !write.is_pending()
                     && write.completion_index.is_some_and(|write_completion| write_completion < completion_index)
             };
-            if !started_writes().any(completed_before_read) {
-                let (completed_at, writers) =
-                    (completion_positions[&completion_index], started_writes().map(|write| write.index).collect());
+            if !has_started_write().any(completed_before_read) {
+                let (completed_at, candidate_writes) =
+                    (completion_positions[&completion_index], has_started_write().map(|write| write.index).collect());
                 observations.entry(key).or_default().push(EarlyObservation {
                     value,
-                    read,
+                    read_index: read,
                     completed_at,
-                    candidate_writes: writers,
+                    candidate_writes,
                 });
             }
         }
@@ -160,38 +162,41 @@ impl Timeline {
 
 /// Checks one key's operations under each way of matching its early reads to writes. The key is valid if any
 /// combination is valid.
-fn check_combinations(operations: &[&Operation<'_>], observed: &[EarlyObservation<'_>]) -> Verdict {
-    let combination_count =
-        observed.iter().try_fold(1_usize, |product, observed| product.checked_mul(observed.candidate_writes.len()));
+fn check_combinations(operations: &[&Operation<'_>], observations: &[EarlyObservation<'_>]) -> Verdict {
+    let combination_count = observations
+        .iter()
+        .try_fold(1_usize, |product, observation| product.checked_mul(observation.candidate_writes.len()));
     let Some(combination_count) = combination_count.filter(|combination_count| *combination_count <= MAX_COMBINATIONS)
     else {
-        let unambiguous = observed.iter().filter(|observed| observed.candidate_writes.len() == 1);
+        let unambiguous = observations.iter().filter(|observation| observation.candidate_writes.len() == 1);
         let verdict = check_linearizable(
             operations,
-            &unambiguous.map(|observed| (observed.candidate_writes[0], observed)).collect(),
+            &unambiguous.map(|observation| (observation.candidate_writes[0], observation)).collect(),
         );
         return verdict.worst(Verdict::Unknown(Cause::States(MAX_COMBINATIONS as u64)));
     };
-    if observed.is_empty() {
+    if observations.is_empty() {
         return Verdict::VALID;
     }
-    let mut worst = Verdict::VALID;
+    let mut worst_verdict = Verdict::VALID;
     for combination in 0..combination_count {
         let mut remaining_digits = combination;
         let mut early_completions = EarlyCompletions::new();
-        for observed in observed {
-            early_completions
-                .insert(observed.candidate_writes[remaining_digits % observed.candidate_writes.len()], observed);
-            remaining_digits /= observed.candidate_writes.len();
+        for observation in observations {
+            early_completions.insert(
+                observation.candidate_writes[remaining_digits % observation.candidate_writes.len()],
+                observation,
+            );
+            remaining_digits /= observation.candidate_writes.len();
         }
         match check_linearizable(operations, &early_completions) {
             Verdict::Valid { .. } => return Verdict::VALID,
-            unknown @ Verdict::Unknown(_) => worst = unknown,
-            invalid @ Verdict::Invalid(_) if combination == 0 => worst = invalid,
+            unknown @ Verdict::Unknown(_) => worst_verdict = unknown,
+            invalid @ Verdict::Invalid(_) if combination == 0 => worst_verdict = invalid,
             Verdict::Invalid(_) => {}
         }
     }
-    worst
+    worst_verdict
 }
 
 /// Checks `operations` for linearizability, after making each write in `early_completions` complete at the point where
@@ -222,7 +227,7 @@ fn check_linearizable(operations: &[&Operation<'_>], early_completions: &EarlyCo
 fn add_early_reads(evidence: &mut Evidence, early_completions: &EarlyCompletions<'_, '_>) {
     let with_observation = |write: &u64| early_completions.get(write).map(|observation| (*write, *observation));
     let reads: Vec<(u64, &EarlyObservation<'_>)> = evidence.operations.iter().filter_map(with_observation).collect();
-    for (write, EarlyObservation { value, read, .. }) in reads {
+    for (write, EarlyObservation { value, read_index: read, .. }) in reads {
         evidence
             .steps
             .push(format!("#{write} had taken effect when #{read} completed, because the read returned {value}"));
@@ -236,7 +241,7 @@ fn thin_air_finding(read: &Access<'_>, value: &Value) -> Finding {
         anomaly: "thin-air-read".into(),
         operations: vec![read.index],
         culprit: Some(read.index),
-        key: read.key.as_key(),
+        key: read.key.to_key_string(),
         ..Evidence::default()
     };
     Finding::new(Box::new(ReplicaAnomaly::NeverWritten { read: read.index, value: value.clone() }), evidence)

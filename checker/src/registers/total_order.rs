@@ -11,7 +11,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
 use super::access::Access;
-use super::past::{CausalOrder, CheckError};
+use super::happens_before::{CausalOrder, CheckError};
 use crate::Value;
 use crate::limits::Budget;
 
@@ -31,14 +31,15 @@ pub(super) fn infer_dependencies(
     let mut edges: Vec<Precedence> = Vec::new();
     loop {
         let mut new_edges = Vec::new();
-        for read in (0..order.accesses.len()).filter(|at| order.accesses[*at].observed().is_some()) {
+        for read in (0..order.accesses.len()).filter(|position| order.accesses[*position].observed_value().is_some()) {
             budget.check_deadline()?;
-            let source = order.source[read];
-            // A read of the initial value has no source. It precedes every write, which `later` handles.
+            let source = order.source_writes[read];
+            // A read of the initial value has no source. It precedes every write, which `first_writes_after` handles
+            // below.
             if let Some(source) = source {
-                let earlier = order.latest_visible_writes(&order.clocks, read).filter(|write| *write != source);
+                let earlier_writes = order.latest_visible_writes(&order.clocks, read).filter(|write| *write != source);
                 new_edges.extend(
-                    earlier
+                    earlier_writes
                         .map(|write| (write, source))
                         .filter(|(write, source)| !order.happens_before(*write, *source)),
                 );
@@ -56,8 +57,9 @@ pub(super) fn infer_dependencies(
         new_edges.sort_unstable();
         new_edges.dedup();
         edges.extend(new_edges);
-        let cause =
-            budget.out_of_time().or_else(|| budget.out_of_memory(edges.len() * EDGE_BYTES + order.memory_bytes(1)));
+        let cause = budget
+            .time_limit_cause()
+            .or_else(|| budget.memory_limit_cause(edges.len() * EDGE_BYTES + order.memory_bytes(1)));
         if let Some(cause) = cause {
             return Err(CheckError::Unknown(cause));
         }
@@ -76,71 +78,76 @@ pub(super) fn greedy_order_is_valid(
     edges: &[Precedence],
     time_of: impl Fn(usize) -> u64,
 ) -> bool {
-    let count = order.accesses.len();
+    let access_count = order.accesses.len();
     let mut key_ids = BTreeMap::new();
-    let keys: Vec<usize> = order
+    let key_of_access: Vec<usize> = order
         .accesses
         .iter()
         .map(|access| {
-            let next_id = key_ids.len();
-            *key_ids.entry(access.key).or_insert(next_id)
+            let new_key_id = key_ids.len();
+            *key_ids.entry(access.key).or_insert(new_key_id)
         })
         .collect();
     // A version's ID is the position of its write. The initial versions are numbered after all accesses.
-    let version_read_by =
-        |at: usize| order.accesses[at].observed().map(|_| order.source[at].unwrap_or(count + keys[at]));
-    let mut remaining_readers = vec![0_usize; count + key_ids.len()];
-    (0..count).filter_map(version_read_by).for_each(|version_read_by| remaining_readers[version_read_by] += 1);
-    let mut current_versions: Vec<usize> = (count..count + key_ids.len()).collect();
-    let mut blocked: Vec<Vec<usize>> = vec![Vec::new(); key_ids.len()];
-
-    let graph = order.graph(edges).build();
-    let successors = |at: usize| {
-        let at = u32::try_from(at).expect("accesses are counted in 32 bits");
-        graph.outgoing(at).iter().map(|(next_id, _)| *next_id as usize)
+    let version_observed_by = |position: usize| {
+        order.accesses[position]
+            .observed_value()
+            .map(|_| order.source_writes[position].unwrap_or(access_count + key_of_access[position]))
     };
-    let mut in_degree = vec![0_u32; count];
-    (0..count).flat_map(successors).for_each(|next_id| in_degree[next_id] += 1);
+    let mut remaining_readers = vec![0_usize; access_count + key_ids.len()];
+    (0..access_count).filter_map(version_observed_by).for_each(|version| remaining_readers[version] += 1);
+    let mut current_versions: Vec<usize> = (access_count..access_count + key_ids.len()).collect();
+    let mut blocked_writes: Vec<Vec<usize>> = vec![Vec::new(); key_ids.len()];
+
+    let graph = order.dependency_graph(edges).build();
+    let successors = |position: usize| {
+        let position = u32::try_from(position).expect("accesses are counted in 32 bits");
+        graph.outgoing(position).iter().map(|(successor, _)| *successor as usize)
+    };
+    let mut in_degree = vec![0_u32; access_count];
+    (0..access_count).flat_map(successors).for_each(|successor| in_degree[successor] += 1);
     // Schedule reads first. A read changes nothing, so delaying it never helps.
-    let priority =
-        |at: usize| Reverse((if order.accesses[at].written_value().is_some() { 1 + time_of(at) } else { 0 }, at));
-    let mut ready: BinaryHeap<_> = (0..count).filter(|at| in_degree[*at] == 0).map(priority).collect();
+    let priority = |position: usize| {
+        Reverse((if order.accesses[position].written_value().is_some() { 1 + time_of(position) } else { 0 }, position))
+    };
+    let mut ready: BinaryHeap<_> =
+        (0..access_count).filter(|position| in_degree[*position] == 0).map(priority).collect();
     let mut scheduled_count = 0;
-    while let Some(Reverse((_, at))) = ready.pop() {
-        let (key, read_version) = (keys[at], version_read_by(at));
+    while let Some(Reverse((_, position))) = ready.pop() {
+        let (key, read_version) = (key_of_access[position], version_observed_by(position));
         // A pending compare-and-set reports no observed value, but it took effect, so it must be legal for the current
         // value.
         let current_value =
             order.accesses.get(current_versions[key]).and_then(Access::written_value).unwrap_or(initial);
         if read_version.is_some_and(|read_version| read_version != current_versions[key])
-            || !order.accesses[at].is_legal_in(current_value)
+            || !order.accesses[position].is_legal_in(current_value)
         {
             return false;
         }
-        let is_write = order.accesses[at].written_value().is_some();
+        let is_write = order.accesses[position].written_value().is_some();
         if is_write && remaining_readers[current_versions[key]] > usize::from(read_version.is_some()) {
-            blocked[key].push(at);
+            blocked_writes[key].push(position);
             continue;
         }
         if let Some(read_version) = read_version {
             remaining_readers[read_version] -= 1;
         }
         if is_write {
-            current_versions[key] = at;
+            current_versions[key] = position;
         }
         // The last remaining reader may be a blocked write that reads the version before replacing it.
         if remaining_readers[current_versions[key]] <= 1 {
-            ready.extend(blocked[key].drain(..).map(priority));
+            ready.extend(blocked_writes[key].drain(..).map(priority));
         }
         scheduled_count += 1;
-        for next_id in successors(at) {
-            in_degree[next_id] -= 1;
-            if in_degree[next_id] == 0 {
-                ready.push(priority(next_id));
+        for successor in successors(position) {
+            in_degree[successor] -= 1;
+            if in_degree[successor] == 0 {
+                ready.push(priority(successor));
             }
         }
     }
-    scheduled_count == count
+    scheduled_count == access_count
 }
 
 #[cfg(test)]
@@ -148,17 +155,19 @@ mod tests {
     use super::*;
     use crate::history::random::{self, SplitMix};
     use crate::limits::Limits;
-    use crate::registers::past::decode_with_sources;
+    use crate::registers::happens_before::decode_with_sources;
     use crate::registers::sequential::Sequential;
     use crate::{Actor, Checker, Event, History, Kind, Verdict};
 
     /// Returns whether the history is sequentially consistent, or `None` if this method cannot decide.
-    fn decide(history: &History) -> Option<bool> {
+    fn is_sequentially_consistent(history: &History) -> Option<bool> {
         let budget = Budget::start(Limits::default());
-        let (accesses, source) = decode_with_sources(history, &Value::Nil, &budget).ok()?;
-        let mut order = CausalOrder::new(&accesses, source);
+        let (accesses, source_writes) = decode_with_sources(history, &Value::Nil, &budget).ok()?;
+        let mut order = CausalOrder::new(&accesses, source_writes);
         match infer_dependencies(&mut order, &budget) {
-            Ok(edges) => greedy_order_is_valid(&order, &Value::Nil, &edges, |at| accesses[at].index).then_some(true),
+            Ok(edges) => {
+                greedy_order_is_valid(&order, &Value::Nil, &edges, |position| accesses[position].index).then_some(true)
+            }
             Err(CheckError::Violation(_)) => Some(false),
             Err(CheckError::Unknown(cause)) => panic!("{cause}"),
         }
@@ -166,11 +175,11 @@ mod tests {
 
     #[test]
     fn agrees_with_the_search_on_random_histories() {
-        let (mut counts, mut undecided) = ([0_u64; 2], 0_u64);
+        let (mut verdict_counts, mut undecided_count) = ([0_u64; 2], 0_u64);
         for seed in 0..random::history_count() {
             let history = random::register_history(seed);
-            let Some(is_valid) = decide(&history) else {
-                undecided += 1;
+            let Some(is_valid) = is_sequentially_consistent(&history) else {
+                undecided_count += 1;
                 continue;
             };
             let search_verdict = Sequential::default().check(&history);
@@ -180,10 +189,10 @@ mod tests {
                 accesses.iter().map(Access::describe).collect::<Vec<_>>().join("\n")
             };
             assert_eq!(is_valid, !search_verdict.is_invalid(), "seed {seed}: {search_verdict:?}\n{}", describe_all());
-            counts[usize::from(is_valid)] += 1;
+            verdict_counts[usize::from(is_valid)] += 1;
         }
-        println!("(violated, satisfied): {counts:?}, undecided: {undecided}");
-        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 0));
+        println!("(violated, satisfied): {verdict_counts:?}, undecided: {undecided_count}");
+        assert!(random::history_count() < 20_000 || verdict_counts.iter().all(|count| *count > 0));
     }
 
     fn push_operation(history: &mut History, client: usize, f: &str, key: &str, value: &Value) {
@@ -204,25 +213,26 @@ mod tests {
 
     /// Generates a history from a store with a total order of writes. A write waits until the client's replica has
     /// applied it, and a read is served from a replica that may lag.
-    fn lagging_replica_history(seed: u64, clients: usize, keys: usize, operations: i64) -> History {
+    fn lagging_replica_history(seed: u64, client_count: usize, key_count: usize, operation_count: i64) -> History {
         let rng = &mut SplitMix(seed);
         let mut random_below = |n: usize| usize::try_from(rng.below(n as u64)).unwrap();
         let mut log: Vec<(usize, Value)> = Vec::new();
-        let (mut applied, mut states) = (vec![0; clients], vec![vec![Value::Nil; keys]; clients]);
+        let (mut applied_len, mut replica_states) =
+            (vec![0; client_count], vec![vec![Value::Nil; key_count]; client_count]);
         let mut history = History::default();
-        for op_number in 0..operations {
-            let (client, key, is_write) = (random_below(clients), random_below(keys), random_below(2) == 0);
+        for op_number in 0..operation_count {
+            let (client, key, is_write) = (random_below(client_count), random_below(key_count), random_below(2) == 0);
             if is_write {
                 log.push((key, Value::Int(op_number)));
             }
-            let lag = log.len() - applied[client];
-            let target = if is_write { log.len() } else { applied[client] + random_below(lag + 1) };
-            for (key, value) in &log[applied[client]..target] {
-                states[client][*key] = value.clone();
+            let lag = log.len() - applied_len[client];
+            let target_len = if is_write { log.len() } else { applied_len[client] + random_below(lag + 1) };
+            for (key, value) in &log[applied_len[client]..target_len] {
+                replica_states[client][*key] = value.clone();
             }
-            applied[client] = target;
+            applied_len[client] = target_len;
             let f = if is_write { "write" } else { "read" };
-            push_operation(&mut history, client, f, &format!("k{key}"), &states[client][key]);
+            push_operation(&mut history, client, f, &format!("k{key}"), &replica_states[client][key]);
         }
         history
     }

@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::append::key_evidence;
 use super::cycles::{self, Cycle, Dependency, MAX_EXAMPLES};
 use super::decode::{Mop, TxnOutcome, Txns};
-use super::graph::{Builder, Graph, PROCESS, REALTIME};
-use super::model::{Anomaly, Model, Scope, ruled_out, strongest};
+use super::graph::{Graph, GraphBuilder, PROCESS, REALTIME};
+use super::model::{Anomaly, Model, Scope, models_ruled_out, strongest_models};
 use crate::finding::Finding;
 use crate::finding::transactions::{DependencyCycle, Edge, TransactionAnomaly};
 use crate::{Cause, Evidence, Value, Verdict};
@@ -44,31 +44,33 @@ impl Analysis {
     /// Returns the verdict for `model`, following the conventions of other checkers' published results.
     ///
     /// Appends that were never read are treated as unordered. Snapshot isolation and similar models may therefore be
-    /// reported as valid even though either order would violate them. See [`Analysis::proven`] for a stricter verdict.
+    /// reported as valid even though either order would violate them. See [`Analysis::strict_verdict`] for a stricter
+    /// verdict.
     pub fn verdict(&self, model: Model) -> Verdict {
-        let forbidden = || self.anomalies.keys().filter(|anomaly| model.forbids(**anomaly));
+        let forbidden_anomalies = || self.anomalies.keys().filter(|anomaly| model.forbids(**anomaly));
         match (self.verdict_with_ambiguity(model, |_| false), self.decided.get(&model)) {
-            (Verdict::Unknown(_), Some(decided)) => decided.clone(),
+            (Verdict::Unknown(_), Some(direct_verdict)) => direct_verdict.clone(),
             // Published results classify a fractured read as a cycle with one anti-dependency, and do not count it
             // against read atomicity.
             (Verdict::Invalid(_), _)
-                if model == Model::ReadAtomic && forbidden().all(|anomaly| *anomaly == Anomaly::FracturedRead) =>
+                if model == Model::ReadAtomic
+                    && forbidden_anomalies().all(|anomaly| *anomaly == Anomaly::FracturedRead) =>
             {
                 Verdict::VALID
             }
-            (published, _) => published,
+            (verdict, _) => verdict,
         }
     }
 
     /// Returns the verdict for `model` according to its definition. The verdict is valid only if the model is proven to
     /// hold, regardless of the order of appends that were never read.
-    pub fn proven(&self, model: Model) -> Verdict {
+    pub fn strict_verdict(&self, model: Model) -> Verdict {
         match self.decided.get(&model) {
             // Prefer a named anomaly, because it is more informative.
             Some(Verdict::Invalid(_)) if self.not.contains(&model) => {
                 return self.verdict_with_ambiguity(model, |_| false);
             }
-            Some(decided) => return decided.clone(),
+            Some(direct_verdict) => return direct_verdict.clone(),
             None => {}
         }
         if let (Verdict::Valid { .. }, Some(reason)) = (self.verdict(model), self.ambiguity_reason(model)) {
@@ -130,7 +132,7 @@ impl Analysis {
             model.is_decidable() && was_searched(model) && !self.is_truncated_for(model) && !is_ambiguous(model)
         };
         let is_proven = |stronger: &Model| is_decidable(*stronger) && !self.not.contains(stronger);
-        if !Model::ALL.iter().any(|stronger| is_proven(stronger) && stronger.implied().contains(&model)) {
+        if !Model::ALL.iter().any(|stronger| is_proven(stronger) && stronger.implied_models().contains(&model)) {
             let reason = format!(
                 "no anomaly that violates {model} was found, but the checks are not sufficient to prove that \
                      it holds"
@@ -145,7 +147,7 @@ impl Analysis {
         self.truncated && matches!(model, Model::ConsistentView | Model::ParallelSnapshotIsolation)
     }
 
-    pub(crate) fn add(&mut self, anomaly: Anomaly, evidence: impl FnOnce() -> Evidence) {
+    pub(crate) fn add_anomaly(&mut self, anomaly: Anomaly, evidence: impl FnOnce() -> Evidence) {
         let cases = self.anomalies.entry(anomaly).or_default();
         if cases.len() < MAX_EXAMPLES {
             let mut evidence = evidence();
@@ -162,12 +164,12 @@ impl Analysis {
     /// Adds a typed anomaly of `key`, and appends its finding to `findings` if the case is kept.
     pub(crate) fn add_finding(&mut self, key: &Value, anomaly: TransactionAnomaly, findings: &mut Vec<Finding>) {
         let kind = anomaly.kind();
-        self.add(kind, || {
+        self.add_anomaly(kind, || {
             let transactions = anomaly.transactions();
             let culprit = *transactions.last().expect("every anomaly involves a transaction");
             let evidence =
                 Evidence { anomaly: kind.to_string(), ..key_evidence(key, String::new(), transactions, culprit) };
-            keep(Finding::new(Box::new(anomaly), evidence), findings)
+            record_finding(Finding::new(Box::new(anomaly), evidence), findings)
         });
     }
 
@@ -180,58 +182,60 @@ impl Analysis {
         explain: impl Fn(Dependency) -> String,
         findings: &mut Vec<Finding>,
     ) {
-        let search_result = cycles::find(graph);
+        let search_result = cycles::find_cycles_by_anomaly(graph);
         self.truncated = search_result.truncated;
         for (anomaly, cycles) in search_result.cycles {
             for cycle in cycles {
-                self.add(anomaly, || keep(describe_cycle(anomaly, &cycle, txns, &explain), findings));
+                self.add_anomaly(anomaly, || record_finding(describe_cycle(anomaly, &cycle, txns, &explain), findings));
                 let has_multiple_rw_edges =
                     matches!(anomaly, Anomaly::GNonadjacent(Scope::Data) | Anomaly::G2Item(Scope::Data));
-                let source_writes = |step: &Dependency| txns.mops(step.from).iter().any(|mop| mop.is_write);
-                if has_multiple_rw_edges && cycle.iter().all(source_writes) {
+                let source_is_writer = |step: &Dependency| txns.mops(step.from).iter().any(|mop| mop.is_write);
+                if has_multiple_rw_edges && cycle.iter().all(source_is_writer) {
                     let kind = Anomaly::UpdateCycle;
-                    self.add(kind, || keep(describe_cycle(kind, &cycle, txns, &explain), findings));
+                    self.add_anomaly(kind, || record_finding(describe_cycle(kind, &cycle, txns, &explain), findings));
                 }
             }
         }
     }
 
     pub(crate) fn finish(mut self) -> Analysis {
-        self.not = ruled_out(self.anomalies.keys().copied());
-        self.strongest = strongest(&self.not);
+        self.not = models_ruled_out(self.anomalies.keys().copied());
+        self.strongest = strongest_models(&self.not);
         self
     }
 }
 
 /// Appends `finding` to `findings` and returns its evidence.
-fn keep(finding: Finding, findings: &mut Vec<Finding>) -> Evidence {
+fn record_finding(finding: Finding, findings: &mut Vec<Finding>) -> Evidence {
     let evidence = finding.evidence().clone();
     findings.push(finding);
     evidence
 }
 
 fn describe_cycle(kind: Anomaly, cycle: &Cycle, txns: &Txns, explain: &impl Fn(Dependency) -> String) -> Finding {
-    let history_index = |txn| txns.index(txn);
+    let history_index = |txn| txns.history_index(txn);
     let edges: Vec<Edge> = cycle
         .iter()
         .map(|step| {
-            let (a, b) = (history_index(step.from), history_index(step.to));
+            let (from_index, to_index) = (history_index(step.from), history_index(step.to));
             let reason = match step.kind {
-                REALTIME => format!("#{a} completed before #{b} was invoked"),
-                PROCESS => format!("process {} ran #{a} before #{b}", txns.all[step.to as usize].process),
+                REALTIME => format!("#{from_index} completed before #{to_index} was invoked"),
+                PROCESS => {
+                    format!("process {} ran #{from_index} before #{to_index}", txns.by_id[step.to as usize].process)
+                }
                 _ => explain(*step),
             };
-            Edge { from: a, to: b, reason }
+            Edge { from: from_index, to: to_index, reason }
         })
         .collect();
     let mut operations: Vec<u64> = cycle.iter().map(|step| history_index(step.from)).collect();
     let steps = edges.iter().map(|Edge { from, to, reason }| format!("{reason}, so #{from} precedes #{to}"));
     operations.sort_unstable();
     operations.dedup();
-    let mut txns_of_cycle: Vec<u32> = cycle.iter().map(|step| step.from).collect();
-    txns_of_cycle.sort_unstable();
-    txns_of_cycle.dedup();
-    let steps = txns_of_cycle.into_iter().map(|txn| describe_txn(txns, txn)).chain(steps).collect();
+    let mut cycle_txns: Vec<u32> = cycle.iter().map(|step| step.from).collect();
+    cycle_txns.sort_unstable();
+    cycle_txns.dedup();
+    let steps = cycle_txns.into_iter().map(|txn| describe_txn(txns, txn)).chain(steps).collect();
     let evidence = Evidence { anomaly: kind.to_string(), operations, steps, ..Evidence::default() };
     Finding::new(Box::new(DependencyCycle { kind, edges }), evidence)
 }
@@ -243,37 +247,38 @@ const MAX_LISTED_MOPS: usize = 6;
 pub(crate) fn describe_txn(txns: &Txns, txn: u32) -> String {
     let mops = txns.mops(txn);
     let write_verb = if txns.write_name == "append" { "appends" } else { "writes" };
-    let mop = |mop: &Mop| match (mop.is_write, txns.keys[mop.key as usize], mop.value) {
-        (true, key, value) => format!("{write_verb} {value} to {key}"),
-        (false, key, value) if value.is_nil() => format!("reads nothing from {key}"),
-        (false, key, value) => format!("reads {value} from {key}"),
-    };
-    let mut descriptions: Vec<String> = mops.iter().take(MAX_LISTED_MOPS).map(mop).collect();
+    let describe_mop =
+        |describe_mop: &Mop| match (describe_mop.is_write, txns.keys[describe_mop.key as usize], describe_mop.value) {
+            (true, key, value) => format!("{write_verb} {value} to {key}"),
+            (false, key, value) if value.is_nil() => format!("reads nothing from {key}"),
+            (false, key, value) => format!("reads {value} from {key}"),
+        };
+    let mut descriptions: Vec<String> = mops.iter().take(MAX_LISTED_MOPS).map(describe_mop).collect();
     if mops.len() > MAX_LISTED_MOPS {
         descriptions.push(format!("and {} more", mops.len() - MAX_LISTED_MOPS));
     }
-    format!("#{}, process {}: {}", txns.index(txn), txns.all[txn as usize].process, descriptions.join(", "))
+    format!("#{}, process {}: {}", txns.history_index(txn), txns.by_id[txn as usize].process, descriptions.join(", "))
 }
 
 /// Adds the process-order and real-time edges to `graph`.
-pub(crate) fn add_order_edges(txns: &Txns, graph: &mut Builder) {
+pub(crate) fn add_order_edges(txns: &Txns, graph: &mut GraphBuilder) {
     let mut last_committed: BTreeMap<u64, u32> = BTreeMap::new();
-    let mut events = Vec::with_capacity(2 * txns.all.len());
+    let mut time_points = Vec::with_capacity(2 * txns.by_id.len());
     for (txn_id, outcome) in txns.outcomes() {
         // An empty transaction has no data dependencies. Skipping it is safe, because the process and real-time edges
         // still connect its neighbors.
         if outcome == TxnOutcome::Aborted || txns.mops(txn_id).is_empty() {
             continue;
         }
-        let txn = &txns.all[txn_id as usize];
+        let txn = &txns.by_id[txn_id as usize];
         if let Some(previous) = last_committed.get(&txn.process) {
             graph.add_edge(*previous, txn_id, PROCESS);
         }
-        events.push((txn.invoked_at, txn_id, false));
+        time_points.push((txn.invoked_at, txn_id, false));
         if outcome == TxnOutcome::Committed {
             last_committed.insert(txn.process, txn_id);
-            events.extend(txn.completed_at.map(|position| (position, txn_id, true)));
+            time_points.extend(txn.completed_at.map(|position| (position, txn_id, true)));
         }
     }
-    graph.add_real_time_edges(events);
+    graph.add_real_time_edges(time_points);
 }

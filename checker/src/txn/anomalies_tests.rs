@@ -8,15 +8,15 @@ use crate::Verdict;
 
 /// Converts list transactions to the equivalent register transactions, in which a read returns only the last value.
 fn as_registers(lists: &str) -> String {
-    let mop = |mop: &str| {
-        let outcome_prefix = &mop[..mop.len() - mop.trim_start_matches(['!', '?']).len()];
-        let (f, rest) = mop[outcome_prefix.len()..].split_at(1);
+    let convert_mop = |convert_mop: &str| {
+        let outcome_prefix = &convert_mop[..convert_mop.len() - convert_mop.trim_start_matches(['!', '?']).len()];
+        let (f, rest) = convert_mop[outcome_prefix.len()..].split_at(1);
         let (key, value) = rest.split_at(1);
-        let last = &value[value.len().saturating_sub(1)..];
-        format!("{outcome_prefix}{}{key}={last}", if f == "a" { "w" } else { "r" })
+        let last_value = &value[value.len().saturating_sub(1)..];
+        format!("{outcome_prefix}{}{key}={last_value}", if f == "a" { "w" } else { "r" })
     };
-    let txn = |txn: &str| txn.split(',').map(mop).collect::<Vec<_>>().join(",");
-    lists.split(' ').map(txn).collect::<Vec<_>>().join(" ")
+    let convert_txn = |convert_txn: &str| convert_txn.split(',').map(convert_mop).collect::<Vec<_>>().join(",");
+    lists.split(' ').map(convert_txn).collect::<Vec<_>>().join(" ")
 }
 
 /// Asserts that `txns` violates every level in `violated` and satisfies every level in `satisfied`, both as lists and
@@ -24,10 +24,12 @@ fn as_registers(lists: &str) -> String {
 #[track_caller]
 fn assert_levels(txns: &str, violated: &[Model], satisfied: &[Model]) {
     let analysis = analyze_list_append(&concurrent(txns));
-    let registers = register_levels(&concurrent(&as_registers(txns)), true);
+    let register_verdicts = register_levels(&concurrent(&as_registers(txns)), true);
     for (levels, is_violated) in [(violated, true), (satisfied, false)] {
         for level in levels {
-            for (data_type, verdict) in [("lists", analysis.proven(*level)), ("registers", registers[level].clone())] {
+            for (data_type, verdict) in
+                [("lists", analysis.strict_verdict(*level)), ("registers", register_verdicts[level].clone())]
+            {
                 let is_decided = !matches!(verdict, Verdict::Unknown(_));
                 assert!(is_decided && verdict.is_invalid() == is_violated, "{data_type}, {level}: {verdict:?}\n{txns}");
             }
@@ -37,14 +39,14 @@ fn assert_levels(txns: &str, violated: &[Model], satisfied: &[Model]) {
 
 #[test]
 fn g0_write_cycles() {
-    let lists = analyze_list_append(&concurrent("ax1,ay1 ax2,ay2 rx12,ry21"));
-    assert!(Model::ALL.iter().all(|level| lists.proven(*level).is_invalid()));
+    let analysis = analyze_list_append(&concurrent("ax1,ay1 ax2,ay2 rx12,ry21"));
+    assert!(Model::ALL.iter().all(|level| analysis.strict_verdict(*level).is_invalid()));
 }
 
 #[test]
 fn g1a_aborted_reads() {
     assert_levels("!ax1 rx1", &[Model::ReadCommitted, Model::MonotonicAtomicView], &[]);
-    assert_eq!(analyze_list_append(&concurrent("!ax1 rx1")).proven(Model::ReadUncommitted), Verdict::VALID);
+    assert_eq!(analyze_list_append(&concurrent("!ax1 rx1")).strict_verdict(Model::ReadUncommitted), Verdict::VALID);
 }
 
 #[test]
@@ -143,9 +145,9 @@ fn a_transaction_must_read_its_own_writes() {
 
 #[test]
 fn process_order_matters_only_for_causal_and_session_levels() {
-    let lists = "i0 ax1 o0 ax1 i0 ay1 o0 ay1 i1 ry1,rx o1 ry1,rx";
-    let analysis = analyze_list_append(&super::tests::history(lists));
-    let registers =
+    let list_history = "i0 ax1 o0 ax1 i0 ay1 o0 ay1 i1 ry1,rx o1 ry1,rx";
+    let analysis = analyze_list_append(&super::tests::history(list_history));
+    let register_verdicts =
         register_levels(&super::tests::history("i0 wx=1 o0 wx=1 i0 wy=1 o0 wy=1 i1 ry=1,rx= o1 ry=1,rx="), true);
     for (level, is_violated) in [
         (Model::Causal, true),
@@ -153,7 +155,7 @@ fn process_order_matters_only_for_causal_and_session_levels() {
         (Model::Serializable, false),
         (Model::ParallelSnapshotIsolation, false),
     ] {
-        assert_eq!(analysis.proven(level).is_invalid(), is_violated, "{level}");
-        assert_eq!(registers[&level].is_invalid(), is_violated, "{level}");
+        assert_eq!(analysis.strict_verdict(level).is_invalid(), is_violated, "{level}");
+        assert_eq!(register_verdicts[&level].is_invalid(), is_violated, "{level}");
     }
 }

@@ -7,9 +7,9 @@ use super::analysis::{Analysis, add_order_edges};
 use super::append_cases as cases;
 use super::cycles::Dependency;
 use super::decode::{Mop, TxnOutcome, Txns};
-use super::graph::{Builder, PROCESS, REALTIME, RW, Traversal, WR, WW};
+use super::graph::{GraphBuilder, PROCESS, REALTIME, RW, Traversal, WR, WW};
 use super::model::{Model, Scope};
-use super::observed::Observations;
+use super::observations::Observations;
 use crate::finding::Finding;
 use crate::finding::transactions::TransactionAnomaly;
 use crate::{Checker, Evidence, History, Value, Verdict};
@@ -37,12 +37,12 @@ impl Checker for ListAppend {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let mut all = Vec::new();
-        let verdict = analyze_with_findings(history, &mut all).verdict(self.expected);
-        if let Verdict::Invalid(forbidden) = &verdict {
-            for evidence in forbidden {
-                let position = all.iter().position(|finding| finding.evidence() == evidence);
-                findings.extend(position.map(|position| all.swap_remove(position)));
+        let mut all_findings = Vec::new();
+        let verdict = analyze_with_findings(history, &mut all_findings).verdict(self.expected);
+        if let Verdict::Invalid(violations) = &verdict {
+            for evidence in violations {
+                let position = all_findings.iter().position(|finding| finding.evidence() == evidence);
+                findings.extend(position.map(|position| all_findings.swap_remove(position)));
             }
         }
         verdict
@@ -66,8 +66,8 @@ fn analyze_with_findings(history: &History, findings: &mut Vec<Finding>) -> Anal
     };
     analysis.vacuous = !txns.has_reads();
     let lists = Lists::new(&txns);
-    cases::internal(&txns, &mut analysis, findings);
-    for key in 0..lists.keys.len() {
+    cases::check_internal_consistency(&txns, &mut analysis, findings);
+    for key in 0..lists.by_key.len() {
         cases::check_reads(&lists, key, &mut analysis, findings);
         cases::check_dirty_updates(&lists, key, &mut analysis, findings);
     }
@@ -90,20 +90,21 @@ fn analyze_with_findings(history: &History, findings: &mut Vec<Finding>) -> Anal
 fn analyze_dependencies(lists: &Lists<'_, '_>, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
     lists.find_fractured_reads(analysis, findings);
     analysis.fractures_sought = true;
-    let mut graph = Builder::new(lists.txns.all.len());
+    let mut graph = GraphBuilder::new(lists.txns.by_id.len());
     lists.add_edges(&mut graph);
     add_order_edges(lists.txns, &mut graph);
     let graph = graph.build();
-    analysis.add_cycles(&graph, lists.txns, |step| lists.explain(step), findings);
+    analysis.add_cycles(&graph, lists.txns, |step| lists.explain_dependency(step), findings);
     if analysis.anomalies.is_empty() {
         return;
     }
     if analysis.reads_only_committed_versions() {
-        analysis.decided = Observations::from_lists(lists).decide(lists.txns, &graph);
+        analysis.decided = Observations::from_lists(lists).decide_levels(lists.txns, &graph);
     }
-    for (scope, order) in [(Scope::Data, 0), (Scope::Process, PROCESS), (Scope::Realtime, REALTIME)] {
-        let (component, _) = graph.components(Traversal { mask: WW | WR | RW | order, no_adjacent_rw: false });
-        analysis.unordered.extend(lists.describe_unordered_appends(&component).map(|why| (scope, why)));
+    for (scope, order_edge_kind) in [(Scope::Data, 0), (Scope::Process, PROCESS), (Scope::Realtime, REALTIME)] {
+        let (component_ids, _) =
+            graph.components(Traversal { edge_mask: WW | WR | RW | order_edge_kind, no_adjacent_rw: false });
+        analysis.unordered.extend(lists.describe_unordered_appends(&component_ids).map(|reason| (scope, reason)));
     }
 }
 
@@ -112,7 +113,7 @@ pub(crate) struct Append<'h> {
     pub(crate) element: &'h Value,
     pub(crate) txn: u32,
     /// Whether the same transaction later appended another element to this list.
-    pub(crate) intermediate: bool,
+    pub(crate) is_intermediate: bool,
     /// The element's position in the list, or `None` if it is not part of the known order.
     pub(crate) position: Option<u32>,
 }
@@ -126,15 +127,16 @@ pub(crate) struct List<'h> {
     pub(crate) reads: Vec<(u32, &'h [Value])>,
     /// The longest read. If no element was read and only one append can have happened, this holds that append's
     /// element.
-    pub(crate) longest: &'h [Value],
+    pub(crate) longest_read: &'h [Value],
     /// The distinct elements in list order, each with the transaction that appended it, if any.
-    pub(crate) order: Vec<(&'h Value, Option<u32>)>,
+    pub(crate) element_order: Vec<(&'h Value, Option<u32>)>,
 }
 
 /// The lists of a history, indexed by key number.
 pub(crate) struct Lists<'t, 'h> {
     pub(crate) txns: &'t Txns<'h>,
-    pub(crate) keys: Vec<List<'h>>,
+    /// The list of each key.
+    pub(crate) by_key: Vec<List<'h>>,
 }
 
 impl<'h> List<'h> {
@@ -147,30 +149,31 @@ impl<'h> List<'h> {
     fn infer_order(&mut self, txns: &Txns) {
         // If an element was appended twice, sort the aborted append last so that lookups find the other one.
         self.appends.sort_by(|a, b| {
-            let aborted = |append: &Append| txns.outcome(append.txn) == TxnOutcome::Aborted;
-            a.element.cmp(b.element).then(aborted(a).cmp(&aborted(b)))
+            let is_aborted = |append: &Append| txns.outcome(append.txn) == TxnOutcome::Aborted;
+            a.element.cmp(b.element).then(is_aborted(a).cmp(&is_aborted(b)))
         });
         for (_, read) in &self.reads {
-            if read.len() > self.longest.len() {
-                self.longest = read;
+            if read.len() > self.longest_read.len() {
+                self.longest_read = read;
             }
         }
-        if self.longest.is_empty() {
-            let mut unaborted = self.appends.iter().filter(|append| txns.outcome(append.txn) != TxnOutcome::Aborted);
-            if let (Some(only_append), None) = (unaborted.next(), unaborted.next()) {
-                self.longest = std::slice::from_ref(only_append.element);
+        if self.longest_read.is_empty() {
+            let mut non_aborted_appends =
+                self.appends.iter().filter(|append| txns.outcome(append.txn) != TxnOutcome::Aborted);
+            if let (Some(only_append), None) = (non_aborted_appends.next(), non_aborted_appends.next()) {
+                self.longest_read = std::slice::from_ref(only_append.element);
             }
         }
-        let mut garbage = std::collections::BTreeSet::new();
-        for element in self.longest {
+        let mut garbage_elements = std::collections::BTreeSet::new();
+        for element in self.longest_read {
             let index = self.appends.partition_point(|append| append.element < element);
-            let position = u32::try_from(self.order.len()).ok();
+            let position = u32::try_from(self.element_order.len()).ok();
             match self.appends.get_mut(index).filter(|append| append.element == element) {
                 Some(append) if append.position.is_none() => {
                     append.position = position;
-                    self.order.push((element, Some(append.txn)));
+                    self.element_order.push((element, Some(append.txn)));
                 }
-                None if garbage.insert(element) => self.order.push((element, None)),
+                None if garbage_elements.insert(element) => self.element_order.push((element, None)),
                 _ => {}
             }
         }
@@ -179,33 +182,34 @@ impl<'h> List<'h> {
 
 impl<'t, 'h> Lists<'t, 'h> {
     fn new(txns: &'t Txns<'h>) -> Lists<'t, 'h> {
-        let mut keys: Vec<List<'h>> = Vec::new();
-        keys.resize_with(txns.keys.len(), List::default);
+        let mut by_key: Vec<List<'h>> = Vec::new();
+        by_key.resize_with(txns.keys.len(), List::default);
         for (txn, _) in txns.outcomes() {
             for mop in txns.mops(txn) {
-                let list = &mut keys[mop.key as usize];
+                let list = &mut by_key[mop.key as usize];
                 if mop.is_write {
                     if let Some(previous) = list.appends.last_mut().filter(|append| append.txn == txn) {
-                        previous.intermediate = true;
+                        previous.is_intermediate = true;
                     }
-                    list.appends.push(Append { element: mop.value, txn, intermediate: false, position: None });
+                    list.appends.push(Append { element: mop.value, txn, is_intermediate: false, position: None });
                 } else {
-                    list.reads.push((txn, elements(mop)));
+                    list.reads.push((txn, read_elements(mop)));
                 }
             }
         }
-        for list in &mut keys {
+        for list in &mut by_key {
             list.infer_order(txns);
         }
-        Lists { txns, keys }
+        Lists { txns, by_key }
     }
 
+    /// Returns `txn`, or `None` if that transaction aborted.
     fn unless_aborted(&self, txn: Option<u32>) -> Option<u32> {
         txn.filter(|txn| self.txns.outcome(*txn) != TxnOutcome::Aborted)
     }
 
     /// Returns the original key for a key number.
-    pub(crate) fn key(&self, key: usize) -> &Value {
+    pub(crate) fn original_key(&self, key: usize) -> &Value {
         self.txns.keys[key]
     }
 
@@ -214,72 +218,83 @@ impl<'t, 'h> Lists<'t, 'h> {
     fn duplicate_appends(&self) -> BTreeMap<u32, String> {
         let find_duplicate = |(key_id, (key, list)): (u32, (usize, &List<'_>))| {
             let pair = list.appends.windows(2).find(|pair| {
-                pair[0].element == pair[1].element && pair.iter().all(|a| self.unless_aborted(Some(a.txn)).is_some())
+                pair[0].element == pair[1].element
+                    && pair.iter().all(|first_index| self.unless_aborted(Some(first_index.txn)).is_some())
             })?;
-            let (a, b) = (self.txns.index(pair[0].txn), self.txns.index(pair[1].txn));
-            let (element, key) = (pair[0].element, self.key(key));
-            Some((key_id, format!("#{a} and #{b} both appended {element} to {key}; appended values must be unique")))
+            let (first_index, second_index) =
+                (self.txns.history_index(pair[0].txn), self.txns.history_index(pair[1].txn));
+            let (element, key) = (pair[0].element, self.original_key(key));
+            Some((
+                key_id,
+                format!(
+                    "#{first_index} and #{second_index} both appended {element} to {key}; appended values must be unique"
+                ),
+            ))
         };
-        (0..).zip(self.keys.iter().enumerate()).filter_map(find_duplicate).collect()
+        (0..).zip(self.by_key.iter().enumerate()).filter_map(find_duplicate).collect()
     }
 
     /// Describes two transactions in the same strongly connected component that both made unread appends to one list,
     /// if there is such a pair.
-    fn describe_unordered_appends(&self, component: &[u32]) -> Option<String> {
-        self.keys.iter().enumerate().find_map(|(key, list)| {
-            let unread = list.appends.iter().filter(|append| append.position.is_none());
-            let mut unread: Vec<(u32, u32)> = unread
+    fn describe_unordered_appends(&self, component_ids: &[u32]) -> Option<String> {
+        self.by_key.iter().enumerate().find_map(|(key, list)| {
+            let unread_appends = list.appends.iter().filter(|append| append.position.is_none());
+            let mut unread_appends: Vec<(u32, u32)> = unread_appends
                 .filter_map(|append| self.unless_aborted(Some(append.txn)))
-                .map(|txn| (component[txn as usize], txn))
+                .map(|txn| (component_ids[txn as usize], txn))
                 .collect();
-            unread.sort_unstable();
-            unread.dedup();
-            let pair = unread.windows(2).find(|pair| pair[0].0 == pair[1].0)?;
-            let (a, b) = (self.txns.index(pair[0].1), self.txns.index(pair[1].1));
-            Some(format!("no read shows whether #{a} or #{b} appended to {} first", self.key(key)))
+            unread_appends.sort_unstable();
+            unread_appends.dedup();
+            let pair = unread_appends.windows(2).find(|pair| pair[0].0 == pair[1].0)?;
+            let (first_index, second_index) = (self.txns.history_index(pair[0].1), self.txns.history_index(pair[1].1));
+            Some(format!(
+                "no read shows whether #{first_index} or #{second_index} appended to {} first",
+                self.original_key(key)
+            ))
         })
     }
 
-    fn add_edges(&self, graph: &mut Builder) {
-        for list in &self.keys {
-            let mut readers: Vec<Vec<u32>> = vec![Vec::new(); list.order.len() + 1];
+    fn add_edges(&self, graph: &mut GraphBuilder) {
+        for list in &self.by_key {
+            let mut readers_by_length: Vec<Vec<u32>> = vec![Vec::new(); list.element_order.len() + 1];
             for (reader, read) in &list.reads {
-                let Some(last) = read.last() else {
-                    readers[0].push(*reader);
+                let Some(last_element) = read.last() else {
+                    readers_by_length[0].push(*reader);
                     continue;
                 };
-                let Some(append) = list.find_append(last) else { continue };
+                let Some(append) = list.find_append(last_element) else { continue };
                 if let Some(writer) = self.unless_aborted(Some(append.txn)) {
                     graph.add_edge(writer, *reader, WR);
                 }
                 // The next element in the order is an anti-dependency only if this read is a prefix of that order. That
                 // excludes reads with a different order or a repeated element.
                 let is_prefix_ending_at =
-                    |position: &u32| *position as usize + 1 == read.len() && list.longest.starts_with(read);
+                    |position: &u32| *position as usize + 1 == read.len() && list.longest_read.starts_with(read);
                 if let Some(position) = append.position.filter(is_prefix_ending_at) {
-                    readers[position as usize + 1].push(*reader);
+                    readers_by_length[position as usize + 1].push(*reader);
                 }
             }
-            let mut previous = None;
-            for (position, (_, writer)) in list.order.iter().enumerate() {
+            let mut previous_writer = None;
+            for (position, (_, writer)) in list.element_order.iter().enumerate() {
                 let writer = self.unless_aborted(*writer);
-                if let (Some(previous), Some(writer)) = (previous, writer) {
-                    graph.add_edge(previous, writer, WW);
+                if let (Some(previous_writer), Some(writer)) = (previous_writer, writer) {
+                    graph.add_edge(previous_writer, writer, WW);
                 }
                 if let Some(writer) = writer {
-                    readers[position].iter().for_each(|reader| graph.add_edge(*reader, writer, RW));
+                    readers_by_length[position].iter().for_each(|reader| graph.add_edge(*reader, writer, RW));
                 }
-                previous = writer;
+                previous_writer = writer;
             }
             // Unread appends come after every element that was read.
-            let unread = list.appends.iter().filter(|append| append.position.is_none());
-            let unread: Vec<u32> = unread.filter_map(|append| self.unless_aborted(Some(append.txn))).collect();
-            if let Some(previous) = previous {
-                for writer in &unread {
-                    graph.add_edge(previous, *writer, WW);
+            let unread_writers = list.appends.iter().filter(|append| append.position.is_none());
+            let unread_writers: Vec<u32> =
+                unread_writers.filter_map(|append| self.unless_aborted(Some(append.txn))).collect();
+            if let Some(previous_writer) = previous_writer {
+                for writer in &unread_writers {
+                    graph.add_edge(previous_writer, *writer, WW);
                 }
             }
-            graph.connect_all(&readers[list.order.len()], &unread, RW);
+            graph.connect_all(&readers_by_length[list.element_order.len()], &unread_writers, RW);
         }
     }
 
@@ -289,25 +304,28 @@ impl<'t, 'h> Lists<'t, 'h> {
         for (reader, _) in self.txns.outcomes().filter(|(_, outcome)| *outcome == TxnOutcome::Committed) {
             let external_reads = self.external_reads(reader);
             for (key, read) in &external_reads {
-                let Some(last_append) = read.last().and_then(|last| self.keys[*key as usize].find_append(last)) else {
+                let Some(last_append) = read.last().and_then(|last| self.by_key[*key as usize].find_append(last))
+                else {
                     continue;
                 };
                 let Some(writer) = self.unless_aborted(Some(last_append.txn)).filter(|writer| *writer != reader) else {
                     continue;
                 };
-                let missed = |mop: &&Mop<'h>| {
-                    let longest = self.keys[mop.key as usize].longest;
-                    let other = external_reads.get(&mop.key).filter(|other| mop.is_write && longest.starts_with(other));
-                    other.is_some_and(|other| !other.contains(mop.value))
+                let is_missed_append = |mop: &&Mop<'h>| {
+                    let longest = self.by_key[mop.key as usize].longest_read;
+                    let other_read = external_reads
+                        .get(&mop.key)
+                        .filter(|other_read| mop.is_write && longest.starts_with(other_read));
+                    other_read.is_some_and(|other_read| !other_read.contains(mop.value))
                 };
-                if let Some(missed) = self.txns.mops(writer).iter().find(missed) {
+                if let Some(missed_append) = self.txns.mops(writer).iter().find(is_missed_append) {
                     let anomaly = TransactionAnomaly::FracturedRead {
-                        reader: self.txns.index(reader),
-                        writer: self.txns.index(writer),
-                        other_key: self.key(missed.key as usize).clone(),
-                        element: missed.value.clone(),
+                        reader: self.txns.history_index(reader),
+                        writer: self.txns.history_index(writer),
+                        other_key: self.original_key(missed_append.key as usize).clone(),
+                        element: missed_append.value.clone(),
                     };
-                    analysis.add_finding(self.key(*key as usize), anomaly, findings);
+                    analysis.add_finding(self.original_key(*key as usize), anomaly, findings);
                 }
             }
         }
@@ -320,54 +338,71 @@ impl<'t, 'h> Lists<'t, 'h> {
             if mop.is_write {
                 written_keys.insert(mop.key);
             } else if !written_keys.contains(&mop.key) {
-                reads.entry(mop.key).or_insert_with(|| elements(mop));
+                reads.entry(mop.key).or_insert_with(|| read_elements(mop));
             }
         }
         reads
     }
 
     /// Describes in words why one transaction must precede another.
-    fn explain(&self, step: Dependency) -> String {
-        let (a, b) = (self.txns.index(step.from), self.txns.index(step.to));
-        for mop in self.txns.mops(step.to) {
-            let (list, key) = (&self.keys[mop.key as usize], self.key(mop.key as usize));
-            let last_element = mop.list().last().filter(|_| step.kind == WR && !mop.is_write);
-            if let Some(last) = last_element.filter(|last| list.find_append(last).is_some_and(|w| w.txn == step.from)) {
-                return format!("#{b} read {} from {key}, and #{a} appended the last element, {last}", mop.value);
+    fn explain_dependency(&self, dependency: Dependency) -> String {
+        let (from_index, to_index) = (self.txns.history_index(dependency.from), self.txns.history_index(dependency.to));
+        for mop in self.txns.mops(dependency.to) {
+            let (list, key) = (&self.by_key[mop.key as usize], self.original_key(mop.key as usize));
+            let last_element = mop.list().last().filter(|_| dependency.kind == WR && !mop.is_write);
+            if let Some(last) =
+                last_element.filter(|last| list.find_append(last).is_some_and(|w| w.txn == dependency.from))
+            {
+                return format!(
+                    "#{to_index} read {} from {key}, and #{from_index} appended the last element, {last}",
+                    mop.value
+                );
             }
-            if step.kind == WR || !mop.is_write {
+            if dependency.kind == WR || !mop.is_write {
                 continue;
             }
             let known_position = list.find_append(mop.value).and_then(|append| append.position);
-            let position = known_position.map_or(list.order.len(), |position| position as usize);
-            let predecessor = position.checked_sub(1).map(|position| list.order[position]);
-            if let (WW, Some((element, _))) = (step.kind, predecessor.filter(|b| b.1 == Some(step.from))) {
+            let position = known_position.map_or(list.element_order.len(), |position| position as usize);
+            let predecessor = position.checked_sub(1).map(|position| list.element_order[position]);
+            if let (WW, Some((element, _))) =
+                (dependency.kind, predecessor.filter(|entry| entry.1 == Some(dependency.from)))
+            {
                 let value = mop.value;
                 return match known_position {
-                    Some(_) => format!("reads show that #{b} appended {value} to {key} after #{a} appended {element}"),
+                    Some(_) => format!(
+                        "reads show that #{to_index} appended {value} to {key} after #{from_index} appended {element}"
+                    ),
                     None => format!(
-                        "no read of {key} includes #{b}'s {value}, which therefore comes after #{a}'s {element}"
+                        "no read of {key} includes #{to_index}'s {value}, which therefore comes after #{from_index}'s {element}"
                     ),
                 };
             }
-            let read =
-                |read: &&Mop| !read.is_write && read.key == mop.key && read.list().last() == predecessor.map(|b| b.0);
-            if let (RW, Some(read)) = (step.kind, self.txns.mops(step.from).iter().find(read)) {
-                let observed_text =
-                    if read.list().is_empty() { "as empty".to_owned() } else { format!("as {}", read.value) };
+            let is_preceding_read = |candidate: &&Mop| {
+                !candidate.is_write
+                    && candidate.key == mop.key
+                    && candidate.list().last() == predecessor.map(|entry| entry.0)
+            };
+            if let (RW, Some(preceding_read)) =
+                (dependency.kind, self.txns.mops(dependency.from).iter().find(is_preceding_read))
+            {
+                let observed_text = if preceding_read.list().is_empty() {
+                    "as empty".to_owned()
+                } else {
+                    format!("as {}", preceding_read.value)
+                };
                 // If several appends were never read, it is unknown which of them came next.
                 let next_suffix = if known_position.is_some() { " next" } else { "" };
                 return format!(
-                    "#{a} read {key} {observed_text}, without {}, which #{b} appended{next_suffix}",
+                    "#{from_index} read {key} {observed_text}, without {}, which #{to_index} appended{next_suffix}",
                     mop.value
                 );
             }
         }
-        format!("#{b} depends on #{a}")
+        format!("#{to_index} depends on #{from_index}")
     }
 }
 
-fn elements<'h>(mop: &Mop<'h>) -> &'h [Value] {
+fn read_elements<'h>(mop: &Mop<'h>) -> &'h [Value] {
     mop.value.as_list().unwrap_or(&[])
 }
 

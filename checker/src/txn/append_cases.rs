@@ -17,56 +17,56 @@ struct ExpectedList<'h> {
     /// The result of the most recent read.
     last_read: Option<&'h [Value]>,
     /// The elements appended since the most recent read.
-    appended: Vec<&'h Value>,
+    appended_elements: Vec<&'h Value>,
     /// The elements that the transaction has read so far. Appending one of them later is a future read.
     read_elements: BTreeSet<&'h Value>,
 }
 
 impl ExpectedList<'_> {
-    fn allows(&self, list: &[Value]) -> bool {
-        let rest = match self.last_read {
-            Some(read) if list.len() == read.len() + self.appended.len() => {
+    fn allows_read(&self, list: &[Value]) -> bool {
+        let own_suffix = match self.last_read {
+            Some(read) if list.len() == read.len() + self.appended_elements.len() => {
                 list.starts_with(read).then(|| &list[read.len()..])
             }
             Some(_) => None,
-            None => list.len().checked_sub(self.appended.len()).map(|start| &list[start..]),
+            None => list.len().checked_sub(self.appended_elements.len()).map(|start| &list[start..]),
         };
-        rest.is_some_and(|rest| rest.iter().eq(self.appended.iter().copied()))
+        own_suffix.is_some_and(|own_suffix| own_suffix.iter().eq(self.appended_elements.iter().copied()))
     }
 }
 
 /// Finds transactions that contradict themselves. A read must be consistent with the transaction's own earlier reads
 /// and appends, and must not return an element that the transaction appends later.
-pub(crate) fn internal(txns: &Txns, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
+pub(crate) fn check_internal_consistency(txns: &Txns, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
     for (txn, outcome) in txns.outcomes() {
         if outcome != TxnOutcome::Committed || txns.mops(txn).len() < 2 {
             continue;
         }
-        let index = txns.index(txn);
+        let index = txns.history_index(txn);
         let mops = txns.mops(txn);
         let written_keys: BTreeSet<u32> = mops.iter().filter(|mop| mop.is_write).map(|mop| mop.key).collect();
-        let mut expected: BTreeMap<u32, ExpectedList> = BTreeMap::new();
+        let mut expected_lists: BTreeMap<u32, ExpectedList> = BTreeMap::new();
         for mop in mops {
             let key = txns.keys[mop.key as usize];
-            let expected = expected.entry(mop.key).or_default();
+            let expected_list = expected_lists.entry(mop.key).or_default();
             if mop.is_write {
-                if expected.read_elements.contains(mop.value) {
+                if expected_list.read_elements.contains(mop.value) {
                     let anomaly = TransactionAnomaly::FutureRead { reader: index, element: mop.value.clone() };
                     analysis.add_finding(key, anomaly, findings);
                 }
-                expected.appended.push(mop.value);
+                expected_list.appended_elements.push(mop.value);
                 continue;
             }
             let list = mop.value.as_list().unwrap_or(&[]);
-            if !expected.allows(list) {
+            if !expected_list.allows_read(list) {
                 let anomaly = TransactionAnomaly::Internal { reader: index, list: mop.value.clone() };
                 analysis.add_finding(key, anomaly, findings);
             }
             if written_keys.contains(&mop.key) {
-                expected.read_elements.extend(list);
+                expected_list.read_elements.extend(list);
             }
-            expected.last_read = Some(list);
-            expected.appended.clear();
+            expected_list.last_read = Some(list);
+            expected_list.appended_elements.clear();
         }
     }
 }
@@ -74,17 +74,17 @@ pub(crate) fn internal(txns: &Txns, analysis: &mut Analysis, findings: &mut Vec<
 /// Checks each read of one list for duplicate elements, elements that were never appended, aborted appends and
 /// intermediate states. Also finds pairs of reads that disagree on the order.
 pub(crate) fn check_reads(lists: &Lists, key: usize, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
-    let list = &lists.keys[key];
-    let longest_defects = ReadDefects::find(list.longest, list, lists.txns);
-    let longest_read = list.reads.iter().find(|(_, read)| read.len() == list.longest.len());
+    let list = &lists.by_key[key];
+    let longest_defects = ReadDefects::find(list.longest_read, list, lists.txns);
+    let longest_read = list.reads.iter().find(|(_, read)| read.len() == list.longest_read.len());
     for (reader, read) in &list.reads {
-        let is_prefix = list.longest.starts_with(read);
-        if let Some((other, _)) = longest_read.filter(|_| !is_prefix) {
-            let seen = |txn: u32, read: &[Value]| (lists.txns.index(txn), Value::list(read.to_vec()));
-            let reads = || [seen(*reader, read), seen(*other, list.longest)];
+        let is_prefix = list.longest_read.starts_with(read);
+        if let Some((longest_reader, _)) = longest_read.filter(|_| !is_prefix) {
+            let index_and_list = |txn: u32, read: &[Value]| (lists.txns.history_index(txn), Value::list(read.to_vec()));
+            let reads = || [index_and_list(*reader, read), index_and_list(*longest_reader, list.longest_read)];
             // Copying long lists is expensive, and only the first few cases are kept.
             if analysis.has_room_for(Anomaly::IncompatibleOrder) {
-                analysis.add_finding(lists.key(key), TransactionAnomaly::IncompatibleOrder(reads()), findings);
+                analysis.add_finding(lists.original_key(key), TransactionAnomaly::IncompatibleOrder(reads()), findings);
             }
         }
         let read_defects;
@@ -107,36 +107,40 @@ fn check_intermediate_read(
     analysis: &mut Analysis,
     findings: &mut Vec<Finding>,
 ) {
-    let Some(append) = read.last().and_then(|last| lists.keys[key].find_append(last)) else { return };
-    if append.intermediate && append.txn != reader {
+    let Some(append) = read.last().and_then(|last| lists.by_key[key].find_append(last)) else { return };
+    if append.is_intermediate && append.txn != reader {
         let anomaly = TransactionAnomaly::IntermediateRead {
-            reader: lists.txns.index(reader),
-            writer: lists.txns.index(append.txn),
+            reader: lists.txns.history_index(reader),
+            writer: lists.txns.history_index(append.txn),
             element: append.element.clone(),
         };
-        analysis.add_finding(lists.key(key), anomaly, findings);
+        analysis.add_finding(lists.original_key(key), anomaly, findings);
     }
 }
 
 /// The position of the first invalid element of each kind in a read. Reads that are prefixes of the longest read reuse
 /// its result.
 struct ReadDefects {
-    repeated: Option<usize>,
-    garbage: Option<usize>,
-    aborted: Option<usize>,
+    first_duplicate: Option<usize>,
+    first_garbage: Option<usize>,
+    first_aborted: Option<usize>,
 }
 
 impl ReadDefects {
     fn find(read: &[Value], list: &List, txns: &Txns) -> ReadDefects {
         let mut positions: Vec<(&Value, usize)> = read.iter().zip(0..).collect();
         positions.sort_unstable();
-        let repeated = positions.windows(2).filter(|pair| pair[0].0 == pair[1].0).map(|pair| pair[1].1).min();
+        let first_duplicate = positions.windows(2).filter(|pair| pair[0].0 == pair[1].0).map(|pair| pair[1].1).min();
         let first_position = |predicate: &dyn Fn(&Value) -> bool| read.iter().position(predicate);
-        let garbage = first_position(&|element| list.find_append(element).is_none());
+        let first_garbage = first_position(&|element| list.find_append(element).is_none());
         let has_aborted_append = list.appends.iter().any(|append| txns.outcome(append.txn) == TxnOutcome::Aborted);
-        let aborted =
+        let is_aborted =
             |element: &Value| list.find_append(element).is_some_and(|a| txns.outcome(a.txn) == TxnOutcome::Aborted);
-        ReadDefects { repeated, garbage, aborted: if has_aborted_append { first_position(&aborted) } else { None } }
+        ReadDefects {
+            first_duplicate,
+            first_garbage,
+            first_aborted: if has_aborted_append { first_position(&is_aborted) } else { None },
+        }
     }
 
     fn report(
@@ -148,20 +152,24 @@ impl ReadDefects {
         analysis: &mut Analysis,
         findings: &mut Vec<Finding>,
     ) {
-        let (b, key_name) = (lists.txns.index(reader), lists.key(key));
+        let (reader_index, key_name) = (lists.txns.history_index(reader), lists.original_key(key));
         let element_at = |position: Option<usize>| position.and_then(|position| read.get(position));
-        if let Some(element) = element_at(self.repeated) {
-            let anomaly = TransactionAnomaly::Duplicate { reader: b, element: element.clone() };
+        if let Some(element) = element_at(self.first_duplicate) {
+            let anomaly = TransactionAnomaly::Duplicate { reader: reader_index, element: element.clone() };
             analysis.add_finding(key_name, anomaly, findings);
         }
-        if let Some(element) = element_at(self.garbage) {
-            let anomaly = TransactionAnomaly::NeverAppended { reader: b, element: element.clone() };
+        if let Some(element) = element_at(self.first_garbage) {
+            let anomaly = TransactionAnomaly::NeverAppended { reader: reader_index, element: element.clone() };
             analysis.add_finding(key_name, anomaly, findings);
         }
-        if let Some(element) = element_at(self.aborted) {
-            let Some(append) = lists.keys[key].find_append(element) else { return };
-            let a = lists.txns.index(append.txn);
-            let anomaly = TransactionAnomaly::AbortedRead { reader: b, writer: a, element: element.clone() };
+        if let Some(element) = element_at(self.first_aborted) {
+            let Some(append) = lists.by_key[key].find_append(element) else { return };
+            let writer_index = lists.txns.history_index(append.txn);
+            let anomaly = TransactionAnomaly::AbortedRead {
+                reader: reader_index,
+                writer: writer_index,
+                element: element.clone(),
+            };
             analysis.add_finding(key_name, anomaly, findings);
         }
     }
@@ -170,18 +178,19 @@ impl ReadDefects {
 /// Finds committed appends that follow aborted appends. Indeterminate appends in between are skipped, because they may
 /// have either committed or aborted.
 pub(crate) fn check_dirty_updates(lists: &Lists, key: usize, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
-    let mut aborted: Option<(u32, &Value)> = None;
-    for (element, writer) in &lists.keys[key].order {
+    let mut last_aborted_append: Option<(u32, &Value)> = None;
+    for (element, writer) in &lists.by_key[key].element_order {
         let Some(writer) = writer else { continue };
         match lists.txns.outcome(*writer) {
-            TxnOutcome::Aborted => aborted = Some((*writer, element)),
+            TxnOutcome::Aborted => last_aborted_append = Some((*writer, element)),
             TxnOutcome::Indeterminate => {}
             TxnOutcome::Committed => {
-                let Some((aborted_txn, aborted_element)) = aborted.take() else { continue };
-                let (a, b, key_name) = (lists.txns.index(aborted_txn), lists.txns.index(*writer), lists.key(key));
+                let Some((aborted_txn, aborted_element)) = last_aborted_append.take() else { continue };
+                let (aborted_index, committed_index, key_name) =
+                    (lists.txns.history_index(aborted_txn), lists.txns.history_index(*writer), lists.original_key(key));
                 let anomaly = TransactionAnomaly::DirtyUpdate {
-                    committed: (b, (*element).clone()),
-                    failed: (a, aborted_element.clone()),
+                    committed_append: (committed_index, (*element).clone()),
+                    failed_append: (aborted_index, aborted_element.clone()),
                 };
                 analysis.add_finding(key_name, anomaly, findings);
             }

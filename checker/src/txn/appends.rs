@@ -5,14 +5,16 @@ use std::collections::BTreeSet;
 
 use hashbrown::HashMap;
 
-use super::graph::{Builder, PROCESS, RW, Traversal, WR, WW};
+use super::graph::{GraphBuilder, PROCESS, RW, Traversal, WR, WW};
 use crate::compact::HistorySize;
+#[doc(hidden)]
+pub use crate::compat::in_txn_appends::*;
 use crate::hash::BuildWordHasher;
 
 /// A compact history of committed list-append transactions, in which all reads of a list agree on the order of its
 /// elements.
 #[derive(Clone, Debug, Default)]
-pub struct Appends {
+pub struct CompactAppendHistory {
     txns: Vec<Txn>,
     steps: Vec<Step>,
     /// Maps each key to its index in `lists`, which holds the longest read of each list.
@@ -32,7 +34,8 @@ struct Txn {
 
 #[derive(Clone, Copy, Debug)]
 struct Step {
-    list: u32,
+    /// The index of the list in `lists`.
+    list_id: u32,
     kind: StepKind,
 }
 
@@ -49,18 +52,18 @@ fn to_u32(n: usize) -> u32 {
 
 /// The transactions that appended to and read one list.
 #[derive(Default)]
-struct List {
+struct ListAccesses {
     /// The elements that were read, as `(element, position)`, sorted by element.
     positions: Vec<(i64, u32)>,
     /// The transaction that appended the element at each position.
     writers: Vec<Option<u32>>,
     /// The appends that were never read, as `(element, transaction)`.
-    unread: Vec<(i64, u32)>,
+    unread_appends: Vec<(i64, u32)>,
     /// The reads, as `(number of elements read, transaction)`.
     readers: Vec<(u32, u32)>,
 }
 
-impl Appends {
+impl CompactAppendHistory {
     pub(crate) fn size_bytes(&self) -> usize {
         let txn_bytes = self.txns.len() * size_of::<Txn>() + self.steps.len() * size_of::<Step>();
         txn_bytes + self.element_count * size_of::<i64>() + self.lists.len() * 64
@@ -68,7 +71,7 @@ impl Appends {
 
     /// Starts a transaction. The steps added next belong to it. `invoked_at` and `completed_at` are event positions in
     /// the history.
-    pub(crate) fn begin(&mut self, process: u32, invoked_at: u32, completed_at: u32) {
+    pub(crate) fn begin_txn(&mut self, process: u32, invoked_at: u32, completed_at: u32) {
         self.txns.push(Txn { process, invoked_at, completed_at, first_step: to_u32(self.steps.len()) });
     }
 
@@ -81,23 +84,23 @@ impl Appends {
         list_id
     }
 
-    pub(crate) fn append(&mut self, key: i64, element: i64) {
+    pub(crate) fn record_append(&mut self, key: i64, element: i64) {
         let list = self.intern_list(key);
-        self.steps.push(Step { list, kind: StepKind::Append(element) });
+        self.steps.push(Step { list_id: list, kind: StepKind::Append(element) });
     }
 
     /// Records a read. Returns `None` if its element order conflicts with an earlier read.
-    pub(crate) fn read(&mut self, key: i64, elements: &[i64]) -> Option<()> {
+    pub(crate) fn record_read(&mut self, key: i64, elements: &[i64]) -> Option<()> {
         let list = self.intern_list(key);
-        let longest = &mut self.lists[list as usize];
-        if elements.len() > longest.len() {
-            elements.starts_with(longest).then_some(())?;
-            self.element_count += elements.len() - longest.len();
-            longest.extend_from_slice(&elements[longest.len()..]);
-        } else if !longest.starts_with(elements) {
+        let longest_read = &mut self.lists[list as usize];
+        if elements.len() > longest_read.len() {
+            elements.starts_with(longest_read).then_some(())?;
+            self.element_count += elements.len() - longest_read.len();
+            longest_read.extend_from_slice(&elements[longest_read.len()..]);
+        } else if !longest_read.starts_with(elements) {
             return None;
         }
-        self.steps.push(Step { list, kind: StepKind::Read(to_u32(elements.len())) });
+        self.steps.push(Step { list_id: list, kind: StepKind::Read(to_u32(elements.len())) });
         Some(())
     }
 
@@ -109,7 +112,7 @@ impl Appends {
         HistorySize { operations: self.txns.len() as u64, processes: processes.len(), keys: 1 }
     }
 
-    fn steps(&self, txn: usize) -> &[Step] {
+    fn steps_of(&self, txn: usize) -> &[Step] {
         let end = self.txns.get(txn + 1).map_or(self.steps.len(), |next| next.first_step as usize);
         &self.steps[self.txns[txn].first_step as usize..end]
     }
@@ -123,75 +126,78 @@ impl Appends {
     pub fn anomalous_keys(self) -> Option<BTreeSet<i64>> {
         // Transactions may complete in a different order than they were invoked.
         let has_reads = self.steps.iter().any(|step| matches!(step.kind, StepKind::Read(_)));
-        let lists = self.index_lists().filter(|_| has_reads)?;
-        let mut suspects: Vec<usize> = (0..self.txns.len()).filter(|txn| !self.is_consistent(*txn, &lists)).collect();
-        let mut graph = Builder::new(self.txns.len());
-        for list in lists {
+        let list_accesses = self.index_lists().filter(|_| has_reads)?;
+        let mut suspect_txns: Vec<usize> =
+            (0..self.txns.len()).filter(|txn| !self.is_consistent(*txn, &list_accesses)).collect();
+        let mut graph = GraphBuilder::new(self.txns.len());
+        for list in list_accesses {
             list.add_edges(&mut graph);
         }
         let mut last_txn_by_process: HashMap<u32, u32, BuildWordHasher> = HashMap::default();
-        let mut events = Vec::with_capacity(2 * self.txns.len());
+        let mut time_points = Vec::with_capacity(2 * self.txns.len());
         for (txn_id, txn) in (0..).zip(&self.txns) {
             if let Some(previous) = last_txn_by_process.insert(txn.process, txn_id) {
                 graph.add_edge(previous, txn_id, PROCESS);
             }
-            events.extend([(txn.invoked_at as usize, txn_id, false), (txn.completed_at as usize, txn_id, true)]);
+            time_points.extend([(txn.invoked_at as usize, txn_id, false), (txn.completed_at as usize, txn_id, true)]);
         }
-        graph.add_real_time_edges(events);
-        let (component, sizes) = graph.build().components(Traversal { mask: u8::MAX, no_adjacent_rw: false });
-        suspects.extend((0..self.txns.len()).filter(|txn| sizes[component[*txn] as usize] > 1));
-        let lists: BTreeSet<u32> = suspects.into_iter().flat_map(|txn| self.steps(txn)).map(|step| step.list).collect();
-        Some(self.list_ids.iter().filter(|(_, list)| lists.contains(list)).map(|(key, _)| *key).collect())
+        graph.add_real_time_edges(time_points);
+        let (component_ids, component_sizes) =
+            graph.build().components(Traversal { edge_mask: u8::MAX, no_adjacent_rw: false });
+        suspect_txns.extend((0..self.txns.len()).filter(|txn| component_sizes[component_ids[*txn] as usize] > 1));
+        let suspect_list_ids: BTreeSet<u32> =
+            suspect_txns.into_iter().flat_map(|txn| self.steps_of(txn)).map(|step| step.list_id).collect();
+        Some(self.list_ids.iter().filter(|(_, list)| suspect_list_ids.contains(list)).map(|(key, _)| *key).collect())
     }
 
     /// Finds the writers and readers of each list. Returns `None` if an element is duplicated, or was read but never
     /// appended.
-    fn index_lists(&self) -> Option<Vec<List>> {
-        let mut lists: Vec<List> = self
+    fn index_lists(&self) -> Option<Vec<ListAccesses>> {
+        let mut lists: Vec<ListAccesses> = self
             .lists
             .iter()
             .map(|order| {
                 let mut positions: Vec<(i64, u32)> = order.iter().copied().zip(0..).collect();
                 positions.sort_unstable();
-                List { positions, writers: vec![None; order.len()], ..List::default() }
+                ListAccesses { positions, writers: vec![None; order.len()], ..ListAccesses::default() }
             })
             .collect();
         for txn in 0..self.txns.len() {
-            for step in self.steps(txn) {
-                let list = &mut lists[step.list as usize];
+            for step in self.steps_of(txn) {
+                let list = &mut lists[step.list_id as usize];
                 match step.kind {
                     StepKind::Append(element) => match list.position_of(element) {
                         Some(position) => {
                             list.writers[position].replace(to_u32(txn)).is_none().then_some(())?;
                         }
-                        None => list.unread.push((element, to_u32(txn))),
+                        None => list.unread_appends.push((element, to_u32(txn))),
                     },
                     StepKind::Read(length) => list.readers.push((length, to_u32(txn))),
                 }
             }
         }
         let all_unique = |elements: &[(i64, u32)]| elements.windows(2).all(|pair| pair[0].0 != pair[1].0);
-        let is_well_formed = |list: &List| {
-            list.writers.iter().all(Option::is_some) && all_unique(&list.positions) && all_unique(&list.unread)
+        let is_well_formed = |list: &ListAccesses| {
+            list.writers.iter().all(Option::is_some) && all_unique(&list.positions) && all_unique(&list.unread_appends)
         };
         for list in &mut lists {
-            list.unread.sort_unstable();
+            list.unread_appends.sort_unstable();
         }
         lists.iter().all(is_well_formed).then_some(lists)
     }
 
     /// Returns whether each read of `txn` is consistent with the transaction's own earlier steps, and sees no
     /// intermediate state of another transaction.
-    fn is_consistent(&self, txn: usize, lists: &[List]) -> bool {
-        let steps = self.steps(txn);
+    fn is_consistent(&self, txn: usize, lists: &[ListAccesses]) -> bool {
+        let steps = self.steps_of(txn);
         steps.iter().enumerate().all(|(index, step)| {
             let StepKind::Read(length) = step.kind else { return true };
-            let (list, length) = (&lists[step.list as usize], length as usize);
-            let earlier_steps = || steps[..index].iter().rev().filter(|other| other.list == step.list);
+            let (list, length) = (&lists[step.list_id as usize], length as usize);
+            let earlier_steps = || steps[..index].iter().rev().filter(|other| other.list_id == step.list_id);
             let own_appends = earlier_steps().take_while(|other| matches!(other.kind, StepKind::Append(_)));
             let own_appends: Vec<i64> =
                 own_appends.map(|other| if let StepKind::Append(element) = other.kind { element } else { 0 }).collect();
-            let order = &self.lists[step.list as usize];
+            let order = &self.lists[step.list_id as usize];
             let Some(prefix_len) = length.checked_sub(own_appends.len()) else { return false };
             let matches_previous_read = earlier_steps().find_map(|other| match other.kind {
                 StepKind::Read(length) => Some(length as usize == prefix_len),
@@ -212,7 +218,7 @@ impl Appends {
     }
 }
 
-impl List {
+impl ListAccesses {
     fn position_of(&self, element: i64) -> Option<usize> {
         let index = self.positions.partition_point(|(other, _)| *other < element);
         self.positions.get(index).filter(|(other, _)| *other == element).map(|(_, position)| *position as usize)
@@ -223,10 +229,10 @@ impl List {
     fn last_writer_has_unread_append(&self, length: usize) -> bool {
         length == self.writers.len()
             && length > 0
-            && self.unread.iter().any(|(_, txn)| Some(*txn) == self.writers[length - 1])
+            && self.unread_appends.iter().any(|(_, txn)| Some(*txn) == self.writers[length - 1])
     }
 
-    fn add_edges(mut self, graph: &mut Builder) {
+    fn add_edges(mut self, graph: &mut GraphBuilder) {
         self.readers.sort_unstable();
         let writers: Vec<u32> = self.writers.into_iter().flatten().collect();
         for pair in writers.windows(2) {
@@ -242,13 +248,13 @@ impl List {
             }
         }
         if let Some(last) = writers.last() {
-            for (_, txn) in &self.unread {
+            for (_, txn) in &self.unread_appends {
                 graph.add_edge(*last, *txn, WW);
             }
         }
         let full_readers = self.readers.iter().filter(|(length, _)| *length as usize == writers.len());
         let full_readers: Vec<u32> = full_readers.map(|(_, reader)| *reader).collect();
-        let unread: Vec<u32> = self.unread.iter().map(|(_, txn)| *txn).collect();
-        graph.connect_all(&full_readers, &unread, RW);
+        let unread_writers: Vec<u32> = self.unread_appends.iter().map(|(_, txn)| *txn).collect();
+        graph.connect_all(&full_readers, &unread_writers, RW);
     }
 }

@@ -42,8 +42,8 @@ impl<'h> Snapshot<'h> {
                 Value::Nil => snapshot.first_nil_account = snapshot.first_nil_account.or(Some(account)),
                 Value::Int(balance) => {
                     snapshot.total += i128::from(*balance);
-                    let negative = (*balance < 0).then_some((account, *balance));
-                    snapshot.first_negative = snapshot.first_negative.or(negative);
+                    let negative_balance = (*balance < 0).then_some((account, *balance));
+                    snapshot.first_negative = snapshot.first_negative.or(negative_balance);
                 }
                 other => return Err(format!("account {account} holds {other}, which is not an integer")),
             }
@@ -53,7 +53,7 @@ impl<'h> Snapshot<'h> {
 }
 
 /// The total and accounts that every snapshot is checked against.
-struct Expected<'h> {
+struct Baseline<'h> {
     total: i128,
     /// The index of the read that established the total, or `None` if the total was configured.
     established_by: Option<u64>,
@@ -72,9 +72,9 @@ impl Bank {
         if let Ok(total) = text.parse() {
             return Some(Bank { total: Some(total), ..bank });
         }
-        let inner = text.strip_prefix('{')?.strip_suffix('}')?;
-        let words: Vec<&str> = inner.split([' ', ',']).filter(|word| !word.is_empty()).collect();
-        let (pairs, rest) = words.as_chunks::<2>();
+        let map_body = text.strip_prefix('{')?.strip_suffix('}')?;
+        let tokens: Vec<&str> = map_body.split([' ', ',']).filter(|word| !word.is_empty()).collect();
+        let (pairs, unpaired_tokens) = tokens.as_chunks::<2>();
         for [name, value] in pairs {
             match *name {
                 ":total-amount" => bank.total = Some(value.parse().ok()?),
@@ -92,7 +92,7 @@ impl Bank {
                 _ => return None,
             }
         }
-        rest.is_empty().then_some(bank)
+        unpaired_tokens.is_empty().then_some(bank)
     }
 
     /// Returns the name and summary of the most severe anomaly in a snapshot, if any.
@@ -100,7 +100,7 @@ impl Bank {
         &self,
         read_index: u64,
         snapshot: &Snapshot<'_>,
-        expected: &Expected<'_>,
+        expected: &Baseline<'_>,
     ) -> Option<(&'static str, String)> {
         let total = snapshot.total;
         if let Some(account) = snapshot.accounts.difference(&expected.accounts).next() {
@@ -153,7 +153,7 @@ impl Checker for Bank {
                 }
             };
             snapshot_count += 1;
-            let expected = expected.get_or_insert_with(|| Expected {
+            let expected = expected.get_or_insert_with(|| Baseline {
                 total: self.total.map_or(snapshot.total, i128::from),
                 established_by: self.total.is_none().then_some(read_index),
                 accounts: configured_accounts.clone().unwrap_or_else(|| snapshot.accounts.clone()),
@@ -162,7 +162,7 @@ impl Checker for Bank {
                 let baseline_read = expected
                     .established_by
                     .filter(|baseline_read| anomaly == "wrong-total" && *baseline_read != read_index);
-                violations.push(evidence(anomaly, summary, baseline_read, read_index, response));
+                violations.push(build_evidence(anomaly, summary, baseline_read, read_index, response));
             }
         }
         Verdict::from_violations(violations, parse_error, || match snapshot_count {
@@ -180,7 +180,13 @@ fn balances_by_account(response: &Value) -> Cow<'_, Value> {
     }
 }
 
-fn evidence(anomaly: &str, summary: String, baseline_read: Option<u64>, read_index: u64, response: &Value) -> Evidence {
+fn build_evidence(
+    anomaly: &str,
+    summary: String,
+    baseline_read: Option<u64>,
+    read_index: u64,
+    response: &Value,
+) -> Evidence {
     Evidence {
         anomaly: anomaly.to_owned(),
         summary,
@@ -194,50 +200,52 @@ fn evidence(anomaly: &str, summary: String, baseline_read: Option<u64>, read_ind
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::anomalies;
+    use crate::history::notation::check_and_summarize;
 
     const HISTORY_PREFIX: &str = "0 invoke read\n0 ok read {a 10 b 0}\n0 invoke read\n0 ok read ";
 
     #[test]
     fn every_snapshot_has_the_same_total() {
-        assert_eq!(anomalies(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 4 b 6}}")), "valid");
-        assert_eq!(anomalies(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 4 b 5}}")), "wrong-total");
+        assert_eq!(check_and_summarize(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 4 b 6}}")), "valid");
+        assert_eq!(check_and_summarize(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 4 b 5}}")), "wrong-total");
         let total_of_eleven = Bank { total: Some(11), ..Bank::default() };
-        assert_eq!(anomalies(&total_of_eleven, &format!("{HISTORY_PREFIX}{{a 5 b 6}}")), "wrong-total");
-        assert_eq!(anomalies(&Bank::default(), "0 invoke read\n0 info read"), "vacuous");
-        assert_eq!(anomalies(&Bank::default(), &format!("{HISTORY_PREFIX}7")), "unknown");
+        assert_eq!(check_and_summarize(&total_of_eleven, &format!("{HISTORY_PREFIX}{{a 5 b 6}}")), "wrong-total");
+        assert_eq!(check_and_summarize(&Bank::default(), "0 invoke read\n0 info read"), "vacuous");
+        assert_eq!(check_and_summarize(&Bank::default(), &format!("{HISTORY_PREFIX}7")), "unknown");
         assert_eq!(
-            anomalies(&Bank::default(), "0 invoke read\n0 ok read [5 5]\n0 invoke read\n0 ok read [5 4]"),
+            check_and_summarize(&Bank::default(), "0 invoke read\n0 ok read [5 5]\n0 invoke read\n0 ok read [5 4]"),
             "wrong-total"
         );
         assert_eq!(
-            anomalies(&Bank::default(), "0 invoke read\n0 ok read [5 5]\n0 invoke read\n0 ok read [4 6]"),
+            check_and_summarize(&Bank::default(), "0 invoke read\n0 ok read [5 5]\n0 invoke read\n0 ok read [4 6]"),
             "valid"
         );
-        assert_eq!(anomalies(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 10 b nil}}")), "nil-balance");
-        assert_eq!(anomalies(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 10 c 0}}")), "unexpected-key");
-        assert_eq!(anomalies(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 10}}")), "valid");
+        assert_eq!(check_and_summarize(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 10 b nil}}")), "nil-balance");
+        assert_eq!(check_and_summarize(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 10 c 0}}")), "unexpected-key");
+        assert_eq!(check_and_summarize(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 10}}")), "valid");
     }
 
     #[test]
     fn rejects_overdrafts_unless_allowed() {
         let lines = format!("{HISTORY_PREFIX}{{a 11 b -1}}");
-        assert_eq!(anomalies(&Bank::default(), &lines), "negative-value");
-        assert_eq!(anomalies(&Bank { allow_negative: true, ..Bank::default() }, &lines), "valid");
+        assert_eq!(check_and_summarize(&Bank::default(), &lines), "negative-value");
+        assert_eq!(check_and_summarize(&Bank { allow_negative: true, ..Bank::default() }, &lines), "valid");
     }
 
     #[test]
     fn a_malformed_response_does_not_hide_a_wrong_total() {
-        let (wrong_total, malformed) = (format!("{HISTORY_PREFIX}{{a 4 b 5}}\n"), "1 invoke read\n1 ok read soon\n");
-        assert_eq!(anomalies(&Bank::default(), &format!("{wrong_total}{malformed}")), "wrong-total");
-        assert_eq!(anomalies(&Bank::default(), &format!("{malformed}{wrong_total}")), "wrong-total");
-        assert_eq!(anomalies(&Bank::default(), malformed), "unknown");
+        let (wrong_total, malformed_read) =
+            (format!("{HISTORY_PREFIX}{{a 4 b 5}}\n"), "1 invoke read\n1 ok read soon\n");
+        assert_eq!(check_and_summarize(&Bank::default(), &format!("{wrong_total}{malformed_read}")), "wrong-total");
+        assert_eq!(check_and_summarize(&Bank::default(), &format!("{malformed_read}{wrong_total}")), "wrong-total");
+        assert_eq!(check_and_summarize(&Bank::default(), malformed_read), "unknown");
     }
 
     #[test]
     fn parses_published_model_parameters() {
         let check_with = |text: &str| {
-            Bank::from_description(text).map(|bank| anomalies(&bank, &format!("{HISTORY_PREFIX}{{a 10 b 0}}")))
+            Bank::from_description(text)
+                .map(|bank| check_and_summarize(&bank, &format!("{HISTORY_PREFIX}{{a 10 b 0}}")))
         };
         assert_eq!(check_with("10").as_deref(), Some("valid"));
         assert_eq!(check_with("{:total-amount 11}").as_deref(), Some("wrong-total wrong-total"));

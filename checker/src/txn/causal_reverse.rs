@@ -18,7 +18,7 @@ pub struct CausalReverse;
 #[derive(Default)]
 struct Writes<'h> {
     /// The acknowledged values, in order of acknowledgment.
-    acknowledged: Vec<&'h Value>,
+    acked_values: Vec<&'h Value>,
     /// For each value, the index of its invocation and the number of writes acknowledged before that invocation.
     invocations: BTreeMap<&'h Value, (u64, usize)>,
 }
@@ -34,11 +34,11 @@ fn writes_and_reads(history: &History) -> (Writes<'_>, Vec<Read<'_>>) {
         match (&*event.f, event.kind) {
             ("write", Kind::Invoke) => {
                 pending_writes.insert(process, value);
-                writes.invocations.insert(value, (*index, writes.acknowledged.len()));
+                writes.invocations.insert(value, (*index, writes.acked_values.len()));
             }
             // A completion may omit the written value. In that case, use the value from the invocation.
             ("write", Kind::Ok) => {
-                writes.acknowledged.push(pending_writes.remove(process).filter(|_| value.is_nil()).unwrap_or(value));
+                writes.acked_values.push(pending_writes.remove(process).filter(|_| value.is_nil()).unwrap_or(value));
             }
             ("read", Kind::Invoke) => drop(pending_reads.insert(process, *index)),
             ("read", Kind::Ok) => reads.push((pending_reads.remove(process).unwrap_or(*index), value)),
@@ -57,12 +57,13 @@ impl Writes<'_> {
         let (&(later_write, acknowledged_count), later_value) =
             observed_invocations.max_by_key(|((_, acknowledged_count), _)| *acknowledged_count)?;
         let observed_values: BTreeSet<&Value> = observed_values.iter().collect();
-        let missing = self.acknowledged[..acknowledged_count].iter().find(|value| !observed_values.contains(*value))?;
-        let earlier_write = self.invocations.get(missing).map(|(earlier_write, _)| *earlier_write);
+        let missing_value =
+            self.acked_values[..acknowledged_count].iter().find(|value| !observed_values.contains(*value))?;
+        let earlier_write = self.invocations.get(missing_value).map(|(earlier_write, _)| *earlier_write);
         Some(Evidence {
             anomaly: "causal-reverse".to_owned(),
             summary: format!(
-                "#{read_index} saw {later_value} but not {missing}, which was acknowledged before #{later_write} wrote {later_value}"
+                "#{read_index} saw {later_value} but not {missing_value}, which was acknowledged before #{later_write} wrote {later_value}"
             ),
             operations: earlier_write.into_iter().chain([later_write, read_index]).collect(),
             culprit: Some(read_index),
@@ -93,14 +94,14 @@ impl Checker for CausalReverse {
         let (mut violations, mut parse_error) = (Vec::new(), None);
         // A fragment of a history may lack the write of a value.
         let is_complete = !writes.invocations.is_empty() && history.operations().is_ok();
-        let garbage_read =
+        let find_garbage =
             |read_index, observed_values| writes.find_garbage_read(read_index, observed_values).filter(|_| is_complete);
         for (read_index, response) in &reads {
             match response.as_list() {
                 Some(observed_values) => violations.extend(
                     writes
                         .find_reversal(*read_index, observed_values)
-                        .or_else(|| garbage_read(*read_index, observed_values)),
+                        .or_else(|| find_garbage(*read_index, observed_values)),
                 ),
                 None => drop(
                     parse_error
@@ -117,12 +118,12 @@ impl Checker for CausalReverse {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::anomalies;
+    use crate::history::notation::check_and_summarize;
 
     const TWO_WRITES: &str = "0 invoke write 1\n0 ok write 1\n0 invoke write 2\n0 ok write 2\n";
 
     fn check(read_result: &str) -> String {
-        anomalies(&CausalReverse, &format!("{TWO_WRITES}1 invoke read\n1 ok read {read_result}"))
+        check_and_summarize(&CausalReverse, &format!("{TWO_WRITES}1 invoke read\n1 ok read {read_result}"))
     }
 
     #[test]
@@ -132,20 +133,23 @@ mod tests {
         assert_eq!(check("[2]"), "causal-reverse");
         assert_eq!(check("soon"), "unknown");
         let acks_without_values = TWO_WRITES.replace("ok write 1", "ok write").replace("ok write 2", "ok write");
-        assert_eq!(anomalies(&CausalReverse, &format!("{acks_without_values}1 invoke read\n1 ok read [1 2]")), "valid");
         assert_eq!(
-            anomalies(&CausalReverse, &format!("{acks_without_values}1 invoke read\n1 ok read [2]")),
+            check_and_summarize(&CausalReverse, &format!("{acks_without_values}1 invoke read\n1 ok read [1 2]")),
+            "valid"
+        );
+        assert_eq!(
+            check_and_summarize(&CausalReverse, &format!("{acks_without_values}1 invoke read\n1 ok read [2]")),
             "causal-reverse"
         );
-        assert_eq!(anomalies(&CausalReverse, TWO_WRITES), "vacuous");
+        assert_eq!(check_and_summarize(&CausalReverse, TWO_WRITES), "vacuous");
     }
 
     #[test]
     fn concurrent_and_indeterminate_writes_may_become_visible_in_any_order() {
         let read = "3 invoke read\n3 ok read [2]";
-        let concurrent = "0 invoke write 1\n1 invoke write 2\n0 ok write 1\n1 ok write 2\n";
-        assert_eq!(anomalies(&CausalReverse, &format!("{concurrent}{read}")), "valid");
-        let indeterminate = TWO_WRITES.replace("0 ok write 1", "0 info write 1");
-        assert_eq!(anomalies(&CausalReverse, &format!("{indeterminate}{read}")), "valid");
+        let concurrent_writes = "0 invoke write 1\n1 invoke write 2\n0 ok write 1\n1 ok write 2\n";
+        assert_eq!(check_and_summarize(&CausalReverse, &format!("{concurrent_writes}{read}")), "valid");
+        let indeterminate_writes = TWO_WRITES.replace("0 ok write 1", "0 info write 1");
+        assert_eq!(check_and_summarize(&CausalReverse, &format!("{indeterminate_writes}{read}")), "valid");
     }
 }

@@ -13,6 +13,7 @@ use super::model::{Anomaly, Scope};
 pub(crate) struct Dependency {
     pub(crate) from: u32,
     pub(crate) to: u32,
+    /// The edge kind, such as `WW` or `RW`.
     pub(crate) kind: u8,
 }
 
@@ -33,18 +34,19 @@ pub(crate) struct CycleSearchResult {
 pub(crate) const MAX_EXAMPLES: usize = 8;
 
 /// Finds examples of every kind of cycle in `graph`.
-pub(crate) fn find(graph: &Graph) -> CycleSearchResult {
+pub(crate) fn find_cycles_by_anomaly(graph: &Graph) -> CycleSearchResult {
     let mut result = CycleSearchResult::default();
-    let (component, sizes) = graph.components(Traversal { mask: u8::MAX, no_adjacent_rw: false });
-    let mut members: BTreeMap<u32, Vec<u32>> = BTreeMap::new();
-    for (node, component_id) in (0..).zip(&component) {
-        if sizes[*component_id as usize] > 1 {
-            members.entry(*component_id).or_default().push(node);
+    let (component_ids, component_sizes) = graph.components(Traversal { edge_mask: u8::MAX, no_adjacent_rw: false });
+    let mut nodes_by_component: BTreeMap<u32, Vec<u32>> = BTreeMap::new();
+    for (node, component_id) in (0..).zip(&component_ids) {
+        if component_sizes[*component_id as usize] > 1 {
+            nodes_by_component.entry(*component_id).or_default().push(node);
         }
     }
-    for nodes in members.values() {
+    for nodes in nodes_by_component.values() {
         let subgraph = graph.subgraph(nodes);
-        let mut search = Search { graph: &subgraph, nodes, shortest_cycles: BTreeMap::new(), truncated: false };
+        let mut search =
+            CycleSearch { graph: &subgraph, original_nodes: nodes, shortest_cycles: BTreeMap::new(), truncated: false };
         search.run();
         result.truncated |= search.truncated;
         for (anomaly, cycle) in search.shortest_cycles {
@@ -59,8 +61,8 @@ pub(crate) fn find(graph: &Graph) -> CycleSearchResult {
 }
 
 /// Returns the shortest of the cycles that the search finds, or `None` if `graph` is acyclic.
-pub(crate) fn shortest(graph: &Graph) -> Option<Cycle> {
-    find(graph).cycles.into_values().flatten().min_by_key(Vec::len)
+pub(crate) fn find_shortest_cycle(graph: &Graph) -> Option<Cycle> {
+    find_cycles_by_anomaly(graph).cycles.into_values().flatten().min_by_key(Vec::len)
 }
 
 /// The maximum number of missed writes examined per read when searching for cycles with a single anti-dependency.
@@ -69,37 +71,42 @@ pub(crate) fn shortest(graph: &Graph) -> Option<Cycle> {
 const MAX_MISSED_WRITES: usize = 64;
 
 /// A cycle search within one strongly connected component.
-struct Search<'g> {
+struct CycleSearch<'g> {
     graph: &'g Graph,
-    nodes: &'g [u32],
+    /// The original ID of each node of the subgraph.
+    original_nodes: &'g [u32],
     shortest_cycles: BTreeMap<Anomaly, Cycle>,
     truncated: bool,
 }
 
-impl Search<'_> {
+impl CycleSearch<'_> {
     fn run(&mut self) {
-        for (scope, order) in [(Scope::Data, 0), (Scope::Process, PROCESS), (Scope::Realtime, REALTIME)] {
-            let walk = |mask, no_adjacent_rw| Traversal { mask: mask | order, no_adjacent_rw };
-            self.find_cycles(walk(WW, false), if order == 0 { WW } else { order }, Anomaly::G0(scope));
-            self.find_cycles(walk(WW | WR, false), WR, Anomaly::G1c(scope));
-            if order != 0 {
-                self.find_cycles(walk(WW | WR, false), order, Anomaly::G1c(scope));
+        for (scope, order_edge_kind) in [(Scope::Data, 0), (Scope::Process, PROCESS), (Scope::Realtime, REALTIME)] {
+            let traversal = |mask, no_adjacent_rw| Traversal { edge_mask: mask | order_edge_kind, no_adjacent_rw };
+            self.find_cycles(
+                traversal(WW, false),
+                if order_edge_kind == 0 { WW } else { order_edge_kind },
+                Anomaly::G0(scope),
+            );
+            self.find_cycles(traversal(WW | WR, false), WR, Anomaly::G1c(scope));
+            if order_edge_kind != 0 {
+                self.find_cycles(traversal(WW | WR, false), order_edge_kind, Anomaly::G1c(scope));
             }
-            self.find_single_rw_cycles(walk(WW | WR, false), scope);
-            self.find_cycles(walk(WW | WR | RW, true), RW, Anomaly::GNonadjacent(scope));
-            self.find_cycles(walk(WW | WR | RW, false), RW, Anomaly::G2Item(scope));
+            self.find_single_rw_cycles(traversal(WW | WR, false), scope);
+            self.find_cycles(traversal(WW | WR | RW, true), RW, Anomaly::GNonadjacent(scope));
+            self.find_cycles(traversal(WW | WR | RW, false), RW, Anomaly::G2Item(scope));
         }
     }
 
     /// Returns the edges of the given `kinds` that start at a transaction, each with the states of its endpoints in
-    /// `walk`.
-    fn edges(&self, walk: Traversal, kinds: u8) -> Vec<(Dependency, u32, u32)> {
+    /// `traversal`.
+    fn edges(&self, traversal: Traversal, kinds: u8) -> Vec<(Dependency, u32, u32)> {
         let mut edges = Vec::new();
         for from in 0..self.graph.txn_count {
             for (to, kind) in self.graph.outgoing(from) {
                 if kind & kinds != 0 {
                     let step = Dependency { from, to: *to, kind: *kind };
-                    edges.push((step, walk.state(from, false), walk.state(*to, *kind == RW)));
+                    edges.push((step, traversal.state(from, false), traversal.state(*to, *kind == RW)));
                 }
             }
         }
@@ -107,21 +114,21 @@ impl Search<'_> {
     }
 
     /// Searches for a cycle through each edge of the given `kinds` that lies inside a strongly connected component.
-    fn find_cycles(&mut self, walk: Traversal, kinds: u8, target_anomaly: Anomaly) {
-        let (component, _) = self.graph.components(walk);
-        let mut edges = self.edges(walk, kinds);
-        edges.retain(|(_, from, to)| component[*from as usize] == component[*to as usize]);
-        self.close_cycles(walk, &edges, target_anomaly, &component);
+    fn find_cycles(&mut self, traversal: Traversal, kinds: u8, target_anomaly: Anomaly) {
+        let (component_ids, _) = self.graph.components(traversal);
+        let mut edges = self.edges(traversal, kinds);
+        edges.retain(|(_, from, to)| component_ids[*from as usize] == component_ids[*to as usize]);
+        self.close_cycles(traversal, &edges, target_anomaly, &component_ids);
     }
 
     /// Searches for G-single cycles, which contain exactly one anti-dependency.
-    fn find_single_rw_cycles(&mut self, walk: Traversal, scope: Scope) {
-        // A cycle with one anti-dependency has no two adjacent ones, so only edges inside the components of that walk
-        // matter.
-        let nonadjacent_walk = Traversal { mask: walk.mask | RW, no_adjacent_rw: true };
-        let (component, _) = self.graph.components(nonadjacent_walk);
-        let mut edges = self.edges(nonadjacent_walk, RW);
-        edges.retain(|(_, from, to)| component[*from as usize] == component[*to as usize]);
+    fn find_single_rw_cycles(&mut self, traversal: Traversal, scope: Scope) {
+        // A cycle with one anti-dependency has no two adjacent anti-dependencies, so only edges inside the components
+        // of that traversal matter.
+        let nonadjacent_traversal = Traversal { edge_mask: traversal.edge_mask | RW, no_adjacent_rw: true };
+        let (component_ids, _) = self.graph.components(nonadjacent_traversal);
+        let mut edges = self.edges(nonadjacent_traversal, RW);
+        edges.retain(|(_, from, to)| component_ids[*from as usize] == component_ids[*to as usize]);
         for (step, from, to) in &mut edges {
             (*from, *to) = (step.from, step.to);
         }
@@ -130,13 +137,13 @@ impl Search<'_> {
         for edge in edges {
             let (targets, is_complete) = self.expand_edge(edge);
             expanded_edges.extend(targets);
-            let is_over_budget = expanded_edges.len() > self.graph.len() + 200_000;
+            let is_over_budget = expanded_edges.len() > self.graph.edge_count() + 200_000;
             self.truncated |= is_over_budget || !is_complete;
             if is_over_budget {
                 break;
             }
         }
-        self.close_cycles(walk, &expanded_edges, Anomaly::GSingle(scope), &[]);
+        self.close_cycles(traversal, &expanded_edges, Anomaly::GSingle(scope), &[]);
     }
 
     /// Expands an edge into one edge for each transaction that it reaches through auxiliary nodes. The flag is `false`
@@ -159,49 +166,49 @@ impl Search<'_> {
     /// Completes each of `edges` to a cycle with a shortest path back, and keeps the shortest cycle of each anomaly.
     fn close_cycles(
         &mut self,
-        walk: Traversal,
+        traversal: Traversal,
         edges: &[(Dependency, u32, u32)],
         target_anomaly: Anomaly,
-        component: &[u32],
+        component_ids: &[u32],
     ) {
-        let budget = self.graph.len() + 200_000;
-        let mut path_finder = PathFinder::new(self.graph, walk);
-        let mut limit = u32::MAX - 1;
+        let max_edges_examined = self.graph.edge_count() + 200_000;
+        let mut path_finder = PathFinder::new(self.graph, traversal);
+        let mut max_path_len = u32::MAX - 1;
         for (step, from, to) in edges {
-            if path_finder.edges_examined > budget {
+            if path_finder.edges_examined > max_edges_examined {
                 self.truncated = true;
                 return;
             }
             let is_in_component =
-                |state: u32| component.is_empty() || component[state as usize] == component[*from as usize];
-            let Some(path) = path_finder.find(*to, *from, limit, is_in_component) else { continue };
-            let cycle = self.build_cycle(walk, *step, &path);
-            let Some(anomaly) = classify(&cycle) else { continue };
+                |state: u32| component_ids.is_empty() || component_ids[state as usize] == component_ids[*from as usize];
+            let Some(path) = path_finder.find(*to, *from, max_path_len, is_in_component) else { continue };
+            let cycle = self.build_cycle(traversal, *step, &path);
+            let Some(anomaly) = classify_cycle(&cycle) else { continue };
             if anomaly == target_anomaly {
-                limit = limit.min(u32::try_from(cycle.len()).unwrap_or(u32::MAX).saturating_sub(2));
+                max_path_len = max_path_len.min(u32::try_from(cycle.len()).unwrap_or(u32::MAX).saturating_sub(2));
             }
-            let best = self.shortest_cycles.entry(anomaly).or_insert_with(|| cycle.clone());
-            if cycle.len() < best.len() {
-                *best = cycle;
+            let shortest_cycle = self.shortest_cycles.entry(anomaly).or_insert_with(|| cycle.clone());
+            if cycle.len() < shortest_cycle.len() {
+                *shortest_cycle = cycle;
             }
         }
     }
 
     /// Converts an edge and a path back to its source into dependencies between transactions, omitting auxiliary nodes.
-    fn build_cycle(&self, walk: Traversal, first: Dependency, path: &[(u32, u8)]) -> Cycle {
-        let original_node = |node: u32| self.nodes[node as usize];
+    fn build_cycle(&self, traversal: Traversal, first_edge: Dependency, path: &[(u32, u8)]) -> Cycle {
+        let original_node = |node: u32| self.original_nodes[node as usize];
         let mut cycle = Vec::new();
-        let mut current = first;
+        let mut current_edge = first_edge;
         for (state, kind) in path {
-            let node = walk.node(*state);
-            if current.to < self.graph.txn_count {
-                cycle.push(current);
-                current = Dependency { from: current.to, to: node, kind: *kind };
+            let node = traversal.node(*state);
+            if current_edge.to < self.graph.txn_count {
+                cycle.push(current_edge);
+                current_edge = Dependency { from: current_edge.to, to: node, kind: *kind };
             } else {
-                current.to = node;
+                current_edge.to = node;
             }
         }
-        cycle.push(current);
+        cycle.push(current_edge);
         cycle
             .iter()
             .map(|step| Dependency { from: original_node(step.from), to: original_node(step.to), ..*step })
@@ -210,7 +217,7 @@ impl Search<'_> {
 }
 
 /// Returns the anomaly that `cycle` represents, if any.
-pub(crate) fn classify(cycle: &[Dependency]) -> Option<Anomaly> {
+pub(crate) fn classify_cycle(cycle: &[Dependency]) -> Option<Anomaly> {
     let has_kind = |kind| cycle.iter().any(|step| step.kind == kind);
     let scope = match (has_kind(REALTIME), has_kind(PROCESS)) {
         (true, _) => Scope::Realtime,

@@ -48,14 +48,15 @@ pub(crate) struct Txn {
     pub(crate) invoked_at: usize,
     /// The position of the completion in the history, if the transaction committed.
     pub(crate) completed_at: Option<usize>,
-    mops: Range<usize>,
+    /// The range of this transaction in the list of all micro-operations.
+    mop_range: Range<usize>,
 }
 
 /// All transactions of a history, in invocation order.
 #[derive(Debug, Default)]
 pub(crate) struct Txns<'h> {
     /// The transactions, indexed by transaction number.
-    pub(crate) all: Vec<Txn>,
+    pub(crate) by_id: Vec<Txn>,
     /// The original keys, indexed by key number.
     pub(crate) keys: Vec<&'h Value>,
     /// The name of the micro-operation that writes, such as `w` or `append`.
@@ -69,18 +70,18 @@ impl<'h> Txns<'h> {
     pub(crate) fn decode(history: &'h History, write_name: &'static str) -> Result<Txns<'h>, String> {
         let operations = history.operations().map_err(|error| error.to_string())?;
         let mut txns = Txns { write_name, ..Txns::default() };
-        let mut keys = BTreeMap::new();
+        let mut key_ids = BTreeMap::new();
         for operation in &operations {
-            txns.push(operation, write_name, &mut keys)?;
+            txns.push_operation(operation, write_name, &mut key_ids)?;
         }
         Ok(txns)
     }
 
-    fn push(
+    fn push_operation(
         &mut self,
         operation: &Operation<'h>,
         write_name: &str,
-        keys: &mut BTreeMap<&'h Value, u32>,
+        key_ids: &mut BTreeMap<&'h Value, u32>,
     ) -> Result<(), String> {
         let (outcome, value) = match operation.outcome() {
             // A refusal means that the transaction did not happen. It reveals nothing else, because a transaction has
@@ -106,20 +107,20 @@ impl<'h> Txns<'h> {
             if !is_write && outcome != TxnOutcome::Committed {
                 continue;
             }
-            let next_key_id = u32::try_from(keys.len()).map_err(|_| "more than 2^32 keys".to_owned())?;
-            let key = *keys.entry(key).or_insert_with(|| {
+            let next_key_id = u32::try_from(key_ids.len()).map_err(|_| "more than 2^32 keys".to_owned())?;
+            let key = *key_ids.entry(key).or_insert_with(|| {
                 self.keys.push(key);
                 next_key_id
             });
             self.mops.push(Mop { is_write, key, value });
         }
-        self.all.push(Txn {
+        self.by_id.push(Txn {
             index,
             process: operation.process(),
             outcome,
             invoked_at: operation.invoked_at,
             completed_at: if outcome == TxnOutcome::Committed { operation.completed_at } else { None },
-            mops: start..self.mops.len(),
+            mop_range: start..self.mops.len(),
         });
         Ok(())
     }
@@ -131,48 +132,48 @@ impl<'h> Txns<'h> {
 
     /// Adds a committed transaction, numbered as if it were the next operation of a sequential history.
     pub(super) fn push_committed(&mut self, process: u64, mops: impl Iterator<Item = Mop<'h>>) {
-        let (start, position) = (self.mops.len(), 2 * self.all.len());
+        let (start, position) = (self.mops.len(), 2 * self.by_id.len());
         self.mops.extend(mops);
-        self.all.push(Txn {
+        self.by_id.push(Txn {
             index: position as u64,
             process,
             outcome: TxnOutcome::Committed,
             invoked_at: position,
             completed_at: Some(position + 1),
-            mops: start..self.mops.len(),
+            mop_range: start..self.mops.len(),
         });
     }
 
     /// Returns a copy without the micro-operations on `keys`.
     pub(crate) fn without_keys(&self, keys: &BTreeSet<u32>) -> Txns<'h> {
-        let mut filtered =
-            Txns { all: self.all.clone(), keys: self.keys.clone(), write_name: self.write_name, mops: Vec::new() };
-        for txn in &mut filtered.all {
-            let start = filtered.mops.len();
-            filtered.mops.extend(self.mops[txn.mops.clone()].iter().filter(|mop| !keys.contains(&mop.key)));
-            txn.mops = start..filtered.mops.len();
+        let mut filtered_txns =
+            Txns { by_id: self.by_id.clone(), keys: self.keys.clone(), write_name: self.write_name, mops: Vec::new() };
+        for txn in &mut filtered_txns.by_id {
+            let start = filtered_txns.mops.len();
+            filtered_txns.mops.extend(self.mops[txn.mop_range.clone()].iter().filter(|mop| !keys.contains(&mop.key)));
+            txn.mop_range = start..filtered_txns.mops.len();
         }
-        filtered
+        filtered_txns
     }
 
     /// Returns the micro-operations of `txn`, in order.
     pub(crate) fn mops(&self, txn: u32) -> &[Mop<'h>] {
-        &self.mops[self.all[txn as usize].mops.clone()]
+        &self.mops[self.by_id[txn as usize].mop_range.clone()]
     }
 
     /// Returns the number and outcome of each transaction.
     pub(crate) fn outcomes(&self) -> impl Iterator<Item = (u32, TxnOutcome)> + '_ {
-        (0..).zip(self.all.iter().map(|txn| txn.outcome))
+        (0..).zip(self.by_id.iter().map(|txn| txn.outcome))
     }
 
     /// Returns the outcome of `txn`.
     pub(crate) fn outcome(&self, txn: u32) -> TxnOutcome {
-        self.all[txn as usize].outcome
+        self.by_id[txn as usize].outcome
     }
 
     /// Returns the history index of `txn`, which identifies it in evidence.
-    pub(crate) fn index(&self, txn: u32) -> u64 {
-        self.all[txn as usize].index
+    pub(crate) fn history_index(&self, txn: u32) -> u64 {
+        self.by_id[txn as usize].index
     }
 
     /// Returns whether any committed transaction contains a read.

@@ -41,7 +41,7 @@ use super::relation::Relation;
 pub(crate) struct Read {
     pub(crate) key: u32,
     /// The transaction that wrote the version, or `None` for the initial version.
-    pub(crate) from: Option<usize>,
+    pub(crate) writer: Option<usize>,
     /// The position of the read within its transaction.
     pub(crate) position: usize,
 }
@@ -54,7 +54,7 @@ pub(crate) struct Subhistory {
     /// The keys that each transaction wrote, with the position of the first write to each key.
     pub(crate) writes: Vec<BTreeMap<u32, usize>>,
     /// The writers of each key, in version order.
-    pub(crate) versions: BTreeMap<u32, Vec<usize>>,
+    pub(crate) version_orders: BTreeMap<u32, Vec<usize>>,
     /// The `(earlier, later)` pairs in the process or real-time order that the levels being checked must respect.
     pub(crate) order_edges: Vec<(usize, usize)>,
 }
@@ -86,8 +86,8 @@ impl Model {
     }
 
     /// Returns whether this level requires a transaction to read its own writes.
-    pub(crate) fn reads_own_writes(self) -> bool {
-        !Model::StrongReadCommitted.implied().contains(&self)
+    pub(crate) fn requires_read_own_writes(self) -> bool {
+        !Model::StrongReadCommitted.implied_models().contains(&self)
     }
 }
 
@@ -97,19 +97,20 @@ pub(crate) struct Dependencies<'p> {
     ww: Relation,
     wr: Relation,
     rw: Relation,
+    /// The process or real-time order that the level must respect.
     order: Relation,
 }
 
 impl<'p> Dependencies<'p> {
     pub(crate) fn new(subhistory: &'p Subhistory) -> Dependencies<'p> {
-        let size = subhistory.reads.len();
-        let [mut ww, mut wr, mut rw, mut order] = [(); 4].map(|()| Relation::new(size));
-        for writers in subhistory.versions.values() {
+        let txn_count = subhistory.reads.len();
+        let [mut ww, mut wr, mut rw, mut order] = [(); 4].map(|()| Relation::new(txn_count));
+        for writers in subhistory.version_orders.values() {
             writers.windows(2).filter(|pair| pair[0] != pair[1]).for_each(|pair| ww.add(pair[0], pair[1]));
         }
         for (reader, reads) in subhistory.reads.iter().enumerate() {
             for read in reads {
-                read.from.into_iter().for_each(|from| wr.add(from, reader));
+                read.writer.into_iter().for_each(|from| wr.add(from, reader));
                 subhistory
                     .later_writers(read)
                     .next()
@@ -144,8 +145,9 @@ impl<'p> Dependencies<'p> {
             Model::Prefix => find_cycle(visibility.union(&visibility.compose(&self.rw)).union(&self.ww)),
             Model::UpdateSerializable => find_cycle(depends_on).or_else(|| self.find_update_cycle()),
             Model::MonotonicSnapshotRead => find_cycle(depends_on).or_else(|| self.find_snapshot_read_cycle()),
-            _ => find_cycle(depends_on.clone())
-                .or_else(|| self.find_missed_write(level, &depends_on.closure(), &visibility.closure())),
+            _ => find_cycle(depends_on.clone()).or_else(|| {
+                self.find_missed_write(level, &depends_on.transitive_closure(), &visibility.transitive_closure())
+            }),
         }
     }
 
@@ -155,7 +157,7 @@ impl<'p> Dependencies<'p> {
             for read in reads {
                 let is_visible = |writer: usize| match level {
                     Model::MonotonicAtomicView => {
-                        reads.iter().any(|r| r.position < read.position && r.from == Some(writer))
+                        reads.iter().any(|r| r.position < read.position && r.writer == Some(writer))
                     }
                     Model::MonotonicView => {
                         let leads_to = |source| source == writer || depends_on.contains(writer, source);
@@ -169,9 +171,9 @@ impl<'p> Dependencies<'p> {
                     Model::CursorStability => self.subhistory.precedes(read.key, writer, reader),
                     _ => depends_on.contains(writer, reader),
                 };
-                let mut missed_writer = self.subhistory.later_writers(read).filter(|writer| *writer != reader);
-                if let Some(missed_writer) = missed_writer.find(|writer| is_visible(*writer)) {
-                    return Some(Violation::MissedWrite { reader, key: read.key, missed: missed_writer });
+                let mut later_writers = self.subhistory.later_writers(read).filter(|writer| *writer != reader);
+                if let Some(missed_txn) = later_writers.find(|writer| is_visible(*writer)) {
+                    return Some(Violation::MissedWrite { reader, key: read.key, missed: missed_txn });
                 }
             }
         }
@@ -180,11 +182,14 @@ impl<'p> Dependencies<'p> {
 
     /// Returns the transactions whose versions `txn` read or overwrote before position `position`.
     fn dependencies_before(&self, txn: usize, position: usize) -> impl Iterator<Item = usize> + '_ {
-        let read =
-            self.subhistory.reads[txn].iter().filter(move |read| read.position < position).filter_map(|read| read.from);
-        let writes = self.subhistory.writes[txn].iter().filter(move |(_, writes)| **writes < position);
-        read.chain(writes.filter_map(move |(key, _)| {
-            let version_order = &self.subhistory.versions[key];
+        let read_sources = self.subhistory.reads[txn]
+            .iter()
+            .filter(move |earlier_read| earlier_read.position < position)
+            .filter_map(|earlier_read| earlier_read.writer);
+        let earlier_writes =
+            self.subhistory.writes[txn].iter().filter(move |(_, earlier_writes)| **earlier_writes < position);
+        read_sources.chain(earlier_writes.filter_map(move |(key, _)| {
+            let version_order = &self.subhistory.version_orders[key];
             version_order
                 .iter()
                 .position(|writer| *writer == txn)?
@@ -197,11 +202,11 @@ impl<'p> Dependencies<'p> {
     fn find_update_cycle(&self) -> Option<Violation> {
         let all_edges = self.ww.union(&self.wr).union(&self.rw);
         let has_writes = |txn: usize| !self.subhistory.writes[txn].is_empty();
-        let size = self.subhistory.reads.len();
-        (0..size).find_map(|reader| {
-            let mut subgraph = Relation::new(size);
+        let txn_count = self.subhistory.reads.len();
+        (0..txn_count).find_map(|reader| {
+            let mut subgraph = Relation::new(txn_count);
             let is_included = |txn: usize| txn == reader || has_writes(txn);
-            for (from, to) in (0..size).flat_map(|from| (0..size).map(move |to| (from, to))) {
+            for (from, to) in (0..txn_count).flat_map(|from| (0..txn_count).map(move |to| (from, to))) {
                 if all_edges.contains(from, to) && is_included(from) && is_included(to) {
                     subgraph.add(from, to);
                 }
@@ -213,7 +218,7 @@ impl<'p> Dependencies<'p> {
     /// Finds a cycle in a graph that has a separate node for each read. Each read must match one point in the commit
     /// order. The transaction's later reads and its writes must come after that point.
     fn find_snapshot_read_cycle(&self) -> Option<Violation> {
-        let size = self.subhistory.reads.len();
+        let txn_count = self.subhistory.reads.len();
         let reads: Vec<(usize, &Read)> = self
             .subhistory
             .reads
@@ -221,19 +226,23 @@ impl<'p> Dependencies<'p> {
             .enumerate()
             .flat_map(|(txn, reads)| reads.iter().map(move |read| (txn, read)))
             .collect();
-        let mut graph = Relation::new(size + reads.len());
-        for writers in self.subhistory.versions.values() {
+        let mut graph = Relation::new(txn_count + reads.len());
+        for writers in self.subhistory.version_orders.values() {
             writers.windows(2).for_each(|pair| graph.add(pair[0], pair[1]));
         }
-        for (point, (reader, read)) in (size..).zip(&reads) {
-            read.from.into_iter().for_each(|from| graph.add(from, point));
-            self.subhistory.later_writers(read).next().into_iter().for_each(|next| graph.add(point, next));
-            let next = reads.get(point - size + 1).filter(|(next, _)| next == reader);
-            graph.add(point, if next.is_some() { point + 1 } else { *reader });
+        for (read_node, (reader, read)) in (txn_count..).zip(&reads) {
+            read.writer.into_iter().for_each(|from| graph.add(from, read_node));
+            self.subhistory
+                .later_writers(read)
+                .next()
+                .into_iter()
+                .for_each(|next_writer| graph.add(read_node, next_writer));
+            let next_read = reads.get(read_node - txn_count + 1).filter(|(next_read, _)| next_read == reader);
+            graph.add(read_node, if next_read.is_some() { read_node + 1 } else { *reader });
         }
         graph.shortest_cycle().map(|cycle| {
             let mut txns: Vec<usize> =
-                cycle.into_iter().map(|node| if node < size { node } else { reads[node - size].0 }).collect();
+                cycle.into_iter().map(|node| if node < txn_count { node } else { reads[node - txn_count].0 }).collect();
             txns.dedup();
             Violation::Cycle(txns)
         })
@@ -243,14 +252,14 @@ impl<'p> Dependencies<'p> {
 impl Subhistory {
     /// Returns the writers of the versions that are newer than the version that `read` observed.
     fn later_writers(&self, read: &Read) -> impl Iterator<Item = usize> + '_ {
-        let writers = self.versions.get(&read.key).map_or(&[][..], Vec::as_slice);
-        let observed_position = read.from.and_then(|from| writers.iter().rposition(|writer| *writer == from));
+        let writers = self.version_orders.get(&read.key).map_or(&[][..], Vec::as_slice);
+        let observed_position = read.writer.and_then(|from| writers.iter().rposition(|writer| *writer == from));
         writers[observed_position.map_or(0, |observed_position| observed_position + 1)..].iter().copied()
     }
 
     /// Returns whether both transactions wrote `key`, and `first` wrote the earlier version.
     fn precedes(&self, key: u32, first: usize, second: usize) -> bool {
-        let position_of = |txn| self.versions.get(&key)?.iter().position(|writer| *writer == txn);
+        let position_of = |txn| self.version_orders.get(&key)?.iter().position(|writer| *writer == txn);
         position_of(second).is_some_and(|second| position_of(first).is_some_and(|first| first < second))
     }
 

@@ -3,7 +3,7 @@
 
 use super::decode::Txns;
 use super::model::Model;
-use super::order;
+use super::order_search;
 use super::register::Writes;
 use super::session::Sessions;
 use crate::{Cause, History, Verdict};
@@ -38,30 +38,31 @@ impl<'h> ExactChecker<'h> {
     /// Returns the verdict for `level`, or `None` if this method cannot decide it.
     pub(crate) fn decide(&self, level: Model) -> Option<Verdict> {
         let ExactChecker { txns, writes, ordered_sessions } = self;
-        let count = txns.all.len();
+        let txn_count = txns.by_id.len();
         let is_small = ordered_sessions.txns_by_session.len() <= MAX_SESSIONS
-            && count * (txns.keys.len() + ordered_sessions.txns_by_session.len()) <= MAX_STORED_VERSIONS;
-        let search =
-            |sessions: &Sessions, level, real_time| is_small.then(|| order::search(sessions, level, real_time));
+            && txn_count * (txns.keys.len() + ordered_sessions.txns_by_session.len()) <= MAX_STORED_VERSIONS;
+        let search = |sessions: &Sessions, level, real_time_txns| {
+            is_small.then(|| order_search::search_for_order(sessions, level, real_time_txns))
+        };
         let unordered_sessions = || Sessions::new(txns, writes, false).ok();
         let search_without_session_order = |level| match search(ordered_sessions, level, None)? {
-            Verdict::Invalid(_) if count <= MAX_TXNS.0 => search(&unordered_sessions()?, level, None),
+            Verdict::Invalid(_) if txn_count <= MAX_TXNS.0 => search(&unordered_sessions()?, level, None),
             Verdict::Invalid(_) => Some(Verdict::Unknown(Cause::Undecided(
                 "a violation was found only when the order within each session is enforced".into(),
             ))),
             verdict => Some(verdict),
         };
         match level {
-            Model::Causal if count > MAX_TXNS.1 => None,
+            Model::Causal if txn_count > MAX_TXNS.1 => None,
             // The session-based read committed axiom is stronger than Adya's, because it also requires monotonic reads.
             Model::MonotonicAtomicView | Model::ReadAtomic => Some(unordered_sessions()?.check_axiom(level, txns)),
             Model::Causal => Some(ordered_sessions.check_axiom(level, txns)),
-            Model::SnapshotIsolation => search_without_session_order(order::Level::Snapshot),
-            Model::Serializable => search_without_session_order(order::Level::Serial),
-            Model::StrongSessionSnapshotIsolation => search(ordered_sessions, order::Level::Snapshot, None),
-            Model::StrongSessionSerializable => search(ordered_sessions, order::Level::Serial, None),
-            Model::StrongSnapshotIsolation => search(ordered_sessions, order::Level::Snapshot, Some(txns)),
-            Model::StrictSerializable => search(ordered_sessions, order::Level::Serial, Some(txns)),
+            Model::SnapshotIsolation => search_without_session_order(order_search::OrderKind::Snapshot),
+            Model::Serializable => search_without_session_order(order_search::OrderKind::Serial),
+            Model::StrongSessionSnapshotIsolation => search(ordered_sessions, order_search::OrderKind::Snapshot, None),
+            Model::StrongSessionSerializable => search(ordered_sessions, order_search::OrderKind::Serial, None),
+            Model::StrongSnapshotIsolation => search(ordered_sessions, order_search::OrderKind::Snapshot, Some(txns)),
+            Model::StrictSerializable => search(ordered_sessions, order_search::OrderKind::Serial, Some(txns)),
             _ => None,
         }
     }

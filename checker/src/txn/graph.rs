@@ -21,17 +21,17 @@ pub(crate) const REALTIME: u8 = 16;
 
 /// Collects edges and builds a [`Graph`].
 #[derive(Default)]
-pub(crate) struct Builder {
+pub(crate) struct GraphBuilder {
     txn_count: u32,
     node_count: u32,
     edges: Vec<(u32, u32, u8)>,
 }
 
-impl Builder {
+impl GraphBuilder {
     /// Creates a builder for a graph of `txn_count` transactions.
-    pub(crate) fn new(txn_count: usize) -> Builder {
+    pub(crate) fn new(txn_count: usize) -> GraphBuilder {
         let txn_count = u32::try_from(txn_count).expect("a history in memory has fewer than 2^32 transactions");
-        Builder { txn_count, node_count: txn_count, edges: Vec::new() }
+        GraphBuilder { txn_count, node_count: txn_count, edges: Vec::new() }
     }
 
     /// Adds an edge. Self-loops are ignored.
@@ -61,33 +61,33 @@ impl Builder {
         let mut targets = targets.to_vec();
         targets.sort_unstable();
         targets.dedup();
-        let (prefix, suffix) = (
+        let (prefix_chain_start, suffix_chain_start) = (
             self.node_count,
             self.node_count + u32::try_from(targets.len()).expect("the count is less than the number of nodes"),
         );
         for _ in 0..2 * targets.len() {
             self.add_auxiliary_node();
         }
-        for (i, target) in (0u32..).zip(&targets) {
-            self.edges.push((prefix + i, *target, kind));
-            self.edges.push((suffix + i, *target, kind));
-            if i > 0 {
-                self.edges.push((prefix + i, prefix + i - 1, kind));
-                self.edges.push((suffix + i - 1, suffix + i, kind));
+        for (offset, target) in (0u32..).zip(&targets) {
+            self.edges.push((prefix_chain_start + offset, *target, kind));
+            self.edges.push((suffix_chain_start + offset, *target, kind));
+            if offset > 0 {
+                self.edges.push((prefix_chain_start + offset, prefix_chain_start + offset - 1, kind));
+                self.edges.push((suffix_chain_start + offset - 1, suffix_chain_start + offset, kind));
             }
         }
-        let last = u32::try_from(targets.len() - 1).expect("the count is less than the number of nodes");
+        let last_index = u32::try_from(targets.len() - 1).expect("the count is less than the number of nodes");
         for source in sources {
             let Ok(index) = targets.binary_search(source) else {
-                self.edges.push((*source, suffix, kind));
+                self.edges.push((*source, suffix_chain_start, kind));
                 continue;
             };
             let index = u32::try_from(index).expect("the count is less than the number of nodes");
             if index > 0 {
-                self.edges.push((*source, prefix + index - 1, kind));
+                self.edges.push((*source, prefix_chain_start + index - 1, kind));
             }
-            if index < last {
-                self.edges.push((*source, suffix + index + 1, kind));
+            if index < last_index {
+                self.edges.push((*source, suffix_chain_start + index + 1, kind));
             }
         }
     }
@@ -102,10 +102,10 @@ impl Builder {
                 continue;
             }
             if !completed_txns.is_empty() {
-                let next = self.add_auxiliary_node();
-                completed_txns.drain(..).for_each(|predecessor| self.add_edge(predecessor, next, REALTIME));
-                if let Some(predecessor) = time_node.replace(next) {
-                    self.add_edge(predecessor, next, REALTIME);
+                let next_time_node = self.add_auxiliary_node();
+                completed_txns.drain(..).for_each(|predecessor| self.add_edge(predecessor, next_time_node, REALTIME));
+                if let Some(predecessor) = time_node.replace(next_time_node) {
+                    self.add_edge(predecessor, next_time_node, REALTIME);
                 }
             }
             if let Some(time_node) = time_node {
@@ -123,10 +123,10 @@ impl Builder {
         for i in 1..offsets.len() {
             offsets[i] += offsets[i - 1];
         }
-        let mut cursor = offsets.clone();
+        let mut insert_positions = offsets.clone();
         let mut edges = vec![(0, 0); self.edges.len()];
         for (from, to, kind) in self.edges {
-            let index = &mut cursor[from as usize];
+            let index = &mut insert_positions[from as usize];
             edges[*index as usize] = (to, kind);
             *index += 1;
         }
@@ -137,18 +137,21 @@ impl Builder {
 /// A directed graph in compressed sparse row form.
 pub(crate) struct Graph {
     pub(crate) txn_count: u32,
+    /// For each node, the index of its first outgoing edge in `edges`.
     offsets: Vec<u32>,
+    /// The edges as `(target, kind)`, grouped by source node.
     edges: Vec<(u32, u8)>,
 }
 
-/// Restricts the paths that a traversal may follow. Only edges whose kind is in `mask` are allowed. If `no_adjacent_rw`
+/// Restricts the paths that a traversal may follow. Only edges whose kind is in `edge_mask` are allowed. If
+/// `no_adjacent_rw`
 /// is set, a path may not take two [`RW`] edges in a row.
 ///
 /// A traversal moves between *states*. A state is a node, plus, if `no_adjacent_rw` is set, whether an [`RW`] edge led
 /// to that node.
 #[derive(Clone, Copy)]
 pub(crate) struct Traversal {
-    pub(crate) mask: u8,
+    pub(crate) edge_mask: u8,
     pub(crate) no_adjacent_rw: bool,
 }
 
@@ -170,7 +173,7 @@ impl Graph {
     }
 
     /// Returns the number of edges.
-    pub(crate) fn len(&self) -> usize {
+    pub(crate) fn edge_count(&self) -> usize {
         self.edges.len()
     }
 
@@ -179,64 +182,64 @@ impl Graph {
         &self.edges[self.offsets[node as usize] as usize..self.offsets[node as usize + 1] as usize]
     }
 
-    /// Returns the number of states in the traversal `walk`.
-    pub(crate) fn state_count(&self, walk: Traversal) -> usize {
-        self.node_count() * if walk.no_adjacent_rw { 2 } else { 1 }
+    /// Returns the number of states in the traversal `traversal`.
+    pub(crate) fn state_count(&self, traversal: Traversal) -> usize {
+        self.node_count() * if traversal.no_adjacent_rw { 2 } else { 1 }
     }
 
-    /// Returns the state reached by following an edge from `state`, or `None` if `walk` does not allow that edge.
-    pub(crate) fn step(&self, walk: Traversal, state: u32, (to, kind): (u32, u8)) -> Option<u32> {
-        if kind & walk.mask == 0 {
+    /// Returns the state reached by following an edge from `state`, or `None` if `traversal` does not allow that edge.
+    pub(crate) fn step(&self, traversal: Traversal, state: u32, (to, kind): (u32, u8)) -> Option<u32> {
+        if kind & traversal.edge_mask == 0 {
             return None;
         }
-        if !walk.no_adjacent_rw {
+        if !traversal.no_adjacent_rw {
             return Some(to);
         }
         let (node, after_rw) = (state / 2, state % 2 == 1);
         if node >= self.txn_count {
-            return Some(walk.state(to, after_rw));
+            return Some(traversal.state(to, after_rw));
         }
-        (kind != RW || !after_rw).then(|| walk.state(to, kind == RW))
+        (kind != RW || !after_rw).then(|| traversal.state(to, kind == RW))
     }
 
     /// Returns the strongly connected component of each state, and the size of each component.
-    pub(crate) fn components(&self, walk: Traversal) -> (Vec<u32>, Vec<u32>) {
-        let state_count = self.state_count(walk);
-        let mut search = Tarjan {
+    pub(crate) fn components(&self, traversal: Traversal) -> (Vec<u32>, Vec<u32>) {
+        let state_count = self.state_count(traversal);
+        let mut tarjan = Tarjan {
             discovery_index: vec![UNASSIGNED; state_count],
             low_link: vec![UNASSIGNED; state_count],
-            component: vec![UNASSIGNED; state_count],
-            sizes: Vec::new(),
+            component_ids: vec![UNASSIGNED; state_count],
+            component_sizes: Vec::new(),
             stack: Vec::new(),
             next_index: 0,
         };
-        let mut cursor = vec![0u32; state_count];
+        let mut next_edge_index = vec![0u32; state_count];
         let mut call_stack = Vec::new();
         for root in 0..u32::try_from(state_count).expect("positions are counted in 32 bits") {
-            if search.discovery_index[root as usize] != UNASSIGNED {
+            if tarjan.discovery_index[root as usize] != UNASSIGNED {
                 continue;
             }
-            search.enter(root);
+            tarjan.enter(root);
             call_stack.push(root);
             while let Some(&state) = call_stack.last() {
-                let index = &mut cursor[state as usize];
-                let Some(edge) = self.outgoing(walk.node(state)).get(*index as usize) else {
+                let index = &mut next_edge_index[state as usize];
+                let Some(edge) = self.outgoing(traversal.node(state)).get(*index as usize) else {
                     call_stack.pop();
-                    search.leave(state, call_stack.last().copied());
+                    tarjan.leave(state, call_stack.last().copied());
                     continue;
                 };
                 *index += 1;
-                let Some(to) = self.step(walk, state, *edge) else { continue };
-                if search.discovery_index[to as usize] == UNASSIGNED {
-                    search.enter(to);
+                let Some(to) = self.step(traversal, state, *edge) else { continue };
+                if tarjan.discovery_index[to as usize] == UNASSIGNED {
+                    tarjan.enter(to);
                     call_stack.push(to);
-                } else if search.component[to as usize] == UNASSIGNED {
-                    let low = &mut search.low_link[state as usize];
-                    *low = (*low).min(search.discovery_index[to as usize]);
+                } else if tarjan.component_ids[to as usize] == UNASSIGNED {
+                    let low_link = &mut tarjan.low_link[state as usize];
+                    *low_link = (*low_link).min(tarjan.discovery_index[to as usize]);
                 }
             }
         }
-        (search.component, search.sizes)
+        (tarjan.component_ids, tarjan.component_sizes)
     }
 
     /// Returns the subgraph induced by `nodes`, which must be sorted. Nodes are renumbered by their index in `nodes`.
@@ -259,11 +262,12 @@ impl Graph {
 
 const UNASSIGNED: u32 = u32::MAX;
 
+/// The state of Tarjan's algorithm for strongly connected components.
 struct Tarjan {
     discovery_index: Vec<u32>,
     low_link: Vec<u32>,
-    component: Vec<u32>,
-    sizes: Vec<u32>,
+    component_ids: Vec<u32>,
+    component_sizes: Vec<u32>,
     stack: Vec<u32>,
     next_index: u32,
 }
@@ -277,18 +281,20 @@ impl Tarjan {
     }
 
     fn leave(&mut self, state: u32, parent: Option<u32>) {
-        let low = self.low_link[state as usize];
-        if low == self.discovery_index[state as usize] {
-            let component_id = u32::try_from(self.sizes.len()).expect("there are no more components than positions");
+        let low_link = self.low_link[state as usize];
+        if low_link == self.discovery_index[state as usize] {
+            let component_id =
+                u32::try_from(self.component_sizes.len()).expect("there are no more components than positions");
             let start = self.stack.iter().rposition(|member| *member == state).expect("the node was visited");
-            self.sizes.push(u32::try_from(self.stack.len() - start).expect("there are no more members than positions"));
+            self.component_sizes
+                .push(u32::try_from(self.stack.len() - start).expect("there are no more members than positions"));
             for member in self.stack.drain(start..) {
-                self.component[member as usize] = component_id;
+                self.component_ids[member as usize] = component_id;
             }
         }
         if let Some(parent) = parent {
             let parent_low = &mut self.low_link[parent as usize];
-            *parent_low = (*parent_low).min(low);
+            *parent_low = (*parent_low).min(low_link);
         }
     }
 }
@@ -296,7 +302,7 @@ impl Tarjan {
 /// Finds shortest paths between traversal states, reusing its buffers across searches.
 pub(crate) struct PathFinder<'g> {
     graph: &'g Graph,
-    walk: Traversal,
+    traversal: Traversal,
     /// `(search, distance, predecessor, edge kind)` for each state. Entries from earlier searches are ignored.
     visited: Vec<(u32, u32, u32, u8)>,
     search_id: u32,
@@ -306,10 +312,10 @@ pub(crate) struct PathFinder<'g> {
 }
 
 impl<'g> PathFinder<'g> {
-    /// Creates a path finder for the paths that `walk` allows.
-    pub(crate) fn new(graph: &'g Graph, walk: Traversal) -> PathFinder<'g> {
-        let visited = vec![(0, 0, 0, 0); graph.state_count(walk)];
-        PathFinder { graph, walk, visited, search_id: 0, queue: VecDeque::new(), edges_examined: 0 }
+    /// Creates a path finder for the paths that `traversal` allows.
+    pub(crate) fn new(graph: &'g Graph, traversal: Traversal) -> PathFinder<'g> {
+        let visited = vec![(0, 0, 0, 0); graph.state_count(traversal)];
+        PathFinder { graph, traversal, visited, search_id: 0, queue: VecDeque::new(), edges_examined: 0 }
     }
 
     /// Returns a shortest path from `from` to `to`, as `(next state, edge kind)` pairs. Returns `None` if no path of at
@@ -328,12 +334,12 @@ impl<'g> PathFinder<'g> {
         self.queue.push_back((from, 0));
         while let Some((state, distance)) = self.queue.pop_front() {
             if state == to {
-                return Some(self.path(from, to));
+                return Some(self.reconstruct_path(from, to));
             }
             if distance > self.visited[state as usize].1 {
                 continue;
             }
-            let node = self.walk.node(state);
+            let node = self.traversal.node(state);
             let cost = u32::from(node < self.graph.txn_count);
             let next_distance = distance + cost;
             if next_distance > max_len {
@@ -341,9 +347,10 @@ impl<'g> PathFinder<'g> {
             }
             for edge in self.graph.outgoing(node) {
                 self.edges_examined += 1;
-                let Some(next_state) = self.graph.step(self.walk, state, *edge) else { continue };
-                let entry = self.visited[next_state as usize];
-                if !is_allowed(next_state) || (entry.0 == self.search_id && entry.1 <= next_distance) {
+                let Some(next_state) = self.graph.step(self.traversal, state, *edge) else { continue };
+                let previous_visit = self.visited[next_state as usize];
+                if !is_allowed(next_state) || (previous_visit.0 == self.search_id && previous_visit.1 <= next_distance)
+                {
                     continue;
                 }
                 self.visited[next_state as usize] = (self.search_id, next_distance, state, edge.1);
@@ -358,7 +365,7 @@ impl<'g> PathFinder<'g> {
         None
     }
 
-    fn path(&self, from: u32, to: u32) -> Vec<(u32, u8)> {
+    fn reconstruct_path(&self, from: u32, to: u32) -> Vec<(u32, u8)> {
         let (mut path, mut state) = (Vec::new(), to);
         while state != from {
             let (_, _, predecessor, kind) = self.visited[state as usize];

@@ -121,17 +121,18 @@ fn find_fork_across_groups(groups: &ReadGroups<'_>) -> Result<Option<Evidence>, 
     for (keys, reads) in groups {
         for (values, index) in reads {
             let shared_entries = keys.iter().zip(values).filter(|(key, _)| is_shared[*key]);
-            let (unwritten, written): (Vec<_>, Vec<_>) = shared_entries.partition(|(_, value)| value.is_nil());
-            pair_count += written.len() * unwritten.len();
+            let (unwritten_keys, written_keys): (Vec<_>, Vec<_>) =
+                shared_entries.partition(|(_, value)| value.is_nil());
+            pair_count += written_keys.len() * unwritten_keys.len();
             if pair_count > MAX_KEY_PAIRS {
                 return Err(Cause::States(MAX_KEY_PAIRS as u64));
             }
-            for (left, _) in &written {
-                for (right, _) in &unwritten {
-                    if let Some(other) = first_read_by_pair.get(&(**right, **left)) {
-                        return Ok(Some(evidence((*index, left), (*other, right))));
+            for (written_key, _) in &written_keys {
+                for (unwritten_key, _) in &unwritten_keys {
+                    if let Some(other_read) = first_read_by_pair.get(&(**unwritten_key, **written_key)) {
+                        return Ok(Some(fork_evidence((*index, written_key), (*other_read, unwritten_key))));
                     }
-                    first_read_by_pair.entry((left, right)).or_insert(*index);
+                    first_read_by_pair.entry((written_key, unwritten_key)).or_insert(*index);
                 }
             }
         }
@@ -155,29 +156,31 @@ fn find_fork_in_group(keys: &[&Value], reads: &BTreeMap<Vec<&Value>, u64>) -> Re
             }
         }
     }
-    let mut chain: Vec<(&Vec<&Value>, u64)> = reads.iter().map(|(values, index)| (values, *index)).collect();
-    crate::sort::by_key(&mut chain, |(values, index)| (values.iter().filter(|value| !value.is_nil()).count(), *index));
-    Ok(chain.windows(2).find_map(|pair| {
-        let ((first_values, first), (second_values, second)) = (pair[0], pair[1]);
+    let mut sorted_reads: Vec<(&Vec<&Value>, u64)> = reads.iter().map(|(values, index)| (values, *index)).collect();
+    crate::sort::by_key(&mut sorted_reads, |(values, index)| {
+        (values.iter().filter(|value| !value.is_nil()).count(), *index)
+    });
+    Ok(sorted_reads.windows(2).find_map(|pair| {
+        let ((first_values, first_read), (second_values, second_read)) = (pair[0], pair[1]);
         let key_seen_only_by =
             |a: &[&Value], b: &[&Value]| (0..keys.len()).find(|&index| !a[index].is_nil() && b[index].is_nil());
-        let (left, right) =
+        let (first_key, second_key) =
             (key_seen_only_by(first_values, second_values)?, key_seen_only_by(second_values, first_values)?);
-        Some(evidence((first, keys[left]), (second, keys[right])))
+        Some(fork_evidence((first_read, keys[first_key]), (second_read, keys[second_key])))
     }))
 }
 
-fn evidence((first, left): (u64, &Value), (second, right): (u64, &Value)) -> Evidence {
-    let mut operations = vec![first, second];
+fn fork_evidence((first_read, first_key): (u64, &Value), (second_read, second_key): (u64, &Value)) -> Evidence {
+    let mut operations = vec![first_read, second_read];
     operations.sort_unstable();
     Evidence {
         anomaly: "long-fork".to_owned(),
         summary: format!(
-            "#{first} saw the write of {left} but not the write of {right}, and #{second} saw the opposite"
+            "#{first_read} saw the write of {first_key} but not the write of {second_key}, and #{second_read} saw the opposite"
         ),
         steps: vec![
-            format!("according to #{first}, the write of {left} precedes the write of {right}"),
-            format!("according to #{second}, the write of {right} precedes the write of {left}"),
+            format!("according to #{first_read}, the write of {first_key} precedes the write of {second_key}"),
+            format!("according to #{second_read}, the write of {second_key} precedes the write of {first_key}"),
         ],
         culprit: operations.last().copied(),
         operations,
@@ -188,20 +191,20 @@ fn evidence((first, left): (u64, &Value), (second, right): (u64, &Value)) -> Evi
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::anomalies;
+    use crate::history::notation::check_and_summarize;
     use crate::history::random::{self, SplitMix};
 
     fn check(first: &str, second: &str) -> String {
-        anomalies(&LongFork, &format!("0 invoke read\n0 ok read {first}\n1 invoke read\n1 ok read {second}"))
+        check_and_summarize(&LongFork, &format!("0 invoke read\n0 ok read {first}\n1 invoke read\n1 ok read {second}"))
     }
 
     #[test]
-    fn rejects_two_reads_that_each_miss_a_write_the_other_sees() {
+    fn rejects_reads_that_disagree_on_write_order() {
         assert_eq!(check("[[r x 1] [r y nil]]", "[[r y 1] [r x nil]]"), "long-fork");
         assert_eq!(check("[[r x 1] [r y nil]]", "[[r y 1] [r x 1]]"), "valid");
         assert_eq!(check("[[r x 1] [r y nil]]", "[[r y 1] [r z nil]]"), "valid");
         assert_eq!(check("[[r x 1] [r y 2]]", "[[r x 2] [r y 2]]"), "unknown");
-        assert_eq!(anomalies(&LongFork, "0 invoke read\n0 fail read"), "vacuous");
+        assert_eq!(check_and_summarize(&LongFork, "0 invoke read\n0 fail read"), "vacuous");
     }
 
     #[test]
@@ -215,17 +218,17 @@ mod tests {
         let fork = "0 invoke read\n0 ok read [[r x 1] [r y nil]]\n1 invoke read\n1 ok read [[r x nil] [r y 1]]\n";
         let duplicate_writes =
             "2 invoke read\n2 ok read [[r a 1] [r b 1]]\n2 invoke read\n2 ok read [[r a 2] [r b 1]]\n";
-        assert_eq!(anomalies(&LongFork, &format!("{duplicate_writes}{fork}")), "long-fork");
-        assert_eq!(anomalies(&LongFork, duplicate_writes), "unknown");
+        assert_eq!(check_and_summarize(&LongFork, &format!("{duplicate_writes}{fork}")), "long-fork");
+        assert_eq!(check_and_summarize(&LongFork, duplicate_writes), "unknown");
     }
 
     #[test]
     fn agrees_with_brute_force_on_random_reads() {
-        let mut counts = [0_u64; 2];
+        let mut verdict_counts = [0_u64; 2];
         for seed in 0..random::history_count() {
             let mut rng = SplitMix(seed);
-            let mut read = || (0..4).map(|_| rng.below(3)).collect::<Vec<u64>>();
-            let reads: Vec<Vec<u64>> = (0..4).map(|_| read()).collect();
+            let mut random_read = || (0..4).map(|_| rng.below(3)).collect::<Vec<u64>>();
+            let reads: Vec<Vec<u64>> = (0..4).map(|_| random_read()).collect();
             // For each key, 0 means not read, 1 means read as nil, and 2 means read as written.
             let is_ahead = |a: &[u64], b: &[u64]| a.iter().zip(b).any(|pair| pair == (&2, &1));
             let has_fork = reads.iter().any(|a| reads.iter().any(|b| is_ahead(a, b) && is_ahead(b, a)));
@@ -234,12 +237,19 @@ mod tests {
                 1 => format!("[r {key} nil]"),
                 _ => format!("[r {key} 1]"),
             };
-            let line = |read: &Vec<u64>| read.iter().enumerate().map(format_mop).collect::<String>();
-            let lines = |read| format!("0 invoke read\n0 ok read [{}]\n", line(read));
-            let lines: String = reads.iter().map(lines).collect();
-            assert_eq!(anomalies(&LongFork, &lines).starts_with("long-fork"), has_fork, "seed {seed}:\n{lines}");
-            counts[usize::from(has_fork)] += 1;
+            let format_read = |key_states: &Vec<u64>| key_states.iter().enumerate().map(format_mop).collect::<String>();
+            let read_lines = |key_states| format!("0 invoke read\n0 ok read [{}]\n", format_read(key_states));
+            let history_text: String = reads.iter().map(read_lines).collect();
+            assert_eq!(
+                check_and_summarize(&LongFork, &history_text).starts_with("long-fork"),
+                has_fork,
+                "seed {seed}:\n{history_text}"
+            );
+            verdict_counts[usize::from(has_fork)] += 1;
         }
-        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 100), "{counts:?}");
+        assert!(
+            random::history_count() < 20_000 || verdict_counts.iter().all(|count| *count > 100),
+            "{verdict_counts:?}"
+        );
     }
 }

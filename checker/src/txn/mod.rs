@@ -17,6 +17,9 @@ pub mod appends;
 mod axioms;
 pub mod bank;
 pub mod causal_reverse;
+#[doc(hidden)]
+pub mod compact_sessions;
+mod components;
 pub(crate) mod cycles;
 mod decode;
 mod definitions;
@@ -29,13 +32,10 @@ mod levels_oracle_tests;
 pub mod long_fork;
 mod lost_update;
 mod model;
-mod observed;
+mod observations;
 #[cfg(test)]
 mod oracle_tests;
-mod order;
-mod parts;
-#[doc(hidden)]
-pub mod plain_sessions;
+mod order_search;
 pub(crate) mod predicates;
 #[cfg(test)]
 mod predicates_oracle_tests;
@@ -53,9 +53,11 @@ pub mod swap;
 mod tests;
 mod versions;
 
+#[doc(hidden)]
+pub use crate::compat::in_txn::*;
 pub use analysis::Analysis;
 pub use append::{ListAppend, analyze as analyze_list_append};
-pub use model::{Anomaly, Model, Scope, ruled_out, strongest};
-pub use register::{Assumptions, RwRegister, Unwritten, analyze as analyze_rw_register};
-pub use register_levels::levels as register_levels;
-pub use session::{LEVELS, levels, levels_up_to};
+pub use model::{Anomaly, Model, Scope, models_ruled_out, strongest_models};
+pub use register::{Assumptions, RwRegister, UnwrittenValuePolicy, analyze as analyze_rw_register};
+pub use register_levels::check_register_levels as register_levels;
+pub use session::{SESSION_LEVELS, check_session_levels, levels_up_to};

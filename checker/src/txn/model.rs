@@ -176,9 +176,9 @@ impl fmt::Display for Model {
 enum CycleClass {
     G0,
     G1c,
-    Single,
-    Nonadjacent,
-    Item,
+    GSingle,
+    GNonadjacent,
+    G2Item,
 }
 
 impl Model {
@@ -188,7 +188,7 @@ impl Model {
     }
 
     /// Returns this model and every model that it implies, directly or transitively.
-    pub fn implied(self) -> BTreeSet<Model> {
+    pub fn implied_models(self) -> BTreeSet<Model> {
         let mut models = BTreeSet::from([self]);
         let mut stack = vec![self];
         while let Some(model) = stack.pop() {
@@ -199,12 +199,12 @@ impl Model {
 
     /// Returns whether this model constrains the real-time order of transactions.
     pub fn respects_real_time(self) -> bool {
-        self.implied().contains(&Model::StrongReadUncommitted)
+        self.implied_models().contains(&Model::StrongReadUncommitted)
     }
 
     /// Returns whether `anomaly` violates this model.
     pub fn forbids(self, anomaly: Anomaly) -> bool {
-        self.implied().iter().any(|model| model.forbids_directly(anomaly))
+        self.implied_models().iter().any(|model| model.forbids_directly(anomaly))
     }
 
     fn forbids_directly(self, anomaly: Anomaly) -> bool {
@@ -224,9 +224,9 @@ impl Model {
             }
             Anomaly::G0(scope) => self.forbids_cycle(CycleClass::G0, scope),
             Anomaly::G1c(scope) => self.forbids_cycle(CycleClass::G1c, scope),
-            Anomaly::GSingle(scope) => self.forbids_cycle(CycleClass::Single, scope),
-            Anomaly::GNonadjacent(scope) => self.forbids_cycle(CycleClass::Nonadjacent, scope),
-            Anomaly::G2Item(scope) => self.forbids_cycle(CycleClass::Item, scope),
+            Anomaly::GSingle(scope) => self.forbids_cycle(CycleClass::GSingle, scope),
+            Anomaly::GNonadjacent(scope) => self.forbids_cycle(CycleClass::GNonadjacent, scope),
+            Anomaly::G2Item(scope) => self.forbids_cycle(CycleClass::G2Item, scope),
         }
     }
 
@@ -263,13 +263,13 @@ impl Model {
             Model::StrongSessionReadCommitted => (CycleClass::G1c, Scope::Process),
             Model::StrongReadCommitted => (CycleClass::G1c, Scope::Realtime),
             // See Cerone & Gotsman, "Analysing snapshot isolation" (2018), theorem 9, without sessions.
-            Model::ConsistentView | Model::ParallelSnapshotIsolation => (CycleClass::Single, Scope::Data),
-            Model::SnapshotIsolation => (CycleClass::Nonadjacent, Scope::Data),
-            Model::StrongSessionSnapshotIsolation => (CycleClass::Nonadjacent, Scope::Process),
-            Model::StrongSnapshotIsolation => (CycleClass::Nonadjacent, Scope::Realtime),
-            Model::RepeatableRead | Model::Serializable => (CycleClass::Item, Scope::Data),
-            Model::StrongSessionSerializable => (CycleClass::Item, Scope::Process),
-            Model::StrictSerializable => (CycleClass::Item, Scope::Realtime),
+            Model::ConsistentView | Model::ParallelSnapshotIsolation => (CycleClass::GSingle, Scope::Data),
+            Model::SnapshotIsolation => (CycleClass::GNonadjacent, Scope::Data),
+            Model::StrongSessionSnapshotIsolation => (CycleClass::GNonadjacent, Scope::Process),
+            Model::StrongSnapshotIsolation => (CycleClass::GNonadjacent, Scope::Realtime),
+            Model::RepeatableRead | Model::Serializable => (CycleClass::G2Item, Scope::Data),
+            Model::StrongSessionSerializable => (CycleClass::G2Item, Scope::Process),
+            Model::StrictSerializable => (CycleClass::G2Item, Scope::Realtime),
             _ => return false,
         };
         class <= max_class && scope <= max_scope
@@ -277,15 +277,16 @@ impl Model {
 }
 
 /// Returns the models that `anomalies` rule out.
-pub fn ruled_out(anomalies: impl IntoIterator<Item = Anomaly>) -> BTreeSet<Model> {
+pub fn models_ruled_out(anomalies: impl IntoIterator<Item = Anomaly>) -> BTreeSet<Model> {
     let anomalies: Vec<Anomaly> = anomalies.into_iter().collect();
     Model::ALL.iter().copied().filter(|model| anomalies.iter().any(|anomaly| model.forbids(*anomaly))).collect()
 }
 
 /// Returns the strongest models that are not in `excluded`. No model in the result implies another.
-pub fn strongest(excluded: &BTreeSet<Model>) -> Vec<Model> {
-    let holds = |model: &Model| !excluded.contains(model);
-    let is_implied_by_another =
-        |model: Model| Model::ALL.iter().any(|m| *m != model && holds(m) && m.implied().contains(&model));
-    Model::ALL.iter().copied().filter(|model| holds(model) && !is_implied_by_another(*model)).collect()
+pub fn strongest_models(excluded: &BTreeSet<Model>) -> Vec<Model> {
+    let is_not_excluded = |model: &Model| !excluded.contains(model);
+    let is_implied_by_another = |model: Model| {
+        Model::ALL.iter().any(|m| *m != model && is_not_excluded(m) && m.implied_models().contains(&model))
+    };
+    Model::ALL.iter().copied().filter(|model| is_not_excluded(model) && !is_implied_by_another(*model)).collect()
 }

@@ -12,8 +12,8 @@ use super::*;
 use crate::history::random::{self, SplitMix};
 use crate::{Actor, Event, History, Kind, Value, Verdict};
 
-const KEYS: usize = 2;
-type State = [Vec<i64>; KEYS];
+const KEY_COUNT: usize = 2;
+type State = [Vec<i64>; KEY_COUNT];
 
 /// A read with its result, or a write or append of one value.
 #[derive(Clone, Debug, PartialEq)]
@@ -50,7 +50,7 @@ impl DataType {
         let mut state = state.clone();
         for mop in &txn.mops {
             match mop {
-                Mop::Read(key, observed) if state[*key] != *observed => return None,
+                Mop::Read(key, observed_values) if state[*key] != *observed_values => return None,
                 Mop::Read(..) => {}
                 Mop::Write(key, value) => self.write(&mut state, *key, *value),
             }
@@ -77,29 +77,29 @@ impl DataType {
 fn generate_txns(seed: u64, data_type: DataType) -> Vec<Txn> {
     let mut rng = SplitMix(seed);
     let random_below = |rng: &mut SplitMix, n: usize| usize::try_from(rng.below(n as u64)).unwrap();
-    let (processes, mut remaining, read_mode) =
+    let (process_count, mut remaining_txns, read_mode) =
         (1 + random_below(&mut rng, 3), 1 + random_below(&mut rng, 4), random_below(&mut rng, 4));
     let mut snapshots: Vec<State> = vec![State::default()];
-    let mut in_flight: Vec<Option<(usize, usize)>> = vec![None; processes];
+    let mut in_flight: Vec<Option<(usize, usize)>> = vec![None; process_count];
     let (mut txns, mut clock, mut last_value) = (Vec::new(), 0, 0);
-    while remaining > 0 || in_flight.iter().any(Option::is_some) {
-        let process = random_below(&mut rng, processes);
+    while remaining_txns > 0 || in_flight.iter().any(Option::is_some) {
+        let process = random_below(&mut rng, process_count);
         clock += 1;
-        let Some((invoked_at, snapshot)) = in_flight[process].take() else {
-            in_flight[process] = (remaining > 0).then(|| (clock, snapshots.len() - 1));
-            remaining = remaining.saturating_sub(1);
+        let Some((invoked_at, snapshot_index)) = in_flight[process].take() else {
+            in_flight[process] = (remaining_txns > 0).then(|| (clock, snapshots.len() - 1));
+            remaining_txns = remaining_txns.saturating_sub(1);
             continue;
         };
         let mut latest_state = snapshots.last().expect("the order has a first element").clone();
         let mut visible_state = match read_mode {
             0 => latest_state.clone(),
-            1 => snapshots[snapshot].clone(),
+            1 => snapshots[snapshot_index].clone(),
             _ => snapshots[random_below(&mut rng, snapshots.len())].clone(),
         };
-        let mut has_written = [false; KEYS];
+        let mut has_written = [false; KEY_COUNT];
         let mops = (0..=random_below(&mut rng, 3))
             .map(|_| {
-                let key = random_below(&mut rng, KEYS);
+                let key = random_below(&mut rng, KEY_COUNT);
                 if rng.below(2) == 0 {
                     if read_mode == 3 && !has_written[key] {
                         visible_state[key].clone_from(&snapshots[random_below(&mut rng, snapshots.len())][key]);
@@ -115,38 +115,39 @@ fn generate_txns(seed: u64, data_type: DataType) -> Vec<Txn> {
         snapshots.push(latest_state);
         txns.push(Txn { process: process as u64, mops, invoked_at, completed_at: clock });
     }
-    let last = snapshots.last().expect("the order has a first element");
-    let mops = (0..KEYS).map(|key| Mop::Read(key, last[key].clone())).collect();
-    txns.push(Txn { process: processes as u64, mops, invoked_at: clock + 1, completed_at: clock + 2 });
+    let final_state = snapshots.last().expect("the order has a first element");
+    let mops = (0..KEY_COUNT).map(|key| Mop::Read(key, final_state[key].clone())).collect();
+    txns.push(Txn { process: process_count as u64, mops, invoked_at: clock + 1, completed_at: clock + 2 });
     txns.sort_by_key(|txn| txn.invoked_at);
     for mop in txns.iter_mut().flat_map(|txn| &mut txn.mops) {
-        if let Mop::Read(_, observed) = mop
+        if let Mop::Read(_, observed_values) = mop
             && rng.below(random::UNWRITTEN_ONE_IN) == 0
         {
-            observed.push(UNWRITTEN);
+            observed_values.push(UNWRITTEN_VALUE);
         }
     }
     txns
 }
 
 /// A value that no transaction writes.
-const UNWRITTEN: i64 = 99;
+const UNWRITTEN_VALUE: i64 = 99;
 
 fn reads_unwritten_value(txns: &[Txn]) -> bool {
     txns.iter()
         .flat_map(|txn| &txn.mops)
-        .any(|mop| matches!(mop, Mop::Read(_, observed) if observed.contains(&UNWRITTEN)))
+        .any(|mop| matches!(mop, Mop::Read(_, observed_values) if observed_values.contains(&UNWRITTEN_VALUE)))
 }
 
 #[test]
 fn a_read_of_an_unwritten_value_violates_every_named_level() {
     for (name, data_type) in [("list-append", DataType::Lists), ("rw-register", DataType::Registers)] {
-        let corrupted = seeds().map(|seed| generate_txns(seed, data_type)).filter(|txns| reads_unwritten_value(txns));
-        let corrupted: Vec<Vec<Txn>> = corrupted.take(100).collect();
-        assert!(!corrupted.is_empty());
-        for txns in corrupted {
+        let corrupted_histories =
+            seeds().map(|seed| generate_txns(seed, data_type)).filter(|txns| reads_unwritten_value(txns));
+        let corrupted_histories: Vec<Vec<Txn>> = corrupted_histories.take(100).collect();
+        assert!(!corrupted_histories.is_empty());
+        for txns in corrupted_histories {
             let (model, options) = (format!("{name}/read-uncommitted"), crate::models::Options::default());
-            let result = crate::judge::judge(&model, None, &history(&txns, data_type), options).unwrap();
+            let result = crate::judge::judge(&model, None, &build_history(&txns, data_type), options).unwrap();
             assert_eq!(result.levels.len(), Model::ALL.len());
             for (level, verdict) in result.levels {
                 assert!(verdict.is_invalid(), "{name}/{level}: {verdict:?}\n{txns:#?}");
@@ -155,13 +156,13 @@ fn a_read_of_an_unwritten_value_violates_every_named_level() {
     }
 }
 
-fn history(txns: &[Txn], data_type: DataType) -> History {
+fn build_history(txns: &[Txn], data_type: DataType) -> History {
     let mut endpoints: Vec<(usize, &Txn, Kind)> = Vec::new();
     for txn in txns {
         endpoints.extend([(txn.invoked_at, txn, Kind::Invoke), (txn.completed_at, txn, Kind::Ok)]);
     }
     endpoints.sort_by_key(|(position, ..)| *position);
-    let event = |(index, (_, txn, kind)): (u64, (usize, &Txn, Kind))| Event {
+    let to_event = |(index, (_, txn, kind)): (u64, (usize, &Txn, Kind))| Event {
         index,
         time: Duration::ZERO,
         process: Actor::Process(txn.process),
@@ -175,47 +176,56 @@ fn history(txns: &[Txn], data_type: DataType) -> History {
         })),
         error: None,
     };
-    History { events: (0..).zip(endpoints).map(event).collect() }
+    History { events: (0..).zip(endpoints).map(to_event).collect() }
 }
 
 /// The ordering that a serialization must respect, in addition to explaining the reads.
 #[derive(Clone, Copy, PartialEq)]
 enum OrderConstraint {
-    Nothing,
-    Sessions,
+    Unconstrained,
+    SessionOrder,
     RealTime,
 }
 
 impl OrderConstraint {
     fn precedes(self, a: &Txn, b: &Txn) -> bool {
         match self {
-            OrderConstraint::Nothing => false,
-            OrderConstraint::Sessions => a.process == b.process && a.completed_at < b.invoked_at,
+            OrderConstraint::Unconstrained => false,
+            OrderConstraint::SessionOrder => a.process == b.process && a.completed_at < b.invoked_at,
             OrderConstraint::RealTime => a.completed_at < b.invoked_at,
         }
     }
 
-    /// Returns whether every transaction that must precede `next` is in the bit set `done`.
-    fn allows(self, txns: &[Txn], done: u32, next: usize) -> bool {
-        (0..txns.len()).all(|other| done >> other & 1 == 1 || !self.precedes(&txns[other], &txns[next]))
+    /// Returns whether every transaction that must precede `next` is in the bit set `done_mask`.
+    fn allows(self, txns: &[Txn], done_mask: u32, next: usize) -> bool {
+        (0..txns.len()).all(|other| done_mask >> other & 1 == 1 || !self.precedes(&txns[other], &txns[next]))
     }
 }
 
 /// Returns whether some serial order of the transactions explains every read.
-fn is_serializable(txns: &[Txn], data_type: DataType, constraint: OrderConstraint, state: &State, done: u32) -> bool {
-    done.count_ones() as usize == txns.len()
-        || (0..txns.len()).filter(|&next| done >> next & 1 == 0 && constraint.allows(txns, done, next)).any(|next| {
-            let next_state = data_type.replay(state, &txns[next]);
-            next_state
-                .is_some_and(|next_state| is_serializable(txns, data_type, constraint, &next_state, done | 1 << next))
-        })
+fn is_serializable(
+    txns: &[Txn],
+    data_type: DataType,
+    constraint: OrderConstraint,
+    state: &State,
+    done_mask: u32,
+) -> bool {
+    done_mask.count_ones() as usize == txns.len()
+        || (0..txns.len()).filter(|&next| done_mask >> next & 1 == 0 && constraint.allows(txns, done_mask, next)).any(
+            |next| {
+                let next_state = data_type.replay(state, &txns[next]);
+                next_state.is_some_and(|next_state| {
+                    is_serializable(txns, data_type, constraint, &next_state, done_mask | 1 << next)
+                })
+            },
+        )
 }
 
 /// Bit sets of the transactions that are in progress and that have committed.
 #[derive(Clone, Copy, Default)]
 struct Progress {
-    in_progress: u32,
-    committed: u32,
+    in_progress_mask: u32,
+    committed_mask: u32,
 }
 
 fn write_mask(txn: &Txn) -> u32 {
@@ -231,17 +241,18 @@ fn is_snapshot_isolated(
     state: &State,
     progress: Progress,
 ) -> bool {
-    if progress.committed.count_ones() as usize == txns.len() {
+    if progress.committed_mask.count_ones() as usize == txns.len() {
         return true;
     }
-    (0..txns.len()).filter(|&next| progress.committed >> next & 1 == 0).any(|next| {
+    (0..txns.len()).filter(|&next| progress.committed_mask >> next & 1 == 0).any(|next| {
         let bit = 1 << next;
-        if progress.in_progress & bit == 0 {
+        if progress.in_progress_mask & bit == 0 {
             // Two transactions that write the same key must not overlap.
-            let has_conflict = (0..txns.len())
-                .any(|o| progress.in_progress >> o & 1 == 1 && write_mask(&txns[o]) & write_mask(&txns[next]) != 0);
+            let has_conflict = (0..txns.len()).any(|other| {
+                progress.in_progress_mask >> other & 1 == 1 && write_mask(&txns[other]) & write_mask(&txns[next]) != 0
+            });
             let can_start = !has_conflict
-                && constraint.allows(txns, progress.committed, next)
+                && constraint.allows(txns, progress.committed_mask, next)
                 && data_type.replay(state, &txns[next]).is_some();
             return can_start
                 && is_snapshot_isolated(
@@ -249,7 +260,7 @@ fn is_snapshot_isolated(
                     data_type,
                     constraint,
                     state,
-                    Progress { in_progress: progress.in_progress | bit, ..progress },
+                    Progress { in_progress_mask: progress.in_progress_mask | bit, ..progress },
                 );
         }
         let mut next_state = state.clone();
@@ -258,23 +269,26 @@ fn is_snapshot_isolated(
                 data_type.write(&mut next_state, *key, *value);
             }
         }
-        let progress = Progress { in_progress: progress.in_progress & !bit, committed: progress.committed | bit };
+        let progress = Progress {
+            in_progress_mask: progress.in_progress_mask & !bit,
+            committed_mask: progress.committed_mask | bit,
+        };
         is_snapshot_isolated(txns, data_type, constraint, &next_state, progress)
     })
 }
 
 /// Returns each model that can be checked by brute force, and whether it holds.
 fn brute_force_results(txns: &[Txn], data_type: DataType) -> Vec<(Model, bool)> {
-    let serial = |constraint| is_serializable(txns, data_type, constraint, &State::default(), 0);
-    let snapshot =
+    let serializable_under = |constraint| is_serializable(txns, data_type, constraint, &State::default(), 0);
+    let snapshot_isolated_under =
         |constraint| is_snapshot_isolated(txns, data_type, constraint, &State::default(), Progress::default());
     vec![
-        (Model::Serializable, serial(OrderConstraint::Nothing)),
-        (Model::StrongSessionSerializable, serial(OrderConstraint::Sessions)),
-        (Model::StrictSerializable, serial(OrderConstraint::RealTime)),
-        (Model::SnapshotIsolation, snapshot(OrderConstraint::Nothing)),
-        (Model::StrongSessionSnapshotIsolation, snapshot(OrderConstraint::Sessions)),
-        (Model::StrongSnapshotIsolation, snapshot(OrderConstraint::RealTime)),
+        (Model::Serializable, serializable_under(OrderConstraint::Unconstrained)),
+        (Model::StrongSessionSerializable, serializable_under(OrderConstraint::SessionOrder)),
+        (Model::StrictSerializable, serializable_under(OrderConstraint::RealTime)),
+        (Model::SnapshotIsolation, snapshot_isolated_under(OrderConstraint::Unconstrained)),
+        (Model::StrongSessionSnapshotIsolation, snapshot_isolated_under(OrderConstraint::SessionOrder)),
+        (Model::StrongSnapshotIsolation, snapshot_isolated_under(OrderConstraint::RealTime)),
     ]
 }
 
@@ -284,84 +298,90 @@ fn seeds() -> std::ops::Range<u64> {
 
 #[test]
 fn fully_read_lists_match_brute_force() {
-    let mut counts = [[0_u64; 2]; 6];
+    let mut verdict_counts = [[0_u64; 2]; 6];
     for seed in seeds() {
         let txns = generate_txns(seed, DataType::Lists);
-        let analysis = analyze_list_append(&history(&txns, DataType::Lists));
-        for (index, (model, holds)) in brute_force_results(&txns, DataType::Lists).into_iter().enumerate() {
-            counts[index][usize::from(holds)] += 1;
-            let verdict = analysis.verdict(model);
-            assert_eq!(verdict.is_invalid(), !holds, "seed {seed}, {model}: {verdict:?}\n{txns:#?}");
+        let analysis = analyze_list_append(&build_history(&txns, DataType::Lists));
+        for (index, (model, is_satisfied)) in brute_force_results(&txns, DataType::Lists).into_iter().enumerate() {
+            verdict_counts[index][usize::from(is_satisfied)] += 1;
+            let model_verdict = analysis.verdict(model);
+            assert_eq!(model_verdict.is_invalid(), !is_satisfied, "seed {seed}, {model}: {model_verdict:?}\n{txns:#?}");
         }
     }
-    println!("(violated, satisfied) for each model: {counts:?}");
+    println!("(violated, satisfied) for each model: {verdict_counts:?}");
     let min_count = seeds().end / 50;
     assert!(
-        random::history_count() < 20_000 || counts.iter().flatten().all(|&verdict| verdict >= min_count),
-        "{counts:?}"
+        random::history_count() < 20_000 || verdict_counts.iter().flatten().all(|&count| count >= min_count),
+        "{verdict_counts:?}"
     );
 }
 
 #[test]
 fn conclusive_list_verdicts_match_brute_force() {
-    let (mut decided, mut undecided) = (0, 0);
+    let (mut decided_count, mut undecided_count) = (0, 0);
     for seed in seeds() {
         let mut txns = generate_txns(seed, DataType::Lists);
         // Without the final transaction, which reads every key, the order of some appends is unknown.
         txns.pop();
-        let analysis = analyze_list_append(&history(&txns, DataType::Lists));
-        for (model, holds) in brute_force_results(&txns, DataType::Lists) {
-            let verdict = analysis.proven(model);
+        let analysis = analyze_list_append(&build_history(&txns, DataType::Lists));
+        for (model, is_satisfied) in brute_force_results(&txns, DataType::Lists) {
+            let verdict = analysis.strict_verdict(model);
             let is_undecided = matches!(verdict, Verdict::Unknown(_) | Verdict::Valid { vacuous: Some(_) });
-            *(if is_undecided { &mut undecided } else { &mut decided }) += 1;
-            assert!(is_undecided || verdict.is_invalid() != holds, "seed {seed}, {model}: {verdict:?}\n{txns:#?}");
+            *(if is_undecided { &mut undecided_count } else { &mut decided_count }) += 1;
+            assert!(
+                is_undecided || verdict.is_invalid() != is_satisfied,
+                "seed {seed}, {model}: {verdict:?}\n{txns:#?}"
+            );
         }
     }
-    println!("{decided} decided, {undecided} undecided");
-    assert!(decided > 2 * undecided, "{decided} decided, {undecided} undecided");
+    println!("{decided_count} decided, {undecided_count} undecided");
+    assert!(decided_count > 2 * undecided_count, "{decided_count} decided, {undecided_count} undecided");
 }
 
 #[test]
 fn register_analysis_has_no_false_positives() {
-    let (mut satisfied, mut violated, mut detected) = (0, 0, 0);
+    let (mut satisfied_count, mut violated_count, mut detected_count) = (0, 0, 0);
     for seed in seeds() {
         let txns = generate_txns(seed, DataType::Registers);
-        let history = history(&txns, DataType::Registers);
-        for (model, holds) in brute_force_results(&txns, DataType::Registers) {
+        let history = build_history(&txns, DataType::Registers);
+        for (model, is_satisfied) in brute_force_results(&txns, DataType::Registers) {
             let verdict = analyze_rw_register(&history, Assumptions::implied_by(model)).verdict(model);
-            assert!(!(holds && verdict.is_invalid()), "seed {seed}, {model}: {verdict:?}\n{txns:#?}");
-            *(if holds { &mut satisfied } else { &mut violated }) += 1;
-            detected += u64::from(verdict.is_invalid());
+            assert!(!(is_satisfied && verdict.is_invalid()), "seed {seed}, {model}: {verdict:?}\n{txns:#?}");
+            *(if is_satisfied { &mut satisfied_count } else { &mut violated_count }) += 1;
+            detected_count += u64::from(verdict.is_invalid());
         }
     }
-    println!("{satisfied} satisfied, {violated} violated, {detected} violations found");
-    assert!(random::history_count() < 20_000 || detected > violated / 3, "{detected} of {violated}");
+    println!("{satisfied_count} satisfied, {violated_count} violated, {detected_count} violations found");
+    assert!(
+        random::history_count() < 20_000 || detected_count > violated_count / 3,
+        "{detected_count} of {violated_count}"
+    );
 }
 
 #[test]
 fn conclusive_register_verdicts_match_brute_force() {
-    let (mut decided, mut undecided) = (0, 0);
+    let (mut decided_count, mut undecided_count) = (0, 0);
     for seed in seeds() {
         let txns = generate_txns(seed, DataType::Registers);
-        let levels = register_levels(&history(&txns, DataType::Registers), true);
-        for (model, holds) in brute_force_results(&txns, DataType::Registers) {
+        let levels = register_levels(&build_history(&txns, DataType::Registers), true);
+        for (model, is_satisfied) in brute_force_results(&txns, DataType::Registers) {
             match &levels[&model] {
                 Verdict::Valid { vacuous: Some(_) } => {}
-                Verdict::Unknown(_) => undecided += 1,
+                Verdict::Unknown(_) => undecided_count += 1,
                 verdict => {
-                    assert_eq!(verdict.is_invalid(), !holds, "seed {seed}, {model}: {verdict:?}\n{txns:#?}");
-                    decided += 1;
+                    assert_eq!(verdict.is_invalid(), !is_satisfied, "seed {seed}, {model}: {verdict:?}\n{txns:#?}");
+                    decided_count += 1;
                 }
             }
         }
     }
-    println!("{decided} decided, {undecided} undecided");
-    assert!(decided > 4 * undecided, "{decided} decided, {undecided} undecided");
+    println!("{decided_count} decided, {undecided_count} undecided");
+    assert!(decided_count > 4 * undecided_count, "{decided_count} decided, {undecided_count} undecided");
 }
 
 /// Returns whether some commit order that starts with `order` satisfies the axiom of `level` (Biswas & Enea, OOPSLA
 /// 2019, figure 2).
-fn is_allowed(txns: &[Txn], level: Model, order: &mut Vec<usize>) -> bool {
+fn has_valid_commit_order(txns: &[Txn], level: Model, order: &mut Vec<usize>) -> bool {
     if order.len() == txns.len() {
         return satisfies_axiom(txns, level, order);
     }
@@ -374,58 +394,59 @@ fn is_allowed(txns: &[Txn], level: Model, order: &mut Vec<usize>) -> bool {
             return false;
         }
         order.push(next);
-        let allowed = is_allowed(txns, level, order);
+        let is_valid = has_valid_commit_order(txns, level, order);
         order.pop();
-        allowed
+        is_valid
     })
 }
 
-/// Returns the transaction that wrote the last value in `observed`, if any. This may be the reader itself.
-fn writer_of(txns: &[Txn], observed: &[i64]) -> Option<usize> {
-    let value = observed.last()?;
+/// Returns the transaction that wrote the last value in `observed_values`, if any. This may be the reader itself.
+fn writer_of(txns: &[Txn], observed_values: &[i64]) -> Option<usize> {
+    let value = observed_values.last()?;
     txns.iter().position(|txn| txn.mops.iter().any(|mop| matches!(mop, Mop::Write(_, written) if written == value)))
 }
 
 /// Returns whether `a` precedes `b` in their session, or `b` read from `a`.
 fn is_visible(txns: &[Txn], a: usize, b: usize) -> bool {
-    let reads_from_a = |mop: &Mop| matches!(mop, Mop::Read(_, observed) if writer_of(txns, observed) == Some(a));
-    a != b && (OrderConstraint::Sessions.precedes(&txns[a], &txns[b]) || txns[b].mops.iter().any(reads_from_a))
+    let reads_from_a =
+        |mop: &Mop| matches!(mop, Mop::Read(_, observed_values) if writer_of(txns, observed_values) == Some(a));
+    a != b && (OrderConstraint::SessionOrder.precedes(&txns[a], &txns[b]) || txns[b].mops.iter().any(reads_from_a))
 }
 
 fn happened_before(txns: &[Txn], a: usize, b: usize) -> bool {
-    let (mut reached, mut todo) = (0_u32, vec![b]);
-    while let Some(current) = todo.pop() {
+    let (mut reached_mask, mut worklist) = (0_u32, vec![b]);
+    while let Some(current) = worklist.pop() {
         let newly_reached =
-            (0..txns.len()).filter(|&earlier| reached >> earlier & 1 == 0 && is_visible(txns, earlier, current));
+            (0..txns.len()).filter(|&earlier| reached_mask >> earlier & 1 == 0 && is_visible(txns, earlier, current));
         let newly_reached: Vec<usize> = newly_reached.collect();
-        reached = newly_reached.iter().fold(reached, |reached, earlier| reached | 1 << earlier);
-        todo.extend(newly_reached);
+        reached_mask = newly_reached.iter().fold(reached_mask, |reached_mask, earlier| reached_mask | 1 << earlier);
+        worklist.extend(newly_reached);
     }
-    reached >> a & 1 == 1
+    reached_mask >> a & 1 == 1
 }
 
 fn satisfies_axiom(txns: &[Txn], level: Model, order: &[usize]) -> bool {
     let position_of = |txn: usize| order.iter().position(|&other| other == txn).expect("all are ordered");
     (0..txns.len()).all(|reader| {
         (0..txns[reader].mops.len()).all(|index| {
-            let Mop::Read(key, observed) = &txns[reader].mops[index] else { return true };
-            let from = writer_of(txns, observed);
-            if from == Some(reader) {
+            let Mop::Read(key, must_be_visible) = &txns[reader].mops[index] else { return true };
+            let writer = writer_of(txns, must_be_visible);
+            if writer == Some(reader) {
                 return true;
             }
-            let read_before = |other: usize| {
+            let was_read_earlier = |other: usize| {
                 txns[reader].mops[..index]
                     .iter()
-                    .any(|mop| matches!(mop, Mop::Read(_, observed) if writer_of(txns, observed) == Some(other)))
+                    .any(|mop| matches!(mop, Mop::Read(_, must_be_visible) if writer_of(txns, must_be_visible) == Some(other)))
             };
-            let writers = (0..txns.len()).filter(|other| *other != reader && Some(*other) != from);
+            let writers = (0..txns.len()).filter(|other| *other != reader && Some(*other) != writer);
             writers.filter(|&other| write_mask(&txns[other]) >> key & 1 == 1).all(|other| {
-                let observed = match level {
-                    Model::ReadCommitted => read_before(other),
+                let must_be_visible = match level {
+                    Model::ReadCommitted => was_read_earlier(other),
                     Model::ReadAtomic => is_visible(txns, other, reader),
                     _ => happened_before(txns, other, reader),
                 };
-                !observed || from.is_some_and(|from| position_of(other) < position_of(from))
+                !must_be_visible || writer.is_some_and(|writer| position_of(other) < position_of(writer))
             })
         })
     })
@@ -433,25 +454,31 @@ fn satisfies_axiom(txns: &[Txn], level: Model, order: &[usize]) -> bool {
 
 #[test]
 fn session_levels_match_brute_force() {
-    let mut counts = [[0_u64; 2]; LEVELS.len()];
+    let mut verdict_counts = [[0_u64; 2]; SESSION_LEVELS.len()];
     for seed in seeds() {
         let txns = generate_txns(seed, DataType::Registers);
-        let verdicts = levels(&history(&txns, DataType::Registers));
-        for (index, level) in LEVELS.into_iter().enumerate() {
-            let holds = match level {
+        let verdicts = check_session_levels(&build_history(&txns, DataType::Registers));
+        for (index, level) in SESSION_LEVELS.into_iter().enumerate() {
+            let is_satisfied = match level {
                 Model::Serializable => {
-                    is_serializable(&txns, DataType::Registers, OrderConstraint::Sessions, &State::default(), 0)
+                    is_serializable(&txns, DataType::Registers, OrderConstraint::SessionOrder, &State::default(), 0)
                 }
                 Model::SnapshotIsolation => {
-                    let (start, progress) = (State::default(), Progress::default());
-                    is_snapshot_isolated(&txns, DataType::Registers, OrderConstraint::Sessions, &start, progress)
+                    let (initial_state, progress) = (State::default(), Progress::default());
+                    is_snapshot_isolated(
+                        &txns,
+                        DataType::Registers,
+                        OrderConstraint::SessionOrder,
+                        &initial_state,
+                        progress,
+                    )
                 }
-                _ => !reads_unwritten_value(&txns) && is_allowed(&txns, level, &mut Vec::new()),
+                _ => !reads_unwritten_value(&txns) && has_valid_commit_order(&txns, level, &mut Vec::new()),
             };
-            counts[index][usize::from(holds)] += 1;
+            verdict_counts[index][usize::from(is_satisfied)] += 1;
             let verdict = &verdicts[&level];
-            assert_eq!(verdict.is_invalid(), !holds, "seed {seed}, {level}: {verdict:?}\n{txns:#?}");
+            assert_eq!(verdict.is_invalid(), !is_satisfied, "seed {seed}, {level}: {verdict:?}\n{txns:#?}");
         }
     }
-    println!("(violated, satisfied) for each level: {counts:?}");
+    println!("(violated, satisfied) for each level: {verdict_counts:?}");
 }

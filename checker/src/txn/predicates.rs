@@ -49,7 +49,7 @@ impl<'h> Predicate<'h> {
 }
 
 /// The placeholder value that a delete writes.
-const DELETED: &str = "deleted";
+const DELETED_VALUE: &str = "deleted";
 
 /// The names of the steps that occur only in predicate histories.
 const PREDICATE_STEPS: [&str; 3] = ["rp", "insert", "delete"];
@@ -86,16 +86,16 @@ fn parse_steps(transaction: &Value) -> impl Iterator<Item = (&str, &Value, Optio
 pub(crate) fn to_item_histories(history: &History) -> Option<Result<ItemHistories, String>> {
     let uses_predicates =
         |event: &Event| &*event.f == "init" || parse_steps(&event.value).any(|(f, ..)| PREDICATE_STEPS.contains(&f));
-    history.events.iter().any(|event| event.client().is_some() && uses_predicates(event)).then(|| {
+    history.events.iter().any(|event| event.client_process().is_some() && uses_predicates(event)).then(|| {
         let operations = history.operations().map_err(|error| error.to_string())?;
         let (versions_by_key, is_initialized) = (collect_versions(&operations), begins_with_init(&operations));
         let convert = |with_predicates: bool| {
-            let mut items = history.clone();
+            let mut item_history = history.clone();
             for (operation_number, operation) in operations.iter().enumerate() {
                 let event_positions =
                     [Some((operation.invoked_at, false)), operation.completed_at.map(|position| (position, true))];
                 for (position, is_completion) in event_positions.into_iter().flatten() {
-                    let event = &mut items.events[position];
+                    let event = &mut item_history.events[position];
                     let has_results = is_completion && event.kind == Kind::Ok;
                     let converter = TxnConverter {
                         versions_by_key: &versions_by_key,
@@ -113,7 +113,7 @@ pub(crate) fn to_item_histories(history: &History) -> Option<Result<ItemHistorie
                     event.f = "txn".into();
                 }
             }
-            Ok::<History, String>(items)
+            Ok::<History, String>(item_history)
         };
         Ok(ItemHistories { with_predicates: convert(true)?, without_predicates: convert(false)? })
     })
@@ -121,18 +121,18 @@ pub(crate) fn to_item_histories(history: &History) -> Option<Result<ItemHistorie
 
 /// Decides every level for a converted history, using `check_levels` to check each variant. Repeatable read is decided
 /// without the predicate reads, because its definition ignores them.
-pub(crate) fn levels(
-    items: &ItemHistories,
+pub(crate) fn decide_levels(
+    item_histories: &ItemHistories,
     check_levels: impl Fn(&History) -> BTreeMap<Model, Verdict>,
 ) -> BTreeMap<Model, Verdict> {
-    let (mut levels, item_only_levels) =
-        (check_levels(&items.with_predicates), check_levels(&items.without_predicates));
+    let (mut verdicts, item_only_levels) =
+        (check_levels(&item_histories.with_predicates), check_levels(&item_histories.without_predicates));
     // Repeatable read implies read committed, which does apply to predicate reads.
-    let read_committed = levels[&Model::ReadCommitted].clone();
+    let read_committed = verdicts[&Model::ReadCommitted].clone();
     let repeatable_read = &item_only_levels[&Model::RepeatableRead];
     let use_item_verdict = !read_committed.is_invalid() && !matches!(repeatable_read, Verdict::Valid { .. });
-    levels.insert(Model::RepeatableRead, if use_item_verdict { repeatable_read.clone() } else { read_committed });
-    for (level, verdict) in &mut levels {
+    verdicts.insert(Model::RepeatableRead, if use_item_verdict { repeatable_read.clone() } else { read_committed });
+    for (level, verdict) in &mut verdicts {
         let is_item_anomaly = item_only_levels.get(level).is_none_or(Verdict::is_invalid);
         if let (Verdict::Invalid(violations), false) = (verdict, is_item_anomaly) {
             for evidence in violations {
@@ -140,12 +140,12 @@ pub(crate) fn levels(
             }
         }
     }
-    levels
+    verdicts
 }
 
 /// Returns an unknown verdict for every level. This is used when the versions that a predicate observed cannot be
 /// determined.
-pub(crate) fn undecided(reason: &str) -> BTreeMap<Model, Verdict> {
+pub(crate) fn unknown_verdicts(reason: &str) -> BTreeMap<Model, Verdict> {
     Model::ALL.iter().map(|level| (*level, Verdict::Unknown(Cause::Undecided(reason.to_owned())))).collect()
 }
 
@@ -155,9 +155,9 @@ const INIT_MARKER_KEY: &str = "the `init` marker";
 
 /// Converts the initial contents of the database to a list of writes.
 fn initial_writes(contents: &Value) -> Value {
-    let write = |(key, value): (&Value, &Value)| item_step("w", key, value.clone());
+    let to_write_step = |(key, value): (&Value, &Value)| item_step("w", key, value.clone());
     let marker_write = [item_step("w", &Value::text(INIT_MARKER_KEY), Value::Bool(true))];
-    Value::list(contents.as_map().into_iter().flatten().map(write).chain(marker_write))
+    Value::list(contents.as_map().into_iter().flatten().map(to_write_step).chain(marker_write))
 }
 
 /// Returns whether `init` succeeded before any other operation began, and at least one later operation reads.
@@ -220,17 +220,17 @@ impl TxnConverter<'_> {
     /// Converts the steps of `transaction` to item reads and writes.
     fn convert(&self, transaction: &Value) -> Result<Value, String> {
         let mut own_writes: BTreeMap<&Value, Option<Value>> = BTreeMap::new();
-        let mut items = Vec::new();
+        let mut item_steps = Vec::new();
         if self.has_results && self.is_initialized {
-            items.push(item_step("r", &Value::text(INIT_MARKER_KEY), Value::Bool(true)));
+            item_steps.push(item_step("r", &Value::text(INIT_MARKER_KEY), Value::Bool(true)));
         }
         for (f, key, value) in parse_steps(transaction) {
             match f {
                 "r" if value.is_none() && self.has_results => {
                     let inferred_value = self.infer_omitted_version(key, own_writes.get(key), &|_| true)?;
-                    items.push(item_step("r", key, inferred_value.unwrap_or_default()));
+                    item_steps.push(item_step("r", key, inferred_value.unwrap_or_default()));
                 }
-                "r" => items.push(item_step("r", key, value.cloned().unwrap_or_default())),
+                "r" => item_steps.push(item_step("r", key, value.cloned().unwrap_or_default())),
                 "rp" if self.has_results && self.with_predicates => {
                     let predicate = Predicate::parse(key).ok_or_else(|| {
                         format!(
@@ -246,21 +246,25 @@ impl TxnConverter<'_> {
                                 self.infer_omitted_version(key, own_writes.get(key), &|value| predicate.matches(value))?
                             }
                         };
-                        items.extend(value.map(|value| item_step("r", key, value)));
+                        item_steps.extend(value.map(|value| item_step("r", key, value)));
                     }
                     let unknown_keys =
                         returned_rows.into_iter().flatten().filter(|(key, _)| !self.versions_by_key.contains_key(key));
-                    items.extend(unknown_keys.map(|(key, value)| item_step("r", key, value.clone())));
+                    item_steps.extend(unknown_keys.map(|(key, value)| item_step("r", key, value.clone())));
                 }
                 "rp" => {}
                 _ => {
-                    let written = value.filter(|_| f != "delete").cloned();
-                    items.push(item_step("w", key, written.clone().unwrap_or_else(|| Value::text(DELETED))));
-                    own_writes.insert(key, written);
+                    let written_value = value.filter(|_| f != "delete").cloned();
+                    item_steps.push(item_step(
+                        "w",
+                        key,
+                        written_value.clone().unwrap_or_else(|| Value::text(DELETED_VALUE)),
+                    ));
+                    own_writes.insert(key, written_value);
                 }
             }
         }
-        Ok(Value::list(items))
+        Ok(Value::list(item_steps))
     }
 
     /// Infers which version a read observed for a key that it did not return. The read would have returned any value
@@ -277,7 +281,7 @@ impl TxnConverter<'_> {
         let is_omitted = |value: &Option<Value>| !value.as_ref().is_some_and(matches);
         let as_item = |value: &Option<Value>, writer: Option<usize>| match (value, writer) {
             (Some(value), _) => value.clone(),
-            (None, Some(_)) => Value::text(DELETED),
+            (None, Some(_)) => Value::text(DELETED_VALUE),
             (None, None) => Value::Nil,
         };
         if let Some(own_write) = own_write {
@@ -329,14 +333,14 @@ mod tests {
             }));
         }
         let history = read(lines.join("\n").as_bytes(), Some(Format::Edn)).unwrap().history;
-        let judge =
+        let check_level =
             |level: &str| judge::judge(&format!("rw-register/{level}"), None, &history, Options::default()).unwrap();
-        assert_eq!(judge::fitting::unknown_operation("rw-register/serializable", &history), None);
+        assert_eq!(judge::inference::unknown_operation("rw-register/serializable", &history), None);
         for level in satisfied {
-            assert_eq!(judge(level).verdict, Verdict::VALID, "{level}: {lines:#?}");
+            assert_eq!(check_level(level).verdict, Verdict::VALID, "{level}: {lines:#?}");
         }
         for (level, anomaly) in violated {
-            let Verdict::Invalid(violations) = judge(level).verdict else { panic!("{level} holds: {lines:#?}") };
+            let Verdict::Invalid(violations) = check_level(level).verdict else { panic!("{level} holds: {lines:#?}") };
             assert!(violations.iter().any(|evidence| evidence.anomaly.contains(anomaly)), "{level}: {violations:#?}");
         }
     }

@@ -26,12 +26,13 @@ const INITIAL_ROWS: [(i64, i64); 2] = [(0, 10), (1, 11)];
 impl Step {
     /// Applies the step to `state`, and returns its request and its response.
     fn run(self, state: &mut State) -> [Value; 2] {
-        let item = |f: &str, key: Value, value: Value| Value::list([Value::text(f), key, value]);
-        let map = |rows: State| Value::map(rows.into_iter().map(|(key, value)| (Value::Int(key), Value::Int(value))));
+        let make_step = |f: &str, key: Value, value: Value| Value::list([Value::text(f), key, value]);
+        let rows_to_value =
+            |rows: State| Value::map(rows.into_iter().map(|(key, value)| (Value::Int(key), Value::Int(value))));
         match self {
             Step::Read(key) => {
                 let current = state.get(&key).map_or(Value::Nil, |value| Value::Int(*value));
-                [Value::Nil, current].map(|value| item("r", Value::Int(key), value))
+                [Value::Nil, current].map(|value| make_step("r", Value::Int(key), value))
             }
             Step::PredicateRead(remainder) => {
                 let is_match = |value: &i64| remainder.is_none_or(|remainder| value % 2 == remainder);
@@ -39,11 +40,11 @@ impl Step {
                 let predicate = remainder.map_or(Value::text("true"), |remainder| {
                     Value::list([Value::text("mod"), Value::Int(2), Value::Int(remainder)])
                 });
-                [Value::Nil, map(rows.collect())].map(|value| item("rp", predicate.clone(), value))
+                [Value::Nil, rows_to_value(rows.collect())].map(|value| make_step("rp", predicate.clone(), value))
             }
             Step::Write(key, value) => {
                 let f = if state.insert(key, value).is_some() { "w" } else { "insert" };
-                [(); 2].map(|()| item(f, Value::Int(key), Value::Int(value)))
+                [(); 2].map(|()| make_step(f, Value::Int(key), Value::Int(value)))
             }
             Step::Delete(key) => {
                 state.remove(&key);
@@ -53,9 +54,9 @@ impl Step {
     }
 }
 
-fn run(steps: &[Step], state: &mut State) -> [Value; 2] {
-    let exchanges: Vec<[Value; 2]> = steps.iter().map(|step| step.run(state)).collect();
-    [0, 1].map(|phase| Value::list(exchanges.iter().map(|step| step[phase].clone())))
+fn run_steps(steps: &[Step], state: &mut State) -> [Value; 2] {
+    let requests_and_responses: Vec<[Value; 2]> = steps.iter().map(|step| step.run(state)).collect();
+    [0, 1].map(|phase| Value::list(requests_and_responses.iter().map(|step| step[phase].clone())))
 }
 
 /// Generates transactions that together modify each key at most once.
@@ -84,34 +85,36 @@ fn generate_txns(rng: &mut SplitMix) -> Vec<Vec<Step>> {
 
 #[test]
 fn serializability_matches_brute_force() {
-    let (mut counts, mut undecided) = ([0_u64; 2], 0_u64);
+    let (mut verdict_counts, mut undecided_count) = ([0_u64; 2], 0_u64);
     for seed in 0..random::history_count() / 4 {
         let rng = &mut SplitMix(seed);
         let txns = generate_txns(rng);
         // Each transaction sees the writes of a random subset of the earlier transactions.
-        let exchanges: Vec<[Value; 2]> = (0..txns.len())
+        let requests_and_responses: Vec<[Value; 2]> = (0..txns.len())
             .map(|txn| {
                 let mut state = State::from(INITIAL_ROWS);
                 for earlier_txn in txns[..txn].iter().filter(|_| rng.below(2) == 0) {
-                    run(earlier_txn, &mut state);
+                    run_steps(earlier_txn, &mut state);
                 }
-                run(&txns[txn], &mut state)
+                run_steps(&txns[txn], &mut state)
             })
             .collect();
         let txn_ids: Vec<usize> = (0..txns.len()).collect();
         let is_serializable = permutations(&txn_ids).iter().any(|order| {
             let mut state = State::from(INITIAL_ROWS);
-            order.iter().all(|txn| run(&txns[*txn], &mut state)[1] == exchanges[*txn][1])
+            order.iter().all(|txn| run_steps(&txns[*txn], &mut state)[1] == requests_and_responses[*txn][1])
         });
 
         let initial = Value::map(INITIAL_ROWS.map(|(key, value)| (Value::Int(key), Value::Int(value))));
         let mut events = vec![(9, Kind::Invoke, "init", initial.clone()), (9, Kind::Ok, "init", initial)];
         for (phase, kind) in [Kind::Invoke, Kind::Ok].into_iter().enumerate() {
             events.extend(
-                (0..).zip(&exchanges).map(|(process, exchanges)| (process, kind, "txn", exchanges[phase].clone())),
+                (0..)
+                    .zip(&requests_and_responses)
+                    .map(|(process, request_and_response)| (process, kind, "txn", request_and_response[phase].clone())),
             );
         }
-        let event = |(index, (process, kind, f, value)): (u64, (u64, Kind, &str, Value))| Event {
+        let to_event = |(index, (process, kind, f, value)): (u64, (u64, Kind, &str, Value))| Event {
             index,
             time: std::time::Duration::ZERO,
             process: Actor::Process(process),
@@ -122,18 +125,22 @@ fn serializability_matches_brute_force() {
             value,
             error: None,
         };
-        let history = History { events: (0..).zip(events).map(event).collect() };
+        let history = History { events: (0..).zip(events).map(to_event).collect() };
         let verdict = judge::judge("rw-register/serializable", None, &history, Options::default()).unwrap().verdict;
         if matches!(verdict, Verdict::Unknown(_)) {
-            undecided += 1;
+            undecided_count += 1;
             continue;
         }
-        assert_eq!(verdict.is_invalid(), !is_serializable, "seed {seed}: {txns:?}\n{exchanges:#?}\n{verdict:#?}");
-        counts[usize::from(is_serializable)] += 1;
+        assert_eq!(
+            verdict.is_invalid(),
+            !is_serializable,
+            "seed {seed}: {txns:?}\n{requests_and_responses:#?}\n{verdict:#?}"
+        );
+        verdict_counts[usize::from(is_serializable)] += 1;
     }
-    println!("(violated, satisfied): {counts:?}, undecided: {undecided}");
+    println!("(violated, satisfied): {verdict_counts:?}, undecided: {undecided_count}");
     assert!(
-        random::history_count() < 20_000 || counts.iter().all(|count| *count > undecided),
-        "{counts:?}, {undecided}"
+        random::history_count() < 20_000 || verdict_counts.iter().all(|count| *count > undecided_count),
+        "{verdict_counts:?}, {undecided_count}"
     );
 }

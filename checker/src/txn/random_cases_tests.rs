@@ -7,7 +7,7 @@ use crate::history::random::SplitMix;
 use crate::{Actor, Event, History, Kind, Value};
 
 /// A read or write of one of two keys. For a read, `from` is the other transaction whose version was observed, and
-/// `own` is whether the read observed its own transaction's write.
+/// `saw_own_write` is whether the read observed its own transaction's write.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Step {
     Read { key: usize, from: Option<usize>, saw_own_write: bool },
@@ -30,11 +30,12 @@ pub(super) enum DataType {
     Registers,
 }
 
-pub(super) struct Case {
+/// A small history, described by its transactions and the results of their reads.
+pub(super) struct HistoryCase {
     pub(super) data_type: DataType,
     pub(super) txns: Vec<Txn>,
     /// For lists, the order of the appends to each key, as far as reads reveal it.
-    pub(super) lists: [Vec<usize>; 2],
+    pub(super) append_orders: [Vec<usize>; 2],
 }
 
 pub(super) fn writes_key(txn: &Txn, key: usize) -> bool {
@@ -48,39 +49,40 @@ fn shuffled(rng: &mut SplitMix, mut items: Vec<usize>) -> Vec<usize> {
     items
 }
 
-impl Case {
-    pub(super) fn generate(seed: u64, data_type: DataType) -> Case {
+impl HistoryCase {
+    pub(super) fn generate(seed: u64, data_type: DataType) -> HistoryCase {
         let rng = &mut SplitMix(seed);
         let mut random_below = |n: usize| usize::try_from(rng.below(n as u64)).unwrap();
-        let count = 1 + random_below(3);
-        let processes = 1 + random_below(3);
+        let txn_count = 1 + random_below(3);
+        let process_count = 1 + random_below(3);
         let mut shapes: Vec<Vec<(bool, usize)>> = Vec::new();
-        for _ in 0..count {
+        for _ in 0..txn_count {
             let mut steps: Vec<(bool, usize)> =
                 (0..=random_below(3)).map(|_| (random_below(2) == 0, random_below(2))).collect();
             // A transaction writes each key at most once.
             for key in 0..2 {
-                let first = steps.iter().position(|step| *step == (true, key));
+                let first_write = steps.iter().position(|step| *step == (true, key));
                 let mut index = 0;
                 steps.retain(|step| {
                     index += 1;
-                    *step != (true, key) || Some(index - 1) == first
+                    *step != (true, key) || Some(index - 1) == first_write
                 });
             }
             shapes.push(steps);
         }
         let is_concurrent = random_below(3) > 0;
-        let intervals: Vec<(usize, usize)> = (0..count)
+        let intervals: Vec<(usize, usize)> = (0..txn_count)
             .map(|index| {
                 if is_concurrent {
-                    (index, count + index)
+                    (index, txn_count + index)
                 } else {
-                    (2 * index, 2 * index + 1 + 2 * random_below(2) * count)
+                    (2 * index, 2 * index + 1 + 2 * random_below(2) * txn_count)
                 }
             })
             .collect();
-        let writers = |key: usize| (0..count).filter(|txn| shapes[*txn].contains(&(true, key))).collect::<Vec<_>>();
-        let lists = [0, 1].map(|key| shuffled(rng, writers(key)));
+        let writers_of =
+            |key: usize| (0..txn_count).filter(|txn| shapes[*txn].contains(&(true, key))).collect::<Vec<_>>();
+        let append_orders = [0, 1].map(|key| shuffled(rng, writers_of(key)));
         let mut random_below = |n: usize| usize::try_from(rng.below(n as u64)).unwrap();
         let mut txns = Vec::new();
         for (index, shape) in shapes.iter().enumerate() {
@@ -91,20 +93,23 @@ impl Case {
                     return Step::Write(key);
                 }
                 let sees_own_write = has_written[key] && random_below(4) > 0;
-                let own_position = lists[key].iter().position(|writer| *writer == index);
+                let own_position = append_orders[key].iter().position(|writer| *writer == index);
                 let from = match (data_type, own_position) {
                     (DataType::Registers, _) if sees_own_write => None,
                     // The transaction's own element comes after all elements that were already in the list.
                     (DataType::Lists, Some(own_position)) if sees_own_write => {
-                        own_position.checked_sub(1).map(|previous| lists[key][previous])
+                        own_position.checked_sub(1).map(|previous| append_orders[key][previous])
                     }
                     (DataType::Lists, own_position) => {
-                        let others = own_position.unwrap_or(lists[key].len());
-                        random_below(others + 1).checked_sub(1).map(|previous| lists[key][previous])
+                        let earlier_writer_count = own_position.unwrap_or(append_orders[key].len());
+                        random_below(earlier_writer_count + 1)
+                            .checked_sub(1)
+                            .map(|previous| append_orders[key][previous])
                     }
                     _ => {
-                        let others: Vec<usize> = lists[key].iter().copied().filter(|writer| *writer != index).collect();
-                        random_below(others.len() + 1).checked_sub(1).map(|previous| others[previous])
+                        let other_writers: Vec<usize> =
+                            append_orders[key].iter().copied().filter(|writer| *writer != index).collect();
+                        random_below(other_writers.len() + 1).checked_sub(1).map(|previous| other_writers[previous])
                     }
                 };
                 Step::Read { key, from, saw_own_write: sees_own_write }
@@ -112,7 +117,7 @@ impl Case {
             let steps = steps.collect();
             let (invoked_at, completed_at) = intervals[index];
             txns.push(Txn {
-                process: if is_concurrent { index as u64 } else { (index % processes) as u64 },
+                process: if is_concurrent { index as u64 } else { (index % process_count) as u64 },
                 invoked_at,
                 completed_at,
                 is_acknowledged: true,
@@ -120,7 +125,7 @@ impl Case {
             });
         }
         // The transactions of one process must not overlap.
-        for index in 1..count {
+        for index in 1..txn_count {
             for previous in 0..index {
                 if txns[previous].process == txns[index].process && txns[previous].completed_at > txns[index].invoked_at
                 {
@@ -128,28 +133,34 @@ impl Case {
                 }
             }
         }
-        Case { data_type, txns, lists }
+        HistoryCase { data_type, txns, append_orders }
     }
 
     fn encode_step(&self, txn_index: usize, step: Step, include_result: bool) -> Value {
-        let element = |txn: usize| Value::Int(i64::try_from(txn).unwrap() + 1);
+        let value_written_by = |txn: usize| Value::Int(i64::try_from(txn).unwrap() + 1);
         let (f, key, value) = match (step, self.data_type) {
-            (Step::Write(key), DataType::Lists) => ("append", key, element(txn_index)),
-            (Step::Write(key), DataType::Registers) => ("w", key, element(txn_index)),
+            (Step::Write(key), DataType::Lists) => ("append", key, value_written_by(txn_index)),
+            (Step::Write(key), DataType::Registers) => ("w", key, value_written_by(txn_index)),
             (Step::Read { key, .. }, _) if !include_result => ("r", key, Value::Nil),
             (Step::Read { key, from, saw_own_write: own_append }, DataType::Lists) => {
                 let prefix_len =
-                    from.map_or(0, |from| 1 + self.lists[key].iter().position(|txn| *txn == from).unwrap());
+                    from.map_or(0, |from| 1 + self.append_orders[key].iter().position(|txn| *txn == from).unwrap());
                 let own_append = own_append.then_some(txn_index);
-                ("r", key, Value::list(self.lists[key][..prefix_len].iter().copied().chain(own_append).map(element)))
+                (
+                    "r",
+                    key,
+                    Value::list(
+                        self.append_orders[key][..prefix_len].iter().copied().chain(own_append).map(value_written_by),
+                    ),
+                )
             }
-            (Step::Read { key, saw_own_write: true, .. }, _) => ("r", key, element(txn_index)),
-            (Step::Read { key, from, .. }, _) => ("r", key, from.map_or(Value::Nil, element)),
+            (Step::Read { key, saw_own_write: true, .. }, _) => ("r", key, value_written_by(txn_index)),
+            (Step::Read { key, from, .. }, _) => ("r", key, from.map_or(Value::Nil, value_written_by)),
         };
         Value::list([Value::text(f), Value::Int(i64::try_from(key).unwrap()), value])
     }
 
-    pub(super) fn history(&self) -> History {
+    pub(super) fn to_history(&self) -> History {
         let mut endpoints: Vec<(usize, usize, Kind)> = Vec::new();
         for (txn_index, txn) in self.txns.iter().enumerate() {
             let completion_kind = if txn.is_acknowledged { Kind::Ok } else { Kind::Info };
@@ -157,7 +168,7 @@ impl Case {
                 .extend([(txn.invoked_at, txn_index, Kind::Invoke), (txn.completed_at, txn_index, completion_kind)]);
         }
         endpoints.sort_by_key(|(time, txn_index, _)| (*time, *txn_index));
-        let event = |(index, (_, txn_index, kind)): (u64, (usize, usize, Kind))| Event {
+        let to_event = |(index, (_, txn_index, kind)): (u64, (usize, usize, Kind))| Event {
             index,
             time: Duration::ZERO,
             process: Actor::Process(self.txns[txn_index].process),
@@ -170,6 +181,6 @@ impl Case {
             ),
             error: None,
         };
-        History { events: (0..).zip(endpoints).map(event).collect() }
+        History { events: (0..).zip(endpoints).map(to_event).collect() }
     }
 }

@@ -5,13 +5,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::analysis::add_order_edges;
+use super::components::LevelVerdicts;
 use super::decode::{TxnOutcome, Txns};
 use super::exact::ExactChecker;
-use super::graph::Builder;
+use super::graph::GraphBuilder;
 use super::model::Model;
-use super::observed::Observations;
-use super::parts::LevelVerdicts;
-use super::register::{Assumptions, Unwritten, Writes, analyze};
+use super::observations::Observations;
+use super::register::{Assumptions, UnwrittenValuePolicy, Writes, analyze};
 use crate::{Cause, History, Value, Verdict};
 
 /// Returns a verdict for every level.
@@ -21,80 +21,89 @@ use crate::{Cause, History, Value, Verdict};
 /// a level is valid if no inferred dependency contradicts it and no search decides it.
 ///
 /// With a named level, every key starts empty and a read of a value that was never written violates all levels. Without
-/// one, such a value may be the key's initial value (see [`Unwritten::Initial`]).
-pub fn levels(history: &History, is_level_named: bool) -> BTreeMap<Model, Verdict> {
-    levels_assuming(history, is_level_named, if is_level_named { Unwritten::Garbage } else { Unwritten::Initial })
+/// one, such a value may be the key's initial value (see [`UnwrittenValuePolicy::Initial`]).
+pub fn check_register_levels(history: &History, is_level_named: bool) -> BTreeMap<Model, Verdict> {
+    levels_with_unwritten_policy(
+        history,
+        is_level_named,
+        if is_level_named { UnwrittenValuePolicy::Garbage } else { UnwrittenValuePolicy::Initial },
+    )
 }
 
-/// Like [`levels`], with an explicit rule for values that were read but never written.
-pub(crate) fn levels_assuming(
+/// Like [`check_register_levels`], with an explicit rule for values that were read but never written.
+pub(crate) fn levels_with_unwritten_policy(
     history: &History,
     is_level_named: bool,
-    unwritten: Unwritten,
+    unwritten_policy: UnwrittenValuePolicy,
 ) -> BTreeMap<Model, Verdict> {
-    let published = Assumptions { unwritten, ..Assumptions::PUBLISHED };
-    let exact = ExactChecker::new(history);
+    let published_assumptions = Assumptions { unwritten: unwritten_policy, ..Assumptions::PUBLISHED };
+    let exact_checker = ExactChecker::new(history);
     let should_search = |model| is_level_named || model != Model::MonotonicAtomicView;
-    let search = |model| exact.as_ref().filter(|_| should_search(model))?.decide(model);
-    let needs_search = |inferred: &Verdict| *inferred == Verdict::VALID || matches!(inferred, Verdict::Unknown(_));
+    let search_level = |model| exact_checker.as_ref().filter(|_| should_search(model))?.decide(model);
+    let needs_search = |inferred_verdict: &Verdict| {
+        *inferred_verdict == Verdict::VALID || matches!(inferred_verdict, Verdict::Unknown(_))
+    };
     // These are the assumptions of the strongest level. If that level is proven, no weaker level needs a search.
-    let mut analyses = vec![(published, analyze(history, published))];
-    let strict_verdict =
-        needs_search(&analyses[0].1.verdict(Model::StrictSerializable)).then(|| search(Model::StrictSerializable));
+    let mut cached_analyses = vec![(published_assumptions, analyze(history, published_assumptions))];
+    let strict_verdict = needs_search(&cached_analyses[0].1.verdict(Model::StrictSerializable))
+        .then(|| search_level(Model::StrictSerializable));
     if strict_verdict == Some(Some(Verdict::VALID)) {
         return Model::ALL.iter().map(|model| (*model, Verdict::VALID)).collect();
     }
     let definition_verdicts =
-        if is_level_named { decide_by_definition(history, unwritten) } else { LevelVerdicts::new() };
-    let mut levels: BTreeMap<Model, Verdict> = BTreeMap::new();
+        if is_level_named { decide_by_definition(history, unwritten_policy) } else { LevelVerdicts::new() };
+    let mut verdicts: BTreeMap<Model, Verdict> = BTreeMap::new();
     // Iterate from weakest to strongest, so that each level comes after the levels that it implies.
     for model in Model::ALL.iter().rev().copied() {
         if let Some(verdict) = definition_verdicts.get(&model) {
-            levels.insert(model, verdict.clone());
+            verdicts.insert(model, verdict.clone());
             continue;
         }
-        let implied = Assumptions { unwritten, ..Assumptions::implied_by(model) };
-        let assumptions = if is_level_named { implied } else { published };
-        let analysis_index =
-            analyses.iter().position(|(used_assumptions, _)| *used_assumptions == assumptions).unwrap_or_else(|| {
-                analyses.push((assumptions, analyze(history, assumptions)));
-                analyses.len() - 1
+        let implied_assumptions = Assumptions { unwritten: unwritten_policy, ..Assumptions::implied_by(model) };
+        let assumptions = if is_level_named { implied_assumptions } else { published_assumptions };
+        let analysis_index = cached_analyses
+            .iter()
+            .position(|(used_assumptions, _)| *used_assumptions == assumptions)
+            .unwrap_or_else(|| {
+                cached_analyses.push((assumptions, analyze(history, assumptions)));
+                cached_analyses.len() - 1
             });
-        let inferred = analyses[analysis_index].1.verdict(model);
-        let exact = match &strict_verdict {
+        let inferred_verdict = cached_analyses[analysis_index].1.verdict(model);
+        let exact_verdict = match &strict_verdict {
             Some(search_verdict) if model == Model::StrictSerializable => search_verdict.clone(),
-            _ => needs_search(&inferred).then(|| search(model)).flatten(),
+            _ => needs_search(&inferred_verdict).then(|| search_level(model)).flatten(),
         };
-        let exact =
-            exact.filter(|exact| is_level_named || inferred != Verdict::VALID || !matches!(exact, Verdict::Unknown(_)));
-        let weaker = model.implied().into_iter().filter_map(|weaker| levels.get(&weaker));
+        let exact_verdict = exact_verdict.filter(|verdict| {
+            is_level_named || inferred_verdict != Verdict::VALID || !matches!(verdict, Verdict::Unknown(_))
+        });
+        let weaker = model.implied_models().into_iter().filter_map(|weaker| verdicts.get(&weaker));
         let weaker_violation = weaker.into_iter().find(|weaker| weaker.is_invalid()).cloned();
-        let is_decided_by_reads = Model::StrongReadCommitted.implied().contains(&model);
-        let is_unproven = is_level_named && inferred == Verdict::VALID && !is_decided_by_reads;
-        let fallback = if is_unproven { unproven_verdict(model) } else { inferred };
-        levels.insert(model, weaker_violation.or(exact).unwrap_or(fallback));
+        let is_decided_by_reads = Model::StrongReadCommitted.implied_models().contains(&model);
+        let is_unproven = is_level_named && inferred_verdict == Verdict::VALID && !is_decided_by_reads;
+        let fallback = if is_unproven { unproven_verdict(model) } else { inferred_verdict };
+        verdicts.insert(model, weaker_violation.or(exact_verdict).unwrap_or(fallback));
     }
-    for model in Model::ALL.iter().filter(|model| levels[*model] == Verdict::VALID).copied().collect::<Vec<_>>() {
-        for weaker in model.implied() {
-            if matches!(levels[&weaker], Verdict::Unknown(_)) {
-                levels.insert(weaker, Verdict::VALID);
+    for model in Model::ALL.iter().filter(|model| verdicts[*model] == Verdict::VALID).copied().collect::<Vec<_>>() {
+        for weaker in model.implied_models() {
+            if matches!(verdicts[&weaker], Verdict::Unknown(_)) {
+                verdicts.insert(weaker, Verdict::VALID);
             }
         }
     }
     // Published verdicts are inferred from cycles, which do not reveal fractured reads.
     let read_atomic_ruled_out = || {
-        analyses.iter().any(|(used_assumptions, analyses)| {
-            *used_assumptions == published && analyses.not.contains(&Model::ReadAtomic)
+        cached_analyses.iter().any(|(used_assumptions, analysis)| {
+            *used_assumptions == published_assumptions && analysis.not.contains(&Model::ReadAtomic)
         })
     };
     if !is_level_named
-        && levels[&Model::ReadAtomic].is_invalid()
-        && !levels[&Model::ReadCommitted].is_invalid()
+        && verdicts[&Model::ReadAtomic].is_invalid()
+        && !verdicts[&Model::ReadCommitted].is_invalid()
         && !read_atomic_ruled_out()
     {
-        levels.insert(Model::ReadAtomic, Verdict::VALID);
+        verdicts.insert(Model::ReadAtomic, Verdict::VALID);
     }
-    levels
+    verdicts
 }
 
 /// Returns the unknown verdict for a level that was neither refuted nor searched exhaustively.
@@ -108,28 +117,30 @@ fn unproven_verdict(model: Model) -> Verdict {
 
 /// Decides levels directly from their definitions. If there are few version orders, this decides every level. Otherwise
 /// it decides the levels that a likely version order satisfies, and the levels that every order violates.
-fn decide_by_definition(history: &History, unwritten: Unwritten) -> LevelVerdicts {
+fn decide_by_definition(history: &History, unwritten_policy: UnwrittenValuePolicy) -> LevelVerdicts {
     let Ok(txns) = Txns::decode(history, "w") else { return LevelVerdicts::new() };
     let writes = Writes::new(&txns);
     if !txns.has_reads() || !writes.duplicate_writes(&txns).is_empty() {
         return LevelVerdicts::new();
     }
-    let Some(observed) = Observations::from_registers(&txns, &writes, &writes.initial_values(&txns, unwritten)) else {
+    let Some(observations) =
+        Observations::from_registers(&txns, &writes, &writes.initial_values(&txns, unwritten_policy))
+    else {
         return LevelVerdicts::new();
     };
-    if let Some(verdicts) = observed.decide_exhaustively(&txns) {
+    if let Some(verdicts) = observations.decide_exhaustively(&txns) {
         return verdicts;
     }
-    let mut verdicts = observed.own_write_violations();
+    let mut verdicts = observations.own_write_violations();
     let sort_keys: [fn(&Txns, usize) -> usize; 2] =
-        [|txns, txn| txns.all[txn].completed_at.unwrap_or(usize::MAX), |txns, txn| txns.all[txn].invoked_at];
+        [|txns, txn| txns.by_id[txn].completed_at.unwrap_or(usize::MAX), |txns, txn| txns.by_id[txn].invoked_at];
     for sort_key in sort_keys {
-        let Some(order) = likely_commit_order(&txns, &observed, sort_key) else { continue };
-        let candidate = observed.with_commit_order(&order);
-        let mut graph = Builder::new(txns.all.len());
+        let Some(order) = likely_commit_order(&txns, &observations, sort_key) else { continue };
+        let candidate = observations.with_commit_order(&order);
+        let mut graph = GraphBuilder::new(txns.by_id.len());
         candidate.add_edges(&mut graph);
         add_order_edges(&txns, &mut graph);
-        let candidate_verdicts = candidate.decide(&txns, &graph.build());
+        let candidate_verdicts = candidate.decide_levels(&txns, &graph.build());
         for (level, verdict) in candidate_verdicts.into_iter().filter(|(_, verdict)| *verdict == Verdict::VALID) {
             verdicts.entry(level).or_insert(verdict);
         }
@@ -141,15 +152,16 @@ fn decide_by_definition(history: &History, unwritten: Unwritten) -> LevelVerdict
 /// `None` if the write-read dependencies form a cycle.
 fn likely_commit_order(
     txns: &Txns,
-    observed: &Observations,
+    observations: &Observations,
     sort_key: fn(&Txns, usize) -> usize,
 ) -> Option<Vec<usize>> {
-    let sources = |txn: usize| observed.reads[txn].iter().filter_map(|read| read.from).collect::<BTreeSet<usize>>();
-    let mut readers: Vec<Vec<usize>> = vec![Vec::new(); txns.all.len()];
-    let mut in_degree = vec![0; txns.all.len()];
-    let effective_txns: Vec<usize> = (0..txns.all.len()).filter(|txn| observed.took_effect[*txn]).collect();
+    let source_writers =
+        |txn: usize| observations.reads[txn].iter().filter_map(|read| read.writer).collect::<BTreeSet<usize>>();
+    let mut readers: Vec<Vec<usize>> = vec![Vec::new(); txns.by_id.len()];
+    let mut in_degree = vec![0; txns.by_id.len()];
+    let effective_txns: Vec<usize> = (0..txns.by_id.len()).filter(|txn| observations.took_effect[*txn]).collect();
     for txn in &effective_txns {
-        for source in sources(*txn) {
+        for source in source_writers(*txn) {
             readers[source].push(*txn);
             in_degree[*txn] += 1;
         }
@@ -167,28 +179,28 @@ fn likely_commit_order(
         }
     }
     debug_assert!(
-        txns.outcomes().all(|(txn, fate)| fate != TxnOutcome::Aborted || !observed.took_effect[txn as usize])
+        txns.outcomes().all(|(txn, outcome)| outcome != TxnOutcome::Aborted || !observations.took_effect[txn as usize])
     );
     (order.len() == effective_txns.len()).then_some(order)
 }
 
-/// Returns a key and a value that [`Unwritten::Initial`] takes for the key's initial value, if there is one.
+/// Returns a key and a value that [`UnwrittenValuePolicy::Initial`] takes for the key's initial value, if there is one.
 pub(crate) fn assumed_initial_value(history: &History) -> Option<(&Value, &Value)> {
     let txns = Txns::decode(history, "w").ok()?;
-    let (key, value) = Writes::new(&txns).initial_values(&txns, Unwritten::Initial).pop_first()?;
+    let (key, value) = Writes::new(&txns).initial_values(&txns, UnwrittenValuePolicy::Initial).pop_first()?;
     Some((txns.keys[key as usize], value))
 }
 
 /// Replaces `initial` with nil in every step, because the analysis represents the initial version of each key as nil.
 pub(crate) fn with_initial_as_nil(history: &History, initial: &Value) -> History {
-    let replace = |step: &Value| match step.as_list() {
+    let replace_initial = |step: &Value| match step.as_list() {
         Some([f, key, value]) if value == initial => Value::list([f.clone(), key.clone(), Value::Nil]),
         _ => step.clone(),
     };
     let mut history = history.clone();
     for event in &mut history.events {
         if let Some(steps) = event.value.as_list() {
-            event.value = Value::list(steps.iter().map(replace));
+            event.value = Value::list(steps.iter().map(replace_initial));
         }
     }
     history

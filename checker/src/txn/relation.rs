@@ -4,6 +4,7 @@
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Relation {
     size: usize,
+    /// The number of 64-bit blocks in each row of the matrix.
     blocks_per_row: usize,
     rows: Vec<u64>,
 }
@@ -46,7 +47,7 @@ impl Relation {
     }
 
     /// Returns the transitive closure (Warshall 1962).
-    pub(crate) fn closure(&self) -> Relation {
+    pub(crate) fn transitive_closure(&self) -> Relation {
         let mut closure = self.clone();
         for middle in 0..self.size {
             let reachable = closure.row(middle).to_vec();
@@ -62,13 +63,13 @@ impl Relation {
 
     /// Returns a shortest cycle, listing each member once, or `None` if the relation is acyclic.
     pub(crate) fn shortest_cycle(&self) -> Option<Vec<usize>> {
-        let closure = self.closure();
-        let members: Vec<usize> = (0..self.size).filter(|&node| closure.contains(node, node)).collect();
-        members.iter().map(|&node| self.shortest_cycle_through(node, &members)).min_by_key(Vec::len)
+        let closure = self.transitive_closure();
+        let cycle_nodes: Vec<usize> = (0..self.size).filter(|&node| closure.contains(node, node)).collect();
+        cycle_nodes.iter().map(|&node| self.shortest_cycle_through(node, &cycle_nodes)).min_by_key(Vec::len)
     }
 
-    /// Returns a shortest cycle through `start`. `members` lists all nodes that lie on a cycle, including `start`.
-    fn shortest_cycle_through(&self, start: usize, members: &[usize]) -> Vec<usize> {
+    /// Returns a shortest cycle through `start`. `cycle_nodes` lists all nodes that lie on a cycle, including `start`.
+    fn shortest_cycle_through(&self, start: usize, cycle_nodes: &[usize]) -> Vec<usize> {
         let mut predecessor = vec![usize::MAX; self.size];
         let mut queue = std::collections::VecDeque::from([start]);
         while let Some(node) = queue.pop_front() {
@@ -80,7 +81,7 @@ impl Relation {
                 path.reverse();
                 return path;
             }
-            for &next in members.iter().filter(|&&next| self.contains(node, next)) {
+            for &next in cycle_nodes.iter().filter(|&&next| self.contains(node, next)) {
                 if predecessor[next] == usize::MAX && next != start {
                     predecessor[next] = node;
                     queue.push_back(next);
@@ -95,7 +96,7 @@ impl Relation {
 mod tests {
     use super::*;
 
-    fn relation(pairs: &[(usize, usize)]) -> Relation {
+    fn relation_from(pairs: &[(usize, usize)]) -> Relation {
         let mut relation = Relation::new(70);
         for (from, to) in pairs {
             relation.add(*from, *to);
@@ -105,10 +106,16 @@ mod tests {
 
     #[test]
     fn computes_shortest_cycle_composition_and_closure() {
-        let ring = relation(&[(0, 1), (1, 69), (69, 0), (1, 0), (3, 4)]);
-        assert_eq!(ring.shortest_cycle(), Some(vec![0, 1]));
-        assert_eq!(relation(&[(3, 4), (4, 5)]).shortest_cycle(), None);
-        assert!(ring.compose(&ring).contains(0, 69) && !ring.compose(&ring).contains(3, 4));
-        assert!(ring.closure().contains(69, 69) && !ring.closure().contains(3, 3));
+        let cyclic_relation = relation_from(&[(0, 1), (1, 69), (69, 0), (1, 0), (3, 4)]);
+        assert_eq!(cyclic_relation.shortest_cycle(), Some(vec![0, 1]));
+        assert_eq!(relation_from(&[(3, 4), (4, 5)]).shortest_cycle(), None);
+        assert!(
+            cyclic_relation.compose(&cyclic_relation).contains(0, 69)
+                && !cyclic_relation.compose(&cyclic_relation).contains(3, 4)
+        );
+        assert!(
+            cyclic_relation.transitive_closure().contains(69, 69)
+                && !cyclic_relation.transitive_closure().contains(3, 3)
+        );
     }
 }

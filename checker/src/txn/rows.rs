@@ -3,6 +3,7 @@
 
 use std::ops::Index;
 
+/// A list of variable-length rows that share one buffer.
 pub(crate) struct Rows<T> {
     items: Vec<T>,
     /// The end offset of each row in `items`.

@@ -3,28 +3,28 @@
 //! A history satisfies read committed, read atomic or causal consistency if the session order, the write-read
 //! dependencies and the constraints from the level's axiom are acyclic (Biswas & Enea, OOPSLA 2019; Møldrup &
 //! Pavlogiannis, "AWDIT", PLDI 2025). The stronger levels are NP-hard to check, and use a bounded search (see
-//! [`super::order`]).
+//! [`super::order_search`]).
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::decode::{TxnOutcome, Txns};
-use super::graph::{Builder, PROCESS, WR, WW};
+use super::graph::{GraphBuilder, PROCESS, WR, WW};
 use super::model::Model;
-use super::order;
+use super::order_search;
 use super::register::Writes;
 use super::rows::Rows;
 use super::versions::external_accesses;
 use crate::{Cause, Evidence, History, Value, Verdict};
 
 /// The levels that [`levels`] decides, from weakest to strongest.
-pub const LEVELS: [Model; 5] =
+pub const SESSION_LEVELS: [Model; 5] =
     [Model::ReadCommitted, Model::ReadAtomic, Model::Causal, Model::SnapshotIsolation, Model::Serializable];
 
 /// A read of another transaction's write, or of the initial version.
 pub(super) struct Read {
     pub(super) key: u32,
     /// The transaction that wrote the value, or `None` for the initial version, which precedes every write.
-    pub(super) from: Option<u32>,
+    pub(super) writer: Option<u32>,
 }
 
 /// The sessions of a history, with the reads and writes of each transaction.
@@ -44,9 +44,9 @@ pub(crate) struct Sessions {
     pub(crate) txns_by_session: Vec<Vec<u32>>,
 }
 
-/// Decides each of [`LEVELS`] for `history`. Each process is treated as a session, and only the order within a session
-/// matters.
-pub fn levels(history: &History) -> BTreeMap<Model, Verdict> {
+/// Decides each of [`SESSION_LEVELS`] for `history`. Each process is treated as a session, and only the order within a
+/// session matters.
+pub fn check_session_levels(history: &History) -> BTreeMap<Model, Verdict> {
     levels_up_to(history, Model::Serializable)
 }
 
@@ -56,55 +56,57 @@ const MAX_TXNS_FOR_ALL_LEVELS: usize = 200;
 
 /// Like [`levels`], but stops at `strongest` unless the history is small.
 pub fn levels_up_to(history: &History, strongest: Model) -> BTreeMap<Model, Verdict> {
-    let undecided = |problem: String| Verdict::Unknown(Cause::Undecided(problem));
+    let unknown_verdict = |problem: String| Verdict::Unknown(Cause::Undecided(problem));
     match Txns::decode(history, "w") {
         Ok(txns) => check_levels(&txns, strongest),
-        Err(problem) => LEVELS.iter().map(|level| (*level, undecided(problem.clone()))).collect(),
+        Err(problem) => SESSION_LEVELS.iter().map(|level| (*level, unknown_verdict(problem.clone()))).collect(),
     }
 }
 
 /// Returns the levels to decide when `strongest` is the requested level.
 pub(super) fn levels_to_check(strongest: Model, txns: &Txns) -> &'static [Model] {
-    let cutoff =
-        LEVELS.iter().position(|level| *level == strongest).filter(|_| txns.all.len() > MAX_TXNS_FOR_ALL_LEVELS);
-    cutoff.map_or(&LEVELS[..], |index| &LEVELS[..=index])
+    let last_level_index = SESSION_LEVELS
+        .iter()
+        .position(|level| *level == strongest)
+        .filter(|_| txns.by_id.len() > MAX_TXNS_FOR_ALL_LEVELS);
+    last_level_index.map_or(&SESSION_LEVELS[..], |index| &SESSION_LEVELS[..=index])
 }
 
 /// Like [`levels_up_to`], but for decoded transactions.
 pub(super) fn check_levels(txns: &Txns, strongest: Model) -> BTreeMap<Model, Verdict> {
     let requested_levels = levels_to_check(strongest, txns);
     let for_all_levels = |verdict: &Verdict| requested_levels.iter().map(|level| (*level, verdict.clone())).collect();
-    let undecided = |problem| Verdict::Unknown(Cause::Undecided(problem));
+    let unknown_verdict = |problem| Verdict::Unknown(Cause::Undecided(problem));
     let writes = Writes::new(txns);
     if let Some((_, problem)) = writes.duplicate_writes(txns).pop_first() {
-        return for_all_levels(&undecided(problem));
+        return for_all_levels(&unknown_verdict(problem));
     }
     let sessions = match Sessions::new(txns, &writes, true) {
         Ok(sessions) => sessions,
         Err(evidence) => return for_all_levels(&Verdict::Invalid(vec![*evidence])),
     };
-    sessions.levels(requested_levels, txns)
+    sessions.decide_levels(requested_levels, txns)
 }
 
 impl Sessions {
     /// Groups `txns` into sessions. If `keep_session_order` is `false`, each transaction forms its own session. Returns
     /// evidence as the error if a read is invalid at every level.
     pub(super) fn new(txns: &Txns, writes: &Writes, keep_session_order: bool) -> Result<Sessions, Box<Evidence>> {
-        let count = txns.all.len();
-        let (predecessors, is_present) = (vec![None; count], vec![false; count]);
+        let txn_count = txns.by_id.len();
+        let (predecessors, is_present) = (vec![None; txn_count], vec![false; txn_count]);
         let mut sessions = Sessions { predecessors, is_present, key_count: txns.keys.len(), ..Sessions::default() };
         let mut session_by_process: BTreeMap<u64, usize> = BTreeMap::new();
         for (txn, outcome) in txns.outcomes() {
             sessions.reads.push(external_reads(txns, writes, txn)?);
             let written_keys =
-                external_accesses(txns.mops(txn)).into_iter().filter(|(_, access)| access.written.is_some());
+                external_accesses(txns.mops(txn)).into_iter().filter(|(_, access)| access.last_write.is_some());
             sessions.writes.push(written_keys.map(|(key, _)| key).filter(|_| outcome != TxnOutcome::Aborted));
             if outcome == TxnOutcome::Aborted {
                 continue;
             }
             sessions.is_present[txn as usize] = true;
             let session =
-                *session_by_process.entry(txns.all[txn as usize].process).or_insert(sessions.txns_by_session.len());
+                *session_by_process.entry(txns.by_id[txn as usize].process).or_insert(sessions.txns_by_session.len());
             if session == sessions.txns_by_session.len() {
                 sessions.txns_by_session.push(Vec::new());
             }
@@ -113,31 +115,32 @@ impl Sessions {
             // An indeterminate transaction may take effect at any later time, so the process's later transactions form
             // a new session.
             if outcome == TxnOutcome::Indeterminate || !keep_session_order {
-                session_by_process.remove(&txns.all[txn as usize].process);
+                session_by_process.remove(&txns.by_id[txn as usize].process);
             }
         }
         Ok(sessions)
     }
 
     /// Returns the distinct `(key, writer)` pairs that `txn` read. A writer of `None` means the initial version.
-    pub(crate) fn read_from(&self, txn: u32) -> BTreeSet<(u32, Option<u32>)> {
-        self.reads[txn].iter().map(|read| (read.key, read.from)).collect()
+    pub(crate) fn versions_read_by(&self, txn: u32) -> BTreeSet<(u32, Option<u32>)> {
+        self.reads[txn].iter().map(|read| (read.key, read.writer)).collect()
     }
 
     /// Decides the levels in `requested_levels`, which must be ordered from weakest to strongest. Evidence refers to
     /// the operations of `txns`.
-    pub(super) fn levels(&self, requested_levels: &[Model], txns: &Txns) -> BTreeMap<Model, Verdict> {
+    pub(super) fn decide_levels(&self, requested_levels: &[Model], txns: &Txns) -> BTreeMap<Model, Verdict> {
         // Start with the strongest level that needs no search. If it holds, so do the weaker levels.
         let strongest_cheap_level = requested_levels[requested_levels.len().min(3) - 1];
-        let cheap_level_verdict = self.decide(strongest_cheap_level, txns);
+        let cheap_level_verdict = self.decide_level(strongest_cheap_level, txns);
         let mut verdicts = BTreeMap::new();
         let mut violation: Option<Verdict> = None;
         for level in requested_levels.iter().copied() {
             // A violation of one level also violates every stronger level.
             let is_known = level == strongest_cheap_level
-                || strongest_cheap_level.implied().contains(&level) && cheap_level_verdict == Verdict::VALID;
-            let decide = || if is_known { cheap_level_verdict.clone() } else { self.decide(level, txns) };
-            let verdict = violation.clone().unwrap_or_else(decide);
+                || strongest_cheap_level.implied_models().contains(&level) && cheap_level_verdict == Verdict::VALID;
+            let compute_verdict =
+                || if is_known { cheap_level_verdict.clone() } else { self.decide_level(level, txns) };
+            let verdict = violation.clone().unwrap_or_else(compute_verdict);
             if verdict.is_invalid() {
                 violation = Some(verdict.clone());
             }
@@ -146,61 +149,68 @@ impl Sessions {
         verdicts
     }
 
-    fn decide(&self, level: Model, txns: &Txns) -> Verdict {
+    fn decide_level(&self, level: Model, txns: &Txns) -> Verdict {
         match level {
-            Model::SnapshotIsolation => order::search(self, order::Level::Snapshot, None),
-            Model::Serializable => order::search(self, order::Level::Serial, None),
+            Model::SnapshotIsolation => order_search::search_for_order(self, order_search::OrderKind::Snapshot, None),
+            Model::Serializable => order_search::search_for_order(self, order_search::OrderKind::Serial, None),
             _ => self.check_axiom(level, txns),
         }
     }
 
     /// Checks that the ordering constraints from the axiom of `level` are acyclic.
     pub(super) fn check_axiom(&self, level: Model, txns: &Txns) -> Verdict {
-        let mut graph = Builder::new(self.is_present.len());
+        let mut graph = GraphBuilder::new(self.is_present.len());
         let mut stale_initial_read: Option<(u32, u32)> = None;
         for txn in self.present_txns() {
             if let Some(predecessor) = self.predecessors[txn as usize] {
                 graph.add_edge(predecessor, txn, PROCESS);
             }
-            for from in self.reads[txn].iter().filter_map(|read| read.from) {
+            for from in self.reads[txn].iter().filter_map(|read| read.writer) {
                 graph.add_edge(from, txn, WR);
             }
         }
-        let mut add_constraint = |earlier: u32, reader: u32, read: &Read| match read.from {
+        let mut add_constraint = |earlier: u32, reader: u32, read: &Read| match read.writer {
             Some(from) => graph.add_edge(earlier, from, WW),
             None => stale_initial_read = stale_initial_read.or(Some((earlier, reader))),
         };
         match level {
-            Model::ReadCommitted | Model::MonotonicAtomicView => self.read_committed(&mut add_constraint),
-            Model::ReadAtomic => self.read_atomic(&mut add_constraint),
-            _ => match self.causal(&mut add_constraint) {
+            Model::ReadCommitted | Model::MonotonicAtomicView => self.apply_read_committed_axiom(&mut add_constraint),
+            Model::ReadAtomic => self.apply_read_atomic_axiom(&mut add_constraint),
+            _ => match self.apply_causal_axiom(&mut add_constraint) {
                 Ok(()) => {}
                 Err(cause) => return Verdict::Unknown(cause),
             },
         }
         if let Some((writer, reader)) = stale_initial_read {
-            let (a, b) = (txns.index(writer), txns.index(reader));
-            let summary = format!("#{b} sees #{a}, but read the initial version of a key that #{a} wrote");
-            return Verdict::Invalid(vec![evidence(level, summary, vec![a, b], Vec::new())]);
+            let (writer_index, reader_index) = (txns.history_index(writer), txns.history_index(reader));
+            let summary = format!(
+                "#{reader_index} sees #{writer_index}, but read the initial version of a key that #{writer_index} wrote"
+            );
+            return Verdict::Invalid(vec![violation_evidence(
+                level,
+                summary,
+                vec![writer_index, reader_index],
+                Vec::new(),
+            )]);
         }
-        let shortest_cycle = super::cycles::shortest(&graph.build());
+        let shortest_cycle = super::cycles::find_shortest_cycle(&graph.build());
         let Some(cycle) = shortest_cycle else { return Verdict::VALID };
         let steps = cycle.iter().map(|step| {
-            let (a, b) = (txns.index(step.from), txns.index(step.to));
+            let (from_index, to_index) = (txns.history_index(step.from), txns.history_index(step.to));
             match step.kind {
-                PROCESS => format!("#{a} precedes #{b} in its session"),
-                WR => format!("#{b} read a value written by #{a}, so #{a} precedes #{b}"),
+                PROCESS => format!("#{from_index} precedes #{to_index} in its session"),
+                WR => format!("#{to_index} read a value written by #{from_index}, so #{from_index} precedes #{to_index}"),
                 _ => format!(
-                    "a transaction that sees #{a} read #{b}'s value of a key that #{a} also wrote, so #{a} \
-                     precedes #{b}"
+                    "a transaction that sees #{from_index} read #{to_index}'s value of a key that #{from_index} also wrote, so #{from_index} \
+                     precedes #{to_index}"
                 ),
             }
         });
-        let operations: Vec<u64> = cycle.iter().map(|step| txns.index(step.from)).collect();
+        let operations: Vec<u64> = cycle.iter().map(|step| txns.history_index(step.from)).collect();
         let cycle_labels: Vec<String> = operations.iter().chain(operations.first()).map(|n| format!("#{n}")).collect();
         let summary = format!("no commit order satisfies {level}: {} is a cycle", cycle_labels.join(" → "));
         let steps = steps.collect();
-        Verdict::Invalid(vec![evidence(level, summary, operations, steps)])
+        Verdict::Invalid(vec![violation_evidence(level, summary, operations, steps)])
     }
 
     pub(super) fn present_txns(&self) -> impl Iterator<Item = u32> + '_ {
@@ -213,18 +223,19 @@ impl Sessions {
 fn external_reads(txns: &Txns, writes: &Writes, txn: u32) -> Result<Vec<Read>, Box<Evidence>> {
     let mut own_writes: BTreeMap<u32, &Value> = BTreeMap::new();
     let mut reads = Vec::new();
-    let index = txns.index(txn);
-    let reject = |summary: String| Err(Box::new(evidence(Model::ReadCommitted, summary, vec![index], Vec::new())));
+    let index = txns.history_index(txn);
+    let reject =
+        |summary: String| Err(Box::new(violation_evidence(Model::ReadCommitted, summary, vec![index], Vec::new())));
     for mop in txns.mops(txn) {
         let (key, value) = (txns.keys[mop.key as usize], mop.value);
         if mop.is_write {
             own_writes.insert(mop.key, value);
-        } else if let Some(written) = own_writes.get(&mop.key) {
-            if *written != value {
-                return reject(format!("#{index} read {value} from {key} after writing {written} itself"));
+        } else if let Some(written_value) = own_writes.get(&mop.key) {
+            if *written_value != value {
+                return reject(format!("#{index} read {value} from {key} after writing {written_value} itself"));
             }
         } else if value.is_nil() {
-            reads.push(Read { key: mop.key, from: None });
+            reads.push(Read { key: mop.key, writer: None });
         } else {
             match writes.writer(mop.key, value) {
                 None => return reject(format!("#{index} read {value} from {key}, but that value was never written")),
@@ -232,19 +243,19 @@ fn external_reads(txns: &Txns, writes: &Writes, txn: u32) -> Result<Vec<Read>, B
                     return reject(format!("#{index} read {value} from {key} before writing that value itself"));
                 }
                 Some((writer_txn, _)) if txns.outcome(writer_txn) == TxnOutcome::Aborted => {
-                    let a = txns.index(writer_txn);
+                    let writer_index = txns.history_index(writer_txn);
                     return reject(format!(
-                        "#{index} read {value} from {key}, but #{a}, which wrote that value, failed"
+                        "#{index} read {value} from {key}, but #{writer_index}, which wrote that value, failed"
                     ));
                 }
                 Some((writer_txn, true)) => {
-                    let a = txns.index(writer_txn);
+                    let writer_index = txns.history_index(writer_txn);
                     return reject(format!(
-                        "#{index} read {value} from {key}, an intermediate value that #{a} overwrote before \
+                        "#{index} read {value} from {key}, an intermediate value that #{writer_index} overwrote before \
                          committing"
                     ));
                 }
-                Some((writer_txn, false)) => reads.push(Read { key: mop.key, from: Some(writer_txn) }),
+                Some((writer_txn, false)) => reads.push(Read { key: mop.key, writer: Some(writer_txn) }),
             }
         }
     }
@@ -252,7 +263,12 @@ fn external_reads(txns: &Txns, writes: &Writes, txn: u32) -> Result<Vec<Read>, B
 }
 
 /// Builds the evidence for a violation of `level`.
-pub(crate) fn evidence(level: Model, summary: String, mut operations: Vec<u64>, mut steps: Vec<String>) -> Evidence {
+pub(crate) fn violation_evidence(
+    level: Model,
+    summary: String,
+    mut operations: Vec<u64>,
+    mut steps: Vec<String>,
+) -> Evidence {
     operations.sort_unstable();
     operations.dedup();
     if steps.is_empty() {

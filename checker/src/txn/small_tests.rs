@@ -5,17 +5,17 @@
 //! unacknowledged writers. It skips histories that differ only in the names of keys or transactions.
 
 use super::definitions_oracle_tests::permutations;
-use super::random_cases_tests::{Case, DataType, Step, Txn};
+use super::random_cases_tests::{DataType, HistoryCase, Step, Txn};
 
 const MAX_STEPS: usize = 6;
 
 /// The steps of a transaction, as `(is_write, key)`.
-type Shape = Vec<(bool, usize)>;
+type TxnShape = Vec<(bool, usize)>;
 
-fn shapes() -> Vec<Shape> {
-    let (mut frontier, mut shapes): (Vec<Shape>, Vec<Shape>) = (vec![Vec::new()], Vec::new());
+fn all_shapes() -> Vec<TxnShape> {
+    let (mut frontier, mut shapes): (Vec<TxnShape>, Vec<TxnShape>) = (vec![Vec::new()], Vec::new());
     for _ in 0..3 {
-        let extensions = |shape: &Shape| {
+        let extensions = |shape: &TxnShape| {
             let steps = [(true, 0), (true, 1), (false, 0), (false, 1)].into_iter();
             // A transaction writes each key at most once.
             let steps = steps.filter(|step| !step.0 || !shape.contains(step));
@@ -29,26 +29,27 @@ fn shapes() -> Vec<Shape> {
 }
 
 /// Returns each distinct combination of transaction shapes.
-fn shape_combinations() -> Vec<Vec<Shape>> {
-    let shapes = shapes();
-    let (mut frontier, mut sets): (Vec<Vec<Shape>>, Vec<Vec<Shape>>) = (vec![Vec::new()], Vec::new());
+fn shape_combinations() -> Vec<Vec<TxnShape>> {
+    let shapes = all_shapes();
+    let (mut frontier, mut combinations): (Vec<Vec<TxnShape>>, Vec<Vec<TxnShape>>) = (vec![Vec::new()], Vec::new());
     for _ in 0..3 {
-        let extensions = |set: &Vec<Shape>| {
-            let steps: usize = set.iter().map(Vec::len).sum();
-            let next = shapes.iter().filter(|next| set.last() <= Some(next) && steps + next.len() <= MAX_STEPS);
-            next.map(|next| [&set[..], std::slice::from_ref(next)].concat()).collect::<Vec<_>>()
+        let extensions = |shape_set: &Vec<TxnShape>| {
+            let step_count: usize = shape_set.iter().map(Vec::len).sum();
+            let next =
+                shapes.iter().filter(|next| shape_set.last() <= Some(next) && step_count + next.len() <= MAX_STEPS);
+            next.map(|next| [&shape_set[..], std::slice::from_ref(next)].concat()).collect::<Vec<_>>()
         };
         frontier = frontier.iter().flat_map(extensions).collect();
-        sets.extend(frontier.iter().cloned());
+        combinations.extend(frontier.iter().cloned());
     }
-    let with_keys_swapped = |set: &Vec<Shape>| {
-        let swap = |shape: &Shape| shape.iter().map(|(is_write, key)| (*is_write, 1 - key)).collect::<Shape>();
-        let mut with_keys_swapped: Vec<Shape> = set.iter().map(swap).collect();
-        with_keys_swapped.sort();
-        with_keys_swapped
+    let swap_keys = |shape_set: &Vec<TxnShape>| {
+        let swap = |shape: &TxnShape| shape.iter().map(|(is_write, key)| (*is_write, 1 - key)).collect::<TxnShape>();
+        let mut swapped_shapes: Vec<TxnShape> = shape_set.iter().map(swap).collect();
+        swapped_shapes.sort();
+        swapped_shapes
     };
-    sets.retain(|set| *set <= with_keys_swapped(set));
-    sets
+    combinations.retain(|shape_set| *shape_set <= swap_keys(shape_set));
+    combinations
 }
 
 /// The interval and process of each transaction, and whether it is acknowledged.
@@ -56,7 +57,7 @@ fn shape_combinations() -> Vec<Vec<Shape>> {
 struct Timing {
     txn_intervals: Vec<(usize, usize)>,
     processes: Vec<u64>,
-    acknowledged: Vec<bool>,
+    is_acknowledged: Vec<bool>,
 }
 
 impl Timing {
@@ -69,7 +70,7 @@ impl Timing {
         txn_ids.clone().all(|a| {
             txn_ids.clone().all(|b| {
                 let can_coexist = self.processes[a] != self.processes[b] || self.precedes(a, b) || self.precedes(b, a);
-                (a == b || can_coexist) && (self.acknowledged[a] || !self.precedes(a, b))
+                (a == b || can_coexist) && (self.is_acknowledged[a] || !self.precedes(a, b))
             })
         })
     }
@@ -85,25 +86,30 @@ fn tuples<T: Clone>(items: &[T], count: usize) -> Vec<Vec<T>> {
     })
 }
 
-/// Returns every real-time order of `count` transactions, combined with every possible assignment to processes.
-fn timings(count: usize) -> Vec<Timing> {
-    // `count` points in time are enough to produce every interval order.
+/// Returns every real-time order of `txn_count` transactions, combined with every possible assignment to processes.
+fn all_timings(txn_count: usize) -> Vec<Timing> {
+    // `txn_count` points in time are enough to produce every interval order.
     let intervals: Vec<(usize, usize)> =
-        (0..count).flat_map(|begin| (begin..count).map(move |end| (2 * begin, 2 * end + 1))).collect();
-    let processes: Vec<u64> = (0..count as u64).collect();
+        (0..txn_count).flat_map(|begin| (begin..txn_count).map(move |end| (2 * begin, 2 * end + 1))).collect();
+    let processes: Vec<u64> = (0..txn_count as u64).collect();
     let is_canonical = |processes: &Vec<u64>| {
-        (0..count).all(|index| processes[index] <= processes[..index].iter().max().map_or(0, |largest| largest + 1))
+        (0..txn_count).all(|index| processes[index] <= processes[..index].iter().max().map_or(0, |largest| largest + 1))
     };
     let mut timings = std::collections::BTreeMap::new();
-    for txn_intervals in tuples(&intervals, count) {
-        for processes in tuples(&processes, count).into_iter().filter(is_canonical) {
-            for acknowledged in tuples(&[true, false], count) {
-                let timing =
-                    Timing { txn_intervals: txn_intervals.clone(), processes: processes.clone(), acknowledged };
+    for txn_intervals in tuples(&intervals, txn_count) {
+        for processes in tuples(&processes, txn_count).into_iter().filter(is_canonical) {
+            for acknowledged in tuples(&[true, false], txn_count) {
+                let timing = Timing {
+                    txn_intervals: txn_intervals.clone(),
+                    processes: processes.clone(),
+                    is_acknowledged: acknowledged,
+                };
                 if timing.is_possible() {
-                    let pairs = (0..count).flat_map(|a| (0..count).map(move |b| (a, b)));
-                    let order: Vec<bool> = pairs.map(|(a, b)| timing.precedes(a, b)).collect();
-                    timings.entry((order, timing.processes.clone(), timing.acknowledged.clone())).or_insert(timing);
+                    let pairs = (0..txn_count).flat_map(|a| (0..txn_count).map(move |b| (a, b)));
+                    let precedence: Vec<bool> = pairs.map(|(a, b)| timing.precedes(a, b)).collect();
+                    timings
+                        .entry((precedence, timing.processes.clone(), timing.is_acknowledged.clone()))
+                        .or_insert(timing);
                 }
             }
         }
@@ -112,73 +118,83 @@ fn timings(count: usize) -> Vec<Timing> {
 }
 
 /// Returns every possible result of the read at step `index` of `txn`.
-fn possible_reads(data_type: DataType, set: &[Shape], lists: &[Vec<usize>; 2], txn: usize, index: usize) -> Vec<Step> {
-    let key = set[txn][index].1;
-    let has_written = set[txn][..index].contains(&(true, key));
-    let step = |from, own_write_read| Step::Read { key, from, saw_own_write: own_write_read };
+fn possible_reads(
+    data_type: DataType,
+    shape_set: &[TxnShape],
+    append_orders: &[Vec<usize>; 2],
+    txn: usize,
+    index: usize,
+) -> Vec<Step> {
+    let key = shape_set[txn][index].1;
+    let has_written = shape_set[txn][..index].contains(&(true, key));
+    let read_step = |from, own_write_read| Step::Read { key, from, saw_own_write: own_write_read };
     let other_writers: Vec<usize> = match data_type {
-        DataType::Registers => lists[key].iter().copied().filter(|writer| *writer != txn).collect(),
+        DataType::Registers => append_orders[key].iter().copied().filter(|writer| *writer != txn).collect(),
         // The transaction's own element comes after all elements that were already in the list.
-        DataType::Lists => lists[key].iter().copied().take_while(|writer| *writer != txn).collect(),
+        DataType::Lists => append_orders[key].iter().copied().take_while(|writer| *writer != txn).collect(),
     };
     let own_write_read = match data_type {
-        DataType::Registers => step(None, true),
-        DataType::Lists => step(other_writers.last().copied(), true),
+        DataType::Registers => read_step(None, true),
+        DataType::Lists => read_step(other_writers.last().copied(), true),
     };
-    let other_writers = [None].into_iter().chain(other_writers.into_iter().map(Some)).map(|from| step(from, false));
+    let other_writers =
+        [None].into_iter().chain(other_writers.into_iter().map(Some)).map(|from| read_step(from, false));
     other_writers.chain(has_written.then_some(own_write_read)).collect()
 }
 
 /// Calls `visit` for one out of each `stride` histories, evenly spaced. Returns the number of histories visited.
-pub(super) fn for_each_history(data_type: DataType, stride: u64, mut visit: impl FnMut(&Case)) -> u64 {
-    let timings: Vec<Vec<Timing>> = (0..=3).map(timings).collect();
-    let (mut range_start, mut next_index, mut visited) = (0, 0, 0);
-    for set in shape_combinations() {
-        let only_writes = |txn: usize| set[txn].iter().all(|(is_write, _)| *is_write);
-        let is_applicable = |timing: &&Timing| (0..set.len()).all(|txn| timing.acknowledged[txn] || only_writes(txn));
-        let timings: Vec<&Timing> = timings[set.len()].iter().filter(is_applicable).collect();
-        let writers = |key: usize| (0..set.len()).filter(|txn| set[*txn].contains(&(true, key))).collect::<Vec<_>>();
-        let versions = |key: usize| match data_type {
-            DataType::Lists => permutations(&writers(key)),
-            DataType::Registers => vec![writers(key)],
+pub(super) fn for_each_history(data_type: DataType, stride: u64, mut visit: impl FnMut(&HistoryCase)) -> u64 {
+    let timings: Vec<Vec<Timing>> = (0..=3).map(all_timings).collect();
+    let (mut range_start, mut next_index, mut visited_count) = (0, 0, 0);
+    for shape_set in shape_combinations() {
+        let only_writes = |txn: usize| shape_set[txn].iter().all(|(is_write, _)| *is_write);
+        let is_applicable =
+            |timing: &&Timing| (0..shape_set.len()).all(|txn| timing.is_acknowledged[txn] || only_writes(txn));
+        let timings: Vec<&Timing> = timings[shape_set.len()].iter().filter(is_applicable).collect();
+        let writers_of =
+            |key: usize| (0..shape_set.len()).filter(|txn| shape_set[*txn].contains(&(true, key))).collect::<Vec<_>>();
+        let version_orders = |key: usize| match data_type {
+            DataType::Lists => permutations(&writers_of(key)),
+            DataType::Registers => vec![writers_of(key)],
         };
-        for lists in
-            versions(0).into_iter().flat_map(|first| versions(1).into_iter().map(move |second| [first.clone(), second]))
+        for append_orders in version_orders(0)
+            .into_iter()
+            .flat_map(|first| version_orders(1).into_iter().map(move |second| [first.clone(), second]))
         {
-            let steps: Vec<Vec<Vec<Step>>> = (0..set.len())
+            let step_choices: Vec<Vec<Vec<Step>>> = (0..shape_set.len())
                 .map(|txn| {
-                    let step = |(index, (is_write, key)): (usize, &(bool, usize))| {
+                    let choices_for_step = |(index, (is_write, key)): (usize, &(bool, usize))| {
                         if *is_write {
                             vec![Step::Write(*key)]
                         } else {
-                            possible_reads(data_type, &set, &lists, txn, index)
+                            possible_reads(data_type, &shape_set, &append_orders, txn, index)
                         }
                     };
-                    set[txn].iter().enumerate().map(step).collect()
+                    shape_set[txn].iter().enumerate().map(choices_for_step).collect()
                 })
                 .collect();
-            let result_count: u64 = steps.iter().flatten().map(|step| step.len() as u64).product();
-            let end = range_start + result_count * timings.len() as u64;
-            while next_index < end {
-                let mut digits = next_index - range_start;
-                let mut digit = |radix: usize| {
-                    let digit = digits % radix as u64;
-                    digits /= radix as u64;
-                    usize::try_from(digit).unwrap()
+            let result_count: u64 = step_choices.iter().flatten().map(|choices| choices.len() as u64).product();
+            let range_end = range_start + result_count * timings.len() as u64;
+            while next_index < range_end {
+                let mut remaining_digits = next_index - range_start;
+                let mut next_digit = |radix: usize| {
+                    let choice = remaining_digits % radix as u64;
+                    remaining_digits /= radix as u64;
+                    usize::try_from(choice).unwrap()
                 };
-                let timing = timings[digit(timings.len())];
-                let txns = steps.iter().enumerate().map(|(txn, steps)| Txn {
+                let timing = timings[next_digit(timings.len())];
+                let txns = step_choices.iter().enumerate().map(|(txn, step_choices)| Txn {
                     process: timing.processes[txn],
                     invoked_at: timing.txn_intervals[txn].0,
                     completed_at: timing.txn_intervals[txn].1,
-                    is_acknowledged: timing.acknowledged[txn],
-                    steps: steps.iter().map(|step| step[digit(step.len())]).collect(),
+                    is_acknowledged: timing.is_acknowledged[txn],
+                    steps: step_choices.iter().map(|choices| choices[next_digit(choices.len())]).collect(),
                 });
-                visit(&Case { data_type, txns: txns.collect(), lists: lists.clone() });
-                (next_index, visited) = (next_index + stride, visited + 1);
+                visit(&HistoryCase { data_type, txns: txns.collect(), append_orders: append_orders.clone() });
+                (next_index, visited_count) = (next_index + stride, visited_count + 1);
             }
-            range_start = end;
+            range_start = range_end;
         }
     }
-    visited
+    visited_count
 }

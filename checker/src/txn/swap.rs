@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use crate::finding::data::SnapshotAnomaly;
-use crate::finding::{Finding, record};
+use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
@@ -19,7 +19,7 @@ pub struct Swaps;
 
 /// The operations on one group of objects.
 #[derive(Default)]
-struct Group<'h> {
+struct ObjectGroup<'h> {
     /// Maps each value to the operation that created it.
     creations: BTreeMap<&'h Value, Operation<'h>>,
     swaps: Vec<Operation<'h>>,
@@ -27,11 +27,11 @@ struct Group<'h> {
 }
 
 /// The groups by key, and the parse error of the first malformed snapshot, if any.
-type Groups<'h> = (BTreeMap<&'h Value, Group<'h>>, Option<String>);
+type Groups<'h> = (BTreeMap<&'h Value, ObjectGroup<'h>>, Option<String>);
 
 /// Groups the operations by key. Returns an error if the set of existing values cannot be determined.
 fn group_operations(history: &History) -> Result<Groups<'_>, String> {
-    let (mut groups, mut parse_error) = (BTreeMap::<&Value, Group<'_>>::new(), None);
+    let (mut groups, mut parse_error) = (BTreeMap::<&Value, ObjectGroup<'_>>::new(), None);
     for operation in history.operations().map_err(|error| error.to_string())? {
         if operation.outcome() == Outcome::Fail {
             continue;
@@ -64,25 +64,26 @@ enum SnapshotDefect<'h> {
     Torn { duplicate: Option<&'h Value>, missing: Option<&'h Value> },
 }
 
-impl<'h> Group<'h> {
+impl<'h> ObjectGroup<'h> {
     fn find_defect(&self, read: &Operation<'h>, snapshot: &'h BTreeMap<Value, Value>) -> Option<SnapshotDefect<'h>> {
-        let mut counts: BTreeMap<&Value, usize> = BTreeMap::new();
+        let mut value_counts: BTreeMap<&Value, usize> = BTreeMap::new();
         for value in snapshot.values().filter(|value| !value.is_nil()) {
-            *counts.entry(value).or_default() += 1;
+            *value_counts.entry(value).or_default() += 1;
         }
         let started_after_read = |create: &&Operation<'_>| Some(create.invoked_at) > read.completed_at;
-        let unexpected = |value: &&&Value| self.creations.get(**value).is_none_or(|create| started_after_read(&create));
-        if let Some(unexpected) = counts.keys().find(unexpected) {
-            return Some(SnapshotDefect::Unexpected(unexpected));
+        let is_unexpected =
+            |value: &&&Value| self.creations.get(**value).is_none_or(|create| started_after_read(&create));
+        if let Some(unexpected_value) = value_counts.keys().find(is_unexpected) {
+            return Some(SnapshotDefect::Unexpected(unexpected_value));
         }
-        let duplicate = counts.iter().find(|(_, count)| **count > 1).map(|(value, _)| *value);
+        let duplicate = value_counts.iter().find(|(_, count)| **count > 1).map(|(value, _)| *value);
         // A value may be absent if its creation was indeterminate or concurrent with the read.
         let created_before_read = |create: &Operation<'_>| {
             matches!(create.outcome(), Outcome::Ok(_)) && create.completed_at < Some(read.invoked_at)
         };
         let mut required_values =
             self.creations.iter().filter(|(_, create)| created_before_read(create)).map(|(value, _)| *value);
-        let missing = required_values.find(|value| !counts.contains_key(value));
+        let missing = required_values.find(|value| !value_counts.contains_key(value));
         (duplicate.is_some() || missing.is_some()).then_some(SnapshotDefect::Torn { duplicate, missing })
     }
 
@@ -108,15 +109,15 @@ impl<'h> Group<'h> {
                     .find(|(earlier, _, defect)| defect.is_none() && earlier.completed_at < Some(read.invoked_at));
                 let neighbors =
                     (previous_consistent.map(|(earlier, ..)| *earlier), next_consistent.map(|(later, ..)| *later));
-                findings.push(self.finding(anomaly, key, read, snapshot, defect, neighbors));
+                findings.push(self.build_finding(anomaly, key, read, snapshot, defect, neighbors));
             }
         }
         findings
     }
 
-    fn finding(
+    fn build_finding(
         &self,
-        name: &str,
+        anomaly_name: &str,
         key: &Value,
         read: &Operation<'h>,
         snapshot: &BTreeMap<Value, Value>,
@@ -124,25 +125,26 @@ impl<'h> Group<'h> {
         (previous_consistent, next_consistent): (Option<&Operation<'h>>, Option<&Operation<'h>>),
     ) -> Finding {
         let index = read.index();
-        let (mut problems, mut operations, mut steps, mut suspect) = (Vec::new(), vec![index], Vec::new(), None);
-        let (mut repeated, mut related) = (None, Vec::new());
+        let (mut problems, mut operations, mut steps, mut suspect_swap) = (Vec::new(), vec![index], Vec::new(), None);
+        let (mut repeated_value, mut related_swaps) = (None, Vec::new());
         match defect {
             SnapshotDefect::Unexpected(value) => problems.push(format!("{value}, which was never created")),
             SnapshotDefect::Torn { duplicate, missing } => {
                 if let Some(duplicate) = duplicate {
                     let holders: Vec<&Value> =
-                        snapshot.iter().filter(|(_, value)| value == duplicate).map(|(name, _)| name).collect();
+                        snapshot.iter().filter(|(_, value)| value == duplicate).map(|(object, _)| object).collect();
                     let names: Vec<String> = holders.iter().map(ToString::to_string).collect();
                     problems.push(format!("{duplicate} in {}", names.join(" and in ")));
-                    repeated = Some(((*duplicate).clone(), holders.iter().copied().cloned().collect()));
-                    let recent: Vec<_> = self.recent_swaps(read, previous_consistent).collect();
-                    let holds_duplicate = |name: &Value| holders.contains(&name);
-                    suspect = recent.iter().copied().find(|swap| swapped_objects(swap).iter().all(holds_duplicate));
-                    let involved = recent
+                    repeated_value = Some(((*duplicate).clone(), holders.iter().copied().cloned().collect()));
+                    let recent_swaps: Vec<_> = self.recent_swaps(read, previous_consistent).collect();
+                    let holds_duplicate = |object: &Value| holders.contains(&object);
+                    suspect_swap =
+                        recent_swaps.iter().copied().find(|swap| swapped_objects(swap).iter().all(holds_duplicate));
+                    let involved_swaps = recent_swaps
                         .iter()
-                        .filter(|swap| suspect.is_none() && swapped_objects(swap).iter().any(holds_duplicate));
-                    related.extend(involved.map(|swap| swap.index()));
-                    if let Some(swap) = suspect {
+                        .filter(|swap| suspect_swap.is_none() && swapped_objects(swap).iter().any(holds_duplicate));
+                    related_swaps.extend(involved_swaps.map(|swap| swap.index()));
+                    if let Some(swap) = suspect_swap {
                         operations.push(swap.index());
                         steps.push(describe_swap(swap));
                     }
@@ -158,8 +160,8 @@ impl<'h> Group<'h> {
         steps.push(format!("#{index} contains {}", problems.join(", and ")));
         if let Some(next_consistent) = next_consistent {
             operations.push(next_consistent.index());
-            steps.push(describe_recovery(read, suspect, next_consistent));
-        } else if name == "torn-swap" {
+            steps.push(describe_recovery(read, suspect_swap, next_consistent));
+        } else if anomaly_name == "torn-swap" {
             steps.push(self.describe_unrepaired_swap(read).to_owned());
         }
         operations.sort_unstable();
@@ -168,16 +170,22 @@ impl<'h> Group<'h> {
             SnapshotDefect::Unexpected(value) => SnapshotAnomaly::Unexpected { read: index, value: value.clone() },
             SnapshotDefect::Torn { missing, .. } => SnapshotAnomaly::Torn {
                 read: index,
-                repeated,
-                missing: missing.map(|value| (value.clone(), self.creations[value].index())),
-                swap: suspect.map(|swap| (swap.index(), matches!(swap.outcome(), Outcome::Ok(_)))),
-                related,
-                recovered: next_consistent.map(Operation::index),
+                repeated_value,
+                missing_value: missing.map(|value| (value.clone(), self.creations[value].index())),
+                swap: suspect_swap.map(|swap| (swap.index(), matches!(swap.outcome(), Outcome::Ok(_)))),
+                related_swaps,
+                later_consistent_read: next_consistent.map(Operation::index),
             },
         };
-        let key = key.as_key();
-        let evidence =
-            Evidence { anomaly: name.to_owned(), operations, steps, culprit: Some(index), key, ..Evidence::default() };
+        let key = key.to_key_string();
+        let evidence = Evidence {
+            anomaly: anomaly_name.to_owned(),
+            operations,
+            steps,
+            culprit: Some(index),
+            key,
+            ..Evidence::default()
+        };
         Finding::new(Box::new(anomaly), evidence)
     }
 
@@ -195,12 +203,12 @@ impl<'h> Group<'h> {
     fn recent_swaps(
         &self,
         read: &Operation<'h>,
-        consistent: Option<&Operation<'h>>,
+        last_consistent_read: Option<&Operation<'h>>,
     ) -> impl Iterator<Item = &Operation<'h>> {
-        let (since, until) = (consistent.map(|snapshot| snapshot.invoked_at), read.completed_at);
+        let (window_start, window_end) = (last_consistent_read.map(|snapshot| snapshot.invoked_at), read.completed_at);
         self.swaps.iter().filter(move |swap| {
             let is_indeterminate = !matches!(swap.outcome(), Outcome::Ok(_));
-            Some(swap.invoked_at) < until && (is_indeterminate || swap.completed_at > since)
+            Some(swap.invoked_at) < window_end && (is_indeterminate || swap.completed_at > window_start)
         })
     }
 }
@@ -211,10 +219,14 @@ fn swapped_objects<'h>(swap: &Operation<'h>) -> &'h [Value] {
 }
 
 /// Describes what the consistent snapshot `next_consistent` implies about the earlier inconsistent `read`.
-fn describe_recovery(read: &Operation<'_>, suspect: Option<&Operation<'_>>, next_consistent: &Operation<'_>) -> String {
+fn describe_recovery(
+    read: &Operation<'_>,
+    suspect_swap: Option<&Operation<'_>>,
+    next_consistent: &Operation<'_>,
+) -> String {
     let index = read.index();
     let completed_before_read = |swap: &Operation<'_>| swap.completed_at.is_some_and(|end| end < read.invoked_at);
-    let conclusion = match suspect {
+    let conclusion = match suspect_swap {
         Some(swap) if completed_before_read(swap) => {
             format!("half of the swap was missing in #{index}, although the swap had been acknowledged")
         }
@@ -245,13 +257,13 @@ impl Checker for Swaps {
         };
         let anomalies: Vec<Finding> = groups.iter().flat_map(|(key, group)| group.find_anomalies(key)).collect();
         // A snapshot that completed before the first swap began could not have seen half of a swap.
-        let was_exercised = |group: &Group<'_>| {
+        let was_exercised = |group: &ObjectGroup<'_>| {
             let first_swap_at = group.swaps.first().map(|swap| swap.invoked_at);
             first_swap_at.is_some_and(|first_swap_at| {
                 group.snapshots.iter().any(|(read, _)| read.completed_at > Some(first_swap_at))
             })
         };
-        Verdict::from_violations(record(anomalies, findings), parse_error, || {
+        Verdict::from_violations(append_findings(anomalies, findings), parse_error, || {
             if groups.values().any(was_exercised) {
                 Verdict::VALID
             } else {
@@ -264,42 +276,45 @@ impl Checker for Swaps {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::notation::anomalies;
+    use crate::history::notation::check_and_summarize;
 
     const CREATE_X_AND_Y: &str = "0 invoke create x\n0 ok create x\n0 invoke create y\n0 ok create y\n";
     const SWAP_A_AND_B: &str = "0 invoke swap [a b]\n0 ok swap [a b]\n";
 
     fn check(lines: &str) -> String {
-        anomalies(&Swaps, &format!("{CREATE_X_AND_Y}{lines}"))
+        check_and_summarize(&Swaps, &format!("{CREATE_X_AND_Y}{lines}"))
     }
 
-    fn read(snapshot: &str) -> String {
+    fn read_returning(snapshot: &str) -> String {
         format!("1 invoke read\n1 ok read {snapshot}\n")
     }
 
     #[test]
     fn every_snapshot_must_contain_each_value_once() {
-        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read("{a y b x}"))), "valid");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read_returning("{a y b x}"))), "valid");
         assert_eq!(
-            check(&format!("{SWAP_A_AND_B}{}", read("{a x b y}"))),
+            check(&format!("{SWAP_A_AND_B}{}", read_returning("{a x b y}"))),
             "valid",
             "the checker does not verify which swaps took effect"
         );
-        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read("{a y b y}"))), "torn-swap");
-        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read("{a y b nil}"))), "torn-swap");
-        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read("{a y b z}"))), "unexpected-value");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read_returning("{a y b y}"))), "torn-swap");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read_returning("{a y b nil}"))), "torn-swap");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read_returning("{a y b z}"))), "unexpected-value");
     }
 
     #[test]
     fn rejects_a_value_read_before_its_creation_begins() {
         let create_z = "2 invoke create z\n2 ok create z\n";
-        assert_eq!(check(&format!("{SWAP_A_AND_B}{}{create_z}", read("{a y b x c z}"))), "unexpected-value");
-        assert_eq!(check(&format!("{SWAP_A_AND_B}{create_z}{}", read("{a y b x c z}"))), "valid");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}{create_z}", read_returning("{a y b x c z}"))), "unexpected-value");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{create_z}{}", read_returning("{a y b x c z}"))), "valid");
     }
 
     #[test]
     fn a_snapshot_between_the_halves_of_a_swap_is_a_fractured_read() {
-        assert_eq!(check(&format!("{SWAP_A_AND_B}{}{}", read("{a y b y}"), read("{a y b x}"))), "fractured-read");
+        assert_eq!(
+            check(&format!("{SWAP_A_AND_B}{}{}", read_returning("{a y b y}"), read_returning("{a y b x}"))),
+            "fractured-read"
+        );
     }
 
     #[test]
@@ -310,38 +325,51 @@ mod tests {
             Verdict::Invalid(evidence) => evidence[0].steps.last().expect("expected evidence").clone(),
             other => panic!("{other:?}"),
         };
-        let (torn, consistent) = (read("{a y b y}"), read("{a y b x}"));
-        assert!(last_step(&format!("{SWAP_A_AND_B}{torn}")).contains("no later snapshot to show"));
-        assert!(last_step(&format!("{SWAP_A_AND_B}{torn}{torn}")).contains("applied to only one side"));
+        let (torn_read, consistent_read) = (read_returning("{a y b y}"), read_returning("{a y b x}"));
+        assert!(last_step(&format!("{SWAP_A_AND_B}{torn_read}")).contains("no later snapshot to show"));
+        assert!(last_step(&format!("{SWAP_A_AND_B}{torn_read}{torn_read}")).contains("applied to only one side"));
         assert!(
-            last_step(&format!("{SWAP_A_AND_B}{torn}{consistent}")).contains("although the swap had been acknowledged")
+            last_step(&format!("{SWAP_A_AND_B}{torn_read}{consistent_read}"))
+                .contains("although the swap had been acknowledged")
         );
-        let overlapping = format!("0 invoke swap [a b]\n{torn}0 ok swap [a b]\n{consistent}");
-        assert!(last_step(&overlapping).contains("while a swap was half done"));
+        let read_during_swap = format!("0 invoke swap [a b]\n{torn_read}0 ok swap [a b]\n{consistent_read}");
+        assert!(last_step(&read_during_swap).contains("while a swap was half done"));
     }
 
     #[test]
     fn an_indeterminate_swap_must_still_be_atomic() {
         let indeterminate_swap = "0 invoke swap [a b]\n0 info swap [a b]\n";
-        assert_eq!(check(&format!("{indeterminate_swap}{}{}", read("{a x b y}"), read("{a y b x}"))), "valid");
-        assert_eq!(check(&format!("{indeterminate_swap}{}", read("{a x b x}"))), "torn-swap");
+        assert_eq!(
+            check(&format!("{indeterminate_swap}{}{}", read_returning("{a x b y}"), read_returning("{a y b x}"))),
+            "valid"
+        );
+        assert_eq!(check(&format!("{indeterminate_swap}{}", read_returning("{a x b x}"))), "torn-swap");
     }
 
     #[test]
     fn a_snapshot_may_omit_an_unacknowledged_value() {
         let indeterminate_create = "2 invoke create z\n2 info create z\n";
         assert_eq!(
-            check(&format!("{SWAP_A_AND_B}{indeterminate_create}{}{}", read("{a x b y c nil}"), read("{a z b y c x}"))),
+            check(&format!(
+                "{SWAP_A_AND_B}{indeterminate_create}{}{}",
+                read_returning("{a x b y c nil}"),
+                read_returning("{a z b y c x}")
+            )),
             "valid"
         );
-        assert_eq!(check(&format!("{SWAP_A_AND_B}{indeterminate_create}{}", read("{a z b y c z}"))), "torn-swap");
+        assert_eq!(
+            check(&format!("{SWAP_A_AND_B}{indeterminate_create}{}", read_returning("{a z b y c z}"))),
+            "torn-swap"
+        );
     }
 
     #[test]
     fn blames_the_first_swap_after_the_last_consistent_snapshot() {
-        let consistent = read("{a y b x}");
-        let lines =
-            format!("{CREATE_X_AND_Y}{SWAP_A_AND_B}{consistent}{SWAP_A_AND_B}{SWAP_A_AND_B}{}", read("{a y b y}"));
+        let consistent_read = read_returning("{a y b x}");
+        let lines = format!(
+            "{CREATE_X_AND_Y}{SWAP_A_AND_B}{consistent_read}{SWAP_A_AND_B}{SWAP_A_AND_B}{}",
+            read_returning("{a y b y}")
+        );
         let Verdict::Invalid(evidence) = Swaps.check(&crate::history::notation::parse_history(&lines)) else {
             panic!("a value is missing")
         };
@@ -351,16 +379,19 @@ mod tests {
     #[test]
     fn groups_do_not_share_values() {
         let other_group = "0 invoke create g=z\n0 ok create g=z\n0 invoke swap g=[c d]\n0 ok swap g=[c d]\n";
-        assert_eq!(check(&format!("{other_group}{SWAP_A_AND_B}{}", read("{a y b x}"))), "valid");
-        assert_eq!(check(&format!("{other_group}{SWAP_A_AND_B}{}", read("{a y b z}"))), "unexpected-value");
+        assert_eq!(check(&format!("{other_group}{SWAP_A_AND_B}{}", read_returning("{a y b x}"))), "valid");
+        assert_eq!(check(&format!("{other_group}{SWAP_A_AND_B}{}", read_returning("{a y b z}"))), "unexpected-value");
     }
 
     #[test]
     fn a_pass_requires_a_swap_and_a_well_formed_snapshot() {
-        assert_eq!(check(&read("{a x b y}")), "vacuous");
+        assert_eq!(check(&read_returning("{a x b y}")), "vacuous");
         assert_eq!(check(SWAP_A_AND_B), "vacuous");
-        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read("7"))), "unknown");
-        assert_eq!(check(&format!("{SWAP_A_AND_B}{}{}", read("7"), read("{a y b z}"))), "unexpected-value");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read_returning("7"))), "unknown");
+        assert_eq!(
+            check(&format!("{SWAP_A_AND_B}{}{}", read_returning("7"), read_returning("{a y b z}"))),
+            "unexpected-value"
+        );
         assert_eq!(check("0 invoke create x\n0 ok create x\n"), "unknown");
     }
 }

@@ -1,12 +1,12 @@
 //! Tests importing logs, database exports, and tables copied from terminals and issues.
 
-use super::check;
+use super::assert_check_output;
 
 /// Asserts that `text` is a valid register history when `SEEN` is replaced by 1, and has a stale read when it is
 /// replaced by `null_literal`.
 fn check_register(text: &str, null_literal: &str) {
-    check("register", &text.replace("SEEN", "1"), "valid", "");
-    check("register", &text.replace("SEEN", null_literal), "invalid: stale-read", "");
+    assert_check_output("register", &text.replace("SEEN", "1"), "valid", "");
+    assert_check_output("register", &text.replace("SEEN", null_literal), "invalid: stale-read", "");
 }
 
 #[test]
@@ -17,7 +17,7 @@ fn imports_key_value_log_lines() {
                ts=2024-05-01T12:00:00.011Z client=2 type=invoke f=read key=x\n\
                ts=2024-05-01T12:00:00.014Z client=2 type=ok f=read key=x value=SEEN\n";
     check_register(log, "");
-    check("register", &log.replace("SEEN", "1"), "valid", "do not describe an operation: 1");
+    assert_check_output("register", &log.replace("SEEN", "1"), "valid", "do not describe an operation: 1");
     let with_timestamp_prefix = log.replace("ts=", "").replace("Z ", "Z INFO ");
     check_register(&with_timestamp_prefix, "");
 }
@@ -54,16 +54,21 @@ fn imports_mongodb_documents_with_type_wrappers() {
 
 #[test]
 fn rejects_python_and_go_debug_output_with_a_hint() {
-    check("register", "[{'process': 0, 'type': 'invoke', 'f': 'write', 'value': 1}]", "refused", "json.dump");
-    check(
+    assert_check_output(
+        "register",
+        "[{'process': 0, 'type': 'invoke', 'f': 'write', 'value': 1}]",
+        "refused",
+        "json.dump",
+    );
+    assert_check_output(
         "register",
         "{ClientId:0 Input:{Op:put Key:x} Call:0 Output:{Value:} Return:10}\n",
         "refused",
         "json.Marshal",
     );
-    let keywords = "[{\":type\": \":invoke\", \":f\": \":write\", \":value\": 1, \":process\": 0},\
+    let json_with_keywords = "[{\":type\": \":invoke\", \":f\": \":write\", \":value\": 1, \":process\": 0},\
                     {\":type\": \":ok\", \":f\": \":write\", \":value\": 1, \":process\": 0},\
                     {\":type\": \":invoke\", \":f\": \":read\", \":value\": null, \":process\": 1},\
                     {\":type\": \":ok\", \":f\": \":read\", \":value\": SEEN, \":process\": 1}]";
-    check_register(keywords, "null");
+    check_register(json_with_keywords, "null");
 }

@@ -10,10 +10,11 @@ mod responses;
 mod tables;
 mod tuples;
 
+use netsplit_checker::Verdict;
 use netsplit_checker::formats::Imported;
-use netsplit_checker::judge::{judge, needs_pairs, remarks};
+use netsplit_checker::history::lint;
+use netsplit_checker::judge::{assumption_warnings, judge, requires_paired_events};
 use netsplit_checker::models::Options;
-use netsplit_checker::{Verdict, lint};
 
 /// Returns the result that `netsplit check` would report for `bytes`, followed by all warnings. Examples are `valid`,
 /// `invalid: stale-read` and `refused: line 2: …`.
@@ -23,8 +24,11 @@ fn check_output(model: &str, init: Option<&str>, bytes: &[u8]) -> String {
         Err(error) => return format!("refused: {error}"),
     };
     let errors = imported.lint().errors;
-    let validation_error =
-        if needs_pairs(model) { errors.first().cloned() } else { lint::first_mismatched_completion(&imported.history) };
+    let validation_error = if requires_paired_events(model) {
+        errors.first().cloned()
+    } else {
+        lint::first_mismatched_completion(&imported.history)
+    };
     if let Some(validation_error) = validation_error {
         return format!("refused: {validation_error}");
     }
@@ -36,22 +40,28 @@ fn check_output(model: &str, init: Option<&str>, bytes: &[u8]) -> String {
         Verdict::Unknown(cause) => format!("unknown: {cause}"),
         Verdict::Invalid(evidence) => format!("invalid: {}", evidence[0].anomaly),
     };
-    let remarks = imported.warnings.iter().cloned().chain(remarks(model, init, &imported.history));
+    let remarks = imported.warnings.iter().cloned().chain(assumption_warnings(model, init, &imported.history));
     std::iter::once(verdict).chain(remarks).collect::<Vec<_>>().join("; ")
 }
 
 /// Asserts that the output of [`check_output`] starts with `expected_prefix` and contains `expected_substring`.
-fn check(model: &str, text: &str, expected_prefix: &str, expected_substring: &str) {
+fn assert_check_output(model: &str, text: &str, expected_prefix: &str, expected_substring: &str) {
     let output = check_output(model, None, text.as_bytes());
     assert!(output.starts_with(expected_prefix) && output.contains(expected_substring), "{model}: {output}\n{text}");
 }
 
 /// Converts semicolon-separated events of the form `process type f value` to Jepsen's EDN maps.
-fn edn(events: &str) -> String {
-    let event = |event: &str| {
-        let mut fields = event.trim().splitn(4, ' ');
-        let mut next = || fields.next().unwrap_or("nil");
-        format!("{{:process {}, :type :{}, :f :{}, :value {}}}\n", next(), next(), next(), next())
+fn edn_history(events: &str) -> String {
+    let format_event = |format_event: &str| {
+        let mut fields = format_event.trim().splitn(4, ' ');
+        let mut next_field = || fields.next().unwrap_or("nil");
+        format!(
+            "{{:process {}, :type :{}, :f :{}, :value {}}}\n",
+            next_field(),
+            next_field(),
+            next_field(),
+            next_field()
+        )
     };
-    events.split(';').map(event).collect()
+    events.split(';').map(format_event).collect()
 }

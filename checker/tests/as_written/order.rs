@@ -1,67 +1,72 @@
 //! Tests how imported events are ordered: by their position in the file, or by timestamp if several logs were
 //! concatenated.
 
-use super::{check, check_output};
+use super::{assert_check_output, check_output};
 
 /// Converts semicolon-separated events of the form `time process type f value` to JSON lines.
 fn timestamped_jsonl(events: &str) -> String {
-    let event = |event: &str| {
-        let fields: Vec<&str> = event.trim().split(' ').collect();
-        let [time, process, kind, f, value] = fields[..] else { panic!("{event}") };
+    let format_event = |format_event: &str| {
+        let fields: Vec<&str> = format_event.trim().split(' ').collect();
+        let [time, process, kind, f, value] = fields[..] else { panic!("{format_event}") };
         format!("{{\"time\":{time},\"process\":{process},\"type\":\"{kind}\",\"f\":\"{f}\",\"value\":{value}}}\n")
     };
-    events.split(';').map(event).collect()
+    events.split(';').map(format_event).collect()
 }
 
 #[test]
 fn sorts_concatenated_logs_by_time() {
-    let stale =
+    let stale_read_events =
         "1 0 invoke write 1;2 0 ok write 1;5 0 invoke read null;6 0 ok read 1;3 1 invoke write 2;4 1 ok write 2";
-    check("register", &timestamped_jsonl(stale), "invalid: stale-read", "line 5 is out of order");
-    check(
+    assert_check_output(
         "register",
-        &timestamped_jsonl(&stale.replace("ok read 1", "ok read 2")),
+        &timestamped_jsonl(stale_read_events),
+        "invalid: stale-read",
+        "line 5 is out of order",
+    );
+    assert_check_output(
+        "register",
+        &timestamped_jsonl(&stale_read_events.replace("ok read 1", "ok read 2")),
         "valid",
         "sorted the lines by `time`",
     );
     // Each client performs one operation, and the two overlap.
-    let overlapping = "0 0 invoke write 1;9 0 ok write 1;1 1 invoke read null;2 1 ok read null";
-    check("register", &timestamped_jsonl(overlapping), "valid", "sorted the lines by `time`");
+    let overlapping_events = "0 0 invoke write 1;9 0 ok write 1;1 1 invoke read null;2 1 ok read null";
+    assert_check_output("register", &timestamped_jsonl(overlapping_events), "valid", "sorted the lines by `time`");
 }
 
 #[test]
 fn keeps_file_order_despite_small_timestamp_jitter() {
-    let jitter =
+    let jittered_events =
         "1 0 invoke write 1;5 1 invoke read null;4 0 ok write 1;6 1 ok read 1;8 0 invoke read null;9 0 ok read 1";
-    assert_eq!(check_output("register", None, timestamped_jsonl(jitter).as_bytes()), "valid");
+    assert_eq!(check_output("register", None, timestamped_jsonl(jittered_events).as_bytes()), "valid");
 }
 
 #[test]
 fn rejects_an_ambiguous_order_and_reports_the_line() {
     let time_goes_backward =
         "5 0 invoke write 1;6 0 ok write 1;1 0 invoke read null;2 0 ok read 1;3 1 invoke read null;4 1 ok read null";
-    check("register", &timestamped_jsonl(time_goes_backward), "refused: line 4", "sort the lines");
+    assert_check_output("register", &timestamped_jsonl(time_goes_backward), "refused: line 4", "sort the lines");
     let coarse_timestamps = "1 0 invoke write 1;1 0 ok write 1;1 0 invoke write 2;1 0 ok write 2;3 0 invoke read null;3 0 ok read 2;\
                   1 1 invoke read null;1 1 ok read 1;1 1 invoke read null;1 1 ok read 1";
-    check("register", &timestamped_jsonl(coarse_timestamps), "refused: line 7", "equal");
+    assert_check_output("register", &timestamped_jsonl(coarse_timestamps), "refused: line 7", "equal");
     // A collector logs events from clients whose clocks are skewed.
-    let skewed =
+    let skewed_events =
         "1 0 invoke write 1;2 0 ok write 1;0 1 invoke read null;1 1 ok read 1;3 0 invoke write 2;4 0 ok write 2";
-    check("register", &timestamped_jsonl(skewed), "refused: line 4", "remove `time`");
+    assert_check_output("register", &timestamped_jsonl(skewed_events), "refused: line 4", "remove `time`");
 }
 
 #[test]
 fn jepsen_histories_keep_file_order_regardless_of_timestamps() {
-    let event = |time: u64, process: u64, kind: &str, f: &str, value: &str| {
+    let format_event = |time: u64, process: u64, kind: &str, f: &str, value: &str| {
         format!("{{:time {time} :process {process} :type {kind} :f {f} :value {value}}}\n")
     };
-    let write = |time: u64, value: &str| {
-        event(time, 0, ":invoke", ":write", value) + &event(time + 1, 0, ":ok", ":write", value)
+    let write_events = |time: u64, value: &str| {
+        format_event(time, 0, ":invoke", ":write", value) + &format_event(time + 1, 0, ":ok", ":write", value)
     };
-    let read = event(0, 1, ":invoke", ":read", "nil") + &event(1, 1, ":ok", ":read", "1");
-    check(
+    let read_events = format_event(0, 1, ":invoke", ":read", "nil") + &format_event(1, 1, ":ok", ":read", "1");
+    assert_check_output(
         "register",
-        &(write(5, "1") + &read + &write(7, "2") + &read),
+        &(write_events(5, "1") + &read_events + &write_events(7, "2") + &read_events),
         "invalid: stale-read",
         "using the order of the lines",
     );
@@ -69,16 +74,21 @@ fn jepsen_histories_keep_file_order_regardless_of_timestamps() {
 
 #[test]
 fn rejects_concatenated_logs_with_overlapping_indices() {
-    let log = |process: u64, f: &str, value: &str| {
+    let client_log = |process: u64, f: &str, value: &str| {
         format!(
             "{{:index 0 :process {process} :type :invoke :f {f}}} {{:index 1 :process {process} :type :ok :f {f} :value {value}}}\n"
         )
     };
-    check("register", &(log(0, ":write", "1") + &log(1, ":read", "nil")), "refused: line 2", "`index`");
-    let with_unique_indices = (log(0, ":write", "1") + &log(1, ":read", "nil"))
+    assert_check_output(
+        "register",
+        &(client_log(0, ":write", "1") + &client_log(1, ":read", "nil")),
+        "refused: line 2",
+        "`index`",
+    );
+    let with_unique_indices = (client_log(0, ":write", "1") + &client_log(1, ":read", "nil"))
         .replacen(":index 0", ":index 2", 1)
         .replacen(":index 1", ":index 3", 1);
-    check("register", &with_unique_indices, "valid", "sorted the lines by `index`");
+    assert_check_output("register", &with_unique_indices, "valid", "sorted the lines by `index`");
 }
 
 #[test]

@@ -1,9 +1,9 @@
 //! Tests how imported histories interpret responses to writes and deletes: errors, versions and delete results.
 
-use super::{check, edn};
+use super::{assert_check_output, edn_history};
 
 /// Builds a table of sequential operations on one key from rows of the form `f,value,result`.
-fn table(rows: &[&str]) -> String {
+fn sequential_table(rows: &[&str]) -> String {
     let rows = rows.iter().enumerate().map(|(index, row)| format!("{},{},{row}\n", 2 * index + 1, 2 * index + 2));
     format!("start,end,f,value,result\n{}", rows.collect::<String>())
 }
@@ -13,37 +13,58 @@ fn deleting_an_absent_key_is_legal() {
     for model in ["register", "cas-register", "sequential"] {
         for result in ["", "OK", "204", "deleted"] {
             let delete = format!("delete,,{result}");
-            check(model, &table(&[&delete, "put,a,", &delete, &delete, "get,,"]), "valid", "");
+            assert_check_output(model, &sequential_table(&[&delete, "put,a,", &delete, &delete, "get,,"]), "valid", "");
         }
     }
-    check("register", &table(&["put,a,", "DEL,,", "remove,,", "get,,", "put,b,", "get,b,"]), "valid", "");
-    check("register", &table(&["put,a,", "delete,,", "delete,,", "get,a,"]), "invalid", "");
-    check("register", &table(&["put,a,", "delete,,", "put,b,", "get,,"]), "invalid", "");
-    let tuples = "0 invoke delete [k nil];0 ok delete [k nil];0 invoke read [k nil];0 ok read [k nil]";
-    check("register", &edn(tuples), "valid", "");
+    assert_check_output(
+        "register",
+        &sequential_table(&["put,a,", "DEL,,", "remove,,", "get,,", "put,b,", "get,b,"]),
+        "valid",
+        "",
+    );
+    assert_check_output("register", &sequential_table(&["put,a,", "delete,,", "delete,,", "get,a,"]), "invalid", "");
+    assert_check_output("register", &sequential_table(&["put,a,", "delete,,", "put,b,", "get,,"]), "invalid", "");
+    let tuple_events = "0 invoke delete [k nil];0 ok delete [k nil];0 invoke read [k nil];0 ok read [k nil]";
+    assert_check_output("register", &edn_history(tuple_events), "valid", "");
 }
 
 #[test]
 fn the_recorded_result_of_a_delete_is_checked() {
-    for (existed, absent) in [
+    for (delete_existing, delete_absent) in [
         ("1", "0"),
         ("true", "false"),
         ("(integer) 1", "(integer) 0"),
         ("DELETE 1", "DELETE 0"),
         ("{:deleted 1}", "{:deleted 0}"),
     ] {
-        let [existed, absent] = [existed, absent].map(|result| format!("delete,,{result}"));
-        check("register", &table(&["put,a,OK", &existed, &absent, "get,,"]), "valid", "");
-        check("register", &table(&["put,a,OK", &existed, &existed]), "invalid", "");
-        check("register", &table(&["put,a,OK", &absent]), "invalid", "");
+        let [delete_existing, delete_absent] =
+            [delete_existing, delete_absent].map(|result| format!("delete,,{result}"));
+        assert_check_output(
+            "register",
+            &sequential_table(&["put,a,OK", &delete_existing, &delete_absent, "get,,"]),
+            "valid",
+            "",
+        );
+        assert_check_output(
+            "register",
+            &sequential_table(&["put,a,OK", &delete_existing, &delete_existing]),
+            "invalid",
+            "",
+        );
+        assert_check_output("register", &sequential_table(&["put,a,OK", &delete_absent]), "invalid", "");
     }
-    // A store that reports absent keys acknowledges only the deletion of existing keys.
-    check("register", &table(&["put,a,", "delete,,DELETED", "delete,,NOT_FOUND"]), "valid", "");
-    check("register", &table(&["delete,,NOT_FOUND", "delete,,DELETED"]), "invalid", "");
-    // A result that writes also return does not indicate whether the key existed.
+    // If a store reports `NOT_FOUND` for absent keys, then `DELETED` implies that the key existed.
+    assert_check_output(
+        "register",
+        &sequential_table(&["put,a,", "delete,,DELETED", "delete,,NOT_FOUND"]),
+        "valid",
+        "",
+    );
+    assert_check_output("register", &sequential_table(&["delete,,NOT_FOUND", "delete,,DELETED"]), "invalid", "");
+    // If writes return the same result as deletes, that result does not indicate whether the key existed.
     for result in ["true", "0"] {
         let [put, delete] = ["put,a", "delete,"].map(|operation| format!("{operation},{result}"));
-        check("register", &table(&[&put, &delete, &delete, "get,,"]), "valid", "");
+        assert_check_output("register", &sequential_table(&[&put, &delete, &delete, "get,,"]), "valid", "");
     }
 }
 
@@ -64,15 +85,21 @@ fn a_write_that_returned_an_error_may_or_may_not_have_taken_effect() {
     ] {
         for (read_result, verdict) in [("1", "valid"), ("2", "valid"), ("3", "invalid")] {
             let rows = ["put,1,OK", &format!("put,2,{error}"), &format!("get,,{read_result}")];
-            check("register", &table(&rows), verdict, "");
+            assert_check_output("register", &sequential_table(&rows), verdict, "");
             let writes = format!("0 invoke write 1;0 ok write 1;0 invoke write 2;0 ok write {error}");
-            check("register", &edn(&format!("{writes};1 invoke read nil;1 ok read {read_result}")), verdict, "`info`");
+            assert_check_output(
+                "register",
+                &edn_history(&format!("{writes};1 invoke read nil;1 ok read {read_result}")),
+                verdict,
+                "`info`",
+            );
         }
     }
-    check("register", &table(&["put,1,OK", "delete,,ERR no leader", "get,,1"]), "valid", "");
-    check("register", &table(&["put,1,OK", "get,,(error) LOADING", "get,,1"]), "valid", "");
-    let steps = "start,end,client,txn,f,key,value,result\n1,2,a,1,w,x,1,ERROR: deadlock detected\n3,4,b,2,r,x,,\n";
-    check("rw-register", steps, "valid", "");
+    assert_check_output("register", &sequential_table(&["put,1,OK", "delete,,ERR no leader", "get,,1"]), "valid", "");
+    assert_check_output("register", &sequential_table(&["put,1,OK", "get,,(error) LOADING", "get,,1"]), "valid", "");
+    let failed_txn_csv =
+        "start,end,client,txn,f,key,value,result\n1,2,a,1,w,x,1,ERROR: deadlock detected\n3,4,b,2,r,x,,\n";
+    assert_check_output("rw-register", failed_txn_csv, "valid", "");
 }
 
 #[test]
@@ -81,9 +108,14 @@ fn an_acknowledged_write_must_be_visible() {
         ["STORED", "INSERT 0 1", "200 OK", "write_ok", "17", "etag-4f2a", "old", "{:ok true}", "{:error nil}"]
     {
         let rows = ["put,old,", &format!("put,new,{response}"), "get,,old"];
-        check("register", &table(&rows), "invalid: stale-read", "");
+        assert_check_output("register", &sequential_table(&rows), "invalid: stale-read", "");
     }
-    check("register", &table(&["put,old,fine", "put,new,fine", "get,,old"]), "invalid: stale-read", "");
+    assert_check_output(
+        "register",
+        &sequential_table(&["put,old,fine", "put,new,fine", "get,,old"]),
+        "invalid: stale-read",
+        "",
+    );
 }
 
 #[test]
@@ -106,9 +138,12 @@ fn responses_may_carry_a_version() {
             fill_template(write_response, new)
         );
         for (read_result, verdict) in [(new, "valid"), (old, "invalid: stale-read"), (("8", "2"), "invalid")] {
-            check(
+            assert_check_output(
                 "register",
-                &edn(&format!("{writes};1 invoke read nil;1 ok read {}", fill_template(read_response, read_result))),
+                &edn_history(&format!(
+                    "{writes};1 invoke read nil;1 ok read {}",
+                    fill_template(read_response, read_result)
+                )),
                 verdict,
                 "",
             );
@@ -119,6 +154,6 @@ fn responses_may_carry_a_version() {
 #[test]
 fn a_written_map_is_compared_as_a_whole() {
     let write = "0 invoke write {:value 1 :version 1};0 ok write \"OK\";1 invoke read nil;1 ok read";
-    check("register", &edn(&format!("{write} {{:value 1 :version 1}}")), "valid", "");
-    check("register", &edn(&format!("{write} {{:value 1 :version 2}}")), "invalid", "");
+    assert_check_output("register", &edn_history(&format!("{write} {{:value 1 :version 1}}")), "valid", "");
+    assert_check_output("register", &edn_history(&format!("{write} {{:value 1 :version 2}}")), "invalid", "");
 }

@@ -1,6 +1,6 @@
 //! Tests importing tables from spreadsheets and scripts, various JSON layouts, and logs from all versions of Jepsen.
 
-use super::{check, check_output};
+use super::{assert_check_output, check_output};
 
 /// A history with two writes, followed by a stale read of the first value.
 const STALE_READ_CSV: &str = "index,time,process,node,type,f,key,value,error
@@ -18,10 +18,10 @@ fn map_rows(transform: impl Fn(&str) -> String) -> String {
 
 #[test]
 fn imports_csv_from_any_spreadsheet_dialect() {
-    let utf16 = |byte_order_mark: [u8; 2], bytes: fn(u16) -> [u8; 2]| {
-        byte_order_mark.into_iter().chain(STALE_READ_CSV.encode_utf16().flat_map(bytes)).collect::<Vec<u8>>()
+    let encode_utf16 = |byte_order_mark: [u8; 2], to_bytes: fn(u16) -> [u8; 2]| {
+        byte_order_mark.into_iter().chain(STALE_READ_CSV.encode_utf16().flat_map(to_bytes)).collect::<Vec<u8>>()
     };
-    let texts = [
+    let csv_variants = [
         ("ours", STALE_READ_CSV.to_owned()),
         ("semicolons", STALE_READ_CSV.replace(',', ";")),
         ("tabs", STALE_READ_CSV.replace(',', "\t")),
@@ -64,12 +64,12 @@ fn imports_csv_from_any_spreadsheet_dialect() {
         ("CR", STALE_READ_CSV.replace('\n', "\r")),
         ("a byte order mark", format!("\u{feff}{STALE_READ_CSV}")),
     ];
-    let little_endian = ("UTF-16", utf16([0xff, 0xfe], u16::to_le_bytes));
-    let big_endian = ("UTF-16 BE", utf16([0xfe, 0xff], u16::to_be_bytes));
-    for (name, bytes) in
-        texts.into_iter().map(|(name, text)| (name, text.into_bytes())).chain([little_endian, big_endian])
+    let little_endian = ("UTF-16", encode_utf16([0xff, 0xfe], u16::to_le_bytes));
+    let big_endian = ("UTF-16 BE", encode_utf16([0xfe, 0xff], u16::to_be_bytes));
+    for (name, to_bytes) in
+        csv_variants.into_iter().map(|(name, text)| (name, text.into_bytes())).chain([little_endian, big_endian])
     {
-        let output = check_output("register", None, &bytes);
+        let output = check_output("register", None, &to_bytes);
         assert!(output.starts_with("invalid: stale-read"), "{name}: {output}");
     }
 }
@@ -79,89 +79,106 @@ fn errors_report_the_line_number_for_any_line_ending() {
     let invalid_csv =
         STALE_READ_CSV.replacen("index,", "Index,", 1).replace("5,1360000000,2,n5,ok", "5,1360000000,2,n5,odd");
     for line_ending in ["\n", "\r\n", "\r"] {
-        check("register", &invalid_csv.replace('\n', line_ending), "refused: line 7: `type` must be", "odd");
+        assert_check_output(
+            "register",
+            &invalid_csv.replace('\n', line_ending),
+            "refused: line 7: `type` must be",
+            "odd",
+        );
     }
-    check("register", "process,f,value\n0,read,1\n", "refused: line 1", "no column `type`");
-    check("register", "type,process,value\ninvoke,0,1\n", "refused: line 1", "no column `f`");
-    check("register", "type,f,process\ninvoke,\"read,0\n", "refused: line 2", "quoted cell");
+    assert_check_output("register", "process,f,value\n0,read,1\n", "refused: line 1", "no column `type`");
+    assert_check_output("register", "type,process,value\ninvoke,0,1\n", "refused: line 1", "no column `f`");
+    assert_check_output("register", "type,f,process\ninvoke,\"read,0\n", "refused: line 2", "quoted cell");
 }
 
 #[test]
 fn imports_one_row_per_operation() {
-    let lines = |read: &str| {
+    let csv_with_read = |read_result: &str| {
         format!(
-            "start,end,client,op,key,value,result\n0.001,0.002,c1,write,x,1,ok\n0.005,0.006,c3,read,x,{read},ok\n0.003,0.004,c2,write,x,2,ok\n"
+            "start,end,client,op,key,value,result\n0.001,0.002,c1,write,x,1,ok\n0.005,0.006,c3,read,x,{read_result},ok\n0.003,0.004,c2,write,x,2,ok\n"
         )
     };
-    check("register", &lines("2"), "valid", "");
-    check("register", &lines("1"), "invalid: stale-read", "");
-    check("register", "start,end,f,value\n0.001,0.002,write,1\n0.003,0.004,read,1\n", "valid", "");
+    assert_check_output("register", &csv_with_read("2"), "valid", "");
+    assert_check_output("register", &csv_with_read("1"), "invalid: stale-read", "");
+    assert_check_output("register", "start,end,f,value\n0.001,0.002,write,1\n0.003,0.004,read,1\n", "valid", "");
     // Overlapping operations may take effect in either order, and a write without an end time may have taken effect.
-    check("register", "start,end,f,value\n0.001,0.009,write,1\n0.002,0.003,read,\n", "valid", "");
-    check("register", "start,end,f,value\n0.001,,write,1\n0.002,0.003,read,1\n0.004,0.005,read,1\n", "valid", "");
-    check("register", "start,end,f,value,result\n1,2,write,1,fail\n3,4,read,1,ok\n", "invalid", "");
-    check("register", "start,end,f,value,result\n1,2,write,1,timeout\n3,4,read,1,ok\n", "valid", "");
-    check(
+    assert_check_output("register", "start,end,f,value\n0.001,0.009,write,1\n0.002,0.003,read,\n", "valid", "");
+    assert_check_output(
+        "register",
+        "start,end,f,value\n0.001,,write,1\n0.002,0.003,read,1\n0.004,0.005,read,1\n",
+        "valid",
+        "",
+    );
+    assert_check_output("register", "start,end,f,value,result\n1,2,write,1,fail\n3,4,read,1,ok\n", "invalid", "");
+    assert_check_output("register", "start,end,f,value,result\n1,2,write,1,timeout\n3,4,read,1,ok\n", "valid", "");
+    assert_check_output(
         "register",
         "start,end,f,value\n0.001,0.002,write,1\nsoon,0.004,read,1\n",
         "refused: line 3",
         "`start` must be a time",
     );
-    check("register", "start,ende,f,value\n1,2,write,1\n3,4,read,1\n", "refused: line 2", "no operation has an `end`");
-    check("register", "start,end,f,wert\n1,2,write,1\n3,4,read,1\n", "valid", "ignored `wert`");
-    check("register", "start,end,f,value\n5,4,write,1\n", "refused: line 2", "ends before it starts");
-    let objects = "{\"start\":\"2024-05-01T12:00:00.001Z\",\"end\":\"2024-05-01T12:00:00.002Z\",\"client\":\"a\",\"op\":\"write\",\"value\":1}\n\
+    assert_check_output(
+        "register",
+        "start,ende,f,value\n1,2,write,1\n3,4,read,1\n",
+        "refused: line 2",
+        "no operation has an `end`",
+    );
+    assert_check_output("register", "start,end,f,wert\n1,2,write,1\n3,4,read,1\n", "valid", "ignored `wert`");
+    assert_check_output("register", "start,end,f,value\n5,4,write,1\n", "refused: line 2", "ends before it starts");
+    let jsonl_history = "{\"start\":\"2024-05-01T12:00:00.001Z\",\"end\":\"2024-05-01T12:00:00.002Z\",\"client\":\"a\",\"op\":\"write\",\"value\":1}\n\
                    {\"start\":\"2024-05-01T12:00:00.003Z\",\"end\":\"2024-05-01T12:00:00.004Z\",\"client\":\"b\",\"op\":\"read\",\"value\":2}\n";
-    check("register", objects, "invalid", "");
-    check("register", &objects.replace("\"value\":2", "\"value\":1"), "valid", "");
+    assert_check_output("register", jsonl_history, "invalid", "");
+    assert_check_output("register", &jsonl_history.replace("\"value\":2", "\"value\":1"), "valid", "");
 }
 
 #[test]
 fn parses_python_and_spreadsheet_literals() {
-    let txn = |value: &str| {
+    let csv_with_response = |response: &str| {
         format!(
-            "process,type,f,value\n0,invoke,txn,\"[['append', 'x', 1]]\"\n0,ok,txn,\"[['append', 'x', 1]]\"\n0,invoke,txn,\"[['r', 'x', None]]\"\n0,ok,txn,\"{value}\"\n"
+            "process,type,f,value\n0,invoke,txn,\"[['append', 'x', 1]]\"\n0,ok,txn,\"[['append', 'x', 1]]\"\n0,invoke,txn,\"[['r', 'x', None]]\"\n0,ok,txn,\"{response}\"\n"
         )
     };
-    check("list-append", &txn("[['r', 'x', [1]]]"), "valid", "");
-    check("list-append", &txn("[['r', 'x', []]]"), "invalid", "");
-    let boolean_history = |read: &str| {
-        format!("process,type,f,value\n0,invoke,write,TRUE\n0,ok,write,true\n0,invoke,read,\n0,ok,read,{read}\n")
+    assert_check_output("list-append", &csv_with_response("[['r', 'x', [1]]]"), "valid", "");
+    assert_check_output("list-append", &csv_with_response("[['r', 'x', []]]"), "invalid", "");
+    let boolean_history = |read_result: &str| {
+        format!("process,type,f,value\n0,invoke,write,TRUE\n0,ok,write,true\n0,invoke,read,\n0,ok,read,{read_result}\n")
     };
-    check("register", &boolean_history("True"), "valid", "");
-    check("register", &boolean_history("FALSE"), "invalid", "");
+    assert_check_output("register", &boolean_history("True"), "valid", "");
+    assert_check_output("register", &boolean_history("FALSE"), "invalid", "");
 }
 
 #[test]
 fn numbers_rounded_by_a_spreadsheet_make_the_verdict_unknown() {
-    let rows = |read: &str| {
+    let csv_with_read = |read_result: &str| {
         format!(
-            "process,type,f,value\n0,invoke,write,12345678901234567\n0,ok,write,12345678901234567\n0,invoke,read,\n0,ok,read,{read}\n"
+            "process,type,f,value\n0,invoke,write,12345678901234567\n0,ok,write,12345678901234567\n0,invoke,read,\n0,ok,read,{read_result}\n"
         )
     };
-    check("register", &rows("1.23457E+16"), "unknown", "a spreadsheet rounded");
-    check("register", &rows("12345678901234567"), "valid", "");
-    check("register", &rows("12345678901234568"), "invalid", "");
+    assert_check_output("register", &csv_with_read("1.23457E+16"), "unknown", "a spreadsheet rounded");
+    assert_check_output("register", &csv_with_read("12345678901234567"), "valid", "");
+    assert_check_output("register", &csv_with_read("12345678901234568"), "invalid", "");
 }
 
 #[test]
 fn imports_pretty_printed_and_nested_json() {
-    let pretty = "{\n  \"process\": 0,\n  \"type\": \"invoke\",\n  \"f\": \"read\",\n  \"latency\": {\"ms\": 3}\n}\n{\n  \"process\": 0,\n  \"type\": \"ok\",\n  \"f\": \"read\",\n  \"value\": 1\n}\n";
-    check("register", pretty, "invalid", "");
-    let array = pretty.replace("}\n{", "},\n{");
-    check("register", &array, "invalid", "");
-    check(
+    let pretty_json = "{\n  \"process\": 0,\n  \"type\": \"invoke\",\n  \"f\": \"read\",\n  \"latency\": {\"ms\": 3}\n}\n{\n  \"process\": 0,\n  \"type\": \"ok\",\n  \"f\": \"read\",\n  \"value\": 1\n}\n";
+    assert_check_output("register", pretty_json, "invalid", "");
+    let comma_separated_json = pretty_json.replace("}\n{", "},\n{");
+    assert_check_output("register", &comma_separated_json, "invalid", "");
+    assert_check_output(
         "register",
-        &format!("{{\"name\": \"a [b\", \"nodes\": [{{\"id\": [1]}}], \"history\": [{array}], \"end\": 1}}"),
+        &format!(
+            "{{\"name\": \"a [b\", \"nodes\": [{{\"id\": [1]}}], \"history\": [{comma_separated_json}], \"end\": 1}}"
+        ),
         "invalid",
         "`history`",
     );
-    check("register", "{\"name\": 1, \"nodes\": []}", "refused", "");
-    let edn =
+    assert_check_output("register", "{\"name\": 1, \"nodes\": []}", "refused", "");
+    let nested_edn =
         "{:name \"a\" :history [{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value 1}] :x 1}";
-    check("register", edn, "invalid", "`:history`");
+    assert_check_output("register", nested_edn, "invalid", "`:history`");
     let native_jsonl = "{\"index\":0,\"process\":0,\"type\":\"invoke\",\"f\":\"read\",\"took\":3}\n{\"index\":1,\"process\":0,\"type\":\"ok\",\"f\":\"read\",\"value\":1}\n";
-    check("register", native_jsonl, "invalid", "");
+    assert_check_output("register", native_jsonl, "invalid", "");
 }
 
 #[test]
@@ -175,9 +192,9 @@ fn imports_logs_from_all_jepsen_versions() {
         "2026-03-02 10:11:12,131{GMT}\tINFO\t[jepsen worker 0] jepsen.print: ",
     ] {
         let log = lines.iter().map(|line| format!("{log_prefix}{line}\n")).collect::<Vec<_>>().concat();
-        check("register", &log, "invalid", "");
-        check("register", &log.replace('\t', "   "), "invalid", "");
-        check("register", &log.replace("\t2\n", "\t1\n"), "valid", "");
+        assert_check_output("register", &log, "invalid", "");
+        assert_check_output("register", &log.replace('\t', "   "), "invalid", "");
+        assert_check_output("register", &log.replace("\t2\n", "\t1\n"), "valid", "");
     }
 }
 
@@ -202,11 +219,13 @@ fn identifies_files_that_are_not_histories() {
 
 #[test]
 fn parses_edn_hex_numbers_and_character_escapes() {
-    let read = |written: &str, read: &str| {
-        super::edn(&format!("0 invoke write {written};0 ok write {written};0 invoke read nil;0 ok read {read}"))
+    let write_then_read = |written_value: &str, write_then_read: &str| {
+        super::edn_history(&format!(
+            "0 invoke write {written_value};0 ok write {written_value};0 invoke read nil;0 ok read {write_then_read}"
+        ))
     };
-    check("register", &read("0x7f", "127"), "valid", "");
-    check("register", &read("-0x7F", "-127"), "valid", "");
-    check("register", &read("\\u0041", "\\A"), "valid", "");
-    check("register", &read("0x7f", "126"), "invalid", "");
+    assert_check_output("register", &write_then_read("0x7f", "127"), "valid", "");
+    assert_check_output("register", &write_then_read("-0x7F", "-127"), "valid", "");
+    assert_check_output("register", &write_then_read("\\u0041", "\\A"), "valid", "");
+    assert_check_output("register", &write_then_read("0x7f", "126"), "invalid", "");
 }

@@ -1,65 +1,72 @@
 //! Tests importing `[key value]` tuples and named clients, and inferring the model from a history.
 
-use super::{check, edn};
+use super::{assert_check_output, edn_history};
 
 #[test]
 fn splits_tuples_if_reads_are_invoked_with_a_key_and_nil() {
-    let lines = |read: &str| {
-        edn(&format!(
-            "0 invoke write [0 3];0 ok write [0 3];0 invoke write [1 5];0 ok write [1 5];1 invoke read [0 nil];1 ok read {read}"
+    let history_with_read = |read_result: &str| {
+        edn_history(&format!(
+            "0 invoke write [0 3];0 ok write [0 3];0 invoke write [1 5];0 ok write [1 5];1 invoke read [0 nil];1 ok read {read_result}"
         ))
     };
     for model in ["register", "cas-register", "sequential"] {
-        check(model, &lines("[0 3]"), "valid", "independent");
-        check(model, &lines("[0 5]"), "invalid", "independent");
+        assert_check_output(model, &history_with_read("[0 3]"), "valid", "independent");
+        assert_check_output(model, &history_with_read("[0 5]"), "invalid", "independent");
     }
-    check(
+    assert_check_output(
         "cas-register",
-        &edn(
+        &edn_history(
             "0 invoke write [0 3];0 ok write [0 3];0 invoke cas [0 [3 4]];0 ok cas [0 [3 4]];1 invoke read [0 nil];1 ok read [0 4]",
         ),
         "valid",
         "",
     );
     // Reads invoked with plain nil mean that the pairs are values of a single register.
-    let pairs = edn(
+    let pair_valued_history = edn_history(
         "0 invoke write [0 3];0 ok write [0 3];0 invoke write [1 5];0 ok write [1 5];1 invoke read nil;1 ok read [0 3]",
     );
-    check("register", &pairs, "invalid: stale-read", "");
-    let sets =
-        |read: &str| edn(&format!("0 invoke add [:a 1];0 ok add [:a 1];0 invoke read [:a nil];0 ok read [:a {read}]"));
-    check("set-full", &sets("[1]"), "valid", "independent");
-    check("set-full", &sets("[]"), "invalid", "independent");
+    assert_check_output("register", &pair_valued_history, "invalid: stale-read", "");
+    let set_history = |read_result: &str| {
+        edn_history(&format!("0 invoke add [:a 1];0 ok add [:a 1];0 invoke read [:a nil];0 ok read [:a {read_result}]"))
+    };
+    assert_check_output("set-full", &set_history("[1]"), "valid", "independent");
+    assert_check_output("set-full", &set_history("[]"), "invalid", "independent");
 }
 
 #[test]
 fn accepts_names_as_process_ids() {
-    let lines = |read: &str| {
+    let history_with_read = |read_result: &str| {
         format!(
             "[{{\"process\":\"writer\",\"type\":\"invoke\",\"f\":\"write\",\"value\":1}},\
               {{\"process\":\"writer\",\"type\":\"ok\",\"f\":\"write\",\"value\":1}},\
               {{\"process\":\"nemesis\",\"type\":\"info\",\"f\":\"cut\"}},\
               {{\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}},\
-              {{\"process\":0,\"type\":\"ok\",\"f\":\"read\",\"value\":{read}}}]"
+              {{\"process\":0,\"type\":\"ok\",\"f\":\"read\",\"value\":{read_result}}}]"
         )
     };
-    check("register", &lines("1"), "valid", "`writer` is process 1");
-    check("register", &lines("null"), "invalid", "");
-    let native_jsonl = lines("null").replace("},", "}\n").replace(['[', ']'], "");
+    assert_check_output("register", &history_with_read("1"), "valid", "`writer` is process 1");
+    assert_check_output("register", &history_with_read("null"), "invalid", "");
+    let native_jsonl = history_with_read("null").replace("},", "}\n").replace(['[', ']'], "");
     let mut index = 0;
     let native_jsonl = native_jsonl.lines().map(|line| {
         index += 1;
         line.trim().replacen('{', &format!("{{\"index\":{index},"), 1) + "\n"
     });
-    check("register", &native_jsonl.collect::<String>(), "invalid", "`writer` is process 1");
-    check("register", &edn(":a invoke write 1;:a ok write 1;:b invoke read nil;:b ok read nil"), "invalid", "");
+    assert_check_output("register", &native_jsonl.collect::<String>(), "invalid", "`writer` is process 1");
+    assert_check_output(
+        "register",
+        &edn_history(":a invoke write 1;:a ok write 1;:b invoke read nil;:b ok read nil"),
+        "invalid",
+        "",
+    );
 }
 
 #[test]
 fn infers_the_model_unless_the_operations_are_ambiguous() {
     let infer_model = |events: &str| {
-        let history = netsplit_checker::formats::read(edn(events).as_bytes(), None).expect("Jepsen's maps").history;
-        netsplit_checker::fitting::infer_model(&history)
+        let history =
+            netsplit_checker::formats::read(edn_history(events).as_bytes(), None).expect("Jepsen's maps").history;
+        netsplit_checker::judge::inference::infer_model(&history)
     };
     for (events, model) in [
         ("0 invoke write 1;0 ok write 1;0 invoke read nil;0 ok read 1", Some("register")),

@@ -1,4 +1,4 @@
 //! Randomized tests that are too slow without optimization. See `harness/CONTRIBUTING.md`.
 
-mod hostile_bytes;
-mod plain;
+mod fast_path;
+mod fuzz;

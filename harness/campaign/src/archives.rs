@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use super::CampaignError;
-use super::folder::{OTHER_ENTRIES, RESULTS_FILE, SPEC_FILE};
+use super::directory::{OTHER_ENTRIES, RESULTS_FILE, SPEC_FILE};
 
 /// The subdirectory that contains the archived campaigns.
 const ARCHIVE_DIR: &str = "earlier";
@@ -41,11 +41,11 @@ fn rename_if_exists(from: &Path, to: &Path) -> io::Result<()> {
 
 /// Returns the newest archive directory if the move into it is incomplete.
 pub(super) fn incomplete_archive(dir: &Path) -> Option<PathBuf> {
-    list_archives(dir).pop().map(|(_, last)| last).filter(|last| !last.join(SPEC_FILE).exists())
+    list_archives(dir).pop().map(|(_, newest_dir)| newest_dir).filter(|newest_dir| !newest_dir.join(SPEC_FILE).exists())
 }
 
 /// Returns the directories of the completely archived campaigns, oldest first.
-pub(super) fn campaigns(dir: &Path) -> Vec<PathBuf> {
+pub(super) fn archived_campaigns(dir: &Path) -> Vec<PathBuf> {
     list_archives(dir)
         .into_iter()
         .map(|(_, archive_dir)| archive_dir)
@@ -56,8 +56,8 @@ pub(super) fn campaigns(dir: &Path) -> Vec<PathBuf> {
 fn next_archive_dir(dir: &Path) -> PathBuf {
     let number = list_archives(dir).last().map_or(1, |(number, _)| number.saturating_add(1));
     let metadata = fs::metadata(dir.join(RESULTS_FILE)).or_else(|_| fs::metadata(dir.join(SPEC_FILE)));
-    let day = metadata.and_then(|file| file.modified()).map(format_date).unwrap_or_default();
-    dir.join(ARCHIVE_DIR).join(format!("{number:04}-{day}"))
+    let end_date = metadata.and_then(|file| file.modified()).map(format_date).unwrap_or_default();
+    dir.join(ARCHIVE_DIR).join(format!("{number:04}-{end_date}"))
 }
 
 /// Formats the UTC date of `time`, such as `2026-12-23`.
@@ -81,10 +81,10 @@ fn list_archives(dir: &Path) -> Vec<(u64, PathBuf)> {
 mod tests {
     use super::*;
 
-    fn write_campaign(dir: &Path, text: &str) {
+    fn write_campaign(dir: &Path, contents: &str) {
         fs::create_dir_all(dir.join("findings/a")).unwrap();
         for name in [SPEC_FILE, RESULTS_FILE, "findings/a/capsule.json"] {
-            fs::write(dir.join(name), text).unwrap();
+            fs::write(dir.join(name), contents).unwrap();
         }
     }
 
@@ -92,14 +92,14 @@ mod tests {
     fn archives_each_campaign_and_leaves_unrelated_files() {
         let temp_dir = tempfile::tempdir().unwrap();
         fs::write(temp_dir.path().join("notes.txt"), "mine").unwrap();
-        for night in ["one", "two", "three"] {
+        for contents in ["one", "two", "three"] {
             archive(temp_dir.path()).unwrap();
             assert!(!temp_dir.path().join("findings").exists());
-            write_campaign(temp_dir.path(), night);
+            write_campaign(temp_dir.path(), contents);
         }
         let read_capsule =
             |archive_dir: &PathBuf| fs::read_to_string(archive_dir.join("findings/a/capsule.json")).unwrap();
-        assert_eq!(campaigns(temp_dir.path()).iter().map(read_capsule).collect::<Vec<_>>(), ["one", "two"]);
+        assert_eq!(archived_campaigns(temp_dir.path()).iter().map(read_capsule).collect::<Vec<_>>(), ["one", "two"]);
         assert_eq!(fs::read_to_string(temp_dir.path().join("notes.txt")).unwrap(), "mine");
     }
 
@@ -113,7 +113,7 @@ mod tests {
         assert_eq!(incomplete_archive(temp_dir.path()), Some(archive_dir.clone()));
         archive(temp_dir.path()).unwrap();
         assert_eq!(
-            (incomplete_archive(temp_dir.path()), campaigns(temp_dir.path())),
+            (incomplete_archive(temp_dir.path()), archived_campaigns(temp_dir.path())),
             (None, vec![archive_dir.clone()])
         );
         assert!(archive_dir.join("findings/a/capsule.json").exists());

@@ -37,8 +37,8 @@ pub fn run_params(seed: u64) -> RunParams {
 }
 
 /// Returns the canary's test case for `seed`. It always uses the built-in registry, regardless of the user's systems.
-pub fn case(seed: u64) -> Case {
-    run_params(seed).case(&Registry::builtin()).expect("the canary uses built-in names and valid sizes")
+pub fn test_case(seed: u64) -> Case {
+    run_params(seed).generate_case(&Registry::builtin()).expect("the canary uses built-in names and valid sizes")
 }
 
 /// Returns `true` if this anomaly indicates the canary bug.
@@ -53,14 +53,14 @@ pub fn expected_range(runs: u64) -> (u64, u64) {
 
 /// The result of the canary self-check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Canary {
+pub struct CanaryResult {
     /// The number of canary runs.
     pub runs: u64,
     /// The number of runs in which the bug was detected.
     pub shown: u64,
 }
 
-impl Canary {
+impl CanaryResult {
     /// Returns `true` if the number of detections is within the expected range.
     pub fn passed(self) -> bool {
         let (min, max) = expected_range(self.runs);
@@ -74,7 +74,7 @@ impl Canary {
 }
 
 /// Formats the result, such as `netsplit detected its own deliberate bug in 9 of 1000 runs (expected 1 to 24)`.
-impl std::fmt::Display for Canary {
+impl std::fmt::Display for CanaryResult {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let (min, max) = expected_range(self.runs);
         write!(f, "netsplit detected its own deliberate bug in {} of {} runs", self.shown, self.runs)?;
@@ -89,10 +89,10 @@ mod tests {
 
     #[test]
     fn fails_on_too_few_or_too_many_detections() {
-        let canary_with = |detections| Canary { runs: DEFAULT_RUNS, shown: detections };
+        let canary_with = |detections| CanaryResult { runs: DEFAULT_RUNS, shown: detections };
         assert!(canary_with(0).has_enough_runs() && !canary_with(0).passed());
         assert!(canary_with(10).passed());
         assert!(!canary_with(30).passed());
-        assert!(!Canary { runs: 100, shown: 0 }.has_enough_runs());
+        assert!(!CanaryResult { runs: 100, shown: 0 }.has_enough_runs());
     }
 }

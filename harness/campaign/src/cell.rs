@@ -99,13 +99,13 @@ pub struct RunParams {
 
 impl RunParams {
     /// Generates the test case for these parameters.
-    pub fn case(&self, registry: &Registry) -> Result<Case, BadConfig> {
+    pub fn generate_case(&self, registry: &Registry) -> Result<Case, BadConfig> {
         Case::generate(self.seed, &self.config(), &registry.with_optional_cluster(self.cluster.as_ref()))
     }
 
     /// Executes the run and checks its history.
     pub fn run(&self, registry: &Registry) -> Result<Trial, SweepError> {
-        Ok(Trial::run(self.case(registry)?)?)
+        Ok(Trial::run(self.generate_case(registry)?)?)
     }
 
     fn config(&self) -> Config {
@@ -125,17 +125,19 @@ impl RunParams {
     }
 
     /// Returns the command that reproduces this run.
-    pub fn command(&self) -> String {
-        self.command_for(&self.seed.to_string())
+    pub fn rerun_command(&self) -> String {
+        self.rerun_command_for_seeds(&self.seed.to_string())
     }
 
     /// Returns the command that runs these parameters with the given seed or seed range.
-    pub fn command_for(&self, seeds: &str) -> String {
+    pub fn rerun_command_for_seeds(&self, seeds: &str) -> String {
         let RunParams { cell, size, cluster, .. } = self;
-        let length = humantime::format_duration(Duration::from_millis(size.length_ms)).to_string().replace(' ', "");
-        let latency = if size.latency.is_default() { String::new() } else { format!(" --latency {}", size.latency) };
+        let duration_arg =
+            humantime::format_duration(Duration::from_millis(size.length_ms)).to_string().replace(' ', "");
+        let latency_flag =
+            if size.latency.is_default() { String::new() } else { format!(" --latency {}", size.latency) };
         let args = format!(
-            "run {} --workload {} --nemesis {} --nodes {} --clients {} --duration {length} --rate {}{}{latency}",
+            "run {} --workload {} --nemesis {} --nodes {} --clients {} --duration {duration_arg} --rate {}{}{latency_flag}",
             deployment::format_system_flags(cluster.as_ref(), &cell.system),
             cell.workload,
             cell.nemesis.replace(',', "+"),

@@ -33,32 +33,32 @@ impl BudgetClock {
     }
 
     pub(super) fn should_stop_regressions(&self) -> bool {
-        self.remaining(REGRESSIONS_END_PERCENT).is_some_and(|remaining| remaining.is_zero())
+        self.time_until_percent(REGRESSIONS_END_PERCENT).is_some_and(|remaining| remaining.is_zero())
     }
 
     pub(super) fn should_stop_runs(&self, has_findings: bool) -> bool {
-        self.remaining(if has_findings { RUNS_WITH_FINDINGS_END_PERCENT } else { RUNS_END_PERCENT })
+        self.time_until_percent(if has_findings { RUNS_WITH_FINDINGS_END_PERCENT } else { RUNS_END_PERCENT })
             .is_some_and(|remaining| remaining.is_zero())
     }
 
     /// Returns `true` if the whole budget is spent, in which case work in progress must be abandoned.
     pub(super) fn is_expired(&self) -> bool {
-        self.remaining(DEADLINE_PERCENT).is_some_and(|remaining| remaining.is_zero())
+        self.time_until_percent(DEADLINE_PERCENT).is_some_and(|remaining| remaining.is_zero())
     }
 
-    /// Returns the time limit for each of `searches` shrink searches, of which `parallelism` run in parallel. Half of
-    /// the remaining time is reserved for follow-up searches. Returns `None` if there is no budget.
-    pub(super) fn time_per_search(&self, searches: usize, parallelism: usize) -> Option<Duration> {
-        let rounds = u32::try_from(searches.div_ceil(parallelism.max(1))).unwrap_or(u32::MAX).max(1);
-        self.remaining(SHRINKING_END_PERCENT).map(|remaining| remaining / 2 / rounds)
+    /// Returns the time limit for each of `search_count` shrink searches, of which `parallelism` run in parallel. Half
+    /// of the remaining time is reserved for follow-up searches. Returns `None` if there is no budget.
+    pub(super) fn time_per_search(&self, search_count: usize, parallelism: usize) -> Option<Duration> {
+        let rounds = u32::try_from(search_count.div_ceil(parallelism.max(1))).unwrap_or(u32::MAX).max(1);
+        self.time_until_percent(SHRINKING_END_PERCENT).map(|remaining| remaining / 2 / rounds)
     }
 
-    fn remaining(&self, percent: u32) -> Option<Duration> {
-        self.budget.map(|budget| remaining(budget, self.started_at.elapsed(), percent))
+    fn time_until_percent(&self, percent: u32) -> Option<Duration> {
+        self.budget.map(|budget| time_left(budget, self.started_at.elapsed(), percent))
     }
 }
 
-fn remaining(budget: Duration, elapsed: Duration, percent: u32) -> Duration {
+fn time_left(budget: Duration, elapsed: Duration, percent: u32) -> Duration {
     (budget * percent / 100).saturating_sub(elapsed)
 }
 
@@ -74,19 +74,19 @@ mod tests {
     #[test]
     fn phases_end_in_order_within_the_budget() {
         let budget = Duration::from_secs(100);
-        let remaining = |seconds: u64, percent| remaining(budget, Duration::from_secs(seconds), percent).as_secs();
-        let order = [
+        let seconds_left = |seconds: u64, percent| time_left(budget, Duration::from_secs(seconds), percent).as_secs();
+        let phase_end_percents = [
             REGRESSIONS_END_PERCENT,
             RUNS_WITH_FINDINGS_END_PERCENT,
             RUNS_END_PERCENT,
             SHRINKING_END_PERCENT,
             DEADLINE_PERCENT,
         ];
-        assert!(order.is_sorted() && DEADLINE_PERCENT == 100);
-        for percent in order {
+        assert!(phase_end_percents.is_sorted() && DEADLINE_PERCENT == 100);
+        for percent in phase_end_percents {
             assert_eq!(
-                [0, 40, 99, 200].map(|now| remaining(now, percent)),
-                [0, 40, 99, 200].map(|now| u64::from(percent).saturating_sub(now))
+                [0, 40, 99, 200].map(|elapsed_secs| seconds_left(elapsed_secs, percent)),
+                [0, 40, 99, 200].map(|elapsed_secs| u64::from(percent).saturating_sub(elapsed_secs))
             );
         }
     }

@@ -2,13 +2,14 @@
 
 /// Old names of items in `crate::accepted`.
 pub(crate) mod in_accepted {
-    pub use crate::accepted::{
+    pub use crate::known_issues::{
         DEFAULT_FILE as FILE, KnownIssue as Accepted, KnownIssueReport as Seen, KnownIssueState as State,
     };
 }
 
 /// Old names of items in `crate::canary`.
 pub(crate) mod in_canary {
+    pub use crate::canary::{CanaryResult as Canary, test_case as case};
     pub use crate::canary::{
         DEFAULT_RUNS as RUNS, EXPECTED_RATE as SHARE, expected_range as interval, is_canary_anomaly as is_shown_by,
         run_params as draw,
@@ -22,7 +23,7 @@ pub(crate) mod in_cell {
 
 /// Old names of items in `crate::cells`.
 pub(crate) mod in_cells {
-    pub use crate::cells::{ScenarioSelection as Choice, SelectedScenarios as Chosen};
+    pub use crate::scenarios::{ScenarioSelection as Choice, SelectedScenarios as Chosen};
 }
 
 /// Old names of items in `crate::counterexamples`.
@@ -32,12 +33,13 @@ pub(crate) mod in_counterexamples {
 
 /// Old names of items in `crate::findings`.
 pub(crate) mod in_findings {
+    pub use crate::findings::group_runs as gather;
     pub use crate::findings::{FirstRun as First, PendingFinding as Due};
 }
 
 /// Old names of items in `crate::folder`.
 pub(crate) mod in_folder {
-    pub use crate::folder::default_dir as usual;
+    pub use crate::directory::default_dir as usual;
 }
 
 /// Old names of items in `crate::jobs`.
@@ -48,10 +50,12 @@ pub(crate) mod in_jobs {
 /// Old names of items in `crate::journal`.
 pub(crate) mod in_journal {
     pub use crate::journal::JournalError as BadJournal;
+    pub use crate::journal::merge_journals as join;
 }
 
 /// Old names of items in `crate::outcome`.
 pub(crate) mod in_outcome {
+    pub use crate::outcome::MissingParts as Gaps;
     pub use crate::outcome::{DeterminismCheck as Again, KnownBugs as Known, UnfinishedRuns as Unfinished};
 }
 
@@ -74,7 +78,7 @@ pub(crate) mod in_shard {
 
 /// Old names of items in `crate::since`.
 pub(crate) mod in_since {
-    pub use crate::since::{CampaignDiff as Since, FindingChange as Change, HistoryEntry as Night};
+    pub use crate::changes::{CampaignDiff as Since, FindingChange as Change, HistoryEntry as Night};
 }
 
 /// Old names of items in `crate::spec`.
@@ -89,6 +93,7 @@ pub(crate) mod in_statistics {
 
 /// Old names of items in `crate::summary`.
 pub(crate) mod in_summary {
+    pub use crate::summary::render_markdown as markdown;
     pub use crate::summary::{
         bisect_command as bisect, change_lines as changes, issue_body as body, known_issue_lines as accepted,
         summary_lines as lines, systems_table as systems,
@@ -97,10 +102,11 @@ pub(crate) mod in_summary {
 
 /// Old names of items in `crate::worker`.
 pub(crate) mod in_worker {
+    pub use crate::worker::WORKER_SUBCOMMAND as COMMAND;
     pub use crate::worker::WorkerError as Lost;
 }
 
-impl crate::accepted::KnownIssue {
+impl crate::known_issues::KnownIssue {
     #[doc(hidden)]
     pub fn is(&self, finding: &crate::findings::Finding) -> bool {
         self.matches(finding)
@@ -115,7 +121,7 @@ impl crate::accepted::KnownIssue {
     }
 }
 
-impl crate::canary::Canary {
+impl crate::canary::CanaryResult {
     #[doc(hidden)]
     pub fn is_alive(self) -> bool {
         self.passed()
@@ -136,6 +142,24 @@ impl crate::cell::RunSize {
 
 impl crate::cell::RunParams {
     #[doc(hidden)]
+    pub fn case(
+        &self,
+        registry: &netsplit_core::registry::Registry,
+    ) -> Result<netsplit_core::plan::case::Case, netsplit_core::plan::BadConfig> {
+        self.generate_case(registry)
+    }
+
+    #[doc(hidden)]
+    pub fn command(&self) -> String {
+        self.rerun_command()
+    }
+
+    #[doc(hidden)]
+    pub fn command_for(&self, seeds: &str) -> String {
+        self.rerun_command_for_seeds(seeds)
+    }
+
+    #[doc(hidden)]
     pub fn trial(
         &self,
         registry: &netsplit_core::registry::Registry,
@@ -144,9 +168,9 @@ impl crate::cell::RunParams {
     }
 }
 
-impl crate::file::CampaignOptions {
+impl crate::options::CampaignOptions {
     #[doc(hidden)]
-    pub fn read(text: &str) -> Result<crate::file::CampaignOptions, String> {
+    pub fn read(text: &str) -> Result<crate::options::CampaignOptions, String> {
         Self::parse(text)
     }
 }
@@ -172,7 +196,7 @@ impl crate::outcome::Outcome {
         runs: &std::path::Path,
         findings: Vec<crate::findings::Finding>,
         known: crate::outcome::KnownBugs,
-        gaps: crate::outcome::Gaps,
+        gaps: crate::outcome::MissingParts,
     ) -> Result<crate::outcome::Outcome, crate::journal::JournalError> {
         Self::from_journal(spec, runs, findings, known, gaps)
     }
@@ -183,7 +207,7 @@ impl crate::outcome::Outcome {
     }
 
     #[doc(hidden)]
-    pub fn accepted(&self, finding: &crate::findings::Finding) -> Option<&crate::accepted::KnownIssueReport> {
+    pub fn accepted(&self, finding: &crate::findings::Finding) -> Option<&crate::known_issues::KnownIssueReport> {
         self.known_issue_for(finding)
     }
 
@@ -265,7 +289,7 @@ impl crate::shard::Shard {
 impl crate::spec::Spec {
     #[doc(hidden)]
     pub fn of(
-        options: crate::file::CampaignOptions,
+        options: crate::options::CampaignOptions,
         shard: crate::shard::Shard,
         registry: &netsplit_core::registry::Registry,
     ) -> Result<(crate::spec::Spec, Vec<String>), crate::CampaignError> {
@@ -300,6 +324,11 @@ impl crate::spec::Spec {
 
 impl crate::tally::Tally {
     #[doc(hidden)]
+    pub fn without_verdict(&self) -> u64 {
+        self.runs_without_verdict()
+    }
+
+    #[doc(hidden)]
     pub fn count(&mut self, outcome: &crate::record::RunOutcome) {
         self.add_run(outcome);
     }
@@ -328,5 +357,58 @@ impl crate::worker::Worker {
         should_stop: &dyn Fn() -> bool,
     ) -> Result<crate::protocol::Reply, crate::worker::WorkerError> {
         self.send(request, should_stop)
+    }
+}
+
+/// Old names of items in `crate`.
+pub(crate) mod in_root {
+    pub use crate::{
+        changes as since, directory as folder, known_issues as accepted, options as file, scenarios as cells,
+    };
+}
+
+/// Old names of items in `crate::github`.
+pub(crate) mod in_github {
+    pub use crate::github::close_issue as close;
+}
+
+/// Old names of items in `crate::junit`.
+pub(crate) mod in_junit {
+    pub use crate::junit::render_xml as xml;
+}
+
+impl crate::scenarios::ScenarioSelection {
+    #[doc(hidden)]
+    pub fn cells(
+        &self,
+        registry: &netsplit_core::registry::Registry,
+    ) -> Result<crate::scenarios::SelectedScenarios, netsplit_core::registry::UnknownNameError> {
+        self.expand(registry)
+    }
+}
+
+impl crate::github::Issue {
+    #[doc(hidden)]
+    pub fn file(&self) -> std::io::Result<bool> {
+        self.open_if_absent()
+    }
+}
+
+impl crate::journal::Journal {
+    #[doc(hidden)]
+    pub fn add(&mut self, record: &crate::record::RunRecord) -> std::io::Result<()> {
+        self.append(record)
+    }
+}
+
+impl crate::run::Campaign {
+    #[doc(hidden)]
+    pub fn run_since(
+        &self,
+        baseline: Option<&std::path::Path>,
+        jobs: &crate::jobs::Jobs<'_>,
+        on_event: &mut dyn FnMut(crate::run::Event<'_>),
+    ) -> Result<crate::outcome::Outcome, crate::CampaignError> {
+        self.run_with_baseline(baseline, jobs, on_event)
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 pub use crate::compat::in_counterexamples::*;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
-use crate::shrink::{Options, ShrinkError, Shrunk, shrink};
+use crate::shrink::{Options, ShrinkError, ShrinkResult, shrink};
 
 /// Shrinks `trial` while preserving `signature`, trying at most `max_candidates` candidates. Ends early if
 /// `should_stop` returns `true`.
@@ -20,7 +20,7 @@ pub fn shrink_bounded(
     signature: &Signature,
     max_candidates: usize,
     should_stop: &(dyn Fn() -> bool + Sync),
-) -> Result<Shrunk, ShrinkError> {
+) -> Result<ShrinkResult, ShrinkError> {
     let candidates_tried = AtomicUsize::new(0);
     let options = Options {
         jobs: 1,
@@ -47,16 +47,16 @@ mod tests {
             time_limit: Duration::from_secs(2),
             ..Config::default()
         };
-        let case = || Case::generate(0, &config, &Registry::builtin()).expect("the names are known");
+        let generate_case = || Case::generate(0, &config, &Registry::builtin()).expect("the names are known");
         let shrink_with_limit = |max_candidates| {
-            let trial = Trial::run(case()).expect("no Redis is needed");
+            let trial = Trial::run(generate_case()).expect("no Redis is needed");
             let signature = trial.signatures().into_iter().next().expect("seed 0 detects the bug");
             shrink_bounded(trial, &signature, max_candidates, &|| false).expect("shrinking succeeds")
         };
-        let (first, second) = (shrink_with_limit(6), shrink_with_limit(6));
-        assert_eq!(first.trial.case.plan, second.trial.case.plan);
-        assert!(!first.is_minimal && first.runs <= 6, "{} runs", first.runs);
-        let original_size = Size::from_plan(&case());
-        assert!(Size::from_plan(&first.trial.case).operations < original_size.operations);
+        let (first_result, second_result) = (shrink_with_limit(6), shrink_with_limit(6));
+        assert_eq!(first_result.trial.case.plan, second_result.trial.case.plan);
+        assert!(!first_result.is_minimal && first_result.runs <= 6, "{} runs", first_result.runs);
+        let original_size = Size::from_plan(&generate_case());
+        assert!(Size::from_plan(&first_result.trial.case).operations < original_size.operations);
     }
 }

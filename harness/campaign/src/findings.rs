@@ -113,12 +113,12 @@ impl SignatureGroup {
     /// A run that passes without its faults may still belong to a finding that needs no fault, and only shrinking can
     /// determine that. The run is therefore assigned to such a finding only after `MAX_FINDINGS_PER_SIGNATURE` runs
     /// have been shrunk.
-    fn finding_index(&self, number: u64, families: &BTreeSet<String>) -> Option<usize> {
+    fn finding_index(&self, run_number: u64, families: &BTreeSet<String>) -> Option<usize> {
         let position_where = |predicate: &dyn Fn(&Finding) -> bool| self.findings.iter().position(predicate);
         let is_match = |finding: &Finding| {
             finding.families.is_subset(families) && (families.is_empty() || !finding.families.is_empty())
         };
-        let matched_index = self.duplicates.get(&number).copied().or_else(|| position_where(&is_match));
+        let matched_index = self.duplicates.get(&run_number).copied().or_else(|| position_where(&is_match));
         let limit_reached = self.findings.len() + self.duplicates.len() >= MAX_FINDINGS_PER_SIGNATURE;
         let fault_free_index = || position_where(&|finding| finding.families.is_empty());
         matched_index.or_else(|| limit_reached.then(|| fault_free_index().unwrap_or(0)))
@@ -132,16 +132,16 @@ impl SignatureGroup {
     }
 }
 
-/// Groups the runs in the journal at `runs` into findings.
+/// Groups the runs in the journal at `journal_path` into findings.
 ///
 /// `shrink` is called with batches of pending runs, and must return their findings in the same order.
-pub fn gather<E: From<JournalError>>(
-    runs: &Path,
+pub fn group_runs<E: From<JournalError>>(
+    journal_path: &Path,
     mut shrink: impl FnMut(&[PendingFinding]) -> Result<Vec<Finding>, E>,
 ) -> Result<Vec<Finding>, E> {
     let mut groups: BTreeMap<Signature, SignatureGroup> = BTreeMap::new();
     loop {
-        let pending = scan_journal(runs, &mut groups)?;
+        let pending = scan_journal(journal_path, &mut groups)?;
         if pending.is_empty() {
             let mut findings: Vec<Finding> = groups.into_values().flat_map(|group| group.findings).collect();
             findings.sort_by_key(|finding| finding.first.number);
@@ -165,32 +165,34 @@ fn scan_journal(
     let mut pending: BTreeMap<Signature, PendingFinding> = BTreeMap::new();
     for record in journal::records(journal_path)? {
         let record = record?;
-        let RunRecord { canary: false, number, cell, seed, ended: RunOutcome::Judged(numbers) } = record else {
+        let RunRecord { canary: false, number, cell, seed, ended: RunOutcome::Judged(summary) } = record else {
             continue;
         };
-        for anomaly in &numbers.found {
+        for anomaly in &summary.found {
             let signature = anomaly.signature(&cell.system);
-            let families = if anomaly.without_faults { BTreeSet::new() } else { numbers.families.clone() };
-            let first = FirstRun { number, cell: cell.clone(), seed };
+            let families = if anomaly.without_faults { BTreeSet::new() } else { summary.families.clone() };
+            let first_run = FirstRun { number, cell: cell.clone(), seed };
             let group = groups.get_mut(&signature);
             if let Some(finding) =
                 group.and_then(|group| group.finding_index(number, &families).map(|index| &mut group.findings[index]))
             {
                 finding.runs += 1;
                 if let Some(culprit) = &anomaly.culprit {
-                    finding.shown_by.entry(culprit.clone()).or_insert(first);
+                    finding.shown_by.entry(culprit.clone()).or_insert(first_run);
                 }
             } else {
-                let candidate = PendingFinding { signature: signature.clone(), first, families, is_shrunk: true };
+                let candidate =
+                    PendingFinding { signature: signature.clone(), first: first_run, families, is_shrunk: true };
                 pending.entry(signature).or_insert(candidate);
             }
         }
     }
     let mut pending: Vec<PendingFinding> = pending.into_values().collect();
     pending.sort_by_key(|pending| pending.first.number);
-    let known_signatures = groups.len();
+    let known_signature_count = groups.len();
     for (index, pending) in pending.iter_mut().enumerate() {
-        pending.is_shrunk = groups.contains_key(&pending.signature) || known_signatures + index < MAX_SHRUNK_SIGNATURES;
+        pending.is_shrunk =
+            groups.contains_key(&pending.signature) || known_signature_count + index < MAX_SHRUNK_SIGNATURES;
     }
     Ok(pending)
 }
@@ -206,8 +208,8 @@ mod tests {
         families.iter().map(|family| (*family).to_owned()).collect()
     }
 
-    fn record(number: u64, anomaly: &str, families: &[&str]) -> RunRecord {
-        let numbers = RunSummary {
+    fn failing_record(number: u64, anomaly: &str, families: &[&str]) -> RunRecord {
+        let summary = RunSummary {
             overall: Overall::Invalid,
             digest: String::new(),
             operations: 1,
@@ -226,21 +228,21 @@ mod tests {
             again: None,
         };
         let cell = Cell { system: "s".into(), workload: "w".into(), nemesis: "n".into() };
-        RunRecord { number, canary: false, cell, seed: number, ended: RunOutcome::Judged(numbers) }
+        RunRecord { number, canary: false, cell, seed: number, ended: RunOutcome::Judged(summary) }
     }
 
     #[test]
     fn detects_invalid_names_in_a_record() {
-        assert_eq!(record(0, "not-read-atomic", &["partition"]).find_invalid_name(), None);
+        assert_eq!(failing_record(0, "not-read-atomic", &["partition"]).find_invalid_name(), None);
         for invalid_name in ["<b>", "\u{1b}[31m", "`", "a\nb"] {
-            assert_eq!(record(0, invalid_name, &[]).find_invalid_name(), Some(invalid_name));
-            assert_eq!(record(0, "lost", &[invalid_name]).find_invalid_name(), Some(invalid_name));
+            assert_eq!(failing_record(0, invalid_name, &[]).find_invalid_name(), Some(invalid_name));
+            assert_eq!(failing_record(0, "lost", &[invalid_name]).find_invalid_name(), Some(invalid_name));
         }
     }
 
     fn mark_fault_free(mut record: RunRecord) -> RunRecord {
-        let RunOutcome::Judged(numbers) = &mut record.ended else { panic!("the run has a verdict") };
-        numbers.found[0].without_faults = true;
+        let RunOutcome::Judged(summary) = &mut record.ended else { panic!("the run has a verdict") };
+        summary.found[0].without_faults = true;
         record
     }
 
@@ -258,10 +260,10 @@ mod tests {
         let path = dir.path().join("runs.jsonl");
         let mut journal = Journal::create(&path).unwrap();
         for record in records {
-            journal.add(record).unwrap();
+            journal.append(record).unwrap();
         }
-        let findings: Result<_, JournalError> = gather(&path, |pending| {
-            let shrunk = pending.iter().map(|pending| Finding {
+        let findings: Result<_, JournalError> = group_runs(&path, |pending| {
+            let shrunk_findings = pending.iter().map(|pending| Finding {
                 signature: pending.signature.clone(),
                 families: needed_families(pending),
                 runs: 0,
@@ -271,24 +273,24 @@ mod tests {
                 not_shrunk: None,
                 folder: None,
             });
-            Ok(shrunk.collect())
+            Ok(shrunk_findings.collect())
         });
-        let description = |finding: &Finding| {
+        let describe = |finding: &Finding| {
             let families: Vec<_> = finding.families.iter().map(String::as_str).collect();
             format!("{} {} {}x{}", finding.signature.anomaly, families.join("+"), finding.first.number, finding.runs)
         };
-        findings.unwrap().iter().map(description).collect()
+        findings.unwrap().iter().map(describe).collect()
     }
 
     #[test]
     fn groups_runs_that_include_the_needed_faults() {
         let records = [
-            record(0, "lost", &["crash", "slow"]),
-            record(1, "lost", &["crash", "pause"]),
-            record(2, "lost", &["pause", "slow"]),
-            record(3, "lost", &["slow"]),
-            record(4, "lost", &["pause", "slow"]),
-            record(5, "stale", &["slow"]),
+            failing_record(0, "lost", &["crash", "slow"]),
+            failing_record(1, "lost", &["crash", "pause"]),
+            failing_record(2, "lost", &["pause", "slow"]),
+            failing_record(3, "lost", &["slow"]),
+            failing_record(4, "lost", &["pause", "slow"]),
+            failing_record(5, "stale", &["slow"]),
         ];
         assert_eq!(
             summarize_findings(&records),
@@ -298,10 +300,10 @@ mod tests {
 
     #[test]
     fn fault_free_failures_form_one_finding() {
-        let fault_free_run = |number, families| mark_fault_free(record(number, "stale", families));
+        let fault_free_run = |number, families| mark_fault_free(failing_record(number, "stale", families));
         assert_eq!(
             summarize_findings(&[
-                record(0, "stale", &[]),
+                failing_record(0, "stale", &[]),
                 fault_free_run(1, &["crash"]),
                 fault_free_run(2, &["slow", "skew"])
             ]),
@@ -311,8 +313,8 @@ mod tests {
 
     #[test]
     fn separates_fault_free_from_fault_dependent_failures() {
-        let fault_free_run = |number| mark_fault_free(record(number, "stale", &["crash", "slow"]));
-        let fault_dependent_run = |number| record(number, "stale", &["crash", "slow"]);
+        let fault_free_run = |number| mark_fault_free(failing_record(number, "stale", &["crash", "slow"]));
+        let fault_dependent_run = |number| failing_record(number, "stale", &["crash", "slow"]);
         assert_eq!(
             summarize_findings(&[fault_dependent_run(0), fault_free_run(1), fault_dependent_run(2)]),
             ["stale crash 0x2", "stale  1x1"]
@@ -326,7 +328,7 @@ mod tests {
     /// If the faults trigger the bug only by changing the timing, every shrunk run is free of faults.
     #[test]
     fn runs_that_shrink_to_no_faults_form_one_finding() {
-        let records: Vec<_> = (0..9).map(|number| record(number, "stale", &["slow"])).collect();
+        let records: Vec<_> = (0..9).map(|number| failing_record(number, "stale", &["slow"])).collect();
         let findings = summarize_findings_with(&records, |_| BTreeSet::new());
         assert_eq!(findings, ["stale  0x9"]);
     }
@@ -334,7 +336,8 @@ mod tests {
     #[test]
     fn limits_the_findings_per_signature() {
         let families = ["a", "b", "c", "d", "e", "f"];
-        let records: Vec<_> = (0..).zip(&families).map(|(number, family)| record(number, "lost", &[family])).collect();
+        let records: Vec<_> =
+            (0..).zip(&families).map(|(number, family)| failing_record(number, "lost", &[family])).collect();
         assert_eq!(summarize_findings(&records), ["lost a 0x3", "lost b 1x1", "lost c 2x1", "lost d 3x1"]);
     }
 }

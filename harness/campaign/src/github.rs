@@ -12,7 +12,9 @@ use super::findings::Finding;
 use super::outcome::Outcome;
 use super::regressions::RegressionStatus;
 use super::summary;
-use crate::untrusted::single_line;
+#[doc(hidden)]
+pub use crate::compat::in_github::*;
+use crate::untrusted::to_single_line;
 
 /// GitHub shows at most ten annotations per step and drops the rest.
 const MAX_ANNOTATIONS: usize = 10;
@@ -60,7 +62,7 @@ pub struct Issue {
 
 /// Returns up to `max_issues` issues for the findings that are not known issues.
 pub fn issues(outcome: &Outcome, max_issues: usize) -> Vec<Issue> {
-    let issue = |finding: &Finding| {
+    let make_issue = |finding: &Finding| {
         let (title, spec) = (issue_title(&finding.title()), &outcome.campaign);
         let finding_id = compute_finding_id(&title);
         let footer = format!(
@@ -69,17 +71,17 @@ pub fn issues(outcome: &Outcome, max_issues: usize) -> Vec<Issue> {
             spec.format_seeds(),
             spec.netsplit
         );
-        let title = single_line(&title).chars().take(MAX_TITLE_CHARS).collect();
+        let title = to_single_line(&title).chars().take(MAX_TITLE_CHARS).collect();
         // GitHub looks for mentions after it has decoded entities. A zero-width space keeps quoted text from notifying
         // anyone.
         let body = summary::issue_body(finding, outcome).replace("&#64;", "&#64;&#8203;");
         Issue { title, finding_id, body: body + &footer }
     };
-    outcome.new_findings().take(max_issues).map(issue).collect()
+    outcome.new_findings().take(max_issues).map(make_issue).collect()
 }
 
-fn issue_title(finding: &str) -> String {
-    format!("netsplit: {finding}")
+fn issue_title(finding_title: &str) -> String {
+    format!("netsplit: {finding_title}")
 }
 
 fn compute_finding_id(title: &str) -> String {
@@ -88,20 +90,23 @@ fn compute_finding_id(title: &str) -> String {
 
 /// Closes the open issue of a fixed finding, with `comment` as the closing comment. Returns `false` if there is no open
 /// issue.
-pub fn close(finding: &str, comment: &str) -> io::Result<bool> {
-    let finding_id = compute_finding_id(&issue_title(finding));
-    let open_issue = find_open_issue(&format!("in:body {finding_id}"), |issue| contains(&issue["body"], &finding_id))?;
+pub fn close_issue(finding_title: &str, comment: &str) -> io::Result<bool> {
+    let finding_id = compute_finding_id(&issue_title(finding_title));
+    let open_issue =
+        find_open_issue(&format!("in:body {finding_id}"), |issue| json_string_contains(&issue["body"], &finding_id))?;
     let Some(number) = open_issue.and_then(|issue| issue["number"].as_u64()) else { return Ok(false) };
-    gh(&["issue", "close", &number.to_string(), "--comment", comment], "")?;
+    run_gh(&["issue", "close", &number.to_string(), "--comment", comment], "")?;
     Ok(true)
 }
 
 impl Issue {
     /// Opens the issue with the GitHub CLI. Returns `false` if the issue is already open.
-    pub fn file(&self) -> io::Result<bool> {
+    pub fn open_if_absent(&self) -> io::Result<bool> {
         // Issues from netsplit 0.1.0 have no finding ID, so also search by title.
         let find_by_id = || {
-            find_open_issue(&format!("in:body {}", self.finding_id), |issue| contains(&issue["body"], &self.finding_id))
+            find_open_issue(&format!("in:body {}", self.finding_id), |issue| {
+                json_string_contains(&issue["body"], &self.finding_id)
+            })
         };
         let find_by_title =
             || find_open_issue(&format!("in:title \"{}\"", self.title_prefix()), |issue| issue["title"] == *self.title);
@@ -109,18 +114,23 @@ impl Issue {
             return Ok(false);
         }
         // Pass the body on standard input, because it may exceed the length limit for an argument.
-        gh(&["issue", "create", "--title", &self.title, "--body-file", "-"], &self.body)?;
+        run_gh(&["issue", "create", "--title", &self.title, "--body-file", "-"], &self.body)?;
         Ok(true)
     }
 
     /// Returns the leading words of the title that fit in a search query.
     fn title_prefix(&self) -> String {
         let mut length = 0;
-        let fits = |word: &&str| {
+        let fits_in_query = |word: &&str| {
             length += 1 + word.chars().count();
             length <= MAX_SEARCH_CHARS
         };
-        self.title.split([' ', '"']).filter(|word| !word.is_empty()).take_while(fits).collect::<Vec<_>>().join(" ")
+        self.title
+            .split([' ', '"'])
+            .filter(|word| !word.is_empty())
+            .take_while(fits_in_query)
+            .collect::<Vec<_>>()
+            .join(" ")
     }
 }
 
@@ -128,11 +138,11 @@ impl Issue {
 fn find_open_issue(search: &str, predicate: impl Fn(&Value) -> bool) -> io::Result<Option<Value>> {
     let fields = "number,title,body";
     let list_args = ["issue", "list", "--state", "open", "--limit", "100", "--json", fields, "--search", search];
-    let open_issues: Vec<Value> = serde_json::from_str(&gh(&list_args, "")?).map_err(io::Error::other)?;
+    let open_issues: Vec<Value> = serde_json::from_str(&run_gh(&list_args, "")?).map_err(io::Error::other)?;
     Ok(open_issues.into_iter().find(predicate))
 }
 
-fn contains(text: &Value, needle: &str) -> bool {
+fn json_string_contains(text: &Value, needle: &str) -> bool {
     text.as_str().is_some_and(|text| text.contains(needle))
 }
 
@@ -149,37 +159,40 @@ impl Artifact {
     /// Parses an artifact URL of the form `https://github.com/OWNER/REPOSITORY/actions/runs/1/artifacts/2`.
     pub fn from_url(url: &str) -> Option<Artifact> {
         let parts: Vec<&str> = url.strip_prefix("https://")?.trim_end_matches('/').split('/').collect();
-        let [host, owner, repository, "actions", "runs", run, "artifacts", number] = parts[..] else { return None };
+        let [host, owner, repository, "actions", "runs", run_id, "artifacts", artifact_id] = parts[..] else {
+            return None;
+        };
         let is_name = |name: &str| {
             let is_name_char = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
             name.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '_') && name.chars().all(is_name_char)
         };
         let is_number = |text: &str| !text.is_empty() && text.chars().all(|c| c.is_ascii_digit());
-        let is_valid = [host, owner, repository].into_iter().all(is_name) && is_number(run) && is_number(number);
+        let is_valid =
+            [host, owner, repository].into_iter().all(is_name) && is_number(run_id) && is_number(artifact_id);
         let (host, repository) = (host.to_owned(), format!("{owner}/{repository}"));
-        is_valid.then(|| Artifact { host, repository, run_id: run.into(), id: number.into() })
+        is_valid.then(|| Artifact { host, repository, run_id: run_id.into(), id: artifact_id.into() })
     }
 
     /// Downloads the artifact's files into `dir`.
     pub fn fetch(&self, dir: &Path) -> io::Result<()> {
-        let Artifact { host, repository, run_id: run, id: number } = self;
-        let api_path = format!("repos/{repository}/actions/artifacts/{number}");
-        let name = gh(&["api", "--hostname", host, &api_path, "--jq", ".name"], "")?;
+        let Artifact { host, repository, run_id, id: artifact_id } = self;
+        let api_path = format!("repos/{repository}/actions/artifacts/{artifact_id}");
+        let name = run_gh(&["api", "--hostname", host, &api_path, "--jq", ".name"], "")?;
         let (name, repo_spec) = (format!("--name={}", name.trim()), format!("{host}/{repository}"));
         let dir = dir.display().to_string();
-        gh(&["run", "download", run, "--repo", &repo_spec, &name, "--dir", &dir], "").map(drop)
+        run_gh(&["run", "download", run_id, "--repo", &repo_spec, &name, "--dir", &dir], "").map(drop)
     }
 }
 
 /// Runs the GitHub CLI with `input` on standard input, and returns its standard output.
-fn gh(arguments: &[&str], input: &str) -> io::Result<String> {
+fn run_gh(arguments: &[&str], input: &str) -> io::Result<String> {
     let mut command = Command::new("gh");
     command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut child = command.spawn().map_err(|error| match error.kind() {
         ErrorKind::NotFound => io::Error::other("the GitHub CLI (`gh`) is not installed (https://cli.github.com)"),
         _ => io::Error::other(format!("cannot run `gh`: {error}")),
     })?;
-    // Ignore a write error. If `gh` exits before reading all of its input, the exit status reports the cause.
+    // Ignore a write error. If `run_gh` exits before reading all of its input, the exit status reports the cause.
     let _write_result = child.stdin.take().expect("stdin is piped").write_all(input.as_bytes());
     let output = child.wait_with_output()?;
     if output.status.success() {

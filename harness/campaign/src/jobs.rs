@@ -50,21 +50,21 @@ impl Jobs<'_> {
         work: impl Fn(&I) -> Result<T, E> + Sync,
     ) -> Result<Vec<T>, JobsError<E>> {
         let total = items.len() as u64;
-        let item = |number: u64| &items[usize::try_from(number).expect("the number is an index into the items")];
-        let (mut results, mut failure) = (Vec::with_capacity(items.len()), None);
+        let item_at = |number: u64| &items[usize::try_from(number).expect("the number is an index into the items")];
+        let (mut results, mut first_error) = (Vec::with_capacity(items.len()), None);
         self.for_each_ordered(
             0..total,
-            |number| work(item(number)),
+            |number| work(item_at(number)),
             |_, outcome| {
                 match outcome {
                     Ok(result) => results.push(result),
-                    Err(error) => failure = failure.take().or(Some(error)),
+                    Err(error) => first_error = first_error.take().or(Some(error)),
                 }
                 (self.progress)(results.len() as u64, total);
-                failure.is_none()
+                first_error.is_none()
             },
         );
-        match failure {
+        match first_error {
             Some(error) => Err(JobsError::Failed(error)),
             None if (results.len() as u64) < total => {
                 Err(JobsError::Stopped { done: results.len() as u64, all: total })
@@ -83,28 +83,29 @@ impl Jobs<'_> {
         work: impl Fn(u64) -> T + Sync,
         mut on_result: impl FnMut(u64, T) -> bool,
     ) {
-        let (next, stopped) = (AtomicU64::new(0), AtomicBool::new(false));
+        let (next_offset, is_stopped) = (AtomicU64::new(0), AtomicBool::new(false));
         let (sender, receiver) = mpsc::sync_channel(self.at_a_time);
         std::thread::scope(|scope| {
             for _ in 0..self.at_a_time {
-                let (sender, next, stopped, work, stop) = (sender.clone(), &next, &stopped, &work, self.stop);
+                let (sender, next_offset, is_stopped, work, should_stop) =
+                    (sender.clone(), &next_offset, &is_stopped, &work, self.stop);
                 let Range { start, end } = numbers;
                 scope.spawn(move || {
-                    while !stop()
-                        && !stopped.load(Ordering::Relaxed)
-                        && let Some(number) = start.checked_add(next.fetch_add(1, Ordering::Relaxed))
+                    while !should_stop()
+                        && !is_stopped.load(Ordering::Relaxed)
+                        && let Some(number) = start.checked_add(next_offset.fetch_add(1, Ordering::Relaxed))
                         && number < end
                         && sender.send((number, work(number))).is_ok()
                     {}
                 });
             }
             drop(sender);
-            let (mut buffered, mut next_expected) = (BTreeMap::new(), numbers.start);
+            let (mut out_of_order_results, mut next_expected) = (BTreeMap::new(), numbers.start);
             for (number, result) in receiver {
-                buffered.insert(number, result);
-                while let Some(result) = buffered.remove(&next_expected) {
+                out_of_order_results.insert(number, result);
+                while let Some(result) = out_of_order_results.remove(&next_expected) {
                     if !on_result(next_expected, result) {
-                        stopped.store(true, Ordering::Relaxed);
+                        is_stopped.store(true, Ordering::Relaxed);
                     }
                     next_expected += 1;
                 }
@@ -146,11 +147,12 @@ mod tests {
     #[test]
     fn distinguishes_failure_from_cancellation() {
         let items: Vec<u64> = (0..100).collect();
-        let doubled = FOUR_JOBS.try_map(&items, |number| Ok::<_, String>(number * 2)).expect("nothing fails");
-        assert_eq!(doubled, (0..100).map(|number| number * 2).collect::<Vec<_>>());
-        let failed = FOUR_JOBS.try_map(&items, |number| if *number == 7 { Err("seven".to_owned()) } else { Ok(()) });
-        assert!(matches!(failed, Err(JobsError::Failed(message)) if message == "seven"));
-        let stopped = Jobs { stop: &|| true, ..FOUR_JOBS }.try_map(&items, |_| Ok::<_, String>(()));
-        assert!(matches!(stopped, Err(JobsError::Stopped { done: 0, all: 100 })));
+        let doubled_items = FOUR_JOBS.try_map(&items, |number| Ok::<_, String>(number * 2)).expect("nothing fails");
+        assert_eq!(doubled_items, (0..100).map(|number| number * 2).collect::<Vec<_>>());
+        let failed_result =
+            FOUR_JOBS.try_map(&items, |number| if *number == 7 { Err("seven".to_owned()) } else { Ok(()) });
+        assert!(matches!(failed_result, Err(JobsError::Failed(message)) if message == "seven"));
+        let stopped_result = Jobs { stop: &|| true, ..FOUR_JOBS }.try_map(&items, |_| Ok::<_, String>(()));
+        assert!(matches!(stopped_result, Err(JobsError::Stopped { done: 0, all: 100 })));
     }
 }

@@ -46,16 +46,16 @@ impl Journal {
         let io_error = |error| JournalError::Io(path.into(), error);
         let (mut valid_bytes, mut run_count, mut next_run) = (0, 0, 0);
         for line in read_lines(path)? {
-            let (line, number) = line?;
+            let (line, line_number) = line?;
             if !line.ends_with('\n') {
                 break;
             }
-            let record = parse_line(path, &line, number)?;
+            let record = parse_line(path, &line, line_number)?;
             let is_expected =
                 record.number >= next_run && spec.task(record.number).is_some_and(|task| task.draw.seed == record.seed);
             if !is_expected {
                 let reason = format!("run {} belongs to a different campaign or is out of order", record.number);
-                return Err(JournalError::Line(path.into(), number, reason));
+                return Err(JournalError::Line(path.into(), line_number, reason));
             }
             (valid_bytes, run_count, next_run) = (valid_bytes + line.len() as u64, run_count + 1, record.number + 1);
         }
@@ -65,7 +65,7 @@ impl Journal {
     }
 
     /// Appends a run's record with a single write.
-    pub fn add(&mut self, record: &RunRecord) -> io::Result<()> {
+    pub fn append(&mut self, record: &RunRecord) -> io::Result<()> {
         self.file.write_all(encode_line(record).as_bytes())
     }
 }
@@ -78,13 +78,13 @@ fn encode_line(record: &RunRecord) -> String {
 pub fn records(path: &Path) -> Result<impl Iterator<Item = Result<RunRecord, JournalError>>, JournalError> {
     let owned_path = path.to_owned();
     Ok(read_lines(path)?.map(move |line| {
-        let (line, number) = line?;
-        parse_line(&owned_path, &line, number)
+        let (line, line_number) = line?;
+        parse_line(&owned_path, &line, line_number)
     }))
 }
 
-fn parse_line(path: &Path, line: &str, number: u64) -> Result<RunRecord, JournalError> {
-    let line_error = |reason: String| JournalError::Line(path.into(), number, reason);
+fn parse_line(path: &Path, line: &str, line_number: u64) -> Result<RunRecord, JournalError> {
+    let line_error = |reason: String| JournalError::Line(path.into(), line_number, reason);
     let record: RunRecord =
         serde_json::from_str(line).map_err(|error| line_error(sanitize(&error.to_string(), 500)))?;
     match record.find_invalid_name() {
@@ -99,17 +99,17 @@ fn parse_line(path: &Path, line: &str, number: u64) -> Result<RunRecord, Journal
 fn read_lines(path: &Path) -> Result<impl Iterator<Item = Result<(String, u64), JournalError>>, JournalError> {
     let io_error = |error| JournalError::Io(path.to_owned(), error);
     let mut reader = BufReader::new(untrusted::open(path).map_err(io_error)?);
-    let (path, mut number) = (path.to_owned(), 0);
+    let (path, mut line_number) = (path.to_owned(), 0);
     Ok(std::iter::from_fn(move || {
         let mut line = String::new();
-        number += 1;
+        line_number += 1;
         match reader.by_ref().take(MAX_LINE_BYTES).read_line(&mut line) {
             Ok(0) => None,
             Ok(bytes_read) if bytes_read as u64 == MAX_LINE_BYTES => {
                 let reason = format!("longer than {MAX_LINE_BYTES} bytes, the limit for one run's record");
-                Some(Err(JournalError::Line(path.clone(), number, reason)))
+                Some(Err(JournalError::Line(path.clone(), line_number, reason)))
             }
-            Ok(_) => Some(Ok((line, number))),
+            Ok(_) => Some(Ok((line, line_number))),
             Err(error) => Some(Err(JournalError::Io(path.clone(), error))),
         }
     }))
@@ -119,10 +119,11 @@ fn read_lines(path: &Path) -> Result<impl Iterator<Item = Result<(String, u64), 
 ///
 /// A truncated or unreadable journal contributes the runs before the damage, and its error is included in the returned
 /// list. Fails if a run appears twice.
-pub fn join(from: &[PathBuf], to: &Path) -> Result<Vec<JournalError>, JournalError> {
-    let io_error = |error| JournalError::Io(to.to_owned(), error);
+pub fn merge_journals(source_paths: &[PathBuf], output_path: &Path) -> Result<Vec<JournalError>, JournalError> {
+    let io_error = |error| JournalError::Io(output_path.to_owned(), error);
     let mut read_errors = Vec::new();
-    let mut record_or_note_error = |next: Option<Result<RunRecord, JournalError>>| match next.transpose() {
+    let mut record_or_note_error = |next_result: Option<Result<RunRecord, JournalError>>| match next_result.transpose()
+    {
         Ok(record) => record,
         Err(error) => {
             read_errors.push(error);
@@ -130,26 +131,26 @@ pub fn join(from: &[PathBuf], to: &Path) -> Result<Vec<JournalError>, JournalErr
         }
     };
     let mut sources = Vec::new();
-    for path in from {
+    for path in source_paths {
         match records(path) {
             Ok(mut records) => {
-                let head = record_or_note_error(records.next());
-                sources.push((path, records, head));
+                let next_record = record_or_note_error(records.next());
+                sources.push((path, records, next_record));
             }
             Err(error) => drop(record_or_note_error(Some(Err(error)))),
         }
     }
-    let mut writer = BufWriter::new(File::create(to).map_err(io_error)?);
+    let mut writer = BufWriter::new(File::create(output_path).map_err(io_error)?);
     let mut last_number = None;
     loop {
         let nonempty_sources = sources.iter_mut().filter(|source| source.2.is_some());
-        let Some((path, records, head)) =
-            nonempty_sources.min_by_key(|(_, _, head)| head.as_ref().map(|record| record.number))
+        let Some((path, records, next_record)) =
+            nonempty_sources.min_by_key(|(_, _, next_record)| next_record.as_ref().map(|record| record.number))
         else {
             return writer.flush().map_err(io_error).map(|()| read_errors);
         };
         let record =
-            std::mem::replace(head, record_or_note_error(records.next())).expect("the source has a next record");
+            std::mem::replace(next_record, record_or_note_error(records.next())).expect("the source has a next record");
         if last_number.is_some_and(|last_number| last_number >= record.number) {
             let reason =
                 format!("run {} appears twice; check that all shards belong to the same campaign", record.number);
@@ -164,9 +165,9 @@ pub fn join(from: &[PathBuf], to: &Path) -> Result<Vec<JournalError>, JournalErr
 mod tests {
     use super::*;
     use crate::record::RunOutcome;
-    use crate::tests::spec;
+    use crate::tests::test_spec;
 
-    fn record(spec: &Spec, number: u64) -> RunRecord {
+    fn hung_run_record(spec: &Spec, number: u64) -> RunRecord {
         let task = spec.task(number).expect("the run number is in range");
         RunRecord {
             number,
@@ -180,17 +181,17 @@ mod tests {
     #[test]
     fn resume_drops_a_truncated_last_line() {
         let dir = tempfile::tempdir().unwrap();
-        let (path, spec) = (dir.path().join("runs.jsonl"), spec(2, 5));
+        let (path, spec) = (dir.path().join("runs.jsonl"), test_spec(2, 5));
         let mut journal = Journal::create(&path).unwrap();
         for number in 0..3 {
-            journal.add(&record(&spec, number)).unwrap();
+            journal.append(&hung_run_record(&spec, number)).unwrap();
         }
         let full_bytes = std::fs::read(&path).unwrap();
         for removed_bytes in [1, full_bytes.len() / 3 - 5] {
             std::fs::write(&path, &full_bytes[..full_bytes.len() - removed_bytes]).unwrap();
-            let (mut journal, runs, next) = Journal::resume(&path, &spec).unwrap();
-            assert_eq!((runs, next), (2, 2));
-            journal.add(&record(&spec, 2)).unwrap();
+            let (mut journal, run_count, next_run) = Journal::resume(&path, &spec).unwrap();
+            assert_eq!((run_count, next_run), (2, 2));
+            journal.append(&hung_run_record(&spec, 2)).unwrap();
             assert_eq!(std::fs::read(&path).unwrap(), full_bytes);
         }
     }
@@ -198,12 +199,12 @@ mod tests {
     #[test]
     fn resume_reports_the_line_of_a_foreign_record() {
         let dir = tempfile::tempdir().unwrap();
-        let (path, spec) = (dir.path().join("runs.jsonl"), spec(2, 5));
+        let (path, spec) = (dir.path().join("runs.jsonl"), test_spec(2, 5));
         let mut journal = Journal::create(&path).unwrap();
         for number in 0..2 {
-            journal.add(&record(&spec, number)).unwrap();
+            journal.append(&hung_run_record(&spec, number)).unwrap();
         }
-        journal.add(&RunRecord { seed: 77, ..record(&spec, 2) }).unwrap();
+        journal.append(&RunRecord { seed: 77, ..hung_run_record(&spec, 2) }).unwrap();
         let error = Journal::resume(&path, &spec).err().expect("the seed does not match").to_string();
         assert!(error.contains("line 3: run 2 belongs to a different campaign"), "{error}");
         std::fs::write(&path, "nonsense\n").unwrap();
@@ -215,35 +216,40 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("runs.jsonl");
         File::create(&path).unwrap().set_len(MAX_LINE_BYTES * 4).unwrap();
-        let error = Journal::resume(&path, &spec(2, 5)).err().expect("the line is too long").to_string();
+        let error = Journal::resume(&path, &test_spec(2, 5)).err().expect("the line is too long").to_string();
         assert!(error.contains("line 1: longer than"), "{error}");
     }
 
     #[test]
     fn joins_shards_in_order_and_rejects_duplicates() {
         let dir = tempfile::tempdir().unwrap();
-        let (spec, path) = (spec(2, 5), |name: &str| dir.path().join(name));
+        let (spec, path_for) = (test_spec(2, 5), |name: &str| dir.path().join(name));
         let write_journal = |name: &str, numbers: &[u64]| {
-            let mut journal = Journal::create(&path(name)).unwrap();
+            let mut journal = Journal::create(&path_for(name)).unwrap();
             for number in numbers {
-                journal.add(&record(&spec, *number)).unwrap();
+                journal.append(&hung_run_record(&spec, *number)).unwrap();
             }
-            path(name)
+            path_for(name)
         };
-        let (full_journal, odd, even) =
+        let (full_journal, odd_journal, even_journal) =
             (write_journal("all", &[0, 1, 2, 3, 4]), write_journal("odd", &[1, 3]), write_journal("even", &[0, 2, 4]));
-        assert!(join(&[odd.clone(), even.clone()], &path("joined")).unwrap().is_empty());
-        assert_eq!(std::fs::read(path("joined")).unwrap(), std::fs::read(full_journal).unwrap());
-        let bytes = std::fs::read(&even).unwrap();
-        std::fs::write(&even, &bytes[..bytes.len() - 9]).unwrap();
-        let read_errors = join(&[odd.clone(), even, path("absent")], &path("joined")).unwrap();
+        assert!(merge_journals(&[odd_journal.clone(), even_journal.clone()], &path_for("joined")).unwrap().is_empty());
+        assert_eq!(std::fs::read(path_for("joined")).unwrap(), std::fs::read(full_journal).unwrap());
+        let bytes = std::fs::read(&even_journal).unwrap();
+        std::fs::write(&even_journal, &bytes[..bytes.len() - 9]).unwrap();
+        let read_errors =
+            merge_journals(&[odd_journal.clone(), even_journal, path_for("absent")], &path_for("joined")).unwrap();
         let read_errors: Vec<String> = read_errors.iter().map(ToString::to_string).collect();
         assert!(
             read_errors.len() == 2 && read_errors[0].contains("absent") && read_errors[1].contains("even, line 3"),
             "{read_errors:?}"
         );
-        let joined: Vec<u64> = records(&path("joined")).unwrap().map(|record| record.unwrap().number).collect();
-        assert_eq!(joined, [0, 1, 2, 3]);
-        assert!(join(&[odd.clone(), odd], &path("joined")).is_err_and(|error| error.to_string().contains("twice")));
+        let merged_run_numbers: Vec<u64> =
+            records(&path_for("joined")).unwrap().map(|record| record.unwrap().number).collect();
+        assert_eq!(merged_run_numbers, [0, 1, 2, 3]);
+        assert!(
+            merge_journals(&[odd_journal.clone(), odd_journal], &path_for("joined"))
+                .is_err_and(|error| error.to_string().contains("twice"))
+        );
     }
 }

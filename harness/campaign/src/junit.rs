@@ -3,34 +3,37 @@
 
 use std::fmt::Write;
 
-use super::accepted::KnownIssueReport;
 use super::findings::{Finding, FirstRun};
+use super::known_issues::KnownIssueReport;
 use super::outcome::{CellOutcome, Outcome};
 use super::regressions::RegressionStatus;
 use super::spec::Spec;
 use super::summary;
-use crate::report::count;
+#[doc(hidden)]
+pub use crate::compat::in_junit::*;
+use crate::report::format_count;
 use crate::untrusted::escape_for_file;
 
 /// Returns the contents of `junit.xml`.
-pub fn xml(outcome: &Outcome) -> String {
+pub fn render_xml(outcome: &Outcome) -> String {
     let mut suites = outcome.systems().into_iter().map(|system| system_suite(outcome, system)).collect::<Vec<_>>();
     suites.push(self_check_suite(outcome));
-    let count = |predicate: fn(&TestCase) -> bool| {
+    let count_cases = |predicate: fn(&TestCase) -> bool| {
         suites.iter().flat_map(|suite| &suite.cases).filter(|case| predicate(case)).count()
     };
     let mut text = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
-    let (tests, failures, errors) = (count(|_| true), count(TestCase::is_failure), count(TestCase::is_error));
+    let (tests, failures, errors) =
+        (count_cases(|_| true), count_cases(TestCase::is_failure), count_cases(TestCase::is_error));
     let Spec { name, shard, .. } = &outcome.campaign;
     let name = escape_xml(&if shard.is_partial() { format!("{name}, shard {shard}") } else { name.clone() });
-    let time = format_seconds(outcome.runs.simulated_ms);
+    let total_seconds = format_seconds(outcome.runs.simulated_ms);
     writeln!(
         text,
-        "<testsuites name=\"{name}\" tests=\"{tests}\" failures=\"{failures}\" errors=\"{errors}\" time=\"{time}\">"
+        "<testsuites name=\"{name}\" tests=\"{tests}\" failures=\"{failures}\" errors=\"{errors}\" time=\"{total_seconds}\">"
     )
     .expect(WRITE_CANNOT_FAIL);
     for suite in &suites {
-        suite.write(&mut text);
+        suite.write_xml(&mut text);
     }
     text.push_str("</testsuites>\n");
     text
@@ -49,6 +52,7 @@ struct Suite {
 
 struct TestCase {
     name: String,
+    /// The text of the `<system-out>` element.
     output: String,
     status: TestStatus,
     /// The total simulated time of the runs. Unlike real time, it is the same on every machine.
@@ -57,8 +61,11 @@ struct TestCase {
 
 enum TestStatus {
     Passed,
+    /// The reason that the test case was skipped.
     Skipped(String),
+    /// The message and the body of a `<failure>` element.
     Failure(String, String),
+    /// The message and the body of an `<error>` element.
     Error(String, String),
 }
 
@@ -75,51 +82,51 @@ impl TestCase {
         matches!(self.status, TestStatus::Skipped(_))
     }
 
-    fn write(&self, suite: &str, text: &mut String) {
-        let (suite, name) = (escape_xml(suite), escape_xml(&self.name));
+    fn write_xml(&self, suite_name: &str, xml: &mut String) {
+        let (suite_name, name) = (escape_xml(suite_name), escape_xml(&self.name));
         write!(
-            text,
-            "    <testcase classname=\"{suite}\" name=\"{name}\" time=\"{}\">\n      ",
+            xml,
+            "    <testcase classname=\"{suite_name}\" name=\"{name}\" time=\"{}\">\n      ",
             format_seconds(self.simulated_ms)
         )
         .expect(WRITE_CANNOT_FAIL);
         match &self.status {
             TestStatus::Passed => {}
-            TestStatus::Skipped(reason) => write_element(text, "skipped", reason, None),
-            TestStatus::Failure(message, body) => write_element(text, "failure", message, Some(body)),
-            TestStatus::Error(message, body) => write_element(text, "error", message, Some(body)),
+            TestStatus::Skipped(reason) => write_element(xml, "skipped", reason, None),
+            TestStatus::Failure(message, body) => write_element(xml, "failure", message, Some(body)),
+            TestStatus::Error(message, body) => write_element(xml, "error", message, Some(body)),
         }
-        writeln!(text, "<system-out>{}</system-out>\n    </testcase>", escape_xml(&self.output))
+        writeln!(xml, "<system-out>{}</system-out>\n    </testcase>", escape_xml(&self.output))
             .expect(WRITE_CANNOT_FAIL);
     }
 }
 
 /// Writes a status element. GitLab displays an element's text but not its `message` attribute, so the text repeats the
 /// message.
-fn write_element(text: &mut String, name: &str, message: &str, body: Option<&str>) {
+fn write_element(xml: &mut String, tag: &str, message: &str, body: Option<&str>) {
     let full_text = body.map_or_else(|| message.to_owned(), |body| format!("{message}\n{body}"));
-    write!(text, "<{name} message=\"{}\">{}</{name}>\n      ", escape_xml(message), escape_xml(&full_text))
+    write!(xml, "<{tag} message=\"{}\">{}</{tag}>\n      ", escape_xml(message), escape_xml(&full_text))
         .expect(WRITE_CANNOT_FAIL);
 }
 
 impl Suite {
-    fn write(&self, text: &mut String) {
-        let count = |predicate: fn(&TestCase) -> bool| self.cases.iter().filter(|case| predicate(case)).count();
+    fn write_xml(&self, xml: &mut String) {
+        let count_cases = |predicate: fn(&TestCase) -> bool| self.cases.iter().filter(|case| predicate(case)).count();
         writeln!(
-            text,
+            xml,
             "  <testsuite name=\"{}\" tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" time=\"{}\">",
             escape_xml(&self.name),
             self.cases.len(),
-            count(TestCase::is_failure),
-            count(TestCase::is_error),
-            count(TestCase::is_skipped),
+            count_cases(TestCase::is_failure),
+            count_cases(TestCase::is_error),
+            count_cases(TestCase::is_skipped),
             format_seconds(self.cases.iter().map(|case| case.simulated_ms).sum()),
         )
         .expect(WRITE_CANNOT_FAIL);
         for case in &self.cases {
-            case.write(&self.name, text);
+            case.write_xml(&self.name, xml);
         }
-        text.push_str("  </testsuite>\n");
+        xml.push_str("  </testsuite>\n");
     }
 }
 
@@ -136,51 +143,51 @@ fn scenario_case(outcome: &Outcome, cell: &CellOutcome) -> TestCase {
     let known_issues = outcome.findings.iter().filter(|finding| finding.signature.system == cell.cell.system);
     let known_issues: Option<Vec<&KnownIssueReport>> =
         known_issues.map(|finding| outcome.known_issue_for(finding)).collect();
-    let runs = &cell.runs;
+    let tally = &cell.runs;
     let unfinished_group = outcome.unfinished.iter().find(|entry| entry.first.cell == cell.cell);
     let status = if let Some(first) = new_findings.first() {
-        let mut lines = vec![describe(first)];
-        lines.extend(new_findings[1..].iter().flat_map(|finding| [finding.title(), describe(finding)]));
+        let mut lines = vec![describe_finding(first)];
+        lines.extend(new_findings[1..].iter().flat_map(|finding| [finding.title(), describe_finding(finding)]));
         TestStatus::Failure(first.title(), lines.join("\n"))
-    } else if let (Some([first, ..]), true) = (known_issues.as_deref(), runs.failed_runs() > 0) {
+    } else if let (Some([first, ..]), true) = (known_issues.as_deref(), tally.failed_runs() > 0) {
         TestStatus::Skipped(first.describe())
-    } else if runs.failed_runs() > 0 {
-        let message = runs.describe();
+    } else if tally.failed_runs() > 0 {
+        let message = tally.describe();
         TestStatus::Failure(message, "The finding is described under an earlier test case of this system.".into())
     } else if let Some(entry) = unfinished_group {
         TestStatus::Error(
-            format!("{}: {}", entry.kind, count(entry.runs, "run")),
+            format!("{}: {}", entry.kind, format_count(entry.runs, "run")),
             format!("{}\n{}", entry.why, entry.command),
         )
-    } else if runs.without_verdict() > 0 {
+    } else if tally.runs_without_verdict() > 0 {
         TestStatus::Error(
-            format!("{} did not finish", count(runs.without_verdict(), "run")),
+            format!("{} did not finish", format_count(tally.runs_without_verdict(), "run")),
             "The error is described under an earlier test case of this system.".into(),
         )
-    } else if runs.unknown > 0 {
+    } else if tally.unknown > 0 {
         TestStatus::Skipped(format!(
             "inconclusive: a checker could not decide in {} of {} runs",
-            runs.unknown,
-            runs.runs()
+            tally.unknown,
+            tally.runs()
         ))
-    } else if runs.runs() == 0 {
+    } else if tally.runs() == 0 {
         TestStatus::Skipped("this scenario was not run".into())
-    } else if runs.is_vacuous() {
+    } else if tally.is_vacuous() {
         TestStatus::Skipped("inconclusive: no run could have detected a failure".into())
     } else {
         TestStatus::Passed
     };
     TestCase {
         name: format!("{} under {}", cell.cell.workload, cell.cell.nemesis),
-        output: runs.describe(),
+        output: tally.describe(),
         status,
-        simulated_ms: runs.simulated_ms,
+        simulated_ms: tally.simulated_ms,
     }
 }
 
 /// Describes a finding and how to reproduce it. The caller adds the title.
-fn describe(finding: &Finding) -> String {
-    let mut lines = vec![format!("{}, first with seed {}", summary::frequency(finding), finding.first.seed)];
+fn describe_finding(finding: &Finding) -> String {
+    let mut lines = vec![format!("{}, first with seed {}", summary::describe_frequency(finding), finding.first.seed)];
     if let Some(shrunk) = &finding.shrunk {
         lines.push(shrunk.summary.clone());
         lines.extend(shrunk.steps.iter().map(|step| format!("- {step}")));
@@ -201,16 +208,16 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
     let repeated_runs = &outcome.again;
     let determinism_status = match repeated_runs.differ.first() {
         None => TestStatus::Passed,
-        Some(first) => TestStatus::Error(
+        Some(first_mismatch) => TestStatus::Error(
             format!("{} of {} repeated runs were not deterministic", repeated_runs.differing, repeated_runs.runs),
-            format!("First occurrence: {}, seed {}", first.cell, first.seed),
+            format!("First occurrence: {}, seed {}", first_mismatch.cell, first_mismatch.seed),
         ),
     };
     let mut cases = vec![
         TestCase { name: "canary".into(), output: canary.to_string(), status: canary_status, simulated_ms: 0 },
         TestCase {
             name: "determinism".into(),
-            output: format!("{} repeated in a second process", count(repeated_runs.runs, "run")),
+            output: format!("{} repeated in a second process", format_count(repeated_runs.runs, "run")),
             status: determinism_status,
             simulated_ms: 0,
         },
@@ -220,12 +227,13 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
             (format!("shard {}", outcome.campaign.shard), "Run `netsplit merge` to combine the shards.".into());
         cases.push(TestCase { name, output, status: TestStatus::Passed, simulated_ms: 0 });
     }
-    let is_outside_scenarios = |first: &FirstRun| outcome.cells.iter().all(|cell| cell.cell != first.cell);
+    let is_outside_scenarios =
+        |first_mismatch: &FirstRun| outcome.cells.iter().all(|cell| cell.cell != first_mismatch.cell);
     cases.extend(outcome.unfinished.iter().filter(|entry| is_outside_scenarios(&entry.first)).map(|entry| TestCase {
         name: format!("{} in {}", entry.kind, entry.first.cell),
         output: String::new(),
         status: TestStatus::Error(
-            format!("{}: {}", entry.kind, count(entry.runs, "run")),
+            format!("{}: {}", entry.kind, format_count(entry.runs, "run")),
             format!("{}\n{}", entry.why, entry.command),
         ),
         simulated_ms: 0,
@@ -236,7 +244,7 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
     cases.extend(carried_findings.map(|finding| TestCase {
         name: finding.title(),
         output: String::new(),
-        status: TestStatus::Failure(finding.title(), describe(finding)),
+        status: TestStatus::Failure(finding.title(), describe_finding(finding)),
         simulated_ms: 0,
     }));
     if outcome.missing > 0 || !outcome.missing_shards.is_empty() || !outcome.cut_short.is_empty() {

@@ -5,7 +5,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`mod@file`] | Reads the options from a campaign file or from flags. |
-//! | [`cell`], [`cells`] | Define and select cells. A cell combines a system, a workload and a nemesis. |
+//! | [`cell`], [`scenarios`] | Define and select cells. A cell combines a system, a workload and a nemesis. |
 //! | [`spec`] | Holds the full configuration, with all defaults applied. |
 //! | [`mod@run`] | Executes a campaign from the first run to the outcome. |
 //! | [`shard`], [`tasks`] | Number the runs and divide them among machines. |
@@ -15,13 +15,13 @@
 //! | `memory` | Measures the memory usage of a worker. |
 //! | [`jobs`] | Runs work items in parallel and delivers the results in order. |
 //! | [`record`], [`journal`] | Store the result of each run. |
-//! | [`findings`], `finish` | Deduplicate and shrink the failures, and write the output files. |
+//! | [`findings`], `finalize` | Deduplicate and shrink the failures, and write the output files. |
 //! | [`regressions`] | Replays the stored runs of earlier bugs. |
-//! | [`accepted`] | Lists the known issues, which do not fail a campaign until they expire. |
+//! | [`known_issues`] | Lists the known issues, which do not fail a campaign until they expire. |
 //! | [`tally`], [`outcome`], `verdict` | Compute the totals, the verdict and the exit code. |
-//! | [`folder`], `lock`, `archives` | Manage and lock the output directory, and archive earlier campaigns. |
+//! | [`directory`], `lock`, `archives` | Manage and lock the output directory, and archive earlier campaigns. |
 //! | [`merge`] | Combines the results of several shards. |
-//! | [`since`], `commits` | Compare the findings with those of an earlier campaign. |
+//! | [`changes`], `commits` | Compare the findings with those of an earlier campaign. |
 //! | [`summary`], [`junit`], [`github`] | Render the results for readers and for CI. |
 //! | [`counterexamples`], [`statistics`] | Provide shrinking and statistics, also for `netsplit-compare`. |
 //!
@@ -32,39 +32,39 @@
 //! All later stages depend only on `runs.jsonl`. Merging shards therefore combines their `runs.jsonl` files and repeats
 //! the later stages.
 
-pub mod accepted;
 mod archives;
 pub mod canary;
 pub mod cell;
-pub mod cells;
+pub mod changes;
 mod clock;
 mod compat;
 pub mod counterexamples;
-pub mod file;
+pub mod directory;
+mod finalize;
 pub mod findings;
-mod finish;
-pub mod folder;
 pub mod github;
 pub mod jobs;
 pub mod journal;
 pub mod junit;
+pub mod known_issues;
 mod lock;
 mod memory;
 pub mod merge;
 #[cfg(test)]
-mod month;
-mod not_run;
+mod nightly_simulation;
+pub mod options;
 pub mod outcome;
 pub mod pool;
 pub mod protocol;
 pub mod record;
 pub mod run;
+pub mod scenarios;
 pub mod serve;
 pub mod shard;
-pub mod since;
 pub mod spec;
 pub mod statistics;
 pub mod summary;
+mod sweep_error;
 pub mod tally;
 pub mod tasks;
 #[cfg(test)]
@@ -77,7 +77,7 @@ use std::path::PathBuf;
 
 use netsplit_core::{
     builtin, capsule, cluster, date, deployment, judge, pipeline, plan, real_duration, registry, rerun_command, shrink,
-    simulate, unknown, untrusted,
+    simulate, suggestions, untrusted,
 };
 pub use netsplit_core::{commits, regressions};
 // A campaign runs plans that can contain a config for real programs.
@@ -86,8 +86,10 @@ use netsplit_report as report;
 #[cfg(test)]
 use netsplit_systems as _;
 
+#[doc(hidden)]
+pub use crate::compat::in_root::*;
 use journal::JournalError;
-pub use not_run::SweepError;
+pub use sweep_error::SweepError;
 
 /// An error that prevents a campaign from producing an outcome.
 #[derive(Debug, thiserror::Error)]

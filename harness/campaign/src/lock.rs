@@ -4,7 +4,7 @@
 use std::fs::{File, TryLockError};
 use std::path::Path;
 
-use super::{CampaignError, folder};
+use super::{CampaignError, directory};
 
 /// The name of the lock file. It is never deleted, because two campaigns that started during the deletion could each
 /// lock a different file.
@@ -12,8 +12,8 @@ const LOCK_FILE: &str = "campaign.lock";
 
 /// Locks `dir` against other campaigns until the returned file is dropped, and creates the directory if necessary. The
 /// operating system releases the lock when this process exits for any reason.
-pub(super) fn lock(dir: &Path) -> Result<File, CampaignError> {
-    folder::create(dir)?;
+pub(super) fn lock_dir(dir: &Path) -> Result<File, CampaignError> {
+    directory::create_dir(dir)?;
     let path = dir.join(LOCK_FILE);
     // Opening a named pipe could block forever.
     if path.symlink_metadata().is_ok_and(|metadata| !metadata.is_file()) {
@@ -39,10 +39,10 @@ mod tests {
     fn lock_is_exclusive_and_released_on_drop() {
         let temp_dir = tempfile::tempdir().unwrap();
         let dir = temp_dir.path().join("c");
-        let first_lock = lock(&dir).expect("the directory is not locked");
-        let message = lock(&dir).expect_err("the directory is locked").to_string();
+        let first_lock = lock_dir(&dir).expect("the directory is not locked");
+        let message = lock_dir(&dir).expect_err("the directory is locked").to_string();
         assert!(message.contains("in use by another netsplit"), "{message}");
         drop(first_lock);
-        lock(&dir).expect("the lock was released");
+        lock_dir(&dir).expect("the lock was released");
     }
 }

@@ -4,69 +4,72 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use super::accepted::KnownIssue;
+use super::changes::EarlierCampaign;
 use super::clock::BudgetClock;
-use super::finish::Finalizer;
-use super::folder::{self, JOURNAL_FILE, RESULTS_FILE, SPEC_FILE};
-use super::lock::lock;
-use super::outcome::{Gaps, KnownBugs, Outcome};
+use super::directory::{self, JOURNAL_FILE, RESULTS_FILE, SPEC_FILE};
+use super::finalize::Finalizer;
+use super::known_issues::KnownIssue;
+use super::lock::lock_dir;
+use super::outcome::{KnownBugs, MissingParts, Outcome};
 use super::regressions::Regression;
 use super::run::Event;
 use super::shard::Shard;
-use super::since::EarlierCampaign;
 use super::spec::Spec;
 use super::{CampaignError, archives, journal};
 use crate::jobs::Jobs;
 use crate::untrusted;
 
-/// Merges `shards` into the directory `out`. `accepted` lists the known issues.
+/// Merges `shard_dirs` into the directory `output_dir`. `known_issues` lists the known issues.
 ///
-/// The outcome names any missing shards. It also lists the changes since the campaign in the directory `since`, which
+/// The outcome names any missing shards. It also lists the changes since the campaign in the directory `baseline`,
+/// which
 /// defaults to the previous campaign in the same location.
 pub fn merge(
-    shards: &[PathBuf],
-    out: &Path,
-    accepted: Vec<KnownIssue>,
-    since: Option<&Path>,
+    shard_dirs: &[PathBuf],
+    output_dir: &Path,
+    known_issues: Vec<KnownIssue>,
+    baseline: Option<&Path>,
     jobs: &Jobs<'_>,
     on_event: &mut dyn FnMut(Event<'_>),
 ) -> Result<Outcome, CampaignError> {
     let mut usable_shards = Vec::new();
-    for shard in shards {
+    for shard in shard_dirs {
         match spec_error(shard) {
             Some(reason) => on_event(Event::LeftOut(shard, &reason)),
             None => usable_shards.push(shard.clone()),
         }
     }
-    if let (true, Some(first)) = (usable_shards.is_empty(), shards.first()) {
-        folder::read_spec(first)?;
+    if let (true, Some(first)) = (usable_shards.is_empty(), shard_dirs.first()) {
+        directory::read_spec(first)?;
     }
-    let (spec, parts) = read_shards(&usable_shards)?;
-    if shards.iter().any(|shard| is_same_path(shard, out)) {
-        let message = format!("{} is one of the shards; choose a different --out", out.display());
+    let (spec, loaded_shards) = read_shards(&usable_shards)?;
+    if shard_dirs.iter().any(|shard| is_same_path(shard, output_dir)) {
+        let message = format!("{} is one of the shards; choose a different --out", output_dir.display());
         return Err(CampaignError::Unusable(message));
     }
-    let since = since.map(EarlierCampaign::read).transpose()?;
-    let _lock = lock(out)?;
-    archives::archive(out)?;
-    let runs: Vec<PathBuf> = usable_shards.iter().map(|shard| shard.join(JOURNAL_FILE)).collect();
-    let read_errors =
-        journal::join(&runs, &out.join(JOURNAL_FILE)).map_err(|error| CampaignError::Unusable(error.to_string()))?;
-    folder::write_atomic(out, SPEC_FILE, &folder::spec_json(&spec))?;
-    let mut gaps =
-        Gaps { shards: missing_shards(&parts), cut_short: read_errors.iter().map(ToString::to_string).collect() };
-    let regressions = collect_regressions(&parts, &spec, &mut gaps);
+    let baseline = baseline.map(EarlierCampaign::read).transpose()?;
+    let _lock = lock_dir(output_dir)?;
+    archives::archive(output_dir)?;
+    let journal_paths: Vec<PathBuf> = usable_shards.iter().map(|shard| shard.join(JOURNAL_FILE)).collect();
+    let read_errors = journal::merge_journals(&journal_paths, &output_dir.join(JOURNAL_FILE))
+        .map_err(|error| CampaignError::Unusable(error.to_string()))?;
+    directory::write_atomic(output_dir, SPEC_FILE, &directory::spec_json(&spec))?;
+    let mut gaps = MissingParts {
+        shards: missing_shards(&loaded_shards),
+        cut_short: read_errors.iter().map(ToString::to_string).collect(),
+    };
+    let regressions = collect_regressions(&loaded_shards, &spec, &mut gaps);
     let clock = BudgetClock::new(&spec);
-    let finish = Finalizer {
+    let finalizer = Finalizer {
         spec: &spec,
-        dir: out,
+        dir: output_dir,
         shard_dirs: &usable_shards,
         jobs,
         clock: &clock,
-        baseline: since,
-        interrupted: None,
+        baseline,
+        interruption_reason: None,
     };
-    finish.run(KnownBugs { regressions, accepted }, gaps, on_event)
+    finalizer.run(KnownBugs { regressions, accepted: known_issues }, gaps, on_event)
 }
 
 fn is_same_path(path: &Path, other: &Path) -> bool {
@@ -87,51 +90,51 @@ fn spec_error(dir: &Path) -> Option<String> {
 
 /// Returns the specification of the whole campaign, and the shard in each directory. Fails if a shard is duplicated or
 /// belongs to a different campaign.
-fn read_shards(folders: &[PathBuf]) -> Result<(Spec, Vec<ShardDir<'_>>), CampaignError> {
-    let mut campaign: Option<(Spec, u64)> = None;
-    let mut parts: Vec<ShardDir<'_>> = Vec::new();
-    for dir in folders {
-        let spec = folder::read_spec(dir)?;
+fn read_shards(dirs: &[PathBuf]) -> Result<(Spec, Vec<ShardDir<'_>>), CampaignError> {
+    let mut spec_and_shard_count: Option<(Spec, u64)> = None;
+    let mut shards: Vec<ShardDir<'_>> = Vec::new();
+    for dir in dirs {
+        let spec = directory::read_spec(dir)?;
         let shard_error = |reason: String| CampaignError::Unusable(format!("{}: {reason}", dir.display()));
-        if parts.iter().any(|(existing, _)| existing.index() == spec.shard.index()) {
+        if shards.iter().any(|(existing, _)| existing.index() == spec.shard.index()) {
             return Err(shard_error(format!("shard {} was given twice", spec.shard)));
         }
-        parts.push((spec.shard, dir));
+        shards.push((spec.shard, dir));
         let (shard_count, spec) = (spec.shard.count(), Spec { shard: Shard::default(), ..spec });
-        match &campaign {
-            None => campaign = Some((spec, shard_count)),
-            Some((existing, parts)) if existing.is_same_as(&spec) && *parts == shard_count => {}
+        match &spec_and_shard_count {
+            None => spec_and_shard_count = Some((spec, shard_count)),
+            Some((existing, expected_count)) if existing.is_same_as(&spec) && *expected_count == shard_count => {}
             Some(_) => {
-                return Err(shard_error(format!(
-                    "this shard and {} belong to different campaigns",
-                    folders[0].display()
-                )));
+                return Err(shard_error(format!("this shard and {} belong to different campaigns", dirs[0].display())));
             }
         }
     }
-    let (spec, _) =
-        campaign.ok_or_else(|| CampaignError::Unusable("none of these directories contains a campaign".into()))?;
-    Ok((spec, parts))
+    let (spec, _) = spec_and_shard_count
+        .ok_or_else(|| CampaignError::Unusable("none of these directories contains a campaign".into()))?;
+    Ok((spec, shards))
 }
 
 /// Returns the names of the missing shards, such as `2/3`.
-fn missing_shards(parts: &[ShardDir<'_>]) -> Vec<String> {
-    let present_parts: BTreeSet<u64> = parts.iter().map(|(shard, _)| shard.index()).collect();
-    let shard_count = parts.first().map_or(0, |(shard, _)| shard.count());
-    (1..=shard_count).filter(|part| !present_parts.contains(part)).map(|part| format!("{part}/{shard_count}")).collect()
+fn missing_shards(shards: &[ShardDir<'_>]) -> Vec<String> {
+    let present_indices: BTreeSet<u64> = shards.iter().map(|(shard, _)| shard.index()).collect();
+    let shard_count = shards.first().map_or(0, |(shard, _)| shard.count());
+    (1..=shard_count)
+        .filter(|index| !present_indices.contains(index))
+        .map(|index| format!("{index}/{shard_count}"))
+        .collect()
 }
 
 /// Returns the regression test results, which come from the first shard.
 ///
 /// Also adds unfinished shards to `gaps`, unless their missing runs already reveal that they did not finish.
-fn collect_regressions(parts: &[ShardDir<'_>], spec: &Spec, gaps: &mut Gaps) -> Vec<Regression> {
+fn collect_regressions(shards: &[ShardDir<'_>], spec: &Spec, gaps: &mut MissingParts) -> Vec<Regression> {
     let mut regressions = Vec::new();
-    for (shard, dir) in parts {
+    for (shard, dir) in shards {
         let path = dir.join(RESULTS_FILE);
-        let is_first = shard.index() == 1;
+        let is_first_shard = shard.index() == 1;
         match untrusted::read_json::<Outcome>(&path) {
-            Ok(outcome) if is_first => regressions = outcome.regressions,
-            Err(_) if is_first => {
+            Ok(outcome) if is_first_shard => regressions = outcome.regressions,
+            Err(_) if is_first_shard => {
                 gaps.cut_short
                     .push(format!("shard {shard} did not finish, so the regression test results are missing"));
             }

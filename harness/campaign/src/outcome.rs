@@ -7,20 +7,20 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use super::accepted::{KnownIssue, KnownIssueReport, KnownIssueState};
-use super::canary::Canary;
+use super::canary::CanaryResult;
+use super::changes::{CampaignDiff, HistoryEntry};
 use super::commits;
 use super::findings::{Finding, FirstRun};
 use super::journal::{self, JournalError};
+use super::known_issues::{KnownIssue, KnownIssueReport, KnownIssueState};
 use super::record::{RunOutcome, RunRecord};
 use super::regressions::{Regression, RegressionStatus};
-use super::since::{CampaignDiff, HistoryEntry};
 use super::spec::{Cell, Spec};
 use super::tally::Tally;
 #[doc(hidden)]
 pub use crate::compat::in_outcome::*;
 use crate::date;
-use crate::report::count;
+use crate::report::format_count;
 
 /// The value of the `what` field, which identifies the file type of `results.json`.
 const FILE_TYPE: &str = "netsplit campaign results";
@@ -109,9 +109,9 @@ pub struct CanaryOutcome {
 }
 
 impl CanaryOutcome {
-    /// Converts the counts to a [`Canary`], which can be displayed as a sentence.
-    pub fn to_canary(&self) -> Canary {
-        Canary { runs: self.runs, shown: self.shown }
+    /// Converts the counts to a [`CanaryResult`], which can be displayed as a sentence.
+    pub fn to_canary(&self) -> CanaryResult {
+        CanaryResult { runs: self.runs, shown: self.shown }
     }
 }
 
@@ -152,7 +152,7 @@ pub struct KnownBugs {
 
 /// The parts of a campaign that are missing or incomplete.
 #[derive(Clone, Debug, Default)]
-pub struct Gaps {
+pub struct MissingParts {
     /// The missing shards, such as `2/3`.
     pub shards: Vec<String>,
     /// Describes each part of the campaign that ended early, and where it stopped.
@@ -164,30 +164,32 @@ const MAX_LISTED_MISMATCHES: usize = 10;
 
 /// Totals accumulated over all runs in the journal.
 struct Totals {
+    /// The run counts for each cell.
     cells: BTreeMap<Cell, Tally>,
-    canary: Canary,
+    canary: CanaryResult,
     determinism: DeterminismCheck,
-    unfinished: BTreeMap<(String, &'static str), UnfinishedRuns>,
-    runs: u64,
+    /// The runs without a verdict, grouped by system name and kind of failure.
+    unfinished_groups: BTreeMap<(String, &'static str), UnfinishedRuns>,
+    run_count: u64,
 }
 
 impl Outcome {
-    /// Computes the results from the journal file at `runs` and the findings collected from those runs.
+    /// Computes the results from the journal at `journal_path` and the findings collected from its runs.
     pub fn from_journal(
         spec: &Spec,
-        runs: &Path,
+        journal_path: &Path,
         findings: Vec<Finding>,
-        known: KnownBugs,
-        gaps: Gaps,
+        known_bugs: KnownBugs,
+        gaps: MissingParts,
     ) -> Result<Outcome, JournalError> {
-        let totals = Totals::from_journal(spec, runs)?;
+        let totals = Totals::from_journal(spec, journal_path)?;
         let mut total_tally = Tally::default();
         let cell = |cell: &Cell| {
-            let runs = totals.cells.get(cell).copied().unwrap_or_default();
+            let tally = totals.cells.get(cell).copied().unwrap_or_default();
             CellOutcome {
                 cell: cell.clone(),
-                runs,
-                bound: runs.failure_rate_bound().filter(|_| runs.conclusive_runs() > 0),
+                runs: tally,
+                bound: tally.failure_rate_bound().filter(|_| tally.conclusive_runs() > 0),
             }
         };
         let cells: Vec<CellOutcome> = spec.cells.iter().map(cell).collect();
@@ -195,9 +197,14 @@ impl Outcome {
             total_tally.add(&cell.runs);
         }
         let (min_detections, max_detections) = super::canary::expected_range(totals.canary.runs);
-        let Canary { runs, shown } = totals.canary;
-        let canary =
-            CanaryOutcome { runs, shown, least: min_detections, most: max_detections, alive: totals.canary.passed() };
+        let CanaryResult { runs: canary_runs, shown: detections } = totals.canary;
+        let canary = CanaryOutcome {
+            runs: canary_runs,
+            shown: detections,
+            least: min_detections,
+            most: max_detections,
+            alive: totals.canary.passed(),
+        };
         // A campaign with a time budget is expected to stop early, so its remaining runs do not count as missing.
         let planned_runs = spec.shard_runs().filter(|_| spec.budget_seconds.is_none());
         let mut outcome = Outcome {
@@ -211,19 +218,19 @@ impl Outcome {
             cells,
             canary,
             again: totals.determinism,
-            accepted: known
+            accepted: known_bugs
                 .accepted
                 .iter()
                 .map(|known_issue| known_issue.evaluate(&findings, &date::today()))
                 .collect(),
             findings,
-            unfinished: totals.unfinished.into_values().collect(),
-            regressions: known.regressions,
+            unfinished: totals.unfinished_groups.into_values().collect(),
+            regressions: known_bugs.regressions,
             date: date::today(),
-            commit: commits::current(Path::new(".")),
+            commit: commits::current_commit(Path::new(".")),
             since: None,
             nights: Vec::new(),
-            missing: planned_runs.map_or(0, |planned_runs| planned_runs.saturating_sub(totals.runs)),
+            missing: planned_runs.map_or(0, |planned_runs| planned_runs.saturating_sub(totals.run_count)),
             missing_shards: gaps.shards,
             cut_short: gaps.cut_short,
         };
@@ -267,9 +274,9 @@ impl Outcome {
     /// `valid except for 1 known issue, shard 3/8`.
     pub fn describe(&self) -> String {
         let known_issues = self.accepted.iter().filter(|issue| issue.state == KnownIssueState::Known).count();
-        let verdict = super::verdict::label(&self.verdict);
+        let verdict = super::verdict::display_name(&self.verdict);
         let text = if self.exit_code == 0 && known_issues > 0 {
-            format!("{verdict} except for {}", count(known_issues, "known issue"))
+            format!("{verdict} except for {}", format_count(known_issues, "known issue"))
         } else {
             verdict.to_owned()
         };
@@ -279,8 +286,8 @@ impl Outcome {
 
     /// Returns an informational message for each regression test that has the given status.
     pub fn regression_messages(&self, status: RegressionStatus) -> impl Iterator<Item = String> {
-        let matching = self.regressions.iter().filter(move |regression| regression.kept == status);
-        matching.map(|regression| format!("regression test {}: {}", regression.file, regression.why))
+        let matching_regressions = self.regressions.iter().filter(move |regression| regression.kept == status);
+        matching_regressions.map(|regression| format!("regression test {}: {}", regression.file, regression.why))
     }
 
     /// Returns a warning for each regression test that was skipped or did not reach the conditions of its bug.
@@ -300,10 +307,10 @@ impl Totals {
     fn from_journal(spec: &Spec, journal_path: &Path) -> Result<Totals, JournalError> {
         let mut totals = Totals {
             cells: BTreeMap::new(),
-            canary: Canary { runs: 0, shown: 0 },
+            canary: CanaryResult { runs: 0, shown: 0 },
             determinism: DeterminismCheck::default(),
-            unfinished: BTreeMap::new(),
-            runs: 0,
+            unfinished_groups: BTreeMap::new(),
+            run_count: 0,
         };
         for record in journal::records(journal_path)? {
             totals.add(spec, record?);
@@ -312,27 +319,27 @@ impl Totals {
     }
 
     fn add(&mut self, spec: &Spec, record: RunRecord) {
-        let RunRecord { number, canary, cell, seed, ended } = record;
+        let RunRecord { number, canary: is_canary, cell, seed, ended: outcome } = record;
         let run_id = FirstRun { number, cell: cell.clone(), seed };
-        self.runs += 1;
-        if let Some(kind) = ended.failure_kind() {
-            let draw = if canary { super::canary::run_params(seed) } else { spec.run_params(&cell, seed) };
+        self.run_count += 1;
+        if let Some(kind) = outcome.failure_kind() {
+            let run_params = if is_canary { super::canary::run_params(seed) } else { spec.run_params(&cell, seed) };
             let new_group = || UnfinishedRuns {
                 kind: kind.into(),
                 runs: 0,
                 first: run_id.clone(),
-                why: ended.to_string(),
-                command: draw.command(),
+                why: outcome.to_string(),
+                command: run_params.rerun_command(),
             };
-            self.unfinished.entry((cell.system.clone(), kind)).or_insert_with(new_group).runs += 1;
+            self.unfinished_groups.entry((cell.system.clone(), kind)).or_insert_with(new_group).runs += 1;
         }
-        if canary {
+        if is_canary {
             self.canary.runs += 1;
         } else {
-            self.cells.entry(cell).or_default().add_run(&ended);
+            self.cells.entry(cell).or_default().add_run(&outcome);
         }
-        let RunOutcome::Judged(summary) = ended else { return };
-        if canary && summary.found.iter().any(|finding| super::canary::is_canary_anomaly(&finding.anomaly)) {
+        let RunOutcome::Judged(summary) = outcome else { return };
+        if is_canary && summary.found.iter().any(|finding| super::canary::is_canary_anomaly(&finding.anomaly)) {
             self.canary.shown += 1;
         }
         self.determinism.runs += u64::from(summary.again.is_some());

@@ -31,15 +31,17 @@ impl Pool<'_> {
     /// Executes a run, and repeats it in a new process if the task includes a determinism check. Returns `None` if the
     /// pool was stopped.
     pub fn execute(&self, task: &Task) -> Option<RunRecord> {
-        let ended = match self.run(task, false)? {
+        let outcome = match self.run(task, false)? {
             RunOutcome::Judged(summary) if task.again => match self.run(task, true)? {
-                RunOutcome::Judged(rerun) => RunOutcome::Judged(RunSummary { again: Some(rerun.digest), ..summary }),
+                RunOutcome::Judged(rerun_summary) => {
+                    RunOutcome::Judged(RunSummary { again: Some(rerun_summary.digest), ..summary })
+                }
                 other => other,
             },
-            ended => ended,
+            outcome => outcome,
         };
         let RunParams { cell, seed, .. } = task.draw.clone();
-        Some(RunRecord { number: task.number, canary: task.cell.is_none(), cell, seed, ended })
+        Some(RunRecord { number: task.number, canary: task.cell.is_none(), cell, seed, ended: outcome })
     }
 
     /// Replays a regression test, executing up to `jobs` runs in parallel.
@@ -53,15 +55,17 @@ impl Pool<'_> {
     }
 
     fn send_replay(&self, file: &Path, request: &Request) -> Regression {
-        let (kept, why) = match self.send(request, false) {
-            Ok(Reply::Kept(kept)) => return kept,
-            Ok(other) => (RegressionStatus::Stale, format!("unexpected response from a worker process: {other:?}")),
+        let (status, reason) = match self.send(request, false) {
+            Ok(Reply::Kept(status)) => return status,
+            Ok(unexpected_reply) => {
+                (RegressionStatus::Stale, format!("unexpected response from a worker process: {unexpected_reply:?}"))
+            }
             Err(WorkerError::Stopped) => {
                 (RegressionStatus::Skipped, "the campaign ran out of time or was interrupted".to_owned())
             }
             Err(error) => (RegressionStatus::Stale, error.to_string()),
         };
-        Regression { file: regressions::file_name(file), kept, why }
+        Regression { file: regressions::file_name(file), kept: status, why: reason }
     }
 
     fn run(&self, task: &Task, fresh_worker: bool) -> Option<RunOutcome> {
@@ -69,16 +73,18 @@ impl Pool<'_> {
             Some(_) => Request::Run(task.draw.clone()),
             None => Request::Canary(task.draw.seed),
         };
-        let ended = match self.send(&request, fresh_worker) {
+        let outcome = match self.send(&request, fresh_worker) {
             Ok(Reply::Ran(summary)) => RunOutcome::Judged(summary),
-            Ok(Reply::Failed(why)) => RunOutcome::NotRun { why },
-            Ok(other) => RunOutcome::NotRun { why: format!("unexpected response from a worker process: {other:?}") },
+            Ok(Reply::Failed(reason)) => RunOutcome::NotRun { why: reason },
+            Ok(unexpected_reply) => {
+                RunOutcome::NotRun { why: format!("unexpected response from a worker process: {unexpected_reply:?}") }
+            }
             Err(WorkerError::Stopped) => return None,
             Err(WorkerError::Hung) => RunOutcome::Hung { seconds: self.limits.seconds },
             Err(WorkerError::OutOfMemory) => RunOutcome::OutOfMemory { memory_mib: self.limits.memory_mib },
-            Err(WorkerError::Ended(how)) => RunOutcome::Aborted { how },
+            Err(WorkerError::Ended(exit_description)) => RunOutcome::Aborted { how: exit_description },
         };
-        Some(ended)
+        Some(outcome)
     }
 
     /// Sends a request to a worker and waits for the response.
@@ -91,15 +97,15 @@ impl Pool<'_> {
         }
         let idle_worker =
             if fresh_worker { None } else { self.idle_workers.lock().expect("the lock is not poisoned").pop() };
-        let (mut worker, runs) = if let Some(worker) = idle_worker {
+        let (mut worker, run_count) = if let Some(worker) = idle_worker {
             worker
         } else {
             let start_result = Worker::start(self.limits);
             (start_result.map_err(|error| WorkerError::Ended(format!("cannot start a worker process: {error}")))?, 0)
         };
         let reply = worker.send(request, self.should_stop)?;
-        if !fresh_worker && runs + 1 < MAX_RUNS_PER_WORKER {
-            self.idle_workers.lock().expect("the lock is not poisoned").push((worker, runs + 1));
+        if !fresh_worker && run_count + 1 < MAX_RUNS_PER_WORKER {
+            self.idle_workers.lock().expect("the lock is not poisoned").push((worker, run_count + 1));
         }
         Ok(reply)
     }

@@ -154,10 +154,11 @@ impl RunRecord {
     /// their names are printed to terminals and in Markdown.
     pub fn find_invalid_name(&self) -> Option<&str> {
         let RunOutcome::Judged(summary) = &self.ended else { return None };
-        let found = summary.found.iter().flat_map(|found| [&found.checker, &found.anomaly]);
+        let finding_names =
+            summary.found.iter().flat_map(|finding_names| [&finding_names.checker, &finding_names.anomaly]);
         let is_valid_name = |name: &str| name.chars().all(|c| c.is_ascii_alphanumeric() || "-_/.() ".contains(c));
-        found
-            .chain(summary.found.iter().filter_map(|found| found.culprit.as_ref()))
+        finding_names
+            .chain(summary.found.iter().filter_map(|finding_names| finding_names.culprit.as_ref()))
             .chain(&summary.families)
             .map(String::as_str)
             .find(|name| !is_valid_name(name))
@@ -168,7 +169,7 @@ impl RunSummary {
     /// Summarizes a completed run.
     pub fn from_trial(trial: &Trial) -> RunSummary {
         let Trial { case, results, .. } = trial;
-        let overall = &results.stats.overall;
+        let operation_counts = &results.stats.overall;
         let findings: Vec<RunFinding> = trial
             .signatures()
             .into_iter()
@@ -181,8 +182,8 @@ impl RunSummary {
         RunSummary {
             overall: results.overall,
             digest: results.digest.clone(),
-            operations: total_operations(overall),
-            answered: overall.ok,
+            operations: total_operations(operation_counts),
+            answered: operation_counts.ok,
             messages: results.messages,
             simulated_ms: u64::try_from(results.simulated.as_millis()).unwrap_or(u64::MAX),
             faults: results.effects.len() as u64,

@@ -4,17 +4,17 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::CampaignError;
-use super::accepted::KnownIssue;
+use super::changes::EarlierCampaign;
 use super::clock::BudgetClock;
+use super::directory::{self, JOURNAL_FILE, OpenJournal};
+use super::finalize::Finalizer;
 use super::findings::Finding;
-use super::finish::Finalizer;
-use super::folder::{self, JOURNAL_FILE, OpenJournal};
-use super::lock::lock;
-use super::outcome::{Gaps, KnownBugs, Outcome};
+use super::known_issues::KnownIssue;
+use super::lock::lock_dir;
+use super::outcome::{KnownBugs, MissingParts, Outcome};
 use super::pool::Pool;
 use super::record::RunRecord;
 use super::regressions::{self, Regression, RegressionStatus};
-use super::since::EarlierCampaign;
 use super::spec::Spec;
 use crate::capsule;
 use crate::jobs::Jobs;
@@ -84,35 +84,38 @@ enum TaskResult {
 }
 
 impl Campaign {
-    /// Does all of it. The runs are done in processes of their own, which are this program again: its `main` must be
-    /// `netsplit::main`, or begin with [`super::serve::serve_if_worker`].
+    /// Runs the whole campaign and returns its results.
+    ///
+    /// The runs execute in worker processes, which are new instances of the current executable. Its `main` function
+    /// must therefore be `netsplit::main`, or start by calling [`super::serve::serve_if_worker`].
     pub fn run(&self, jobs: &Jobs<'_>, on_event: &mut dyn FnMut(Event<'_>)) -> Result<Outcome, CampaignError> {
-        self.run_since(None, jobs, on_event)
+        self.run_with_baseline(None, jobs, on_event)
     }
 
-    /// Like [`Self::run`], but reports the changes since the campaign in the directory `since`. If `since` is `None`,
-    /// compares with the previous campaign in the same location.
-    pub fn run_since(
+    /// Like [`Self::run`], but reports the changes since the campaign in the directory `baseline`. If `baseline` is
+    /// `None`, compares with the previous campaign in the same location.
+    pub fn run_with_baseline(
         &self,
-        since: Option<&Path>,
+        baseline: Option<&Path>,
         jobs: &Jobs<'_>,
         on_event: &mut dyn FnMut(Event<'_>),
     ) -> Result<Outcome, CampaignError> {
         let Campaign { spec, folder: dir, .. } = self;
-        let since = since.map(EarlierCampaign::read).transpose()?;
+        let baseline = baseline.map(EarlierCampaign::read).transpose()?;
         let clock = BudgetClock::new(spec);
-        let _lock = lock(dir)?;
-        let progress = if self.resume { folder::resume(dir, spec)? } else { folder::begin(dir, spec)? };
-        on_event(Event::Begins(progress.completed_runs));
+        let _lock = lock_dir(dir)?;
+        let open_journal =
+            if self.resume { directory::resume_campaign(dir, spec)? } else { directory::start_campaign(dir, spec)? };
+        on_event(Event::Begins(open_journal.completed_runs));
         // Only the first shard replays the regression tests.
         let regressions = self.regressions.as_deref().filter(|_| spec.shard.index() == 1);
         let regressions = regressions
             .map(|regressions| run_regression_tests(regressions, spec, &clock, jobs, on_event))
             .transpose()?;
-        let interrupted = execute_runs(spec, progress, &dir.join(JOURNAL_FILE), &clock, jobs, on_event)?;
-        let known = KnownBugs { regressions: regressions.unwrap_or_default(), accepted: self.accepted.clone() };
-        let finish = Finalizer { spec, dir, shard_dirs: &[], jobs, clock: &clock, baseline: since, interrupted };
-        finish.run(known, Gaps::default(), on_event)
+        let interruption_reason = execute_runs(spec, open_journal, &dir.join(JOURNAL_FILE), &clock, jobs, on_event)?;
+        let known_bugs = KnownBugs { regressions: regressions.unwrap_or_default(), accepted: self.accepted.clone() };
+        let finalizer = Finalizer { spec, dir, shard_dirs: &[], jobs, clock: &clock, baseline, interruption_reason };
+        finalizer.run(known_bugs, MissingParts::default(), on_event)
     }
 }
 
@@ -143,12 +146,12 @@ fn skip_if_unrelated(spec: &Spec, file: &Path, regression: Regression) -> Regres
         Some((system, _))
             if regression.kept == RegressionStatus::Stale && spec.cells.iter().all(|cell| cell.system != system) =>
         {
-            let why = format!(
+            let reason = format!(
                 "this campaign does not test `{}`, and the capsule cannot run here: {}",
                 system.escape_debug(),
                 regression.why
             );
-            Regression { kept: RegressionStatus::Skipped, why, ..regression }
+            Regression { kept: RegressionStatus::Skipped, why: reason, ..regression }
         }
         _ => regression,
     }
@@ -158,7 +161,7 @@ fn skip_if_unrelated(spec: &Spec, file: &Path, regression: Regression) -> Regres
 /// campaign was interrupted.
 fn execute_runs(
     spec: &Spec,
-    OpenJournal { mut journal, completed_runs: mut done, next_run: next }: OpenJournal,
+    OpenJournal { mut journal, mut completed_runs, next_run }: OpenJournal,
     journal_path: &Path,
     clock: &BudgetClock,
     jobs: &Jobs<'_>,
@@ -167,10 +170,10 @@ fn execute_runs(
     let should_stop = || (jobs.stop)() || clock.is_expired();
     let pool = Pool::new(spec.limits, &should_stop);
     // When resuming, assume that the earlier runs may have had findings.
-    let has_findings = AtomicBool::new(done > 0);
+    let has_findings = AtomicBool::new(completed_runs > 0);
     let (mut is_stopped, mut write_error) = (false, None);
     jobs.for_each_ordered(
-        next..spec.total_runs().unwrap_or(u64::MAX),
+        next_run..spec.total_runs().unwrap_or(u64::MAX),
         |number| match spec.task(number) {
             _ if clock.should_stop_runs(has_findings.load(Ordering::Relaxed)) => TaskResult::Stopped,
             Some(task) => {
@@ -185,8 +188,8 @@ fn execute_runs(
                 // Discard results that follow a stopped run or a failed write, so that the journal has no gaps.
                 TaskResult::Completed(_) if is_stopped || write_error.is_some() => {}
                 TaskResult::Completed(record) => {
-                    write_error = journal.add(&record).err();
-                    done += 1;
+                    write_error = journal.append(&record).err();
+                    completed_runs += 1;
                     has_findings.fetch_or(record.has_finding(), Ordering::Relaxed);
                     on_event(Event::Ran(&record));
                 }
@@ -196,8 +199,8 @@ fn execute_runs(
     );
     match write_error {
         Some(error) => Err(CampaignError::Files(journal_path.into(), error)),
-        None if (jobs.stop)() && spec.shard_runs().is_none_or(|shard_total| done < shard_total) => {
-            Ok(Some(format!("interrupted after {done} completed runs")))
+        None if (jobs.stop)() && spec.shard_runs().is_none_or(|shard_total| completed_runs < shard_total) => {
+            Ok(Some(format!("interrupted after {completed_runs} completed runs")))
         }
         None => Ok(None),
     }

@@ -9,7 +9,7 @@ use super::protocol::{self, Reply, Request, ShrinkRequest, ShrinkSummary};
 use super::record::{self, RunSummary};
 use super::regressions;
 use super::spec::RunParams;
-use super::worker::COMMAND;
+use super::worker::WORKER_SUBCOMMAND;
 use crate::capsule;
 use crate::cluster::ProgramCluster;
 use crate::counterexamples;
@@ -18,10 +18,13 @@ use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::shrink::Size;
 
-/// Does the runs of a campaign if one started this process, and ends with it; else nothing. What runs a campaign
-/// without `netsplit::main` calls it first in its own `main`, since a campaign starts its own program for its runs.
+/// If a campaign started this process as a worker, serves the campaign's requests and never returns. Otherwise does
+/// nothing.
+///
+/// A campaign starts its workers by running the current executable again. A program that runs a campaign without
+/// `netsplit::main` must therefore call this function first in its own `main`.
 pub fn serve_if_worker(registry: &Registry) {
-    if std::env::args().nth(1).is_some_and(|first| first == COMMAND) {
+    if std::env::args().nth(1).is_some_and(|first_arg| first_arg == WORKER_SUBCOMMAND) {
         serve(registry);
     }
 }
@@ -47,17 +50,17 @@ pub fn serve(registry: &Registry) -> ! {
     });
     for request in requests {
         let reply = match request {
-            Request::Run(draw) => generate_case(&draw, registry).and_then(run_and_summarize),
+            Request::Run(run_params) => generate_case(&run_params, registry).and_then(run_and_summarize),
             Request::Canary(seed) => {
-                run_case(canary::case(seed)).map(|trial| Reply::Ran(RunSummary::from_trial(&trial)))
+                run_case(canary::test_case(seed)).map(|trial| Reply::Ran(RunSummary::from_trial(&trial)))
             }
-            Request::Shrink(shrink) => shrink_run(&shrink, registry).map(Reply::Shrunk),
+            Request::Shrink(shrink_request) => shrink_run(&shrink_request, registry).map(Reply::Shrunk),
             Request::Replay(file, jobs) => {
                 Ok(Reply::Kept(regressions::replay(&file, registry, jobs, &|| send_reply(&Reply::Alive))))
             }
             Request::ReplayFor(file, signature, jobs) => {
                 let heartbeat = || send_reply(&Reply::Alive);
-                Ok(Reply::Kept(regressions::replay_for(&file, Some(signature), registry, jobs, &heartbeat)))
+                Ok(Reply::Kept(regressions::replay_for_signature(&file, Some(signature), registry, jobs, &heartbeat)))
             }
         };
         send_reply(&reply.unwrap_or_else(Reply::Failed));
@@ -83,10 +86,10 @@ fn send_reply(reply: &Reply) {
     }
 }
 
-fn generate_case(draw: &RunParams, registry: &Registry) -> Result<Case, String> {
+fn generate_case(run_params: &RunParams, registry: &Registry) -> Result<Case, String> {
     // The parent process chose these programs, so they are allowed to run.
-    draw.cluster.iter().for_each(ProgramCluster::allow);
-    draw.case(registry).map_err(|error| error.to_string())
+    run_params.cluster.iter().for_each(ProgramCluster::allow);
+    run_params.generate_case(registry).map_err(|error| error.to_string())
 }
 
 fn run_case(case: Case) -> Result<Trial, String> {
@@ -101,11 +104,11 @@ fn run_and_summarize(case: Case) -> Result<Reply, String> {
     let trial = run_case(case)?;
     let mut summary = RunSummary::from_trial(&trial);
     if !summary.found.is_empty()
-        && let Some(fault_free) = record::without_faults(&trial.case)
+        && let Some(fault_free_case) = record::without_faults(&trial.case)
     {
         send_reply(&Reply::Alive);
         let fault_free_signatures =
-            self::run_case(fault_free).map(|fault_free| fault_free.signatures()).unwrap_or_default();
+            self::run_case(fault_free_case).map(|fault_free_case| fault_free_case.signatures()).unwrap_or_default();
         for finding in &mut summary.found {
             finding.without_faults = fault_free_signatures.contains(&finding.signature(trial.case.system.name));
         }
@@ -115,8 +118,8 @@ fn run_and_summarize(case: Case) -> Result<Reply, String> {
 
 fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> Result<ShrinkSummary, String> {
     let case = generate_case(&request.draw, registry)?;
-    let fault_free = if request.without_faults { record::without_faults(&case) } else { None };
-    let trial = run_case(fault_free.unwrap_or(case))?;
+    let fault_free_case = if request.without_faults { record::without_faults(&case) } else { None };
+    let trial = run_case(fault_free_case.unwrap_or(case))?;
     let original_size = Size::from_plan(&trial.case);
     let start_time = now();
     let heartbeat_and_check_timeout = || {
@@ -126,7 +129,7 @@ fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> Result<ShrinkSumm
     let shrunk = counterexamples::shrink_bounded(trial, &request.signature, request.most, &heartbeat_and_check_timeout);
     let shrunk = shrunk.map_err(|error| error.to_string())?;
     let files = shrunk.trial.files(&request.name, None, None);
-    let write_result = files.and_then(|files| capsule::write(&request.folder, &files));
+    let write_result = files.and_then(|files| capsule::write_run_dir(&request.folder, &files));
     write_result.map_err(|error| format!("cannot write {}: {error}", request.folder.display()))?;
     let signature = &request.signature;
     let mut evidence = shrunk.trial.results.evidence();

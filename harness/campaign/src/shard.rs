@@ -26,7 +26,9 @@ pub fn gitlab_matrix_job(get_env: impl Fn(&str) -> Option<String>) -> Option<Str
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Shard {
+    /// The shard's number, starting at 1.
     part: u64,
+    /// The total number of shards.
     of: u64,
 }
 
@@ -158,8 +160,9 @@ mod tests {
     #[test]
     fn every_run_belongs_to_exactly_one_shard() {
         for number in 0..100 {
-            let owners = (1..=8).filter(|part| Shard::new(*part, 8).expect("the shard is valid").owns(number)).count();
-            assert_eq!(owners, 1);
+            let owner_count =
+                (1..=8).filter(|index| Shard::new(*index, 8).expect("the shard is valid").owns(number)).count();
+            assert_eq!(owner_count, 1);
         }
         assert!((0..9).all(|number| Shard::default().owns(number)));
     }
@@ -167,19 +170,19 @@ mod tests {
     #[test]
     fn rejects_invalid_shards() {
         assert_eq!("3/8".parse::<Shard>().map(|shard| shard.to_string()), Ok("3/8".into()));
-        for invalid in ["0/8", "9/8", "3", "a/b", "1/0", "1/10001", "-1/2"] {
-            assert!(invalid.parse::<Shard>().is_err(), "{invalid}");
+        for invalid_shard in ["0/8", "9/8", "3", "a/b", "1/0", "1/10001", "-1/2"] {
+            assert!(invalid_shard.parse::<Shard>().is_err(), "{invalid_shard}");
         }
     }
 
     #[test]
     fn gitlab_matrix_job_runs_the_whole_campaign() {
-        let job = |name| [("CI_NODE_INDEX", "2"), ("CI_NODE_TOTAL", "5"), ("CI_JOB_NAME", name)];
-        assert_eq!(shard_from_env(&job("test 2/5")), Ok(Some("2/5".into())));
+        let job_env = |name| [("CI_NODE_INDEX", "2"), ("CI_NODE_TOTAL", "5"), ("CI_JOB_NAME", name)];
+        assert_eq!(shard_from_env(&job_env("test 2/5")), Ok(Some("2/5".into())));
         for name in ["test: [a, b]", "test: [2/5]", "test"] {
-            assert_eq!(shard_from_env(&job(name)), Ok(None), "{name}");
+            assert_eq!(shard_from_env(&job_env(name)), Ok(None), "{name}");
         }
-        let [index, total, name] = job("test: [a, b]");
+        let [index, total, name] = job_env("test: [a, b]");
         assert_eq!(
             shard_from_env(&[index, total, name, ("NETSPLIT_SHARD", "2/5")]),
             Ok(Some("2/5".into())),

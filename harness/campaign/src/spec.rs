@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::cells::ScenarioSelection;
-use super::file::{CampaignOptions, Seeds};
+use super::options::{CampaignOptions, Seeds};
+use super::scenarios::ScenarioSelection;
 use super::shard::Shard;
 use super::{CampaignError, canary};
 #[doc(hidden)]
@@ -76,56 +76,56 @@ impl Spec {
         shard: Shard,
         registry: &Registry,
     ) -> Result<(Spec, Vec<String>), CampaignError> {
-        let unusable = |error: &dyn fmt::Display| CampaignError::Unusable(error.to_string());
-        let choice = ScenarioSelection {
+        let config_error = |error: &dyn fmt::Display| CampaignError::Unusable(error.to_string());
+        let requested_selection = ScenarioSelection {
             systems: options.systems,
             workloads: options.workloads,
             nemeses: options.nemeses,
             beyond: options.beyond,
         };
-        let selection = choice.cells(registry).map_err(|error| unusable(&error))?;
-        let Seeds { first, count } = options.seeds.unwrap_or((0..8).into());
-        if count.is_none() && options.budget.is_none() {
-            return Err(unusable(&format_args!(
-                "the seed range {first}.. has no end; add an end, or a time limit such as --budget 30m"
+        let scenarios = requested_selection.expand(registry).map_err(|error| config_error(&error))?;
+        let Seeds { first: first_seed, count: seed_count } = options.seeds.unwrap_or((0..8).into());
+        if seed_count.is_none() && options.budget.is_none() {
+            return Err(config_error(&format_args!(
+                "the seed range {first_seed}.. has no end; add an end, or a time limit such as --budget 30m"
             )));
         }
         // Runs of real programs are much slower, so they get a longer timeout and fewer shrink candidates.
-        let (seconds, candidates) =
+        let (default_timeout_secs, default_candidates) =
             if registry.deployment().settings().has_expensive_runs { (300, 200) } else { (60, 2000) };
-        let length = options.time_limit.unwrap_or(Duration::from_secs(15));
+        let run_duration = options.time_limit.unwrap_or(Duration::from_secs(15));
         let spec = Spec {
             what: FILE_TYPE.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),
             name: validate_name(options.name.as_deref().unwrap_or("campaign"))?,
-            cells: selection.cells,
+            cells: scenarios.cells,
             cluster: registry.cluster().cloned(),
             size: RunSize {
                 nodes: options.nodes.unwrap_or_else(|| Config::default_nodes(registry)),
                 clients: options.clients.unwrap_or(10),
-                length_ms: u64::try_from(length.as_millis()).unwrap_or(u64::MAX),
+                length_ms: u64::try_from(run_duration.as_millis()).unwrap_or(u64::MAX),
                 rate: options.rate.unwrap_or(70),
                 beyond: options.beyond,
                 ..RunSize::default()
             },
-            first_seed: first,
-            seeds: count,
+            first_seed,
+            seeds: seed_count,
             budget_seconds: options.budget.map(|budget| budget.as_secs().max(1)),
             shard,
             canary_runs: options.canary_runs.unwrap_or(canary::DEFAULT_RUNS),
             limits: Limits {
-                seconds: options.run_timeout.map_or(seconds, |timeout| timeout.as_secs().max(1)),
+                seconds: options.run_timeout.map_or(default_timeout_secs, |timeout| timeout.as_secs().max(1)),
                 memory_mib: options.memory.unwrap_or(2048),
             },
-            candidates: options.candidates.unwrap_or(candidates),
+            candidates: options.candidates.unwrap_or(default_candidates),
         };
         let Some(cell) = spec.cells.first() else {
-            let reason = selection.left_out.first().cloned().unwrap_or_default();
-            return Err(unusable(&format_args!("no scenarios to run: {reason}")));
+            let reason = scenarios.left_out.first().cloned().unwrap_or_default();
+            return Err(config_error(&format_args!("no scenarios to run: {reason}")));
         };
         // An error in one plan would affect every plan, so report it before the campaign starts.
-        spec.run_params(cell, first).case(registry).map_err(|error| unusable(&error))?;
-        Ok((spec, selection.left_out))
+        spec.run_params(cell, first_seed).generate_case(registry).map_err(|error| config_error(&error))?;
+        Ok((spec, scenarios.left_out))
     }
 
     /// Returns `true` if this netsplit version generates the same runs as the version that started the campaign.
@@ -141,8 +141,8 @@ impl Spec {
 
     /// Returns the number of runs across all shards, or `None` if only the time budget ends the campaign.
     pub fn total_runs(&self) -> Option<u64> {
-        let cells = self.cells.len() as u64;
-        self.seeds.map(|seeds| self.canary_runs.saturating_add(seeds.saturating_mul(cells)))
+        let cell_count = self.cells.len() as u64;
+        self.seeds.map(|seed_count| self.canary_runs.saturating_add(seed_count.saturating_mul(cell_count)))
     }
 
     /// Returns the parameters for running `cell` with `seed`.

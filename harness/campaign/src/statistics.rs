@@ -2,15 +2,15 @@
 #[doc(hidden)]
 pub use crate::compat::in_statistics::*;
 /// The z-score for a two-sided 95% confidence interval.
-const Z: f64 = 1.959_963_984_540_054;
+const Z_95: f64 = 1.959_963_984_540_054;
 
-/// Returns the 95% Wilson score interval (Wilson 1927) for the proportion `hits / all`, or `None` if `trials` is zero.
-/// The interval is also reliable near 0 and 1.
+/// Returns the 95% Wilson score interval (Wilson 1927) for the proportion `hits / trials`, or `None` if `trials` is
+/// zero. The interval is also reliable near 0 and 1.
 pub fn wilson_interval(hits: u64, trials: u64) -> Option<(f64, f64)> {
     let (hits, trials) = (to_f64(hits), Some(trials).filter(|trials| *trials > 0).map(to_f64)?);
     let proportion = hits / trials;
-    let (center, scale) = (proportion + Z * Z / (2.0 * trials), 1.0 + Z * Z / trials);
-    let half_width = Z * (proportion * (1.0 - proportion) / trials + Z * Z / (4.0 * trials * trials)).sqrt();
+    let (center, scale) = (proportion + Z_95 * Z_95 / (2.0 * trials), 1.0 + Z_95 * Z_95 / trials);
+    let half_width = Z_95 * (proportion * (1.0 - proportion) / trials + Z_95 * Z_95 / (4.0 * trials * trials)).sqrt();
     let lower = if hits == 0.0 { 0.0 } else { (center - half_width) / scale };
     let upper = if hits >= trials { 1.0 } else { (center + half_width) / scale };
     Some((lower.max(0.0), upper.min(1.0)))
@@ -25,10 +25,10 @@ pub fn rule_of_three(trials: u64) -> f64 {
 
 /// Returns the expected range of the number of hits in `trials` trials with hit probability `probability`.
 ///
-/// The count falls outside each end of the range with a probability of at most `alarm / 2`. Uses the exact tails of the
+/// The count falls outside each end of the range with a probability of at most `alpha / 2`. Uses the exact tails of the
 /// binomial distribution.
 pub fn binomial_interval(trials: u64, probability: f64, alpha: f64) -> (u64, u64) {
-    let (tail, odds) = (alpha / 2.0, probability / (1.0 - probability));
+    let (tail_probability, odds) = (alpha / 2.0, probability / (1.0 - probability));
     // The probability of `hits` is computed from that of `hits - 1`. Logarithms are needed because the probability of
     // zero hits underflows for many trials.
     let mut log_pmf = to_f64(trials) * (1.0 - probability).ln();
@@ -36,8 +36,8 @@ pub fn binomial_interval(trials: u64, probability: f64, alpha: f64) -> (u64, u64
     for hits in 0..=trials {
         let cdf = previous_cdf + log_pmf.exp();
         // The lower bound is the first count whose cumulative probability exceeds the tail.
-        lower = lower.or((cdf > tail).then_some(hits));
-        if 1.0 - cdf <= tail {
+        lower = lower.or((cdf > tail_probability).then_some(hits));
+        if 1.0 - cdf <= tail_probability {
             return (lower.unwrap_or(hits), hits);
         }
         previous_cdf = cdf;
@@ -75,14 +75,16 @@ pub struct TimeToDetection {
 /// position of its first hit, counted from 1. Trials that do not fill a block are ignored. The interval uses order
 /// statistics, so it assumes only that the blocks are independent.
 pub fn time_to_detection(hits: &[bool]) -> TimeToDetection {
-    let block = (hits.len() / hits.len().isqrt().max(6)).max(1);
-    let mut first_hits: Vec<Option<u64>> =
-        hits.chunks_exact(block).map(|block| block.iter().position(|hit| *hit).map(|index| index as u64 + 1)).collect();
-    first_hits.sort_by_key(|wait| wait.unwrap_or(u64::MAX));
+    let block_size = (hits.len() / hits.len().isqrt().max(6)).max(1);
+    let mut first_hits: Vec<Option<u64>> = hits
+        .chunks_exact(block_size)
+        .map(|block_hits| block_hits.iter().position(|hit| *hit).map(|index| index as u64 + 1))
+        .collect();
+    first_hits.sort_by_key(|position| position.unwrap_or(u64::MAX));
     let interval =
         median_interval_rank(first_hits.len()).map(|rank| (first_hits[rank], first_hits[first_hits.len() - 1 - rank]));
     let median = first_hits.len().checked_sub(1).and_then(|last| first_hits[last / 2]);
-    TimeToDetection { block: block as u64, blocks: first_hits.len() as u64, median, interval }
+    TimeToDetection { block: block_size as u64, blocks: first_hits.len() as u64, median, interval }
 }
 
 /// Returns the zero-based rank of the lower bound of a median's 95% confidence interval. The upper bound has the same

@@ -4,18 +4,18 @@ use std::fmt::Write;
 use std::path::Path;
 use std::time::Duration;
 
-use super::accepted::KnownIssueState;
-use super::canary::Canary;
+use super::canary::CanaryResult;
+use super::changes::FindingChange;
 use super::commits;
 use super::findings::Finding;
+use super::known_issues::KnownIssueState;
 use super::outcome::Outcome;
 use super::protocol::PlanSize;
 use super::regressions::RegressionStatus;
-use super::since::FindingChange;
 use super::verdict;
 #[doc(hidden)]
 pub use crate::compat::in_summary::*;
-use crate::report::{count, escaped_for_markdown};
+use crate::report::{escaped_for_markdown, format_count};
 use crate::rerun_command::Launcher;
 use netsplit_report::table::Table;
 
@@ -45,11 +45,12 @@ pub fn systems_table(outcome: &Outcome) -> Table {
         "failure rate",
     ]);
     for system in outcome.systems() {
-        let runs = outcome.tally_for_system(system);
-        let inconclusive = runs.vacuous + runs.unknown;
-        let counts = [runs.runs(), runs.valid, runs.invalid, runs.liveness, inconclusive, runs.without_verdict()]
-            .map(|n| n.to_string());
-        table.rows.push([vec![system.to_owned()], counts.to_vec(), vec![runs.failure_rate()]].concat());
+        let tally = outcome.tally_for_system(system);
+        let inconclusive = tally.vacuous + tally.unknown;
+        let counts =
+            [tally.runs(), tally.valid, tally.invalid, tally.liveness, inconclusive, tally.runs_without_verdict()]
+                .map(|n| n.to_string());
+        table.rows.push([vec![system.to_owned()], counts.to_vec(), vec![tally.format_failure_rate()]].concat());
     }
     table
 }
@@ -68,27 +69,28 @@ pub fn summary_lines(outcome: &Outcome) -> Vec<String> {
 }
 
 fn summary_entries(outcome: &Outcome) -> Vec<Entry> {
-    let runs = &outcome.runs;
-    let canary = Canary { runs: outcome.canary.runs, shown: outcome.canary.shown };
+    let tally = &outcome.runs;
+    let canary = CanaryResult { runs: outcome.canary.runs, shown: outcome.canary.shown };
     let count_with_status = |count_with_status: RegressionStatus| {
         outcome.regressions.iter().filter(|regression| regression.kept == count_with_status).count()
     };
     let mut lines = vec![
-        ("result", runs.describe()),
+        ("result", tally.describe()),
         ("canary", canary.to_string()),
         (
             "repeated",
             format!(
                 "{} in a second process to check determinism; {} differed",
-                count(outcome.again.runs, "run"),
+                format_count(outcome.again.runs, "run"),
                 outcome.again.differing
             ),
         ),
     ];
     if !outcome.regressions.is_empty() {
-        let total = count(outcome.regressions.len(), "regression test");
-        let (broken, stale) = (count_with_status(RegressionStatus::Broken), count_with_status(RegressionStatus::Stale));
-        let mut line = format!("{total}: {broken} failed, {stale} could not run");
+        let total = format_count(outcome.regressions.len(), "regression test");
+        let (failed_count, unrunnable_count) =
+            (count_with_status(RegressionStatus::Broken), count_with_status(RegressionStatus::Stale));
+        let mut line = format!("{total}: {failed_count} failed, {unrunnable_count} could not run");
         for (status, label) in [
             (RegressionStatus::Unreached, "inconclusive"),
             (RegressionStatus::Differs, "passed with a changed trace"),
@@ -104,11 +106,11 @@ fn summary_entries(outcome: &Outcome) -> Vec<Entry> {
         "total",
         format!(
             "{} operations, {} messages, {} faults ({} took effect), {} of simulated time",
-            runs.operations,
-            runs.messages,
-            runs.faults,
-            runs.effective,
-            humantime::format_duration(Duration::from_secs(runs.simulated_ms / 1000)),
+            tally.operations,
+            tally.messages,
+            tally.faults,
+            tally.effective,
+            humantime::format_duration(Duration::from_secs(tally.simulated_ms / 1000)),
         ),
     ));
     lines
@@ -121,31 +123,31 @@ pub fn change_lines(outcome: &Outcome) -> Vec<String> {
 }
 
 fn change_entries(outcome: &Outcome) -> Vec<Entry> {
-    let Some(since) = &outcome.since else { return Vec::new() };
+    let Some(diff) = &outcome.since else { return Vec::new() };
     let commit =
-        since.commit.as_ref().map(|commit| format!(", commit {}", abbreviate_commit(commit))).unwrap_or_default();
-    let baseline = format!(" since {}{commit}, netsplit {}", since.date, since.netsplit);
-    let format_line = |name: &'static str, baseline: &str, changes: &[FindingChange], date_prefix: &str| {
+        diff.commit.as_ref().map(|commit| format!(", commit {}", abbreviate_commit(commit))).unwrap_or_default();
+    let baseline = format!(" since {}{commit}, netsplit {}", diff.date, diff.netsplit);
+    let format_line = |label: &'static str, baseline: &str, changes: &[FindingChange], date_prefix: &str| {
         let descriptions: Vec<String> = changes.iter().map(|change| describe_change(change, date_prefix)).collect();
-        let number = if descriptions.is_empty() { "none".to_owned() } else { descriptions.len().to_string() };
+        let count_text = if descriptions.is_empty() { "none".to_owned() } else { descriptions.len().to_string() };
         let colon = if descriptions.is_empty() { "" } else { ": " };
-        (name, format!("{number}{baseline}{colon}{}", descriptions.join("; ")))
+        (label, format!("{count_text}{baseline}{colon}{}", descriptions.join("; ")))
     };
     let mut lines = vec![
-        format_line("new", &baseline, &since.new, "reappeared after a fix on"),
-        format_line("ongoing", "", &since.still, "since"),
-        format_line("fixed", "", &since.gone, ""),
+        format_line("new", &baseline, &diff.new, "reappeared after a fix on"),
+        format_line("ongoing", "", &diff.still, "since"),
+        format_line("fixed", "", &diff.gone, ""),
     ];
-    if !since.unclear.is_empty() {
-        lines.push(format_line("unclear", "", &since.unclear, "since"));
+    if !diff.unclear.is_empty() {
+        lines.push(format_line("unclear", "", &diff.unclear, "since"));
     }
     lines
 }
 
 fn describe_change(change: &FindingChange, date_prefix: &str) -> String {
-    let since = change.since.as_ref().map(|date| format!(" ({date_prefix} {date})")).unwrap_or_default();
-    let why = change.why.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
-    format!("{}{since}{why}", change.finding)
+    let date_suffix = change.since.as_ref().map(|date| format!(" ({date_prefix} {date})")).unwrap_or_default();
+    let reason_suffix = change.why.as_ref().map(|reason_suffix| format!(": {reason_suffix}")).unwrap_or_default();
+    format!("{}{date_suffix}{reason_suffix}", change.finding)
 }
 
 /// Abbreviates a commit hash to 12 characters.
@@ -157,25 +159,25 @@ fn abbreviate_commit(commit: &str) -> &str {
 fn history_table(outcome: &Outcome) -> Table {
     let mut table = Table::new(&["date", "commit", "verdict", "runs", "simulated time", "findings", "new", "fixed"]);
     for entry in outcome.nights.iter().rev() {
-        let simulated = humantime::format_duration(Duration::from_secs(entry.simulated_ms / 1000)).to_string();
+        let simulated_time = humantime::format_duration(Duration::from_secs(entry.simulated_ms / 1000)).to_string();
         let counts = [entry.findings, entry.new.len() as u64, entry.gone.len() as u64].map(|number| number.to_string());
         let commit = entry.commit.as_deref().map(abbreviate_commit).unwrap_or_default();
-        let leading_cells = [&entry.date, commit, verdict::label(&entry.verdict)].map(str::to_owned);
-        table.rows.push([&leading_cells[..], &[entry.runs.to_string(), simulated], &counts].concat());
+        let leading_cells = [&entry.date, commit, verdict::display_name(&entry.verdict)].map(str::to_owned);
+        table.rows.push([&leading_cells[..], &[entry.runs.to_string(), simulated_time], &counts].concat());
     }
     table
 }
 
 /// Returns the contents of `summary.md`.
-pub fn markdown(outcome: &Outcome) -> String {
+pub fn render_markdown(outcome: &Outcome) -> String {
     let spec = &outcome.campaign;
     let mut text = format!(
         "# netsplit campaign `{}`: {}\n\n{}netsplit completed {} of {} with seeds {}{}. A scenario combines a system, a workload and a set of faults.\n\n",
         escaped_for_markdown(&spec.name),
         outcome.describe(),
         markdown_list(&change_entries(outcome)),
-        count(outcome.runs.runs(), "run"),
-        count(spec.cells.len(), "scenario"),
+        format_count(outcome.runs.runs(), "run"),
+        format_count(spec.cells.len(), "scenario"),
         spec.format_seeds(),
         if spec.shard.is_partial() { format!(" (shard {})", spec.shard) } else { String::new() },
     );
@@ -222,8 +224,8 @@ fn markdown_list(entries: &[Entry]) -> String {
 pub fn known_issue_lines(outcome: &Outcome) -> impl Iterator<Item = String> {
     outcome.accepted.iter().map(|issue| {
         let status = match issue.state {
-            KnownIssueState::Known => format!("seen in {}", count(issue.runs, "run")),
-            KnownIssueState::Expired => format!("expired, and seen in {}", count(issue.runs, "run")),
+            KnownIssueState::Known => format!("seen in {}", format_count(issue.runs, "run")),
+            KnownIssueState::Expired => format!("expired, and seen in {}", format_count(issue.runs, "run")),
             KnownIssueState::Gone => {
                 "not seen in this campaign (once the bug is fixed, delete this entry so that it cannot hide a regression)".to_owned()
             }
@@ -233,10 +235,10 @@ pub fn known_issue_lines(outcome: &Outcome) -> impl Iterator<Item = String> {
 }
 
 /// Describes how often a finding occurred, such as `3 runs failed`.
-pub fn frequency(finding: &Finding) -> String {
+pub fn describe_frequency(finding: &Finding) -> String {
     match finding.runs {
         0 => "a failing run from an earlier campaign still fails".to_owned(),
-        runs => format!("{} failed", count(runs, "run")),
+        runs => format!("{} failed", format_count(runs, "run")),
     }
 }
 
@@ -252,61 +254,62 @@ pub(super) fn replay_command(finding: &Finding, dir: &str) -> String {
 
 /// Returns the command that finds the commit that introduced a finding, if the finding is new since a known commit.
 pub fn bisect_command(finding: &Finding, dir: &Path, outcome: &Outcome) -> Option<String> {
-    let since = outcome.since.as_ref().filter(|since| since.commit.is_some() && since.commit != outcome.commit)?;
-    let is_new = since.new.iter().any(|change| change.finding == finding.title());
+    let diff = outcome.since.as_ref().filter(|diff| diff.commit.is_some() && diff.commit != outcome.commit)?;
+    let is_new = diff.new.iter().any(|change| change.finding == finding.title());
     is_new.then(|| Launcher::for_system(&finding.signature.system).command(&format!("bisect {}", dir.display())))
 }
 
 /// Formats a finding as the body of an issue: its frequency, its evidence and the commands that reproduce it.
 pub fn issue_body(finding: &Finding, outcome: &Outcome) -> String {
-    let first = &finding.first;
+    let first_run = &finding.first;
     let mut text = match finding.runs {
         0 => "No run in this campaign failed in this way, but a failing run from an earlier campaign still fails.\n"
             .to_owned(),
         runs => format!(
             "{} failed in this way. The first failure was in scenario `{}` with seed {}.\n",
-            count(runs, "run"),
-            first.cell,
-            first.seed
+            format_count(runs, "run"),
+            first_run.cell,
+            first_run.seed
         ),
     };
     if let Some(shrunk) = &finding.shrunk {
-        let (before, after) = &shrunk.sizes;
+        let (size_before, size_after) = &shrunk.sizes;
         let size = |size: &PlanSize| {
             format!(
                 "{}, {} and {}",
-                count(size.faults, "fault"),
-                count(size.operations, "operation"),
-                count(size.nodes, "node")
+                format_count(size.faults, "fault"),
+                format_count(size.operations, "operation"),
+                format_count(size.nodes, "node")
             )
         };
         write!(text, "\n{}\n\n", escaped_for_markdown(&shrunk.summary)).expect(WRITE_CANNOT_FAIL);
         let mut steps = shrunk.steps.iter().map(|step| format!("- {}\n", escaped_for_markdown(step)));
-        let written_bytes = text.len();
+        let evidence_start = text.len();
         while let Some(step) = steps.next() {
-            if text.len() - written_bytes + step.len() > MAX_EVIDENCE_BYTES {
-                writeln!(text, "- See the report for {}.", count(1 + steps.count(), "more step"))
+            if text.len() - evidence_start + step.len() > MAX_EVIDENCE_BYTES {
+                writeln!(text, "- See the report for {}.", format_count(1 + steps.count(), "more step"))
                     .expect(WRITE_CANNOT_FAIL);
                 break;
             }
             text.push_str(&step);
         }
-        let (before, after) = (size(before), size(after));
-        let change = if before == after {
-            format!("The failing run has {after}, and shrinking removed none of them.")
+        let (size_before, size_after) = (size(size_before), size(size_after));
+        let size_sentence = if size_before == size_after {
+            format!("The failing run has {size_after}, and shrinking removed none of them.")
         } else {
-            format!("netsplit shrank the failing run from {before} to {after}.")
+            format!("netsplit shrank the failing run from {size_before} to {size_after}.")
         };
-        let minimal = if shrunk.is_minimal { "The result is minimal." } else { "A smaller failing run may exist." };
-        write!(text, "\n{change} {minimal}\n").expect(WRITE_CANNOT_FAIL);
+        let minimality_sentence =
+            if shrunk.is_minimal { "The result is minimal." } else { "A smaller failing run may exist." };
+        write!(text, "\n{size_sentence} {minimality_sentence}\n").expect(WRITE_CANNOT_FAIL);
     }
-    if let Some(why) = &finding.not_shrunk {
-        write!(text, "\nThe failing run was not shrunk: {}\n", escaped_for_markdown(why)).expect(WRITE_CANNOT_FAIL);
+    if let Some(reason) = &finding.not_shrunk {
+        write!(text, "\nThe failing run was not shrunk: {}\n", escaped_for_markdown(reason)).expect(WRITE_CANNOT_FAIL);
     }
-    let params = outcome.campaign.run_params(&first.cell, first.seed);
+    let params = outcome.campaign.run_params(&first_run.cell, first_run.seed);
     text.push_str("\n```sh\n");
     if finding.runs > 0 {
-        writeln!(text, "# Reproduce the original run:\n{}", params.command()).expect(WRITE_CANNOT_FAIL);
+        writeln!(text, "# Reproduce the original run:\n{}", params.rerun_command()).expect(WRITE_CANNOT_FAIL);
     }
     if let Some(dir) = &finding.folder {
         writeln!(

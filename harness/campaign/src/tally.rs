@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::record::{RunOutcome, RunSummary};
 use crate::judge::Overall;
-use crate::report::count;
+use crate::report::format_count;
 use crate::statistics::rule_of_three;
 
 /// The number of runs with each outcome, and the totals of their activity.
@@ -92,7 +92,7 @@ impl Tally {
 
     /// Returns the total number of runs.
     pub fn runs(&self) -> u64 {
-        self.valid + self.vacuous + self.unknown + self.liveness + self.invalid + self.without_verdict()
+        self.valid + self.vacuous + self.unknown + self.liveness + self.invalid + self.runs_without_verdict()
     }
 
     /// Returns the number of runs that were invalid or failed to recover.
@@ -101,7 +101,7 @@ impl Tally {
     }
 
     /// Returns the number of runs that ended without a verdict.
-    pub fn without_verdict(&self) -> u64 {
+    pub fn runs_without_verdict(&self) -> u64 {
         self.hung + self.out_of_memory + self.aborted + self.not_run
     }
 
@@ -125,18 +125,19 @@ impl Tally {
         if self.conclusive_runs() == 0 {
             return "no conclusive runs".to_owned();
         }
-        let failed = format!("{} of {} failed", self.failed_runs(), count(self.conclusive_runs(), "conclusive run"));
+        let failure_text =
+            format!("{} of {} failed", self.failed_runs(), format_count(self.conclusive_runs(), "conclusive run"));
         match self.failure_rate_bound() {
             Some(bound) if bound < 1.0 => {
-                format!("{failed}; the true failure rate is {} (95% confidence)", self.failure_rate())
+                format!("{failure_text}; the true failure rate is {} (95% confidence)", self.format_failure_rate())
             }
-            Some(_) => format!("{failed}; too few runs to estimate a failure rate"),
-            None => failed,
+            Some(_) => format!("{failure_text}; too few runs to estimate a failure rate"),
+            None => failure_text,
         }
     }
 
     /// Formats the observed failure rate, or its upper bound if no run failed.
-    pub(super) fn failure_rate(&self) -> String {
+    pub(super) fn format_failure_rate(&self) -> String {
         match self.failure_rate_bound() {
             Some(bound) if bound < 1.0 => format!("at most {:.2}%", (100.0 * bound).max(0.01)),
             Some(_) => "too few runs".to_owned(),
@@ -162,7 +163,7 @@ mod tests {
             (None, "2 of 242 conclusive runs failed".into())
         );
         assert_eq!(
-            [no_failures, small_sample, two_failures].map(|runs| runs.failure_rate()),
+            [no_failures, small_sample, two_failures].map(|runs| runs.format_failure_rate()),
             ["at most 1.25%", "too few runs", "2 of 242"]
         );
         let inconclusive = Tally { vacuous: 9, unknown: 1, hung: 1, ..Tally::default() };

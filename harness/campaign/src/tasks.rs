@@ -1,6 +1,6 @@
 //! Numbers the runs of a campaign. The canary runs come first, followed by one run of every cell for each seed in turn.
 
-use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_runtime::node::rng::labeled_rng;
 use rand::Rng;
 
 use super::canary;
@@ -31,24 +31,24 @@ impl Spec {
         };
         let should_rerun = is_rerun(index);
         let cell_count = self.cells.len() as u64;
-        let (round, cell) = (index / cell_count, index % cell_count);
-        // Adding `round` rotates the cells across the shards, so every shard runs every cell even if the two counts
-        // share a divisor.
-        if !self.shard.owns(round + cell) || self.seeds.is_some_and(|seeds| round >= seeds) {
+        let (round, cell_index) = (index / cell_count, index % cell_count);
+        // Adding `round` rotates the cells across the shards. Every shard therefore runs every cell, even if the cell
+        // count and the shard count share a divisor.
+        if !self.shard.owns(round + cell_index) || self.seeds.is_some_and(|seeds| round >= seeds) {
             return None;
         }
-        let cell = usize::try_from(cell).expect("the index fits in usize");
-        let params = self.run_params(&self.cells[cell], self.first_seed.checked_add(round)?);
-        Some(Task { number, cell: Some(cell), draw: params, again: should_rerun })
+        let cell_index = usize::try_from(cell_index).expect("the index fits in usize");
+        let params = self.run_params(&self.cells[cell_index], self.first_seed.checked_add(round)?);
+        Some(Task { number, cell: Some(cell_index), draw: params, again: should_rerun })
     }
 
     /// Returns the number of runs in this shard, or `None` if only the time budget ends the campaign.
     pub fn shard_runs(&self) -> Option<u64> {
         let shard_share =
             |item_count: u64, shard_index: u64| (item_count + self.shard.count() - shard_index) / self.shard.count();
-        let total = self.total_runs()?;
+        let total_runs = self.total_runs()?;
         if !self.shard.is_partial() {
-            return Some(total);
+            return Some(total_runs);
         }
         let cell_count = self.cells.len() as u64;
         let runs_in_round = |round: u64| {
@@ -81,7 +81,7 @@ mod tests {
 
     use super::*;
     use crate::shard::Shard;
-    use crate::tests::spec;
+    use crate::tests::test_spec;
 
     fn run_numbers(spec: &Spec) -> Vec<u64> {
         let total = spec.total_runs().expect("the seed range is bounded");
@@ -90,47 +90,56 @@ mod tests {
 
     #[test]
     fn shards_are_disjoint_and_cover_every_run() {
-        for (cells, shard_count) in [(1, 3), (2, 2), (4, 2), (5, 3), (7, 4)] {
-            let unsharded = spec(cells, 10);
-            let mut seen = BTreeSet::new();
-            for part in 1..=shard_count {
-                let shard =
-                    Spec { shard: Shard::new(part, shard_count).expect("the shard is valid"), ..unsharded.clone() };
-                let shard_numbers = run_numbers(&shard);
+        for (cell_count, shard_count) in [(1, 3), (2, 2), (4, 2), (5, 3), (7, 4)] {
+            let unsharded_spec = test_spec(cell_count, 10);
+            let mut seen_runs = BTreeSet::new();
+            for shard_index in 1..=shard_count {
+                let shard_spec = Spec {
+                    shard: Shard::new(shard_index, shard_count).expect("the shard is valid"),
+                    ..unsharded_spec.clone()
+                };
+                let shard_numbers = run_numbers(&shard_spec);
                 assert_eq!(
                     Some(shard_numbers.len() as u64),
-                    shard.shard_runs(),
-                    "{cells} cells, shard {part} of {shard_count}"
+                    shard_spec.shard_runs(),
+                    "{cell_count} cells, shard {shard_index} of {shard_count}"
                 );
                 let covered_cells: BTreeSet<_> = shard_numbers
                     .iter()
-                    .filter_map(|number| shard.task(*number))
+                    .filter_map(|number| shard_spec.task(*number))
                     .filter_map(|task| task.cell)
                     .collect();
-                assert_eq!(covered_cells.len(), cells, "shard {part} of {shard_count} has some of every cell");
-                assert!(shard_numbers.into_iter().all(|number| seen.insert(number)), "no run is done twice");
+                assert_eq!(
+                    covered_cells.len(),
+                    cell_count,
+                    "shard {shard_index} of {shard_count} has some of every cell"
+                );
+                assert!(shard_numbers.into_iter().all(|number| seen_runs.insert(number)), "no run is done twice");
             }
-            assert_eq!(seen.into_iter().collect::<Vec<_>>(), run_numbers(&unsharded));
+            assert_eq!(seen_runs.into_iter().collect::<Vec<_>>(), run_numbers(&unsharded_spec));
         }
     }
 
     #[test]
     fn sharding_does_not_change_a_task() {
-        let unsharded = spec(3, 4);
-        let shard = Spec { shard: Shard::new(2, 2).expect("the shard is valid"), ..unsharded.clone() };
-        for number in run_numbers(&shard) {
-            assert_eq!(shard.task(number), unsharded.task(number));
+        let unsharded_spec = test_spec(3, 4);
+        let shard_spec = Spec { shard: Shard::new(2, 2).expect("the shard is valid"), ..unsharded_spec.clone() };
+        for number in run_numbers(&shard_spec) {
+            assert_eq!(shard_spec.task(number), unsharded_spec.task(number));
         }
     }
 
     #[test]
     fn five_percent_of_runs_are_repeated_across_all_cells() {
-        let unsharded = spec(20, 2000);
-        let reruns: Vec<_> =
-            run_numbers(&unsharded).into_iter().filter_map(|n| unsharded.task(n)).filter(|task| task.again).collect();
+        let unsharded_spec = test_spec(20, 2000);
+        let reruns: Vec<_> = run_numbers(&unsharded_spec)
+            .into_iter()
+            .filter_map(|n| unsharded_spec.task(n))
+            .filter(|task| task.again)
+            .collect();
         assert_eq!(reruns.len() as u64, 20 * 2000 / RERUN_INTERVAL);
         let cells: BTreeSet<_> = reruns.iter().filter_map(|task| task.cell).collect();
         assert_eq!(cells.len(), 20);
-        assert_eq!(reruns[0].number, unsharded.canary_runs, "the first run after the canary is always repeated");
+        assert_eq!(reruns[0].number, unsharded_spec.canary_runs, "the first run after the canary is always repeated");
     }
 }

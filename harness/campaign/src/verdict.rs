@@ -2,12 +2,12 @@
 //!
 //! An occasional vacuous run is expected in a large batch. A cell is vacuous only if *none* of its runs is conclusive.
 
-use super::accepted::KnownIssueState;
+use super::known_issues::KnownIssueState;
 use super::outcome::Outcome;
 use super::regressions::RegressionStatus;
 use super::summary;
 use crate::judge::worst_exit_code;
-use crate::report::count;
+use crate::report::format_count;
 
 /// Returns the value of the `verdict` field in `results.json` for an exit code.
 fn verdict_for_exit_code(exit_code: u8) -> &'static str {
@@ -21,7 +21,7 @@ fn verdict_for_exit_code(exit_code: u8) -> &'static str {
 }
 
 /// Converts a value of the `verdict` field to the name that summaries display.
-pub(super) fn label(verdict: &str) -> &str {
+pub(super) fn display_name(verdict: &str) -> &str {
     match verdict {
         "unknown" => "inconclusive",
         "liveness" => "failed to recover",
@@ -55,11 +55,11 @@ fn internal_errors(outcome: &Outcome) -> Vec<Reason> {
         };
         reasons.push((70, format!("the canary self-check failed, so {risk}: {}", canary.to_canary())));
     }
-    if let Some(first) = outcome.again.differ.first() {
-        let (differing, repeated) = (outcome.again.differing, outcome.again.runs);
+    if let Some(first_mismatch) = outcome.again.differ.first() {
+        let (mismatch_count, rerun_count) = (outcome.again.differing, outcome.again.runs);
         let message = format!(
-            "{differing} of {repeated} repeated runs were not deterministic (first: {}, seed {})",
-            first.cell, first.seed
+            "{mismatch_count} of {rerun_count} repeated runs were not deterministic (first: {}, seed {})",
+            first_mismatch.cell, first_mismatch.seed
         );
         reasons.push((
             70,
@@ -67,9 +67,13 @@ fn internal_errors(outcome: &Outcome) -> Vec<Reason> {
         ));
     }
     for entry in &outcome.unfinished {
-        let first = &entry.first;
-        let runs = format!("{} of {} did not finish", count(entry.runs, "run"), first.cell.system);
-        reasons.push((70, format!("{runs} (first: {}, seed {}): {}", first.cell, first.seed, entry.why)));
+        let first_run = &entry.first;
+        let unfinished_text =
+            format!("{} of {} did not finish", format_count(entry.runs, "run"), first_run.cell.system);
+        reasons.push((
+            70,
+            format!("{unfinished_text} (first: {}, seed {}): {}", first_run.cell, first_run.seed, entry.why),
+        ));
     }
     for entry in outcome.regressions.iter().filter(|entry| entry.kept == RegressionStatus::Stale) {
         reasons.push((70, format!("regression test {} cannot run: {}", entry.file, entry.why)));
@@ -81,23 +85,29 @@ fn internal_errors(outcome: &Outcome) -> Vec<Reason> {
 fn violations(outcome: &Outcome) -> Vec<Reason> {
     let finding_reasons = outcome.new_findings().map(|finding| {
         let is_liveness_failure = finding.signature.checker == "recovery";
-        let expired = outcome
+        let expired_issue = outcome
             .accepted
             .iter()
             .find(|entry| entry.state == KnownIssueState::Expired && entry.accepted.matches(finding));
-        let expired = expired.map_or_else(String::new, |entry| {
+        let expired_note = expired_issue.map_or_else(String::new, |entry| {
             format!("; its known-issue entry expired after {}", entry.accepted.until)
         });
-        let same_signature =
+        let same_signature_issues =
             outcome.accepted.iter().filter(|entry| entry.accepted.signature == finding.signature.to_string());
-        let uncovered_note = same_signature
+        let uncovered_note = same_signature_issues
             .flat_map(|entry| entry.accepted.unaccepted_operations(finding))
             .next()
-            .map_or_else(String::new, |(function, first)| {
-                format!("; its known-issue entry does not cover `{function}` operations (first: seed {})", first.seed)
+            .map_or_else(String::new, |(function, first_run)| {
+                format!(
+                    "; its known-issue entry does not cover `{function}` operations (first: seed {})",
+                    first_run.seed
+                )
             });
-        let frequency = summary::frequency(finding);
-        (if is_liveness_failure { 3 } else { 1 }, format!("{}: {frequency}{expired}{uncovered_note}", finding.title()))
+        let frequency = summary::describe_frequency(finding);
+        (
+            if is_liveness_failure { 3 } else { 1 },
+            format!("{}: {frequency}{expired_note}{uncovered_note}", finding.title()),
+        )
     });
     let failed_regressions = outcome.regressions.iter().filter(|entry| entry.kept == RegressionStatus::Broken);
     finding_reasons
@@ -113,8 +123,11 @@ fn inconclusive_reasons(outcome: &Outcome) -> Vec<Reason> {
             reasons.push((2, format!("no run of {} could have detected a failure", cell.cell)));
         }
         if cell.runs.unknown > 0 {
-            let (unknown, total) = (cell.runs.unknown, cell.runs.runs());
-            reasons.push((2, format!("a checker could not decide in {unknown} of {total} runs of {}", cell.cell)));
+            let (undecided_runs, total_runs) = (cell.runs.unknown, cell.runs.runs());
+            reasons.push((
+                2,
+                format!("a checker could not decide in {undecided_runs} of {total_runs} runs of {}", cell.cell),
+            ));
         }
     }
     if outcome.missing > 0 {
@@ -138,8 +151,11 @@ mod tests {
 
     #[test]
     fn stored_verdicts_keep_their_values_and_display_the_standard_names() {
-        let stored = [0, 1, 2, 3, 70].map(verdict_for_exit_code);
-        assert_eq!(stored, ["valid", "invalid", "unknown", "liveness", "failed"]);
-        assert_eq!(stored.map(label), ["valid", "invalid", "inconclusive", "failed to recover", "internal error"]);
+        let stored_verdicts = [0, 1, 2, 3, 70].map(verdict_for_exit_code);
+        assert_eq!(stored_verdicts, ["valid", "invalid", "unknown", "liveness", "failed"]);
+        assert_eq!(
+            stored_verdicts.map(display_name),
+            ["valid", "invalid", "inconclusive", "failed to recover", "internal error"]
+        );
     }
 }

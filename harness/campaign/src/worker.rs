@@ -22,7 +22,7 @@ use super::spec::Limits;
 pub use crate::compat::in_worker::*;
 
 /// The hidden subcommand that starts a worker.
-pub const COMMAND: &str = "campaign-worker";
+pub const WORKER_SUBCOMMAND: &str = "campaign-worker";
 
 /// The number of bytes to retain from the end of a worker's standard error.
 const STDERR_TAIL_BYTES: usize = 2000;
@@ -50,7 +50,7 @@ impl std::fmt::Display for WorkerError {
             WorkerError::Hung => write!(f, "a run timed out (see --run-timeout)"),
             WorkerError::OutOfMemory => write!(f, "a run exceeded the memory limit (see --memory)"),
             WorkerError::Stopped => write!(f, "the campaign ran out of time or was interrupted"),
-            WorkerError::Ended(how) => write!(f, "a worker process failed: {how}"),
+            WorkerError::Ended(exit_description) => write!(f, "a worker process failed: {exit_description}"),
         }
     }
 }
@@ -58,7 +58,7 @@ impl std::fmt::Display for WorkerError {
 /// A child process that executes runs.
 pub struct Worker {
     child: Child,
-    requests: Option<ChildStdin>,
+    stdin: Option<ChildStdin>,
     replies: Receiver<Reply>,
     stderr_tail: Arc<Mutex<VecDeque<u8>>>,
     stderr_reader: Option<JoinHandle<()>>,
@@ -69,7 +69,7 @@ impl Worker {
     /// Starts a worker process from the current executable.
     pub fn start(limits: Limits) -> io::Result<Worker> {
         let mut command = Command::new(std::env::current_exe()?);
-        command.arg(COMMAND).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        command.arg(WORKER_SUBCOMMAND).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = Engine::between_runs(|| command.spawn())?;
         let (sender, replies) = mpsc::channel();
         let mut output = BufReader::new(child.stdout.take().expect("the stream is piped"));
@@ -87,7 +87,7 @@ impl Worker {
         let (stderr, shared_tail) = (child.stderr.take().expect("the stream is piped"), stderr_tail.clone());
         let stderr_reader = std::thread::spawn(move || capture_tail(stderr, &shared_tail));
         Ok(Worker {
-            requests: child.stdin.take(),
+            stdin: child.stdin.take(),
             child,
             replies,
             stderr_tail,
@@ -100,7 +100,7 @@ impl Worker {
     /// returns `true` or a limit is exceeded.
     pub fn send(&mut self, request: &Request, should_stop: &dyn Fn() -> bool) -> Result<Reply, WorkerError> {
         let line = protocol::encode_line(request);
-        let is_sent = self.requests.as_mut().is_some_and(|requests| requests.write_all(line.as_bytes()).is_ok());
+        let is_sent = self.stdin.as_mut().is_some_and(|requests| requests.write_all(line.as_bytes()).is_ok());
         if !is_sent {
             return Err(self.wait_for_exit());
         }
@@ -135,7 +135,7 @@ impl Worker {
     /// Waits for a worker that has closed its pipes to exit, and returns an error with its exit status and standard
     /// error.
     fn wait_for_exit(&mut self) -> WorkerError {
-        self.requests = None;
+        self.stdin = None;
         let status = self.child.wait().map_or_else(|error| error.to_string(), |status| status.to_string());
         if let Some(stderr_reader) = self.stderr_reader.take() {
             let _join_result = stderr_reader.join();
@@ -147,7 +147,7 @@ impl Worker {
     }
 
     fn kill(&mut self) {
-        self.requests = None;
+        self.stdin = None;
         let _ignored = self.child.kill();
         let _ignored = self.child.wait();
     }
@@ -172,8 +172,8 @@ fn capture_tail(mut stderr: impl Read, tail: &Mutex<VecDeque<u8>>) {
     while let Ok(bytes_read @ 1..) = stderr.read(&mut chunk) {
         let mut tail = tail.lock().expect("the lock is not poisoned");
         tail.extend(&chunk[..bytes_read]);
-        let surplus = tail.len().saturating_sub(STDERR_TAIL_BYTES);
-        tail.drain(..surplus);
+        let excess_bytes = tail.len().saturating_sub(STDERR_TAIL_BYTES);
+        tail.drain(..excess_bytes);
     }
 }
 

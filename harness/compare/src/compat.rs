@@ -3,15 +3,18 @@
 /// Old names of items in `crate::comparison`.
 pub(crate) mod in_comparison {
     pub use crate::comparison::{REGISTER_WORKLOADS as REGISTERS, SET_WORKLOAD as SET};
+    pub use crate::comparison::{design_table as choice, model_results as rungs};
 }
 
 /// Old names of items in `crate::comparison::choice`.
 pub(crate) mod in_comparison_choice {
-    pub use crate::comparison::choice::format_thousands as grouped;
+    pub use crate::comparison::design_table::LATENCY_METHOD as ASSUMPTIONS;
+    pub use crate::comparison::design_table::format_thousands as grouped;
 }
 
 /// Old names of items in `crate::comparison::counterexamples`.
 pub(crate) mod in_comparison_counterexamples {
+    pub use crate::comparison::counterexamples::render_markdown as markdown;
     pub use crate::comparison::counterexamples::{
         GALLERY_DIR as FOLDER, data_table as programs, dir_name as name, from_aggregates as of,
         from_bug_runs as of_bug, uncovered_bugs as planted,
@@ -20,6 +23,7 @@ pub(crate) mod in_comparison_counterexamples {
 
 /// Old names of items in `crate::comparison::describe`.
 pub(crate) mod in_comparison_describe {
+    pub use crate::comparison::describe::render_markdown as markdown;
     pub use crate::comparison::describe::{
         data_table as programs, display_table as people, fraction as share, parse_command as command_in,
         report_path as report, to_ms as ms,
@@ -39,11 +43,12 @@ pub(crate) mod in_comparison_measure {
 /// Old names of items in `crate::comparison::page`.
 pub(crate) mod in_comparison_page {
     pub use crate::comparison::page::{expectation_item as literature, html_with_messages as html_with};
+    pub use crate::comparison::page::{render_html as html, render_row as row};
 }
 
 /// Old names of items in `crate::comparison::rungs`.
 pub(crate) mod in_comparison_rungs {
-    pub use crate::comparison::rungs::{ModelResult as Rung, ModelResults as Rungs, ModelStatus as Held};
+    pub use crate::comparison::model_results::{ModelResult as Rung, ModelResults as Rungs, ModelStatus as Held};
 }
 
 /// Old names of items in `crate::comparison::stored`.
@@ -53,6 +58,7 @@ pub(crate) mod in_comparison_stored {
 
 /// Old names of items in `crate::planted_bugs`.
 pub(crate) mod in_planted_bugs {
+    pub use crate::planted_bugs::MedianExampleSize as Medians;
     pub use crate::planted_bugs::{
         ExampleSize as Witness, MAX_CANDIDATES as MOST_CANDIDATES, MAX_MEDIAN_FAULTS as MOST_FAULTS,
         MAX_MEDIAN_OPERATIONS as MOST_OPERATIONS, SignaturesByCell as Runs, shrink_example as witness,
@@ -62,6 +68,7 @@ pub(crate) mod in_planted_bugs {
 
 /// Old names of items in `crate::planted_bugs::describe`.
 pub(crate) mod in_planted_bugs_describe {
+    pub use crate::planted_bugs::describe::{data_row as row, render_markdown as markdown, summary_lines as summary};
     pub use crate::planted_bugs::describe::{
         display_table as people, empty_table as empty, is_row_for as is_of, merge_tables as renewed,
         progress_line as line,
@@ -70,6 +77,7 @@ pub(crate) mod in_planted_bugs_describe {
 
 /// Old names of items in `crate::servers`.
 pub(crate) mod in_servers {
+    pub use crate::servers::servers_with_findings as servers;
     pub use crate::servers::{SeedResults as Runs, reproduce_finding as look_for};
 }
 
@@ -78,6 +86,7 @@ pub(crate) mod in_servers_describe {
     pub use crate::servers::describe::{
         PAGE_FILE as PAGE, TABLE_FILE as TABLE, display_table as people, merge_tables as renewed,
     };
+    pub use crate::servers::describe::{render_markdown as markdown, single_row_table as row};
 }
 
 impl crate::comparison::aggregate::Aggregate {
@@ -109,7 +118,7 @@ impl crate::comparison::counterexamples::Counterexample {
         scope: &crate::comparison::Scope,
         max_candidates: usize,
         should_stop: &(dyn Fn() -> bool + Sync),
-    ) -> Result<netsplit_core::shrink::Shrunk, netsplit_campaign::SweepError> {
+    ) -> Result<netsplit_core::shrink::ShrinkResult, netsplit_campaign::SweepError> {
         self.shrink(scope, max_candidates, should_stop)
     }
 }
@@ -135,28 +144,31 @@ impl crate::comparison::Scope {
     }
 }
 
-impl crate::comparison::rungs::ModelStatus {
+impl crate::comparison::model_results::ModelStatus {
     #[doc(hidden)]
-    pub fn of(verdict: &netsplit_checker::Verdict) -> crate::comparison::rungs::ModelStatus {
+    pub fn of(verdict: &netsplit_checker::Verdict) -> crate::comparison::model_results::ModelStatus {
         Self::from_verdict(verdict)
     }
 }
 
-impl crate::comparison::rungs::ModelResults {
+impl crate::comparison::model_results::ModelResults {
     #[doc(hidden)]
     pub fn height(&self) -> Option<u8> {
         self.strongest_rank()
     }
 
     #[doc(hidden)]
-    pub fn described(text: &str) -> crate::comparison::rungs::ModelResults {
+    pub fn described(text: &str) -> crate::comparison::model_results::ModelResults {
         Self::parse(text)
     }
 }
 
 impl crate::planted_bugs::bugs::Bug {
     #[doc(hidden)]
-    pub fn known(&self, registry: &netsplit_core::registry::Registry) -> Result<(), netsplit_core::registry::Unknown> {
+    pub fn known(
+        &self,
+        registry: &netsplit_core::registry::Registry,
+    ) -> Result<(), netsplit_core::registry::UnknownNameError> {
         self.check_registered(registry)
     }
 
@@ -190,9 +202,9 @@ impl crate::planted_bugs::BugResult {
     }
 }
 
-impl crate::planted_bugs::Medians {
+impl crate::planted_bugs::MedianExampleSize {
     #[doc(hidden)]
-    pub fn of(examples: &[crate::planted_bugs::ExampleSize]) -> Option<crate::planted_bugs::Medians> {
+    pub fn of(examples: &[crate::planted_bugs::ExampleSize]) -> Option<crate::planted_bugs::MedianExampleSize> {
         Self::from_examples(examples)
     }
 
@@ -202,13 +214,18 @@ impl crate::planted_bugs::Medians {
     }
 }
 
-impl crate::speed::Speed {
+impl crate::speed::SpeedStats {
+    #[doc(hidden)]
+    pub fn cpu(&self) -> std::time::Duration {
+        self.total_cpu_time()
+    }
+
     #[doc(hidden)]
     pub fn of(
         config: &netsplit_core::plan::Config,
         runs: u32,
         registry: &netsplit_core::registry::Registry,
-    ) -> Result<crate::speed::Speed, netsplit_campaign::SweepError> {
+    ) -> Result<crate::speed::SpeedStats, netsplit_campaign::SweepError> {
         Self::measure(config, runs, registry)
     }
 
@@ -216,4 +233,19 @@ impl crate::speed::Speed {
     pub fn cpu_of_one(&self) -> f64 {
         self.cpu_seconds_per_run()
     }
+}
+
+/// Old names of items in `crate::comparison::gallery`.
+pub(crate) mod in_comparison_gallery {
+    pub use crate::comparison::gallery::{find_counterexamples as find, write_gallery as write};
+}
+
+/// Old names of items in `crate::comparison::messages`.
+pub(crate) mod in_comparison_messages {
+    pub use crate::comparison::messages::{CLUSTER_SIZES as NODES, CSV_FILE as FILE};
+}
+
+/// Old names of items in `crate::speed`.
+pub(crate) mod in_speed {
+    pub use crate::speed::SpeedStats as Speed;
 }

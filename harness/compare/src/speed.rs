@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use cpu_time::ProcessTime;
 
+#[doc(hidden)]
+pub use crate::compat::in_speed::*;
 use crate::judge::{check_run, total_operations};
 use crate::plan::Config;
 use crate::plan::case::Case;
@@ -16,7 +18,7 @@ use netsplit_campaign::SweepError;
 
 /// The total cost of several runs of one configuration. The process must do no other work during the measurement.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Speed {
+pub struct SpeedStats {
     /// The number of runs.
     pub runs: u32,
     /// The CPU time spent generating plans.
@@ -25,7 +27,8 @@ pub struct Speed {
     pub simulating: Duration,
     /// The CPU time spent checking histories.
     pub judging: Duration,
-    /// The CPU time of idle simulations with the same hosts and number of ticks. Not included in [`Self::cpu`].
+    /// The CPU time of idle simulations with the same hosts and number of ticks. Not included in
+    /// [`Self::total_cpu_time`].
     pub idle: Duration,
     /// The total simulated time.
     pub simulated: Duration,
@@ -39,11 +42,11 @@ pub struct Speed {
 #[deprecated(since = "0.2.0", note = "renamed to `NotRun`")]
 pub type NotMeasured = SweepError;
 
-impl Speed {
-    /// Measures `runs` runs, starting at seed 0.
-    pub fn measure(config: &Config, runs: u32, registry: &Registry) -> Result<Speed, SweepError> {
-        let mut speed = Speed { runs, ..Speed::default() };
-        for seed in 0..u64::from(runs) {
+impl SpeedStats {
+    /// Measures `run_count` runs, starting at seed 0.
+    pub fn measure(config: &Config, run_count: u32, registry: &Registry) -> Result<SpeedStats, SweepError> {
+        let mut speed = SpeedStats { runs: run_count, ..SpeedStats::default() };
+        for seed in 0..u64::from(run_count) {
             let start = ProcessTime::now();
             let case = Case::generate(seed, config, registry)?;
             let planned_at = ProcessTime::now();
@@ -51,13 +54,13 @@ impl Speed {
             let simulated_at = ProcessTime::now();
             let results = check_run(&case, &recording);
             let checked_at = ProcessTime::now();
-            simulate::idle(&case, recording.simulated);
+            simulate::run_idle(&case, recording.simulated);
             speed.idle += checked_at.elapsed();
             speed.drawing += planned_at.duration_since(start);
             speed.simulating += simulated_at.duration_since(planned_at);
             speed.judging += checked_at.duration_since(simulated_at);
-            let overall = &results.stats.overall;
-            speed.operations += total_operations(overall);
+            let operation_counts = &results.stats.overall;
+            speed.operations += total_operations(operation_counts);
             speed.messages += results.messages;
             speed.simulated += results.simulated;
         }
@@ -65,13 +68,13 @@ impl Speed {
     }
 
     /// Returns the total CPU time from seed to verdict.
-    pub fn cpu(&self) -> Duration {
+    pub fn total_cpu_time(&self) -> Duration {
         self.drawing + self.simulating + self.judging
     }
 
     /// Returns the mean CPU time per run, in seconds.
     pub fn cpu_seconds_per_run(&self) -> f64 {
-        self.cpu().as_secs_f64() / f64::from(self.runs.max(1))
+        self.total_cpu_time().as_secs_f64() / f64::from(self.runs.max(1))
     }
 }
 
@@ -82,7 +85,7 @@ mod tests {
     #[test]
     fn all_parts_of_a_run_are_measured() {
         let config = Config { time_limit: Duration::from_secs(5), ..Config::default() };
-        let speed = Speed::measure(&config, 2, &Registry::builtin()).expect("embedded Redis needs nothing");
+        let speed = SpeedStats::measure(&config, 2, &Registry::builtin()).expect("embedded Redis needs nothing");
         assert!(speed.operations > 300 && speed.messages > 2 * speed.operations, "{speed:?}");
         assert!(speed.simulated >= Duration::from_secs(12), "two runs, each with its quiet period: {speed:?}");
         // Other tests share this process, so check only that each CPU time is nonzero.

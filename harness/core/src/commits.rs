@@ -10,7 +10,7 @@ const MAX_COUNT_ARG: &str = "--max-count=20";
 
 /// Returns the commit that is checked out in `dir`, with a `-dirty` suffix if there are local changes. Returns `None`
 /// if git fails.
-pub fn current(dir: &Path) -> Option<String> {
+pub fn current_commit(dir: &Path) -> Option<String> {
     let mut git = Command::new("git");
     git.args(["describe", "--always", "--abbrev=40", "--dirty", "--exclude=*"]).current_dir(dir);
     let output = Engine::between_runs(|| git.output()).ok().filter(|output| output.status.success())?;
@@ -20,8 +20,8 @@ pub fn current(dir: &Path) -> Option<String> {
 /// Returns the commit hash without its `-dirty` suffix, or `None` if the untrusted string is not a hash.
 pub fn parse_hash(commit: &str) -> Option<&str> {
     let commit = commit.strip_suffix("-dirty").unwrap_or(commit);
-    let is_commit = (7..=64).contains(&commit.len()) && commit.chars().all(|c| c.is_ascii_hexdigit());
-    is_commit.then_some(commit)
+    let is_hash = (7..=64).contains(&commit.len()) && commit.chars().all(|c| c.is_ascii_hexdigit());
+    is_hash.then_some(commit)
 }
 
 /// Returns the hash and subject of the most recent commits after `commit`, newest first.

@@ -9,12 +9,14 @@ pub(crate) mod in_cluster_template {
 
 /// Old names of items in `crate::judge::convergence`.
 pub(crate) mod in_judge_convergence {
+    pub use crate::judge::convergence::FinalRead as Read;
     pub use crate::judge::convergence::{convergence_time as took, final_reads as reads};
 }
 
 /// Old names of items in `crate::plan::default_mix`.
 pub(crate) mod in_plan_default_mix {
     pub use crate::plan::default_mix::campaign_nemeses as of_campaign;
+    pub use crate::plan::default_mix::{choose_workload_and_nemeses as choose, rotated_workloads as workloads};
 }
 
 /// Old names of items in `crate::plan::schedule`.
@@ -29,6 +31,7 @@ pub(crate) mod in_recording_digest {
 
 /// Old names of items in `crate::regressions`.
 pub(crate) mod in_regressions {
+    pub use crate::regressions::rerecord as renew;
     pub use crate::regressions::{
         BugTrigger as Witness, DEFAULT_DIR as FOLDER, RegressionStatus as Kept, ReplayResult as Replayed,
         RequiredOperation as Needed, list_capsules as capsules, plan_variation as shifted,
@@ -59,7 +62,7 @@ impl crate::cluster::ProgramCluster {
     }
 }
 
-impl crate::cluster::ready_made::BuiltInServer {
+impl crate::cluster::built_in::BuiltInServer {
     #[doc(hidden)]
     pub fn missing(&self) -> Option<String> {
         self.first_missing_dependency()
@@ -67,6 +70,16 @@ impl crate::cluster::ready_made::BuiltInServer {
 }
 
 impl crate::judge::coverage::Coverage {
+    #[doc(hidden)]
+    pub fn add(&mut self, other: &crate::judge::coverage::Coverage) {
+        self.merge(other)
+    }
+
+    #[doc(hidden)]
+    pub fn missing(&self) -> Vec<String> {
+        self.uncovered_goals()
+    }
+
     #[doc(hidden)]
     pub fn of(
         case: &crate::plan::case::Case,
@@ -148,6 +161,22 @@ impl crate::plan::Config {
 
 impl crate::registry::Registry {
     #[doc(hidden)]
+    pub fn nemeses_named(
+        &self,
+        names: &str,
+    ) -> Result<Vec<&'static netsplit_nemesis::Nemesis>, crate::registry::UnknownNameError> {
+        self.parse_nemesis_list(names)
+    }
+
+    #[doc(hidden)]
+    pub fn workload_for(
+        &self,
+        system: &netsplit_runtime::system::System,
+    ) -> Option<&'static netsplit_workloads::Workload> {
+        self.first_supported_workload(system)
+    }
+
+    #[doc(hidden)]
     pub fn of(systems: &'static [netsplit_runtime::system::System]) -> crate::registry::Registry {
         Self::new(systems)
     }
@@ -159,7 +188,7 @@ impl crate::registry::Registry {
     }
 
     #[doc(hidden)]
-    pub fn ready_made(&self) -> &'static [crate::cluster::ready_made::BuiltInServer] {
+    pub fn ready_made(&self) -> &'static [crate::cluster::built_in::BuiltInServer] {
         self.builtin_servers()
     }
 
@@ -245,9 +274,50 @@ impl crate::shrink::Size {
     }
 }
 
-impl crate::registry::Unknown {
+impl crate::registry::UnknownNameError {
     #[doc(hidden)]
     pub fn what(&self) -> String {
         self.short_message()
+    }
+}
+
+/// Old names of items in `crate::cluster::maelstrom::options`.
+pub(crate) mod in_cluster_maelstrom_options {
+    pub use crate::cluster::maelstrom::options::{LatencyDistribution as Spread, WorkloadKind as Kind};
+}
+
+/// Old names of items in `crate::judge::misconfiguration_hint`.
+pub(crate) mod in_judge_misconfiguration_hint {
+    pub use crate::judge::misconfiguration_hint::misconfiguration_hint as hint;
+}
+
+/// Old names of items in `crate::recording::transcript`.
+pub(crate) mod in_recording_transcript {
+    pub use crate::recording::transcript::render_transcript as transcript;
+}
+
+/// Old names of items in `crate::simulate::redis_server`.
+pub(crate) mod in_simulate_redis_server {
+    pub use crate::simulate::redis_server::installed_version as version;
+}
+
+impl crate::cluster::maelstrom::Maelstrom {
+    #[doc(hidden)]
+    pub fn cluster(self, command: &[String], nodes: usize) -> crate::cluster::ProgramCluster {
+        self.into_cluster(command, nodes)
+    }
+}
+
+impl crate::judge::signature::Signature {
+    #[doc(hidden)]
+    pub fn all(plan: &crate::plan::Plan, results: &crate::judge::Results) -> Vec<crate::judge::signature::Signature> {
+        Self::from_results(plan, results)
+    }
+}
+
+impl crate::recording::transcript::Difference {
+    #[doc(hidden)]
+    pub fn first(left: &str, right: &str) -> Option<crate::recording::transcript::Difference> {
+        Self::find_first(left, right)
     }
 }

@@ -12,7 +12,7 @@ pub fn today() -> String {
     humantime::format_rfc3339(SystemTime::now()).to_string().chars().take(EXAMPLE_DATE.len()).collect()
 }
 
-/// Returns the start of `day` as a duration since the Unix epoch. The error message shows the expected format.
+/// Returns midnight on the date `day` as a duration since the Unix epoch. The error message shows the expected format.
 pub fn parse_date(day: &str) -> Result<Duration, String> {
     let midnight =
         humantime::parse_rfc3339(&format!("{day}T00:00:00Z")).ok().filter(|_| day.len() == EXAMPLE_DATE.len());
@@ -24,13 +24,13 @@ pub fn parse_date(day: &str) -> Result<Duration, String> {
 pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]
-    enum Day {
+    enum DateOrString {
         Date(toml::value::Datetime),
         Text(String),
     }
-    let text = match Day::deserialize(deserializer)? {
-        Day::Date(date) => date.to_string(),
-        Day::Text(text) => text,
+    let text = match DateOrString::deserialize(deserializer)? {
+        DateOrString::Date(date) => date.to_string(),
+        DateOrString::Text(text) => text,
     };
     parse_date(&text).map(|_| text).map_err(serde::de::Error::custom)
 }

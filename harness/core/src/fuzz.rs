@@ -22,19 +22,19 @@ pub(crate) fn json(words: &'static [&'static str]) -> impl Strategy<Value = Json
         json!(i64::MAX),
         json!(u64::MAX),
     ];
-    prop_oneof![select(scalars), select(words).prop_map(Json::from)].prop_recursive(3, 24, 4, move |inner| {
+    prop_oneof![select(scalars), select(words).prop_map(Json::from)].prop_recursive(3, 24, 4, move |child_strategy| {
         prop_oneof![
-            prop::collection::vec(inner.clone(), 0..4).prop_map(Json::from),
-            prop::collection::vec((select(words), inner), 0..4).prop_map(Json::from_iter),
+            prop::collection::vec(child_strategy.clone(), 0..4).prop_map(Json::from),
+            prop::collection::vec((select(words), child_strategy), 0..4).prop_map(Json::from_iter),
         ]
     })
 }
 
-/// Generates the inputs of `valid` with up to three bytes replaced, inserted or removed.
-pub(crate) fn mutated(valid: impl Strategy<Value = Vec<u8>>) -> impl Strategy<Value = Vec<u8>> {
+/// Generates the inputs of `valid_inputs` with up to three bytes replaced, inserted or removed.
+pub(crate) fn mutated(valid_inputs: impl Strategy<Value = Vec<u8>>) -> impl Strategy<Value = Vec<u8>> {
     let byte = prop_oneof![any::<u8>(), select(&b"\0\x01\xff\r\n\"[{9-"[..])];
     let edits = prop::collection::vec((any::<Index>(), 0..2_usize, prop::option::of(byte)), 0..4);
-    (valid, edits).prop_map(|(mut bytes, edits)| {
+    (valid_inputs, edits).prop_map(|(mut bytes, edits)| {
         for (index, remove_count, inserted_byte) in edits {
             let start = index.index(bytes.len() + 1);
             bytes.splice(start..bytes.len().min(start + remove_count), inserted_byte);

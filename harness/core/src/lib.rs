@@ -20,7 +20,7 @@
 //! | [`cluster`] | Defines the contents of a config file as plain data. |
 //! | [`recording`] | Stores the history and the network traffic, and computes the digest. |
 //! | [`untrusted`], [`program_output`] | Limit and escape input that netsplit does not control. |
-//! | [`rerun_command`], [`notice`], [`text`], [`unknown`] | Format replay commands, notices, counts and suggestions. |
+//! | [`rerun_command`], [`notice`], [`text`], [`suggestions`] | Format replay commands, notices, counts and suggestions. |
 //! | [`date`], [`real_duration`] | Parse dates and real-time limits. |
 //!
 //! # Link-time registration
@@ -32,7 +32,7 @@
 //! | Interface | Registered by | If that crate is not linked |
 //! |---|---|---|
 //! | [`cluster::plugin::ProgramPlugin`] | `netsplit-programs` | There are no built-in servers. |
-//! | [`deployment::ProgramDeployments`] | `netsplit-programs` | Running a config panics. |
+//! | [`deployment::DeploymentFactory`] | `netsplit-programs` | Running a config panics. |
 //! | [`pipeline::ReportRenderer`] | `netsplit-report` | Writing a run returns an error. |
 //! | [`netsplit_runtime::catalog::Catalog`] | `netsplit-systems` | There are no example systems. |
 //!
@@ -62,8 +62,8 @@ pub mod rerun_command;
 pub mod shrink;
 pub mod simulate;
 pub mod stdio_protocol;
+pub mod suggestions;
 pub mod text;
-pub mod unknown;
 pub mod untrusted;
 
 #[cfg(test)]

@@ -4,7 +4,7 @@
 use std::io;
 use std::path::Path;
 
-use crate::capsule::{self, Capsule, Files, Reports};
+use crate::capsule::{self, Capsule, OutputFiles, Reports};
 use crate::cluster::ProgramCluster;
 use crate::judge::signature::Signature;
 use crate::judge::{Results, check_run};
@@ -35,7 +35,7 @@ pub struct Trial {
 impl Trial {
     /// Runs `case` and checks the recording.
     pub fn run(case: Case) -> Result<Trial, SimulationError> {
-        Trial::run_with_log(case).map_err(|unfinished| unfinished.reason)
+        Trial::run_with_log(case).map_err(|unfinished_run| unfinished_run.reason)
     }
 
     /// Like [`Trial::run`], but the error includes the log of a run that did not finish.
@@ -48,26 +48,31 @@ impl Trial {
 
     /// Returns the distinct signatures of the findings.
     pub fn signatures(&self) -> Vec<Signature> {
-        Signature::all(&self.case, &self.results)
+        Signature::from_results(&self.case, &self.results)
     }
 
     /// Writes the capsule, the history and the reports to `dir`, and points the sibling `latest` link to it. The
     /// directory appears only after all files are written.
     pub fn write(&self, dir: &Path, redis_version: Option<&str>) -> io::Result<()> {
-        capsule::write(dir, &self.files(dir, redis_version, None)?)?;
+        capsule::write_run_dir(dir, &self.files(dir, redis_version, None)?)?;
         self.case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
-        capsule::point_latest(dir)
+        capsule::update_latest_link(dir)
     }
 
-    /// Builds the output files for the directory `dir`. `frequency` is the number of similar runs, if that was
-    /// measured.
-    pub fn files(&self, dir: &Path, redis_version: Option<&str>, frequency: Option<Frequency>) -> io::Result<Files> {
+    /// Builds the output files for the directory `dir`. `frequency` is how often other seeds had the same result, if
+    /// that was measured.
+    pub fn files(
+        &self,
+        dir: &Path,
+        redis_version: Option<&str>,
+        frequency: Option<Frequency>,
+    ) -> io::Result<OutputFiles> {
         self.render_files(dir, redis_version, frequency, None)
     }
 
     /// Like [`Trial::files`], but the report also shows the `command` that measured the frequency.
     #[doc(hidden)]
-    pub fn files_with_frequency(&self, dir: &Path, frequency: Frequency, command: &str) -> io::Result<Files> {
+    pub fn files_with_frequency(&self, dir: &Path, frequency: Frequency, command: &str) -> io::Result<OutputFiles> {
         self.render_files(dir, None, Some(frequency), Some(command))
     }
 
@@ -77,11 +82,17 @@ impl Trial {
         redis_version: Option<&str>,
         frequency: Option<Frequency>,
         frequency_command: Option<&str>,
-    ) -> io::Result<Files> {
+    ) -> io::Result<OutputFiles> {
         let Trial { case, recording, results } = self;
         let capsule = Capsule::new(case, results, redis_version.map(str::to_owned)).with_file_digests(recording);
-        let replay = Launcher::for_system(case.system.name).replay_command(&dir.join("capsule.json"));
-        let request = ReportRequest { trial: self, directory: dir, replay: &replay, frequency, frequency_command };
+        let replay_command = Launcher::for_system(case.system.name).replay_command(&dir.join("capsule.json"));
+        let request = ReportRequest {
+            trial: self,
+            directory: dir,
+            replay_command: &replay_command,
+            frequency,
+            frequency_command,
+        };
         capsule::output_files(&capsule, recording, results, render_reports(&request)?)
     }
 }
@@ -97,7 +108,7 @@ pub struct ReportRequest<'a> {
     /// The directory in which the reports will be stored.
     pub directory: &'a Path,
     /// The command that replays the run.
-    pub replay: &'a str,
+    pub replay_command: &'a str,
     /// How often other seeds had the same result, if that was measured.
     pub frequency: Option<Frequency>,
     /// The command that measured `frequency`.

@@ -1,4 +1,4 @@
-//! Parses the limits on real time that flags and campaign files set.
+//! Parses the wall-clock time limits that command-line flags and campaign files set.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn more_than_a_year_is_refused() {
+    fn rejects_durations_longer_than_a_year() {
         assert_eq!(parse("366days"), Ok(MAX_DURATION));
         assert!(parse("366days 1s").is_err() && parse("18446744073709551615s").is_err());
     }

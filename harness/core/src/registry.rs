@@ -12,17 +12,18 @@ use netsplit_workloads::Workload;
 pub use crate::builtin::{NEMESES, WORKLOADS};
 use crate::builtin::{NEMESIS_ENTRIES, NemesisEntry};
 use crate::cluster::ProgramCluster;
+use crate::cluster::built_in::BuiltInServer;
 use crate::cluster::plugin;
-use crate::cluster::ready_made::BuiltInServer;
 use crate::deployment::{self, Deployment};
-pub use crate::unknown::Unknown;
-use crate::unknown::{find, format_names, resolve_fault_alias};
+pub use crate::suggestions::UnknownNameError;
+use crate::suggestions::{find_by_name, format_names, resolve_fault_alias};
 
 /// The error returned when a system lacks a capability that a workload needs.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("workload `{workload}` needs {missing}, which system `{system}` does not provide; try {instead}")]
 pub struct UnsupportedWorkloadError {
     workload: String,
+    /// The capabilities that the workload needs and the system lacks, separated by commas.
     missing: String,
     system: String,
     /// Suggestions: the workloads that the system supports, and the systems that support the workload.
@@ -51,7 +52,8 @@ pub struct Registry(Arc<Tables>);
 struct Tables {
     systems: Vec<&'static System>,
     buggy_variants: Vec<&'static System>,
-    unlisted: Vec<&'static System>,
+    /// Systems that can be run by name but do not appear in any listing.
+    unlisted_systems: Vec<&'static System>,
     workloads: Vec<&'static Workload>,
     nemeses: Vec<&'static Nemesis>,
     cluster: Option<ProgramCluster>,
@@ -65,7 +67,7 @@ impl Registry {
         let registry = Registry::new(catalog.systems);
         registry.modify(|tables| {
             tables.buggy_variants.extend(catalog.buggy_variants);
-            tables.unlisted.extend(catalog.unlisted);
+            tables.unlisted_systems.extend(catalog.unlisted);
             tables.builtin_servers = plugin::built_in_servers();
         })
     }
@@ -110,9 +112,10 @@ impl Registry {
     #[must_use]
     pub fn with_cluster(&self, cluster: &ProgramCluster) -> Registry {
         let overrides = deployment::for_cluster(Some(cluster)).settings().nemesis_overrides;
-        let overridden =
-            |nemesis: &&'static Nemesis| overrides.iter().find(|it| it.name == nemesis.name).unwrap_or(nemesis);
-        let nemeses = self.0.nemeses.iter().map(overridden).collect();
+        let apply_override = |nemesis: &&'static Nemesis| {
+            overrides.iter().find(|replacement| replacement.name == nemesis.name).unwrap_or(nemesis)
+        };
+        let nemeses = self.0.nemeses.iter().map(apply_override).collect();
         Registry(Arc::new(Tables {
             systems: vec![cluster.system()],
             workloads: cluster.workloads(),
@@ -132,8 +135,12 @@ impl Registry {
     fn modify(mut self, change: impl FnOnce(&mut Tables)) -> Registry {
         let tables = Arc::make_mut(&mut self.0);
         change(tables);
-        let systems =
-            tables.systems.iter().chain(&tables.buggy_variants).chain(&tables.unlisted).map(|system| system.name);
+        let systems = tables
+            .systems
+            .iter()
+            .chain(&tables.buggy_variants)
+            .chain(&tables.unlisted_systems)
+            .map(|system| system.name);
         assert_distinct("system", systems);
         assert_distinct("workload", tables.workloads.iter().map(|workload| workload.name));
         assert_distinct("nemesis", tables.nemeses.iter().map(|nemesis| nemesis.name));
@@ -193,64 +200,69 @@ impl Registry {
         self.nemeses_except(|entry| !entry.in_comparison)
     }
 
-    fn nemeses_except(&self, exclude: fn(&NemesisEntry) -> bool) -> Vec<&'static Nemesis> {
+    fn nemeses_except(&self, should_exclude: fn(&NemesisEntry) -> bool) -> Vec<&'static Nemesis> {
         let is_excluded = |nemesis: &&&Nemesis| {
-            NEMESIS_ENTRIES.iter().any(|entry| entry.nemesis.name == nemesis.name && exclude(entry))
+            NEMESIS_ENTRIES.iter().any(|entry| entry.nemesis.name == nemesis.name && should_exclude(entry))
         };
         self.0.nemeses.iter().filter(|nemesis| !is_excluded(nemesis)).copied().collect()
     }
 
     /// Returns the system with the given name.
-    pub fn system(&self, name: &str) -> Result<&'static System, Unknown> {
-        let mut all_systems = self.0.systems.iter().chain(&self.0.buggy_variants).chain(&self.0.unlisted);
+    pub fn system(&self, name: &str) -> Result<&'static System, UnknownNameError> {
+        let mut all_systems = self.0.systems.iter().chain(&self.0.buggy_variants).chain(&self.0.unlisted_systems);
         let known_names = self
             .0
             .systems
             .iter()
             .map(|system| system.name)
             .chain(self.0.builtin_servers.iter().map(|server| server.name));
-        all_systems.find(|system| system.name == name).copied().ok_or_else(|| Unknown::new("system", name, known_names))
+        all_systems
+            .find(|system| system.name == name)
+            .copied()
+            .ok_or_else(|| UnknownNameError::new("system", name, known_names))
     }
 
     /// Returns the workload with the given name.
-    pub fn workload(&self, name: &str) -> Result<&'static Workload, Unknown> {
-        find("workload", name, &self.0.workloads, |workload| workload.name)
+    pub fn workload(&self, name: &str) -> Result<&'static Workload, UnknownNameError> {
+        find_by_name("workload", name, &self.0.workloads, |workload| workload.name)
     }
 
     /// Returns the nemesis with this name or alias, such as `kill` for `crash`.
-    pub fn nemesis(&self, name: &str) -> Result<&'static Nemesis, Unknown> {
-        let lookup = |name| find("nemesis", name, &self.0.nemeses, |nemesis| nemesis.name);
+    pub fn nemesis(&self, name: &str) -> Result<&'static Nemesis, UnknownNameError> {
+        let lookup = |name| find_by_name("nemesis", name, &self.0.nemeses, |nemesis| nemesis.name);
         // A user's own nemesis takes precedence over an alias.
         lookup(name).or_else(|error| lookup(resolve_fault_alias(name)).map_err(|_| error))
     }
 
     /// Returns the nemeses in a list of names that are joined by `+` or `,`.
-    pub fn nemeses_named(&self, names: &str) -> Result<Vec<&'static Nemesis>, Unknown> {
+    pub fn parse_nemesis_list(&self, names: &str) -> Result<Vec<&'static Nemesis>, UnknownNameError> {
         names.split([',', '+']).map(|name| self.nemesis(name.trim())).collect()
     }
 
     /// Rewrites a list of nemeses in the form that plans store: `partition+kill` becomes `partition,crash`.
     #[doc(hidden)]
-    pub fn normalize_nemeses(&self, names: &str) -> Result<String, Unknown> {
-        Ok(self.nemeses_named(names)?.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join(","))
+    pub fn normalize_nemeses(&self, names: &str) -> Result<String, UnknownNameError> {
+        Ok(self.parse_nemesis_list(names)?.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join(","))
     }
 
     /// Returns the first workload that `system` supports.
-    pub fn workload_for(&self, system: &System) -> Option<&'static Workload> {
+    pub fn first_supported_workload(&self, system: &System) -> Option<&'static Workload> {
         self.0.workloads.iter().copied().find(|workload| missing_capabilities(workload, system).is_empty())
     }
 
     /// Checks that `system` provides every capability that `workload` needs.
     pub fn check_supported(&self, workload: &Workload, system: &System) -> Result<(), UnsupportedWorkloadError> {
-        let missing = missing_capabilities(workload, system);
-        if missing.is_empty() {
+        let unmet_needs = missing_capabilities(workload, system);
+        if unmet_needs.is_empty() {
             return Ok(());
         }
-        let workloads = self.0.workloads.iter().filter(|other| missing_capabilities(other, system).is_empty());
-        let systems = self.0.systems.iter().filter(|other| missing_capabilities(workload, other).is_empty());
+        let supported_workloads =
+            self.0.workloads.iter().filter(|candidate| missing_capabilities(candidate, system).is_empty());
+        let supporting_systems =
+            self.0.systems.iter().filter(|candidate| missing_capabilities(workload, candidate).is_empty());
         let suggestions: Vec<String> = [
-            ("workload", workloads.map(|workload| workload.name).collect()),
-            ("system", systems.map(|system| system.name).collect()),
+            ("workload", supported_workloads.map(|workload| workload.name).collect()),
+            ("system", supporting_systems.map(|system| system.name).collect()),
         ]
         .into_iter()
         .filter(|(_, names): &(_, Vec<_>)| !names.is_empty())
@@ -258,7 +270,7 @@ impl Registry {
         .collect();
         Err(UnsupportedWorkloadError {
             workload: workload.name.into(),
-            missing: missing.join(", "),
+            missing: unmet_needs.join(", "),
             system: system.name.into(),
             instead: suggestions.join(", or "),
         })
@@ -280,9 +292,9 @@ fn missing_capabilities(workload: &Workload, system: &System) -> Vec<&'static st
 const MAX_SUGGESTIONS: usize = 5;
 
 fn assert_distinct(kind: &str, names: impl Iterator<Item = &'static str>) {
-    let mut seen = BTreeSet::new();
+    let mut seen_names = BTreeSet::new();
     for name in names {
-        assert!(seen.insert(name), "duplicate name in the registry: {kind} `{name}`");
+        assert!(seen_names.insert(name), "duplicate name in the registry: {kind} `{name}`");
     }
 }
 
@@ -305,13 +317,13 @@ mod tests {
         use crate::plan::Config;
         use crate::plan::case::Case;
 
-        let plan = |nemesis: &str| {
+        let plan_for = |nemesis: &str| {
             let config = Config { nemesis: nemesis.into(), rate: 1, ..Config::default() };
             Case::generate(3, &config, &Registry::builtin()).expect("the names are known").plan
         };
-        assert_eq!(plan("partition+kill"), plan("partition,crash"));
-        for (alias, name) in crate::unknown::FAULT_ALIASES {
-            assert_eq!(plan(alias), plan(name), "{alias}");
+        assert_eq!(plan_for("partition+kill"), plan_for("partition,crash"));
+        for (alias, name) in crate::suggestions::FAULT_ALIASES {
+            assert_eq!(plan_for(alias), plan_for(name), "{alias}");
         }
     }
 
@@ -323,23 +335,24 @@ mod tests {
     }
 
     #[test]
-    fn a_users_registry_holds_the_users_systems_and_no_others() {
-        const MINE: System =
+    fn custom_registry_contains_only_custom_systems() {
+        const CUSTOM_SYSTEM: System =
             System { name: "mine", offers: &[Offer::Other("a lottery")], ..netsplit_systems::shortener::redis::REDIS };
-        const LOTTERY: Workload =
+        const CUSTOM_WORKLOAD: Workload =
             Workload { name: "draw", needs: &[Offer::Other("a lottery")], ..netsplit_workloads::register::REGISTER };
-        let registry = Registry::new(&[MINE]).with_workloads(&[LOTTERY]);
+        let registry = Registry::new(&[CUSTOM_SYSTEM]).with_workloads(&[CUSTOM_WORKLOAD]);
         assert!(registry.system("mine").is_ok() && registry.system("redis").is_err());
-        assert_eq!(registry.workload_for(&MINE).map(|workload| workload.name), Some("draw"));
+        assert_eq!(registry.first_supported_workload(&CUSTOM_SYSTEM).map(|workload| workload.name), Some("draw"));
         let register = registry.workload("register").expect("the built-in workloads are registered");
-        let error = registry.check_supported(register, &MINE).expect_err("the system has no link API").to_string();
+        let error =
+            registry.check_supported(register, &CUSTOM_SYSTEM).expect_err("the system has no link API").to_string();
         assert!(error.ends_with("system `mine` does not provide; try workload `draw`"), "{error}");
     }
 
     #[test]
     fn duplicate_names_panic() {
-        const DUPLICATE: &[Workload] = &[netsplit_workloads::register::REGISTER];
-        let message = std::panic::catch_unwind(|| Registry::builtin().with_workloads(DUPLICATE)).err();
+        const DUPLICATE_WORKLOADS: &[Workload] = &[netsplit_workloads::register::REGISTER];
+        let message = std::panic::catch_unwind(|| Registry::builtin().with_workloads(DUPLICATE_WORKLOADS)).err();
         let message = message.and_then(|panic| panic.downcast::<String>().ok()).expect("the panic has a message");
         assert_eq!(*message, "duplicate name in the registry: workload `register`");
     }

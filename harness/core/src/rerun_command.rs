@@ -20,7 +20,7 @@ impl Launcher {
     /// Returns the launcher for `system`: `netsplit` if the system is built in, and the current program otherwise.
     pub fn for_system(system: &str) -> Launcher {
         if Registry::builtin().system(system).is_ok() {
-            Launcher::Program(NETSPLIT.to_owned())
+            Launcher::Program(NETSPLIT_COMMAND.to_owned())
         } else {
             Launcher::current()
         }
@@ -28,10 +28,10 @@ impl Launcher {
 
     /// Returns the launcher for the current program.
     pub fn current() -> Launcher {
-        let program = std::env::current_exe();
-        program.map_or_else(
-            |_| Launcher::Program(NETSPLIT.to_owned()),
-            |program| Launcher::from_executable(&program, current_test_name()),
+        let executable = std::env::current_exe();
+        executable.map_or_else(
+            |_| Launcher::Program(NETSPLIT_COMMAND.to_owned()),
+            |executable| Launcher::from_executable(&executable, current_test_name()),
         )
     }
 
@@ -40,24 +40,24 @@ impl Launcher {
         Launcher::Test(current_test_name())
     }
 
-    /// Returns the launcher for the executable at `program`. An executable in Cargo's target directory is invoked
+    /// Returns the launcher for the executable at `executable`. An executable in Cargo's target directory is invoked
     /// through Cargo. `test_name` is the name of the current test.
-    fn from_executable(program: &Path, test_name: String) -> Launcher {
+    fn from_executable(executable: &Path, test_name: String) -> Launcher {
         let file_name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let name = program.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let parent_dirs: Vec<String> = program.ancestors().skip(1).map(file_name).collect();
+        let name = executable.file_stem().unwrap_or_default().to_string_lossy().into_owned();
+        let parent_dirs: Vec<String> = executable.ancestors().skip(1).map(file_name).collect();
         let parent_dirs: Vec<&str> = parent_dirs.iter().map(String::as_str).collect();
         let cargo_command = |profile: &str| {
-            let release = if profile == "release" { " --release" } else { "" };
-            format!("cargo run{release}")
+            let release_flag = if profile == "release" { " --release" } else { "" };
+            format!("cargo run{release_flag}")
         };
         match parent_dirs.as_slice() {
             ["deps", ..] => Launcher::Test(test_name),
             ["examples", profile, ..] => {
-                let features = features_flag(&cargo_manifest(), &name).unwrap_or_default();
+                let features = features_flag(&read_cargo_manifest(), &name).unwrap_or_default();
                 Launcher::Program(format!("{}{features} --example {name} --", cargo_command(profile)))
             }
-            _ if name == NETSPLIT => Launcher::Program(name),
+            _ if name == NETSPLIT_COMMAND => Launcher::Program(name),
             [profile @ ("debug" | "release"), ..] => {
                 Launcher::Program(format!("{} --bin {name} --", cargo_command(profile)))
             }
@@ -74,11 +74,11 @@ impl Launcher {
     }
 
     /// Returns the command that replays a capsule.
-    pub fn replay_command(&self, capsule: &Path) -> String {
+    pub fn replay_command(&self, capsule_path: &Path) -> String {
         match self {
-            Launcher::Program(program) => format!("{program} replay {}", capsule.display()),
+            Launcher::Program(program) => format!("{program} replay {}", capsule_path.display()),
             Launcher::Test(name) => {
-                format!("NETSPLIT_REPLAY={} cargo test {name}", capsule.display()).trim_end().to_owned()
+                format!("NETSPLIT_REPLAY={} cargo test {name}", capsule_path.display()).trim_end().to_owned()
             }
         }
     }
@@ -88,15 +88,15 @@ impl Launcher {
     pub fn command(&self, args: &str) -> String {
         match self {
             Launcher::Program(program) => format!("{program} {args}"),
-            Launcher::Test(_) => format!("{NETSPLIT} {args}"),
+            Launcher::Test(_) => format!("{NETSPLIT_COMMAND} {args}"),
         }
     }
 }
 
-const NETSPLIT: &str = "netsplit";
+const NETSPLIT_COMMAND: &str = "netsplit";
 
 /// Returns the manifest of the crate that `cargo run` started, or an empty string if Cargo did not start this process.
-fn cargo_manifest() -> String {
+fn read_cargo_manifest() -> String {
     let directory = std::env::var_os("CARGO_MANIFEST_DIR");
     directory
         .and_then(|directory| std::fs::read_to_string(Path::new(&directory).join("Cargo.toml")).ok())
@@ -131,12 +131,12 @@ mod tests {
         };
         assert_eq!(command_for("/home/a/.cargo/bin/netsplit"), "netsplit run mine --seed 7");
         assert_eq!(command_for("/a/target/release/netsplit"), "netsplit run mine --seed 7");
-        let example = "cargo run --example netsplit -- run mine --seed 7";
-        assert_eq!(command_for("/a/target/debug/examples/netsplit"), example);
+        let example_command = "cargo run --example netsplit -- run mine --seed 7";
+        assert_eq!(command_for("/a/target/debug/examples/netsplit"), example_command);
         assert_eq!(command_for("/a/target/release/chaos"), "cargo run --release --bin chaos -- run mine --seed 7");
         assert_eq!(command_for("/a/target/debug/deps/chaos-1f"), "NETSPLIT_SEED=7 cargo test is_linearizable");
-        let test = Launcher::from_executable(Path::new("/a/target/debug/deps/chaos-1f"), String::new());
-        assert_eq!(test.replay_command(Path::new("c.json")), "NETSPLIT_REPLAY=c.json cargo test");
+        let test_launcher = Launcher::from_executable(Path::new("/a/target/debug/deps/chaos-1f"), String::new());
+        assert_eq!(test_launcher.replay_command(Path::new("c.json")), "NETSPLIT_REPLAY=c.json cargo test");
     }
 
     #[test]

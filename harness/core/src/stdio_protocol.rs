@@ -7,18 +7,18 @@ use netsplit_runtime::net::Net;
 use netsplit_runtime::node::NodeError;
 
 /// The protocol that the programs of a run use on their standard input and output.
-pub trait Protocol {
-    /// Starts a session with a newly spawned process on the node with index `node`.
+pub trait StdioProtocol {
+    /// Starts a session with a newly spawned process on the node with index `node_index`.
     fn start_session(
         self: Rc<Self>,
-        node: usize,
-        input: Input,
+        node_index: usize,
+        write_stdin: StdinWriter,
         net: &Net,
     ) -> LocalBoxFuture<'_, Result<Rc<dyn StdioSession>, NodeError>>;
 }
 
 /// Writes to the standard input of a process.
-pub type Input = Rc<dyn Fn(&[u8])>;
+pub type StdinWriter = Rc<dyn Fn(&[u8])>;
 
 /// A protocol session with a single process.
 pub trait StdioSession {

@@ -24,8 +24,8 @@ pub fn read_bytes(path: &Path, max_bytes: u64) -> io::Result<Vec<u8>> {
 
 /// Reads a JSON results file. A parse error is reported on a single line, regardless of the names in the file.
 pub fn read_json<T: DeserializeOwned>(path: &Path) -> io::Result<T> {
-    let parsed = serde_json::from_slice(&strip_bom(read_bytes(path, MAX_RESULTS_BYTES)?)?);
-    parsed.map_err(|error| io::Error::other(sanitize(&error.to_string(), 500)))
+    let parse_result = serde_json::from_slice(&strip_bom(read_bytes(path, MAX_RESULTS_BYTES)?)?);
+    parse_result.map_err(|error| io::Error::other(sanitize(&error.to_string(), 500)))
 }
 
 /// Reads a whole text file in UTF-8 or UTF-16. The path comes from the user, so it may be a pipe.
@@ -79,12 +79,12 @@ pub fn sanitize(text: &str, max_chars: usize) -> String {
 }
 
 /// Formats an error in the TOML document `text` as one line. The parser's own message spans several lines.
-pub fn toml_error(text: &str, error: &toml::de::Error) -> String {
+pub fn format_toml_error(text: &str, error: &toml::de::Error) -> String {
     let preceding_text = text.get(..error.span().unwrap_or_default().start).unwrap_or_default();
     format!(
         "line {}: {}",
         1 + preceding_text.matches('\n').count(),
-        sanitize(&crate::unknown::explain_toml_error(error.message()), 500)
+        sanitize(&crate::suggestions::explain_toml_error(error.message()), 500)
     )
 }
 
@@ -100,7 +100,7 @@ pub fn escape_for_file(text: &str) -> String {
 
 /// Replaces control characters with spaces and escapes the rest like [`escape_for_terminal`], for text in a paragraph
 /// or a table cell.
-pub fn single_line(text: &str) -> String {
+pub fn to_single_line(text: &str) -> String {
     escape::text(&text.replace(char::is_control, " "), &[])
 }
 
@@ -145,8 +145,8 @@ mod tests {
     fn escapes_control_characters_and_truncates_long_lines() {
         assert_eq!(escape_for_terminal("a\u{1b}[31m\u{9b}b\r\nc"), "a\\u{1b}[31m\\u{9b}b\\r\nc");
         assert_eq!(sanitize("one\ntwo three", 7), "one\\ntwo");
-        let long = format!("a\n{}", "é".repeat(MAX_LINE_CHARS + 3));
-        assert_eq!(truncate_and_escape(&long), format!("a\n{}… and 6 bytes more", "é".repeat(MAX_LINE_CHARS)));
+        let long_text = format!("a\n{}", "é".repeat(MAX_LINE_CHARS + 3));
+        assert_eq!(truncate_and_escape(&long_text), format!("a\n{}… and 6 bytes more", "é".repeat(MAX_LINE_CHARS)));
     }
 
     #[test]

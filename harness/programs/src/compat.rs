@@ -2,12 +2,12 @@
 
 /// Old names of items in `crate::cluster::lines`.
 pub(crate) mod in_cluster_lines {
-    pub use crate::cluster::lines::ClientWorkload as Does;
+    pub use crate::cluster::line_protocol::ClientWorkload as Does;
 }
 
 /// Old names of items in `crate::cluster::ready_made`.
 pub(crate) mod in_cluster_ready_made {
-    pub use crate::cluster::ready_made::{
+    pub use crate::cluster::built_in::{
         BUILT_IN_CLUSTERS as READY_MADE, BuiltInServer as ReadyMade, Citation as Source,
     };
 }

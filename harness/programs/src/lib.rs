@@ -16,7 +16,7 @@ mod deployment;
 mod fuzz;
 pub mod maelstrom;
 
-use netsplit_core::{builtin, program_output, recording, stdio_protocol, unknown, untrusted};
+use netsplit_core::{builtin, program_output, recording, stdio_protocol, suggestions, untrusted};
 #[cfg(test)]
 use netsplit_core::{plan, registry};
 #[cfg(test)]

@@ -6,8 +6,8 @@
 use netsplit_checker::finding::{Context, Finding};
 use netsplit_checker::{Evidence, Operation};
 
-use super::story::ReportContext;
-use super::words;
+use super::context::ReportContext;
+use super::formatting;
 use crate::judge::{invariants, monotonic};
 
 /// The maximum length of a summary that does not come from a netsplit template.
@@ -17,12 +17,12 @@ const MAX_SUMMARY_CHARS: usize = 900;
 /// a phrase that describes the system's behavior.
 const TITLES: &[(&str, &str, &str)] = &[
     // Transactions
-    ("G0", "Write cycle", NO_VALID_ORDER),
-    ("G1c", "Circular information flow", NO_VALID_ORDER),
-    ("G-single", "Read skew", NO_VALID_ORDER),
-    ("G-nonadjacent", "Dependency cycle", NO_VALID_ORDER),
-    ("G2-item", "Write skew", NO_VALID_ORDER),
-    ("G-update", "Dependency cycle", NO_VALID_ORDER),
+    ("G0", "Write cycle", NO_VALID_ORDER_PHRASE),
+    ("G1c", "Circular information flow", NO_VALID_ORDER_PHRASE),
+    ("G-single", "Read skew", NO_VALID_ORDER_PHRASE),
+    ("G-nonadjacent", "Dependency cycle", NO_VALID_ORDER_PHRASE),
+    ("G2-item", "Write skew", NO_VALID_ORDER_PHRASE),
+    ("G-update", "Dependency cycle", NO_VALID_ORDER_PHRASE),
     ("G1a", "Aborted read", "exposed a write of a failed transaction"),
     ("G1b", "Intermediate read", "exposed an unfinished transaction"),
     ("dirty-update", "Dirty update", "built on a write of a failed transaction"),
@@ -88,11 +88,11 @@ const REGISTER_TITLES: &[(&str, &str, &str)] = &[
     ("BogusRefusal", "Wrong rejection", "rejected a write whose condition was met"),
     ("CyclicCF", CAUSALITY_TITLE, "let clients see writes in conflicting orders"),
     ("CyclicCO", CAUSALITY_TITLE, "returned a value that depends on the read itself"),
-    ("CyclicHB", CAUSALITY_TITLE, MISSED_PREDECESSOR),
+    ("CyclicHB", CAUSALITY_TITLE, MISSED_PREDECESSOR_PHRASE),
     ("ThinAirRead", "Unexpected value", "returned a value that no client had written"),
-    ("WriteCOInitRead", CAUSALITY_TITLE, MISSED_PREDECESSOR),
-    ("WriteCORead", CAUSALITY_TITLE, MISSED_PREDECESSOR),
-    ("WriteHBInitRead", CAUSALITY_TITLE, MISSED_PREDECESSOR),
+    ("WriteCOInitRead", CAUSALITY_TITLE, MISSED_PREDECESSOR_PHRASE),
+    ("WriteCORead", CAUSALITY_TITLE, MISSED_PREDECESSOR_PHRASE),
+    ("WriteHBInitRead", CAUSALITY_TITLE, MISSED_PREDECESSOR_PHRASE),
     ("not-sequential", "Not sequentially consistent", "returned results that no order of the operations explains"),
 ];
 
@@ -100,25 +100,29 @@ const REGISTER_TITLES: &[(&str, &str, &str)] = &[
 const MAX_LISTED_OPERATIONS: usize = 8;
 
 const CAUSALITY_TITLE: &str = "Causality violation";
-const MISSED_PREDECESSOR: &str = "let a read miss a write that causally precedes it";
+const MISSED_PREDECESSOR_PHRASE: &str = "let a read miss a write that causally precedes it";
 const OUT_OF_ORDER_TITLE: &str = "Messages out of order";
-const NO_VALID_ORDER: &str = "committed transactions that have no valid order";
+const NO_VALID_ORDER_PHRASE: &str = "committed transactions that have no valid order";
 const PROTOCOL_ERROR_TITLE: &str = "Protocol error";
 
 /// Returns a title such as `Lost write: redis-failover dropped an acknowledged write`.
 pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String {
-    let system = context.case.system.name;
+    let system_name = context.case.system.name;
     if let Some(finding) = typed_finding(context, evidence) {
         let title = finding.title(&finding_context(context));
-        return format!("{}: {system} {}", title.name, title.predicate);
+        return format!("{}: {system_name} {}", title.name, title.predicate);
     }
-    let anomaly = words::truncate(&evidence.anomaly);
+    let anomaly = formatting::truncate(&evidence.anomaly);
     match TITLES.iter().chain(REGISTER_TITLES).find(|(anomaly_name, ..)| *anomaly_name == anomaly) {
         // Adya's names, such as G1c, are the terms that readers search for.
-        Some((_, name, predicate)) if anomaly.starts_with('G') => format!("{name} ({anomaly}): {system} {predicate}"),
-        Some((_, name, predicate)) => format!("{name}: {system} {predicate}"),
-        None if anomaly.starts_with('G') => format!("Dependency cycle ({anomaly}): {system} {NO_VALID_ORDER}"),
-        None => format!("{}: {system} failed a check", words::capitalize(&anomaly.replace('-', " "))),
+        Some((_, name, predicate)) if anomaly.starts_with('G') => {
+            format!("{name} ({anomaly}): {system_name} {predicate}")
+        }
+        Some((_, name, predicate)) => format!("{name}: {system_name} {predicate}"),
+        None if anomaly.starts_with('G') => {
+            format!("Dependency cycle ({anomaly}): {system_name} {NO_VALID_ORDER_PHRASE}")
+        }
+        None => format!("{}: {system_name} failed a check", formatting::capitalize(&anomaly.replace('-', " "))),
     }
 }
 
@@ -130,13 +134,13 @@ pub(super) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> S
     if evidence.summary.is_empty() {
         return format!(
             "A checker reported the anomaly `{}` without a description",
-            words::truncate(&evidence.anomaly)
+            formatting::truncate(&evidence.anomaly)
         );
     }
-    let mut sentences = vec![words::truncate_to(&evidence.summary, MAX_SUMMARY_CHARS)];
+    let mut sentences = vec![formatting::truncate_to(&evidence.summary, MAX_SUMMARY_CHARS)];
     if is_node_invariant(context, evidence) {
         // The first two steps are the observations that contradict each other, with their times.
-        sentences.extend(evidence.steps.iter().take(2).map(|step| words::truncate_to(step, MAX_SUMMARY_CHARS)));
+        sentences.extend(evidence.steps.iter().take(2).map(|step| formatting::truncate_to(step, MAX_SUMMARY_CHARS)));
     }
     if REGISTER_TITLES.iter().any(|(anomaly_name, ..)| *anomaly_name == evidence.anomaly)
         && evidence.operations.len() <= MAX_LISTED_OPERATIONS
@@ -150,21 +154,24 @@ pub(super) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> S
 /// Returns a sentence such as `#4 at n1 (process 2) was read "k" → 1`.
 fn describe_operation(operation: &Operation<'_>) -> String {
     let node_suffix = operation.invocation.node.as_deref().map(|node| format!(" at {node}")).unwrap_or_default();
-    let request = words::truncate(&words::format_request_and_response(operation));
+    let request = formatting::truncate(&formatting::format_request_and_response(operation));
     format!("#{}{node_suffix} (process {}) was {request}", operation.index(), operation.process())
 }
 
 /// Returns whether `evidence` comes from a node invariant or from the monotonicity checker.
 fn is_node_invariant(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
-    let is_invariant = |checker: &str| {
-        checker == monotonic::CHECKER
+    let is_invariant_checker = |checker: &str| {
+        checker == monotonic::CHECKER_NAME
             || context
                 .recording
                 .contradictions
                 .iter()
-                .any(|contradiction| invariants::report_violation(contradiction).checker == checker)
+                .any(|contradiction| invariants::violation_to_result(contradiction).checker == checker)
     };
-    context.results.evidence().any(|(checker, other)| std::ptr::eq(other, evidence) && is_invariant(checker))
+    context
+        .results
+        .evidence()
+        .any(|(checker, candidate)| std::ptr::eq(candidate, evidence) && is_invariant_checker(checker))
 }
 
 /// Returns the typed form of `evidence`. The steps are not compared, because a deployment may add steps.
@@ -178,12 +185,12 @@ pub(super) fn typed_finding<'s>(context: &'s ReportContext<'_>, evidence: &Evide
 
 /// Returns the context for rendering a finding: the run's operations and the workload's terms for its objects. Real
 /// programs use the generic terms.
-fn finding_context<'s>(story: &'s ReportContext<'_>) -> Context<'s> {
-    let context = Context::default().with_operations(&story.operations);
-    if !story.case.settings().has_known_design {
+fn finding_context<'s>(report_context: &'s ReportContext<'_>) -> Context<'s> {
+    let context = Context::default().with_operations(&report_context.operations);
+    if !report_context.case.settings().has_known_design {
         return context;
     }
-    match story.case.workload.name {
+    match report_context.case.workload.name {
         "claim" | "lifecycle" => context.with_object("alias"),
         "siblings" => context.with_object("alias").with_element("URL"),
         "aba" | "crowd" | "register" | "retarget" | "swap" => context.with_object("link"),

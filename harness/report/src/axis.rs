@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use maud::{Markup, html};
 
-use super::story::ReportContext;
-use super::words;
+use super::context::ReportContext;
+use super::formatting;
 
 /// The width of a figure, in SVG view box units.
 pub(super) const WIDTH: u64 = 1000;
@@ -26,10 +26,10 @@ const MAX_SEGMENTS: usize = 6;
 /// A time interval that is mapped linearly to a range of x coordinates.
 #[derive(Clone, Copy, Debug)]
 struct Segment {
-    from: Duration,
-    to: Duration,
-    left: u64,
-    right: u64,
+    start_time: Duration,
+    end_time: Duration,
+    left_x: u64,
+    right_x: u64,
 }
 
 /// Maps times to the x coordinates of a figure.
@@ -42,10 +42,10 @@ impl Axis {
     pub(super) fn new(from: Duration, to: Duration) -> Axis {
         Axis {
             segments: vec![Segment {
-                from,
-                to: to.max(from + Duration::from_millis(1)),
-                left: PLOT_LEFT,
-                right: PLOT_RIGHT,
+                start_time: from,
+                end_time: to.max(from + Duration::from_millis(1)),
+                left_x: PLOT_LEFT,
+                right_x: PLOT_RIGHT,
             }],
         }
     }
@@ -53,18 +53,18 @@ impl Axis {
     /// Creates an axis that covers `spans` with some padding, and has a break between spans that are far apart.
     pub(super) fn covering(mut spans: Vec<(Duration, Duration)>) -> Axis {
         spans.sort();
-        let total: Duration = spans.iter().map(|(from, to)| to.saturating_sub(*from)).sum();
-        let padding = (total / 10).max(Duration::from_millis(15));
-        let max_gap = (total / 2).max(Duration::from_millis(100)) + 2 * padding;
-        let mut merged: Vec<(Duration, Duration)> = Vec::new();
+        let total_duration: Duration = spans.iter().map(|(from, to)| to.saturating_sub(*from)).sum();
+        let padding = (total_duration / 10).max(Duration::from_millis(15));
+        let max_gap = (total_duration / 2).max(Duration::from_millis(100)) + 2 * padding;
+        let mut merged_spans: Vec<(Duration, Duration)> = Vec::new();
         for (from, to) in spans {
-            let is_full = merged.len() == MAX_SEGMENTS;
-            match merged.last_mut() {
-                Some(last) if is_full || from <= last.1 + max_gap => last.1 = last.1.max(to),
-                _ => merged.push((from, to)),
+            let is_full = merged_spans.len() == MAX_SEGMENTS;
+            match merged_spans.last_mut() {
+                Some(last_span) if is_full || from <= last_span.1 + max_gap => last_span.1 = last_span.1.max(to),
+                _ => merged_spans.push((from, to)),
             }
         }
-        let padded_spans = merged.into_iter().map(|(from, to)| (from.saturating_sub(padding), to + padding));
+        let padded_spans = merged_spans.into_iter().map(|(from, to)| (from.saturating_sub(padding), to + padding));
         Axis::from_spans(&padded_spans.collect::<Vec<_>>())
     }
 
@@ -80,8 +80,9 @@ impl Axis {
             let width = u64::try_from(available_width * weight(span) / total_weight)
                 .expect("a piece is narrower than the figure")
                 .max(8);
-            let segment = Segment { from: span.0, to: span.1, left, right: (left + width).min(PLOT_RIGHT) };
-            left = (segment.right + BREAK_WIDTH).min(PLOT_RIGHT - 8);
+            let segment =
+                Segment { start_time: span.0, end_time: span.1, left_x: left, right_x: (left + width).min(PLOT_RIGHT) };
+            left = (segment.right_x + BREAK_WIDTH).min(PLOT_RIGHT - 8);
             segment
         });
         let segments: Vec<Segment> = segments.collect();
@@ -92,19 +93,19 @@ impl Axis {
     /// the axis maps to the nearest end.
     pub(super) fn x(&self, time: Duration) -> u64 {
         for (index, segment) in self.segments.iter().enumerate() {
-            if time < segment.from {
-                return if index == 0 { segment.left } else { segment.left - BREAK_WIDTH / 2 };
+            if time < segment.start_time {
+                return if index == 0 { segment.left_x } else { segment.left_x - BREAK_WIDTH / 2 };
             }
-            if time <= segment.to {
+            if time <= segment.end_time {
                 return segment.x(time);
             }
         }
-        self.segments.last().expect("an axis has a piece").right
+        self.segments.last().expect("an axis has a piece").right_x
     }
 
     /// Returns whether `from..=to` overlaps any segment.
     pub(super) fn overlaps(&self, from: Duration, to: Duration) -> bool {
-        self.segments.iter().any(|segment| from <= segment.to && to >= segment.from)
+        self.segments.iter().any(|segment| from <= segment.end_time && to >= segment.start_time)
     }
 
     /// Describes the axis as text, such as `From 1.000 s to 2.000 s`. An axis with breaks lists each segment.
@@ -113,43 +114,47 @@ impl Axis {
             .segments
             .iter()
             .map(|segment| {
-                format!("{} to {}", words::format_timestamp(segment.from), words::format_timestamp(segment.to))
+                format!(
+                    "{} to {}",
+                    formatting::format_timestamp(segment.start_time),
+                    formatting::format_timestamp(segment.end_time)
+                )
             })
             .collect();
-        let note = if intervals.len() > 1 { ", each interval on its own scale" } else { "" };
-        format!("From {}{note}.", words::format_list(&intervals))
+        let scale_note = if intervals.len() > 1 { ", each interval on its own scale" } else { "" };
+        format!("From {}{scale_note}.", formatting::format_list(&intervals))
     }
 
     /// Renders labeled grid lines from `top` to `bottom`. Each break is labeled with the duration that it skips.
-    pub(super) fn ticks(&self, top: u64, bottom: u64) -> Markup {
+    pub(super) fn render_ticks(&self, top: u64, bottom: u64) -> Markup {
         html! {
-            @for segment in &self.segments { (segment.ticks(top, bottom)) }
+            @for segment in &self.segments { (segment.render_ticks(top, bottom)) }
             @for pair in self.segments.windows(2) {
-                rect.break x=(pair[0].right + 4) y=(top) width=(BREAK_WIDTH - 8) height=(bottom - top) {}
-                text.tick x=(pair[0].right + BREAK_WIDTH / 2) y=(bottom + LINE_HEIGHT) text-anchor="middle" {
-                    "⋯" (words::format_duration(pair[1].from.saturating_sub(pair[0].to))) "⋯"
+                rect.break x=(pair[0].right_x + 4) y=(top) width=(BREAK_WIDTH - 8) height=(bottom - top) {}
+                text.tick x=(pair[0].right_x + BREAK_WIDTH / 2) y=(bottom + LINE_HEIGHT) text-anchor="middle" {
+                    "⋯" (formatting::format_duration(pair[1].start_time.saturating_sub(pair[0].end_time))) "⋯"
                 }
             }
         }
     }
 
     /// Returns the number of text lines that the fault labels need.
-    pub(super) fn label_line_count(&self, story: &ReportContext<'_>) -> u64 {
-        self.layout_bands(story).iter().map(|band| band.level + 1).max().unwrap_or(0).min(MAX_LABEL_LINES)
+    pub(super) fn label_line_count(&self, context: &ReportContext<'_>) -> u64 {
+        self.layout_bands(context).iter().map(|band| band.label_line + 1).max().unwrap_or(0).min(MAX_LABEL_LINES)
     }
 
     /// Renders each fault as a band from `top` to `bottom`, with its label at the top.
-    pub(super) fn bands(&self, story: &ReportContext<'_>, top: u64, bottom: u64) -> Markup {
-        let bands = self.layout_bands(story);
+    pub(super) fn render_bands(&self, context: &ReportContext<'_>, top: u64, bottom: u64) -> Markup {
+        let bands = self.layout_bands(context);
         html! {
-            @for (from, to) in self.unlabeled_ranges(story) { rect.band x=(from) y=(top) width=((to - from).max(2)) height=(bottom - top) {} }
+            @for (from, to) in self.unlabeled_ranges(context) { rect.band x=(from) y=(top) width=((to - from).max(2)) height=(bottom - top) {} }
             @for band in &bands {
-                @let class = if band.effective { "band" } else { "band missed" };
+                @let class = if band.is_effective { "band" } else { "band missed" };
                 g {
                     title { (band.description) }
                     rect class=(class) x=(band.x) y=(top) width=(band.width) height=(bottom - top) {}
-                    @if band.level < MAX_LABEL_LINES {
-                        text.bandlabel x=(band.label_x) y=(top + band.level * LINE_HEIGHT + 11) { (band.label) }
+                    @if band.label_line < MAX_LABEL_LINES {
+                        text.bandlabel x=(band.label_x) y=(top + band.label_line * LINE_HEIGHT + 11) { (band.label) }
                     }
                 }
             }
@@ -158,40 +163,41 @@ impl Axis {
 
     /// Returns the x ranges of the effective faults beyond the first [`MAX_LABELED_BANDS`], which are shaded without a
     /// label. Overlapping ranges are merged.
-    fn unlabeled_ranges(&self, story: &ReportContext<'_>) -> Vec<(u64, u64)> {
-        let visible_faults = story.faults().filter(|fault| self.overlaps(fault.from, fault.to)).skip(MAX_LABELED_BANDS);
+    fn unlabeled_ranges(&self, context: &ReportContext<'_>) -> Vec<(u64, u64)> {
+        let visible_faults =
+            context.faults().filter(|fault| self.overlaps(fault.start_time, fault.end_time)).skip(MAX_LABELED_BANDS);
         let mut spans: Vec<(u64, u64)> = visible_faults
-            .filter(|fault| fault.effective)
-            .map(|fault| (self.x(fault.from), self.x(fault.to)))
+            .filter(|fault| fault.is_effective)
+            .map(|fault| (self.x(fault.start_time), self.x(fault.end_time)))
             .collect();
         spans.sort_unstable();
-        let mut merged: Vec<(u64, u64)> = Vec::new();
+        let mut merged_ranges: Vec<(u64, u64)> = Vec::new();
         for (from, to) in spans {
-            match merged.last_mut() {
-                Some(last) if from <= last.1 => last.1 = last.1.max(to),
-                _ => merged.push((from, to)),
+            match merged_ranges.last_mut() {
+                Some(last_range) if from <= last_range.1 => last_range.1 = last_range.1.max(to),
+                _ => merged_ranges.push((from, to)),
             }
         }
-        merged
+        merged_ranges
     }
 
-    fn layout_bands(&self, story: &ReportContext<'_>) -> Vec<Band> {
-        let mut levels = LabelLayout::default();
-        let visible_faults = story.faults().filter(|fault| self.overlaps(fault.from, fault.to));
+    fn layout_bands(&self, context: &ReportContext<'_>) -> Vec<Band> {
+        let mut label_layout = LabelLayout::default();
+        let visible_faults = context.faults().filter(|fault| self.overlaps(fault.start_time, fault.end_time));
         let bands = visible_faults.take(MAX_LABELED_BANDS).map(|fault| {
-            let suffix = if fault.effective { "" } else { " · no effect" };
-            let label = format!("{}{suffix}", words::truncate_to(&fault.name, 48));
-            let x = self.x(fault.from);
+            let suffix = if fault.is_effective { "" } else { " · no effect" };
+            let label = format!("{}{suffix}", formatting::truncate_to(&fault.label, 48));
+            let x = self.x(fault.start_time);
             let label_x = (x + 3).min(PLOT_RIGHT.saturating_sub(text_width(&label))).max(PLOT_LEFT);
-            let level = levels.place(label_x, label_x + text_width(&label));
+            let label_line = label_layout.place(label_x, label_x + text_width(&label));
             let description = format!(
                 "{} – {}: {}{suffix}",
-                words::format_timestamp(fault.from),
-                words::format_timestamp(fault.to),
-                words::truncate(&fault.name)
+                formatting::format_timestamp(fault.start_time),
+                formatting::format_timestamp(fault.end_time),
+                formatting::truncate(&fault.label)
             );
-            let width = (self.x(fault.to) - x).max(2);
-            Band { x, width, label, label_x, description, level, effective: fault.effective }
+            let width = (self.x(fault.end_time) - x).max(2);
+            Band { x, width, label, label_x, description, label_line, is_effective: fault.is_effective }
         });
         bands.collect()
     }
@@ -199,38 +205,40 @@ impl Axis {
 
 impl Segment {
     fn x(&self, time: Duration) -> u64 {
-        let offset_ns = time.clamp(self.from, self.to).saturating_sub(self.from).as_nanos();
-        let span_ns = self.to.saturating_sub(self.from).as_nanos().max(1);
-        let width = u128::from(self.right - self.left);
-        self.left + u64::try_from(offset_ns * width / span_ns).expect("a point of the axis is within the width")
+        let offset_ns = time.clamp(self.start_time, self.end_time).saturating_sub(self.start_time).as_nanos();
+        let span_ns = self.end_time.saturating_sub(self.start_time).as_nanos().max(1);
+        let width = u128::from(self.right_x - self.left_x);
+        self.left_x + u64::try_from(offset_ns * width / span_ns).expect("a point of the axis is within the width")
     }
 
-    fn ticks(&self, top: u64, bottom: u64) -> Markup {
-        let step = self.tick_interval_micros();
-        let first = self.from.as_micros().div_ceil(step) * step;
-        let times = (0..).map(|n| first + n * step).take_while(|&micros| micros <= self.to.as_micros());
+    fn render_ticks(&self, top: u64, bottom: u64) -> Markup {
+        let step_micros = self.tick_interval_micros();
+        let first_tick_micros = self.start_time.as_micros().div_ceil(step_micros) * step_micros;
+        let tick_times_micros = (0..)
+            .map(|n| first_tick_micros + n * step_micros)
+            .take_while(|&micros| micros <= self.end_time.as_micros());
         html! {
-            @for micros in times {
+            @for micros in tick_times_micros {
                 @let time = Duration::from_micros(u64::try_from(micros).expect("a run is shorter than 500,000 years"));
                 @let x = self.x(time);
                 line.grid x1=(x) y1=(top) x2=(x) y2=(bottom) {}
-                text.tick x=(x) y=(bottom + LINE_HEIGHT) text-anchor="middle" { (format_tick(time, step)) }
+                text.tick x=(x) y=(bottom + LINE_HEIGHT) text-anchor="middle" { (format_tick(time, step_micros)) }
             }
         }
     }
 
     /// Returns the smallest round tick interval, in microseconds, that leaves enough room for the labels.
     fn tick_interval_micros(&self) -> u128 {
-        let span = self.to.saturating_sub(self.from).as_micros();
-        let max_ticks = u128::from((self.right - self.left) / 75).max(1);
-        let mut decade = 1;
+        let span_micros = self.end_time.saturating_sub(self.start_time).as_micros();
+        let max_ticks = u128::from((self.right_x - self.left_x) / 75).max(1);
+        let mut power_of_ten = 1;
         loop {
-            for step in [decade, 2 * decade, 5 * decade] {
-                if span / step <= max_ticks {
+            for step in [power_of_ten, 2 * power_of_ten, 5 * power_of_ten] {
+                if span_micros / step <= max_ticks {
                     return step;
                 }
             }
-            decade *= 10;
+            power_of_ten *= 10;
         }
     }
 }
@@ -241,9 +249,12 @@ struct Band {
     width: u64,
     label: String,
     label_x: u64,
+    /// The tooltip text.
     description: String,
-    level: u64,
-    effective: bool,
+    /// The index of the text line that holds the label.
+    label_line: u64,
+    /// Whether the fault had an effect on the run.
+    is_effective: bool,
 }
 
 /// The maximum number of text lines for fault labels.
@@ -254,17 +265,20 @@ const MAX_LABELED_BANDS: usize = 60;
 /// Assigns labels to text lines so that no two labels overlap.
 #[derive(Default)]
 pub(super) struct LabelLayout {
+    /// The x ranges that labels occupy on each text line.
     occupied_ranges: Vec<Vec<(u64, u64)>>,
 }
 
 impl LabelLayout {
-    /// Reserves the x range from `from` to `to` on the first line that has room, and returns the index of that line.
-    pub(super) fn place(&mut self, from: u64, to: u64) -> u64 {
-        let has_room = |line: &Vec<(u64, u64)>| line.iter().all(|&(left, right)| right + 6 <= from || to + 6 <= left);
+    /// Reserves the x range from `left_x` to `right_x` on the first line that has room, and returns the index of that
+    /// line.
+    pub(super) fn place(&mut self, left_x: u64, right_x: u64) -> u64 {
+        let has_room =
+            |line: &Vec<(u64, u64)>| line.iter().all(|&(left, right)| right + 6 <= left_x || right_x + 6 <= left);
         let line_index = self.occupied_ranges.iter().position(has_room).unwrap_or(self.occupied_ranges.len());
         match self.occupied_ranges.get_mut(line_index) {
-            Some(line) => line.push((from, to)),
-            None => self.occupied_ranges.push(vec![(from, to)]),
+            Some(line) => line.push((left_x, right_x)),
+            None => self.occupied_ranges.push(vec![(left_x, right_x)]),
         }
         line_index as u64
     }
@@ -285,7 +299,7 @@ fn format_tick(time: Duration, step_micros: u128) -> String {
         1_000_000.. => format!("{} s", time.as_secs()),
         100_000.. => format!("{}.{} s", time.as_secs(), time.subsec_millis() / 100),
         10_000.. => format!("{}.{:02} s", time.as_secs(), time.subsec_millis() / 10),
-        _ => words::format_timestamp(time),
+        _ => formatting::format_timestamp(time),
     }
 }
 
@@ -301,17 +315,17 @@ mod tests {
     fn breaks_at_long_gaps_and_preserves_time_order() {
         let axis = Axis::covering(vec![(ms(30_000), ms(30_050)), (ms(100), ms(160)), (ms(200), ms(230))]);
         assert_eq!(axis.segments.len(), 2);
-        let xs: Vec<u64> =
+        let x_coordinates: Vec<u64> =
             [0, 100, 160, 230, 15_000, 30_000, 30_050, 60_000].map(|time_ms| axis.x(ms(time_ms))).to_vec();
-        assert!(xs.is_sorted(), "{xs:?}");
-        assert!(xs.iter().all(|x| (PLOT_LEFT..=PLOT_RIGHT).contains(x)), "{xs:?}");
+        assert!(x_coordinates.is_sorted(), "{x_coordinates:?}");
+        assert!(x_coordinates.iter().all(|x| (PLOT_LEFT..=PLOT_RIGHT).contains(x)), "{x_coordinates:?}");
         assert!(axis.overlaps(ms(150), ms(150)) && !axis.overlaps(ms(10_000), ms(20_000)));
     }
 
     #[test]
     fn a_short_segment_stays_legible_next_to_a_long_segment() {
         let axis = Axis::covering(vec![(ms(0), ms(20)), (ms(200_000), ms(260_000))]);
-        assert!(axis.segments.iter().all(|segment| segment.right - segment.left >= 8), "{:?}", axis.segments);
+        assert!(axis.segments.iter().all(|segment| segment.right_x - segment.left_x >= 8), "{:?}", axis.segments);
         let spans = (0..40).map(|n| (ms(n * 500_000), ms(n * 500_000 + 9))).collect();
         let axis = Axis::covering(spans);
         assert!(axis.segments.len() <= MAX_SEGMENTS && axis.x(ms(39 * 500_000)) <= PLOT_RIGHT);

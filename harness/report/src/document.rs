@@ -15,18 +15,18 @@ pub(super) struct Chapter {
     /// The sections of the chapter, in order.
     pub(super) sections: Vec<Section>,
     /// Whether HTML and Markdown show only the heading until the reader opens the chapter.
-    pub(super) is_folded: bool,
+    pub(super) is_collapsed: bool,
 }
 
 impl Chapter {
     /// Creates a chapter that is always visible.
-    pub(super) fn open(id: &'static str, title: &'static str, sections: Vec<Section>) -> Chapter {
-        Chapter { id, title, sections, is_folded: false }
+    pub(super) fn expanded(id: &'static str, title: &'static str, sections: Vec<Section>) -> Chapter {
+        Chapter { id, title, sections, is_collapsed: false }
     }
 
-    /// Creates a chapter that starts folded.
-    pub(super) fn folded(id: &'static str, title: &'static str, sections: Vec<Section>) -> Chapter {
-        Chapter { id, title, sections, is_folded: true }
+    /// Creates a chapter that is initially collapsed.
+    pub(super) fn collapsed(id: &'static str, title: &'static str, sections: Vec<Section>) -> Chapter {
+        Chapter { id, title, sections, is_collapsed: true }
     }
 }
 
@@ -39,18 +39,18 @@ pub(super) struct Section {
     /// The content of the section.
     pub(super) blocks: Vec<Block>,
     /// Whether the HTML report shows only the title until the reader opens the section.
-    pub(super) is_folded: bool,
+    pub(super) is_collapsed: bool,
 }
 
 impl Section {
     /// Creates a section that is always visible.
     pub(super) fn new(id: &'static str, title: impl Into<String>, blocks: Vec<Block>) -> Section {
-        Section { id, title: title.into(), blocks, is_folded: false }
+        Section { id, title: title.into(), blocks, is_collapsed: false }
     }
 
-    /// Makes the section start folded.
-    pub(super) fn folded(self) -> Section {
-        Section { is_folded: true, ..self }
+    /// Makes the section initially collapsed.
+    pub(super) fn collapsed(self) -> Section {
+        Section { is_collapsed: true, ..self }
     }
 }
 
@@ -78,9 +78,9 @@ pub(super) enum Block {
     Terms(Vec<(String, String)>),
     /// A subsection with its own heading.
     Subsection(String, Vec<Block>),
-    /// Optional details, which are folded in HTML and omitted on a terminal.
+    /// Optional details, which are collapsed in HTML and omitted on a terminal.
     Details(String, Vec<Block>),
-    /// Essential but long content: folded on a page, and shown in full on a terminal.
+    /// Essential but long content, which is collapsed on a page and shown in full on a terminal.
     LongDetails(String, Vec<Block>),
     /// Blocks in which references to the operations of one counterexample are rendered as links.
     Scoped(LinkScope, Vec<Block>),
@@ -93,7 +93,7 @@ pub(super) struct Tile {
     /// The formatted value.
     pub(super) value: String,
     /// Whether the value indicates a violated guarantee.
-    pub(super) is_bad: bool,
+    pub(super) is_violation: bool,
 }
 
 /// The operations that a group of blocks can link to. The HTML ID of each operation's table row starts with the prefix.

@@ -12,12 +12,12 @@ use netsplit_checker::{Evidence, Operation, Value};
 use serde::Serialize;
 
 use super::axis::Axis;
+use super::context::ReportContext;
 use super::document::Block;
-use super::flights::{self, DeliveryOutcome, Flight, SearchTerms, host};
 use super::log_relevance::{self, RankedLine, Relevance};
-use super::story::ReportContext;
-use super::table::captioned::{CaptionedTable, MarkedRow};
-use super::{node_states, program_cause, timeline, words};
+use super::message_trace::{self, DeliveryOutcome, SearchTerms, TracedMessage, host_name};
+use super::table::captioned::{AttributedRow, CaptionedTable};
+use super::{formatting, node_states, program_cause, timeline};
 use crate::plan::CLIENTS;
 
 /// The maximum number of rows in the table.
@@ -43,7 +43,7 @@ enum Source {
     /// The client with this process number.
     Client(u64),
     /// The start or end of the fault with this step ID.
-    Fault { step: u32, is_end: bool },
+    Fault { step_id: u32, is_end: bool },
     /// Hosts that logged the same line, or a host that exited.
     Hosts(Vec<String>),
     /// A message to one or more hosts.
@@ -73,20 +73,20 @@ struct NodeRows {
 }
 
 impl NodeRows {
-    fn for_node(story: &ReportContext<'_>, events: &[Event], node: &str) -> NodeRows {
+    fn for_node(context: &ReportContext<'_>, events: &[Event], node: &str) -> NodeRows {
         let mut rows = NodeRows::default();
-        let includes = |hosts: &[String]| hosts.iter().any(|host| host == node);
+        let includes_node = |hosts: &[String]| hosts.iter().any(|host| host == node);
         for (row, event) in events.iter().enumerate() {
             match &event.source {
-                Source::Fault { step, is_end: false } if fault_affects_node(story, *step, node) => {
-                    let is_matching_end = |candidate: &Event| matches!(candidate.source, Source::Fault { step: id, is_end: true } if id == *step);
+                Source::Fault { step_id: step, is_end: false } if fault_affects_node(context, *step, node) => {
+                    let is_matching_end = |candidate: &Event| matches!(candidate.source, Source::Fault { step_id: id, is_end: true } if id == *step);
                     rows.faults.push((row, events.iter().position(is_matching_end)));
                 }
-                Source::Hosts(hosts) if includes(hosts) => rows.events.push(row),
+                Source::Hosts(hosts) if includes_node(hosts) => rows.events.push(row),
                 Source::Message { from, to } if from == node => {
                     rows.messages.push((row, format!("to {}", to.join(", "))));
                 }
-                Source::Message { from, to } if includes(to) => rows.messages.push((row, format!("from {from}"))),
+                Source::Message { from, to } if includes_node(to) => rows.messages.push((row, format!("from {from}"))),
                 Source::Client(_) | Source::Fault { .. } | Source::Hosts(_) | Source::Message { .. } => {}
             }
         }
@@ -96,36 +96,42 @@ impl NodeRows {
 
 /// Returns whether the fault with this step ID affects `node`. A partition without targets affects both ends of each
 /// blocked link.
-fn fault_affects_node(story: &ReportContext<'_>, step: u32, node: &str) -> bool {
-    let Some(step) = story.case.schedule.iter().find(|candidate| candidate.id == step) else { return false };
-    let targets = flights::target_hosts(story, step);
+fn fault_affects_node(context: &ReportContext<'_>, step: u32, node: &str) -> bool {
+    let Some(step) = context.case.schedule.iter().find(|candidate| candidate.id == step) else { return false };
+    let targets = message_trace::target_hosts(context, step);
     if !step.fault.targets().is_empty() {
         return targets.iter().any(|host| host == node);
     }
-    let blocks = |from: &str, to: &str| step.fault.blocks(&targets, from, to);
-    story.case.cluster().hosts_with_clients().iter().any(|other| blocks(node, other) || blocks(other, node))
+    let is_link_blocked = |from: &str, to: &str| step.fault.blocks(&targets, from, to);
+    context
+        .case
+        .cluster()
+        .hosts_with_clients()
+        .iter()
+        .any(|other_host| is_link_blocked(node, other_host) || is_link_blocked(other_host, node))
 }
 
 /// One row of the table.
 struct Event {
-    at: Duration,
+    time: Duration,
     priority: Priority,
     source: Source,
     text: String,
-    operation: Option<u64>,
+    /// The index of the operation, if the event is an invocation or a completion.
+    operation_index: Option<u64>,
 }
 
 /// Returns the event table and a figure that shows each node's state at the selected event. Returns `None` if
 /// `operations` is empty.
 pub(super) fn blocks(
-    story: &ReportContext<'_>,
+    context: &ReportContext<'_>,
     evidence: &Evidence,
     operations: &[&Operation<'_>],
 ) -> Option<Vec<Block>> {
-    let terms = search_terms(story, evidence, operations);
-    let (events, table) = build_table(story, evidence, operations, &terms)?;
-    let event_times: Vec<Duration> = events.iter().map(|event| event.at).collect();
-    let states = node_states::states_at(story, &terms, &event_times);
+    let terms = search_terms(context, evidence, operations);
+    let (events, table) = build_table(context, evidence, operations, &terms)?;
+    let event_times: Vec<Duration> = events.iter().map(|event| event.time).collect();
+    let states = node_states::states_at(context, &terms, &event_times);
     let headings = [&states.headings[..], &["fault", "last event", "last related message"]].concat();
     let figure = html! {
         div.moments hidden {
@@ -133,8 +139,8 @@ pub(super) fn blocks(
                 caption {}
                 thead { tr { th scope="col" { "node" } @for heading in &headings { th scope="col" { (heading) } } } }
                 tbody {
-                    @for (node, changes) in &states.nodes {
-                        tr data-states=(to_json(changes)) data-rows=(to_json(&NodeRows::for_node(story, &events, node))) {
+                    @for (node, state_changes) in &states.changes_by_node {
+                        tr data-states=(to_json(state_changes)) data-rows=(to_json(&NodeRows::for_node(context, &events, node))) {
                             th scope="row" { (node) } @for _ in &headings { td {} }
                         }
                     }
@@ -156,27 +162,30 @@ fn build_table(
     operations: &[&Operation<'_>],
     terms: &BTreeSet<String>,
 ) -> Option<(Vec<Event>, CaptionedTable)> {
-    let from = operations.iter().map(|operation| operation.invocation.time).min()?;
-    let last_end =
+    let window_start = operations.iter().map(|operation| operation.invocation.time).min()?;
+    let last_completion_time =
         operations.iter().map(|operation| completion_time(operation).unwrap_or(operation.invocation.time)).max()?;
-    let to = if program_cause::is_lost_until_end(evidence) { context.end } else { last_end };
+    let window_end = if program_cause::is_lost_until_end(evidence) { context.end } else { last_completion_time };
     let mut events: Vec<Event> = operations.iter().flat_map(|operation| operation_events(operation)).collect();
-    events.extend(supporting_operations(context, evidence).flat_map(operation_events).filter(|event| event.at <= to));
-    events.extend(fault_events(context, to));
-    events.extend(exit_events(context, from, to));
-    events.extend(log_events(context, from, to));
-    events.extend(message_events(context, terms, from, to));
-    let mut order: Vec<usize> = (0..events.len()).collect();
-    // If the table is full, the events dropped first within each priority are the farthest from any operation or fault
-    // start.
+    events.extend(
+        supporting_operations(context, evidence).flat_map(operation_events).filter(|event| event.time <= window_end),
+    );
+    events.extend(fault_events(context, window_end));
+    events.extend(exit_events(context, window_start, window_end));
+    events.extend(log_events(context, window_start, window_end));
+    events.extend(message_events(context, terms, window_start, window_end));
+    let mut ranked_indices: Vec<usize> = (0..events.len()).collect();
+    // If the table is full, events are dropped by priority. Within a priority, the events farthest from any operation
+    // or fault start are dropped first.
     let anchor_times =
         operations.iter().flat_map(|operation| [Some(operation.invocation.time), completion_time(operation)]).flatten();
-    let faults = context.faults().filter(|fault| fault.effective && (from..=to).contains(&fault.from));
-    let anchor_times: Vec<Duration> = anchor_times.chain(faults.map(|fault| fault.from)).collect();
-    let anchor_distance = |event: &Event| anchor_times.iter().map(|anchor| anchor.abs_diff(event.at)).min();
-    order.sort_by_key(|&index| (events[index].priority, anchor_distance(&events[index]), events[index].at));
-    order.retain(|&index| events[index].priority != Priority::Node(Relevance::Routine));
-    let selected_indices: BTreeSet<usize> = order.into_iter().take(MAX_EVENTS).collect();
+    let faults =
+        context.faults().filter(|fault| fault.is_effective && (window_start..=window_end).contains(&fault.start_time));
+    let anchor_times: Vec<Duration> = anchor_times.chain(faults.map(|fault| fault.start_time)).collect();
+    let anchor_distance = |event: &Event| anchor_times.iter().map(|anchor| anchor.abs_diff(event.time)).min();
+    ranked_indices.sort_by_key(|&index| (events[index].priority, anchor_distance(&events[index]), events[index].time));
+    ranked_indices.retain(|&index| events[index].priority != Priority::Node(Relevance::Routine));
+    let selected_indices: BTreeSet<usize> = ranked_indices.into_iter().take(MAX_EVENTS).collect();
     let omitted_count = events.len() - selected_indices.len();
     let mut selected_events: Vec<Event> = events
         .into_iter()
@@ -184,20 +193,20 @@ fn build_table(
         .filter(|(index, _)| selected_indices.contains(index))
         .map(|(_, event)| event)
         .collect();
-    selected_events.sort_by_key(|event| event.at);
+    selected_events.sort_by_key(|event| event.time);
     let axis = Axis::covering(timeline::required_spans(context, operations));
     let mut table = CaptionedTable::new_text("Events in chronological order", &["time", "source", "event"]);
     table.omitted_rows = omitted_count;
-    table.extend(selected_events.iter().map(|event| MarkedRow {
+    table.extend(selected_events.iter().map(|event| AttributedRow {
         operation: None,
-        x: Some(axis.x(event.at)),
+        x_position: Some(axis.x(event.time)),
         class: match event.priority {
-            Priority::Operation if event.operation == evidence.culprit => "culprit",
+            Priority::Operation if event.operation_index == evidence.culprit => "culprit",
             Priority::Fault => "fault",
             Priority::Operation | Priority::Node(_) => "",
             Priority::Message => "missed",
         },
-        cells: vec![words::format_timestamp(event.at), event.source.to_string(), event.text.clone()],
+        cells: vec![formatting::format_timestamp(event.time), event.source.to_string(), event.text.clone()],
     }));
     Some((selected_events, table))
 }
@@ -205,13 +214,15 @@ fn build_table(
 /// Returns the main-phase operations of a small (shrunk) run that are not in the counterexample. The evidence does not
 /// mention these operations, but they lead to the violation.
 fn supporting_operations<'s>(
-    story: &'s ReportContext<'_>,
+    context: &'s ReportContext<'_>,
     evidence: &'s Evidence,
 ) -> impl Iterator<Item = &'s Operation<'s>> {
-    let is_small = story.case.scripts.iter().flatten().count() <= MAX_SMALL_RUN_OPERATIONS;
-    let main_phase = Duration::from_millis(story.case.start_ms)..story.heal_time();
-    story.operations.iter().filter(move |operation| {
-        is_small && main_phase.contains(&operation.invocation.time) && !evidence.operations.contains(&operation.index())
+    let is_small_run = context.case.scripts.iter().flatten().count() <= MAX_SMALL_RUN_OPERATIONS;
+    let main_phase = Duration::from_millis(context.case.start_ms)..context.heal_time();
+    context.operations.iter().filter(move |operation| {
+        is_small_run
+            && main_phase.contains(&operation.invocation.time)
+            && !evidence.operations.contains(&operation.index())
     })
 }
 
@@ -220,82 +231,84 @@ fn completion_time(operation: &Operation<'_>) -> Option<Duration> {
 }
 
 fn abbreviate(text: &str) -> String {
-    words::truncate(&words::strip_url_hosts(text))
+    formatting::truncate(&formatting::strip_url_hosts(text))
 }
 
 /// Returns the events for an operation's invocation and, if present, its completion.
 fn operation_events(operation: &Operation<'_>) -> Vec<Event> {
     let index = operation.index();
     let event = |at, text| Event {
-        at,
+        time: at,
         priority: Priority::Operation,
         source: Source::Client(operation.process()),
         text,
-        operation: Some(index),
+        operation_index: Some(index),
     };
     let node = operation.invocation.node.as_deref().unwrap_or("the system");
-    let request_text = format!("#{index}: sends {} to {node}", abbreviate(&words::format_request(operation)));
-    let response = match words::format_response(operation) {
+    let request_text = format!("#{index}: sends {} to {node}", abbreviate(&formatting::format_request(operation)));
+    let response = match formatting::format_response(operation) {
         Some(response) => abbreviate(&response),
-        None if words::is_ok(operation) => "ok".to_owned(),
+        None if formatting::is_ok(operation) => "ok".to_owned(),
         None => "outcome unknown".to_owned(),
     };
-    let end = completion_time(operation).map(|at| event(at, format!("#{index}: result: {response}")));
-    std::iter::once(event(operation.invocation.time, request_text)).chain(end).collect()
+    let completion_event = completion_time(operation).map(|at| event(at, format!("#{index}: result: {response}")));
+    std::iter::once(event(operation.invocation.time, request_text)).chain(completion_event).collect()
 }
 
-/// Returns the start and end events of effective faults, up to the time `to`.
-fn fault_events(story: &ReportContext<'_>, to: Duration) -> Vec<Event> {
-    let effective_faults = story.faults().filter(|fault| fault.effective && fault.from <= to);
+/// Returns the start and end events of effective faults, up to the time `window_end`.
+fn fault_events(context: &ReportContext<'_>, window_end: Duration) -> Vec<Event> {
+    let effective_faults = context.faults().filter(|fault| fault.is_effective && fault.start_time <= window_end);
     let events = effective_faults.flat_map(|fault| {
         let event = |at, is_end, text| Event {
-            at,
+            time: at,
             priority: Priority::Fault,
-            source: Source::Fault { step: fault.step, is_end },
+            source: Source::Fault { step_id: fault.step_id, is_end },
             text,
-            operation: None,
+            operation_index: None,
         };
-        let name = words::truncate(&fault.name);
-        let end = (fault.to > fault.from && fault.to <= to).then(|| event(fault.to, true, format!("ended: {name}")));
-        std::iter::once(event(fault.from, false, name)).chain(end)
+        let name = formatting::truncate(&fault.label);
+        let end_event = (fault.end_time > fault.start_time && fault.end_time <= window_end)
+            .then(|| event(fault.end_time, true, format!("ended: {name}")));
+        std::iter::once(event(fault.start_time, false, name)).chain(end_event)
     });
     events.collect()
 }
 
 /// Returns the first few process exits that were not caused by a fault.
-fn exit_events(story: &ReportContext<'_>, from: Duration, to: Duration) -> Vec<Event> {
-    let exits = story.recording.exits.iter().map(|exit| Event {
-        at: Duration::from_millis(exit.at_ms),
+fn exit_events(context: &ReportContext<'_>, window_start: Duration, window_end: Duration) -> Vec<Event> {
+    let exits = context.recording.exits.iter().map(|exit| Event {
+        time: Duration::from_millis(exit.at_ms),
         priority: Priority::Fault,
         source: Source::Hosts(vec![exit.host.clone()]),
-        text: format!("exited: {}", words::truncate_to(&exit.reason, MAX_TEXT_CHARS)),
-        operation: None,
+        text: format!("exited: {}", formatting::truncate_to(&exit.reason, MAX_TEXT_CHARS)),
+        operation_index: None,
     });
-    exits.filter(|event| (from..=to).contains(&event.at)).take(MAX_EXITS).collect()
+    exits.filter(|event| (window_start..=window_end).contains(&event.time)).take(MAX_EXITS).collect()
 }
 
 /// Returns the log lines of the nodes. Identical lines share a row only if they were logged at the same time.
-fn log_events(story: &ReportContext<'_>, from: Duration, to: Duration) -> Vec<Event> {
-    let start_time = story.faults().map(|fault| fault.from).min().unwrap_or(from).min(from);
+fn log_events(context: &ReportContext<'_>, window_start: Duration, window_end: Duration) -> Vec<Event> {
+    let start_time = context.faults().map(|fault| fault.start_time).min().unwrap_or(window_start).min(window_start);
     let mut events: Vec<Event> = Vec::new();
     // Log lines that contain a protocol message are skipped, because messages get their own rows.
-    let deployment = story.case.deployment();
-    let lines = log_relevance::ranked_lines(story.case, &story.recording.log, |at| (start_time..=to).contains(&at));
-    let is_message = |text| deployment.message_protocol().is_some_and(|protocol| protocol.is_message(text));
+    let deployment = context.case.deployment();
+    let lines =
+        log_relevance::ranked_lines(context.case, &context.recording.log, |at| (start_time..=window_end).contains(&at));
+    let is_message = |text| deployment.message_protocol().is_some_and(|protocol| protocol.is_message_echo(text));
     for RankedLine { line, text, relevance } in lines.into_iter().filter(|entry| !is_message(entry.line.text)) {
-        let text = words::truncate_to(&text, MAX_TEXT_CHARS);
-        match events.iter_mut().rev().take(4).find(|event| event.text == text && event.at == line.at) {
+        let text = formatting::truncate_to(&text, MAX_TEXT_CHARS);
+        match events.iter_mut().rev().take(4).find(|event| event.text == text && event.time == line.time) {
             Some(Event { source: Source::Hosts(hosts), .. }) => {
                 if hosts.iter().all(|host| host != line.host) {
                     hosts.push(line.host.to_owned());
                 }
             }
             _ => events.push(Event {
-                at: line.at,
+                time: line.time,
                 priority: Priority::Node(relevance),
                 source: Source::Hosts(vec![line.host.to_owned()]),
                 text,
-                operation: None,
+                operation_index: None,
             }),
         }
     }
@@ -303,36 +316,41 @@ fn log_events(story: &ReportContext<'_>, from: Duration, to: Duration) -> Vec<Ev
 }
 
 /// Returns the keys and values of the counterexample, in the form in which they appear in messages.
-fn search_terms(story: &ReportContext<'_>, evidence: &Evidence, operations: &[&Operation<'_>]) -> BTreeSet<String> {
-    let deployment = story.case.deployment();
+fn search_terms(context: &ReportContext<'_>, evidence: &Evidence, operations: &[&Operation<'_>]) -> BTreeSet<String> {
+    let deployment = context.case.deployment();
     let strings_in = |value: &Value| match value.as_list() {
         Some(items) => items.iter().filter_map(|item| item.as_text().map(str::to_owned)).collect(),
         None => value.as_text().map(str::to_owned).into_iter().collect::<Vec<String>>(),
     };
     let protocol = deployment.message_protocol();
-    let in_messages = |value| protocol.map(|protocol| protocol.in_messages(value)).unwrap_or_default();
+    let message_terms = |value| protocol.map(|protocol| protocol.message_encodings(value)).unwrap_or_default();
     let invocations = operations.iter().map(|operation| operation.invocation);
     let operation_terms = invocations
-        .flat_map(|event| [strings_in(&event.key), strings_in(&event.value), in_messages(&event.value)].concat());
+        .flat_map(|event| [strings_in(&event.key), strings_in(&event.value), message_terms(&event.value)].concat());
     let key = evidence.key.trim_matches('"').to_owned();
     operation_terms.chain([key]).collect()
 }
 
 /// Returns the messages between nodes that mention any of the search terms, noting which were delayed or lost.
 /// Identical messages sent to several nodes at the same time share one row.
-fn message_events(story: &ReportContext<'_>, terms: &BTreeSet<String>, from: Duration, to: Duration) -> Vec<Event> {
+fn message_events(
+    context: &ReportContext<'_>,
+    terms: &BTreeSet<String>,
+    window_start: Duration,
+    window_end: Duration,
+) -> Vec<Event> {
     let mut events: Vec<Event> = Vec::new();
     let mut previous_key: Option<(u16, Duration, String)> = None;
     // A single character would match every message.
     let terms = SearchTerms::new(terms.iter().filter(|name| name.len() > 1));
-    for flight in flights::collect(story, |sent, _| sent >= from && sent <= to) {
-        let endpoints = [flight.from, flight.to].map(|host_index| host(story, host_index));
+    for message in message_trace::trace_messages(context, |sent, _| sent >= window_start && sent <= window_end) {
+        let endpoints = [message.from, message.to].map(|host_index| host_name(context, host_index));
         if endpoints.contains(&CLIENTS) {
             continue;
         }
-        let Some(text) = flight.text_mentioning(&terms) else { continue };
-        let text = format!("{}{}", words::truncate_to(&text, MAX_TEXT_CHARS), delivery_suffix(&flight));
-        let dedup_key = (flight.from, flight.sent, text.clone());
+        let Some(text) = message.text_mentioning(&terms) else { continue };
+        let text = format!("{}{}", formatting::truncate_to(&text, MAX_TEXT_CHARS), delivery_suffix(&message));
+        let dedup_key = (message.from, message.sent_at, text.clone());
         match events.last_mut() {
             Some(Event { source: Source::Message { to: receivers, .. }, .. })
                 if previous_key.as_ref() == Some(&dedup_key) =>
@@ -340,11 +358,11 @@ fn message_events(story: &ReportContext<'_>, terms: &BTreeSet<String>, from: Dur
                 receivers.push(endpoints[1].to_owned());
             }
             _ => events.push(Event {
-                at: flight.sent,
+                time: message.sent_at,
                 priority: Priority::Message,
                 source: Source::Message { from: endpoints[0].to_owned(), to: vec![endpoints[1].to_owned()] },
                 text,
-                operation: None,
+                operation_index: None,
             }),
         }
         previous_key = Some(dedup_key);
@@ -352,10 +370,10 @@ fn message_events(story: &ReportContext<'_>, terms: &BTreeSet<String>, from: Dur
     events
 }
 
-fn delivery_suffix(flight: &Flight<'_>) -> String {
-    match flight.fate {
+fn delivery_suffix(message: &TracedMessage<'_>) -> String {
+    match message.outcome {
         DeliveryOutcome::Arrived(_) => String::new(),
-        DeliveryOutcome::Held(at) => format!(" (delayed until {})", words::format_timestamp(at)),
+        DeliveryOutcome::Delayed(at) => format!(" (delayed until {})", formatting::format_timestamp(at)),
         DeliveryOutcome::Lost => " (lost)".to_owned(),
         DeliveryOutcome::Unread => " (never read)".to_owned(),
     }
@@ -371,40 +389,43 @@ mod tests {
     fn events_for_a_lost_value_extend_to_the_end_of_the_run() {
         let (trial, _) = find_failing_run("redis-everysec", "set", "power-loss");
         let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
-        let story = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
         // A queue checker names only the enqueue of a lost job.
-        let write = &story.operations[0];
-        let (operations, culprit) = (vec![write.index()], Some(write.index()));
+        let write_op = &context.operations[0];
+        let (operations, culprit) = (vec![write_op.index()], Some(write_op.index()));
         let evidence = Evidence { anomaly: "lost".into(), operations, culprit, ..Evidence::default() };
         let (events, _) =
-            build_table(&story, &evidence, &[write], &BTreeSet::new()).expect("the evidence has an operation");
-        let last_fault = story.faults().filter(|fault| fault.effective).last().expect("the run has a fault");
-        assert!(last_fault.from > story.end_time(write) && events.iter().any(|event| event.at == last_fault.from));
+            build_table(&context, &evidence, &[write_op], &BTreeSet::new()).expect("the evidence has an operation");
+        let last_fault = context.faults().filter(|fault| fault.is_effective).last().expect("the run has a fault");
+        assert!(
+            last_fault.start_time > context.end_time(write_op)
+                && events.iter().any(|event| event.time == last_fault.start_time)
+        );
     }
 
     #[test]
     fn each_node_gets_the_rows_of_its_own_faults_log_lines_and_messages() {
         let (trial, _) = find_failing_run("redis-everysec", "set", "power-loss");
         let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
-        let story = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
         let step = &case.schedule[0];
-        let node = flights::target_hosts(&story, step).remove(0);
+        let node = message_trace::target_hosts(&context, step).remove(0);
         let sources = [
-            Source::Fault { step: step.id, is_end: false },
+            Source::Fault { step_id: step.id, is_end: false },
             Source::Hosts(vec!["other".into(), node.clone()]),
             Source::Message { from: "other".into(), to: vec![node.clone()] },
-            Source::Fault { step: step.id, is_end: true },
+            Source::Fault { step_id: step.id, is_end: true },
         ];
         let events = sources.map(|source| Event {
-            at: Duration::ZERO,
+            time: Duration::ZERO,
             priority: Priority::Fault,
             source,
             text: String::new(),
-            operation: None,
+            operation_index: None,
         });
         let expected =
             NodeRows { faults: vec![(0, Some(3))], events: vec![1], messages: vec![(2, "from other".into())] };
-        assert_eq!(NodeRows::for_node(&story, &events, &node), expected);
-        assert_eq!(NodeRows::for_node(&story, &events, "unrelated"), NodeRows::default());
+        assert_eq!(NodeRows::for_node(&context, &events, &node), expected);
+        assert_eq!(NodeRows::for_node(&context, &events, "unrelated"), NodeRows::default());
     }
 }

@@ -4,8 +4,8 @@
 
 use netsplit_nemesis::{Delay, DiskFaultKind, Fault, MessageFault, Skew, Step, Target};
 
-use super::story::ReportContext;
-use super::words;
+use super::context::ReportContext;
+use super::formatting;
 
 /// Two descriptions of one fault.
 pub(super) struct FaultText {
@@ -16,24 +16,27 @@ pub(super) struct FaultText {
 }
 
 /// Describes a step. Returns `None` if the step selects its hosts at run time and the recording does not name them.
-pub(super) fn describe(story: &ReportContext<'_>, step: &Step) -> Option<FaultText> {
+pub(super) fn describe(context: &ReportContext<'_>, step: &Step) -> Option<FaultText> {
     let targets = step.fault.targets();
-    let hosts = super::flights::target_hosts(story, step);
+    let hosts = super::message_trace::target_hosts(context, step);
     if hosts.is_empty() && !targets.is_empty() {
         return None;
     }
-    let is_leader = story.case.system.leads && matches!(targets, [Target::Leader | Target::NextLeader]);
-    let subject =
-        if is_leader { format!("the leader {}", words::format_list(&hosts)) } else { words::format_list(&hosts) };
+    let is_leader = context.case.system.leads && matches!(targets, [Target::Leader | Target::NextLeader]);
+    let subject = if is_leader {
+        format!("the leader {}", formatting::format_list(&hosts))
+    } else {
+        formatting::format_list(&hosts)
+    };
     let (label, clause) = label_and_clause(&step.fault, &subject, hosts.len());
     Some(FaultText { label, clause })
 }
 
-/// Returns the label and the clause for a fault. `subject` is the text that names the targeted hosts, and `count` is
-/// the number of these hosts.
+/// Returns the label and the clause for a fault. `subject` is the text that names the targeted hosts, and `host_count`
+/// is the number of these hosts.
 #[deny(clippy::wildcard_enum_match_arm)]
-fn label_and_clause(fault: &Fault, subject: &str, count: usize) -> (String, String) {
-    let verb = was_or_were(count);
+fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String, String) {
+    let verb = was_or_were(host_count);
     match fault {
         Fault::Cut { sides, .. } => describe_partition(sides),
         Fault::Flap { sides, period_ms, .. } => {
@@ -42,18 +45,18 @@ fn label_and_clause(fault: &Fault, subject: &str, count: usize) -> (String, Stri
         }
         Fault::CutLinks { links, .. } => {
             let names: Vec<String> = links.iter().map(|(a, b)| format!("{a}–{b}")).collect();
-            let (noun, names) = (if links.len() == 1 { "link" } else { "links" }, words::format_list(&names));
+            let (noun, names) = (if links.len() == 1 { "link" } else { "links" }, formatting::format_list(&names));
             (format!("partial partition ({names})"), format!("a partial partition blocked the {noun} {names}"))
         }
         Fault::Isolate { .. } => {
-            let each_suffix = if count == 1 { "" } else { " each" };
+            let each_suffix = if host_count == 1 { "" } else { " each" };
             (
                 format!("partition that isolates {subject}"),
                 format!("{subject} {verb}{each_suffix} partitioned from all other nodes"),
             )
         }
         Fault::OneWay { from, to } => {
-            let direction = format!("from {} to {}", words::format_list(from), words::format_list(to));
+            let direction = format!("from {} to {}", formatting::format_list(from), formatting::format_list(to));
             (format!("one-way partition {direction}"), format!("a one-way partition dropped messages {direction}"))
         }
         Fault::Crash { .. } => (format!("crash of {subject}"), format!("{subject} {verb} down after a crash")),
@@ -97,10 +100,10 @@ fn label_and_clause(fault: &Fault, subject: &str, count: usize) -> (String, Stri
                 MessageFault::Delay => ("packet delay", "delayed"),
                 MessageFault::Echo => ("late packet duplication", "delivered again later"),
             };
-            let chance = words::format_percent(Some(u32::from(*permille)));
+            let probability = formatting::format_percent(Some(u32::from(*permille)));
             (
                 format!("{noun} at {subject}"),
-                format!("each message to or from {subject} had a {chance} chance of being {effect}"),
+                format!("each message to or from {subject} had a {probability} chance of being {effect}"),
             )
         }
         Fault::Throttle { bytes_per_s, .. } => (
@@ -122,12 +125,19 @@ fn label_and_clause(fault: &Fault, subject: &str, count: usize) -> (String, Stri
 /// Describes a partition, starting with its smallest side.
 fn describe_partition(sides: &[Vec<String>]) -> (String, String) {
     if let [first, second] = sides {
-        let (small, large) = if second.len() < first.len() { (second, first) } else { (first, second) };
-        let (verb, small, large) = (was_or_were(small.len()), words::format_list(small), words::format_list(large));
-        return (format!("partition of {small} from {large}"), format!("{small} {verb} partitioned from {large}"));
+        let (smaller_side, larger_side) = if second.len() < first.len() { (second, first) } else { (first, second) };
+        let (verb, smaller_side, larger_side) = (
+            was_or_were(smaller_side.len()),
+            formatting::format_list(smaller_side),
+            formatting::format_list(larger_side),
+        );
+        return (
+            format!("partition of {smaller_side} from {larger_side}"),
+            format!("{smaller_side} {verb} partitioned from {larger_side}"),
+        );
     }
     let groups: Vec<String> = sides.iter().map(|side| format!("({})", side.join(", "))).collect();
-    let groups = words::format_list(&groups);
+    let groups = formatting::format_list(&groups);
     (format!("partition into {groups}"), format!("the network was partitioned into the groups {groups}"))
 }
 

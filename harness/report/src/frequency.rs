@@ -1,22 +1,22 @@
 //! The report section that shows how often other seeds produce the same result.
 
+use super::context::ReportContext;
 use super::document::{Block, Section};
-use super::plan_command::{CommandMatch, command};
-use super::story::ReportContext;
-use super::words;
+use super::formatting;
+use super::plan_command::{CommandMatch, reconstruct_command};
 use crate::judge::Overall;
 
 /// Returns the section. If the rate has not been measured, the section shows the command that measures it.
-pub(super) fn section(story: &ReportContext<'_>) -> Section {
-    let is_valid = story.results.overall == Overall::Valid;
+pub(super) fn section(context: &ReportContext<'_>) -> Section {
+    let is_valid = context.results.overall == Overall::Valid;
     let title = if is_valid { "Pass rate" } else { "Failure rate" };
-    let (command_match, command) = command(story.case, story.case.system.name, "0..50").unzip();
+    let (command_match, command) = reconstruct_command(context.case, context.case.system.name, "0..50").unzip();
     let is_shrunk = command_match != Some(CommandMatch::Exact);
-    let description = match story.frequency {
+    let description = match context.frequency {
         Some(frequency) => format!(
             "{} of {} with different seeds had the same result as {}.",
             frequency.alike,
-            words::count(frequency.runs, "run"),
+            formatting::format_count(frequency.runs, "run"),
             if is_shrunk { "the original run before shrinking" } else { "this run" }
         ),
         None if is_shrunk => {
@@ -25,7 +25,7 @@ pub(super) fn section(story: &ReportContext<'_>) -> Section {
         None => "A single run does not show how often this result occurs.".to_owned(),
     };
     let mut blocks = vec![Block::Text(description)];
-    if let Some(command) = story.frequency_command {
+    if let Some(command) = context.frequency_command {
         blocks.push(Block::Text("To repeat these runs:".to_owned()));
         blocks.push(Block::Command(command.to_owned()));
     } else if let Some(command) = command {

@@ -91,8 +91,10 @@ const PROGRAM_LIMITATIONS: [&str; 2] = [
 
 /// A fallacy of distributed computing (Deutsch and Gosling, Sun Microsystems, 1994–1997).
 struct Fallacy {
-    belief: &'static str,
-    truth: &'static str,
+    /// The false assumption.
+    assumption: &'static str,
+    /// The reason why the assumption is false.
+    rebuttal: &'static str,
     /// The fault families that disprove the fallacy, written as `--nemesis` arguments.
     refuted_by: &'static [&'static str],
     /// The counterexample in `results/gallery` that demonstrates the fallacy. Empty if no example system makes this
@@ -103,51 +105,51 @@ struct Fallacy {
 /// The eight fallacies of distributed computing.
 const FALLACIES: [Fallacy; 8] = [
     Fallacy {
-        belief: "The network is reliable",
-        truth: "Connections break, and machines crash.",
+        assumption: "The network is reliable",
+        rebuttal: "Connections break, and machines crash.",
         refuted_by: &["partition", "crash", "power-loss", "loss"],
         gallery_example: "redis-failover-stale-read",
     },
     Fallacy {
-        belief: "Latency is zero",
-        truth: "A message can arrive after its sender has timed out and retried.",
+        assumption: "Latency is zero",
+        rebuttal: "A message can arrive after its sender has timed out and retried.",
         refuted_by: &["slow", "partition"],
         gallery_example: "redis-resend-above-upper-bound",
     },
     Fallacy {
-        belief: "Bandwidth is infinite",
-        truth: "Messages queue up on a slow link and arrive after the timeout.",
+        assumption: "Bandwidth is infinite",
+        rebuttal: "Messages queue up on a slow link and arrive after the timeout.",
         refuted_by: &["bandwidth"],
         gallery_example: "",
     },
     Fallacy {
-        belief: "The network is secure",
-        truth: "Data can be altered in transit, and input can be malicious. The simulated systems detect \
+        assumption: "The network is secure",
+        rebuttal: "Data can be altered in transit, and input can be malicious. The simulated systems detect \
              corruption with checksums.",
         refuted_by: &["corruption"],
         gallery_example: "",
     },
     Fallacy {
-        belief: "Topology doesn't change",
-        truth: "Reachability changes from second to second, and nodes leave and rejoin.",
+        assumption: "Topology doesn't change",
+        rebuttal: "Reachability changes from second to second, and nodes leave and rejoin.",
         refuted_by: &["flapping", "rolling-restart", "crash"],
         gallery_example: "groups-no-monitor-dead-member",
     },
     Fallacy {
-        belief: "There is one administrator",
-        truth: "One operator restarts a machine while another changes the network.",
+        assumption: "There is one administrator",
+        rebuttal: "One operator restarts a machine while another changes the network.",
         refuted_by: &["partition,crash", "swarm"],
         gallery_example: "raft-reply-before-commit-stale-read",
     },
     Fallacy {
-        belief: "Transport cost is zero",
-        truth: "Agreement costs messages and round trips. A design that saves them may return stale data.",
+        assumption: "Transport cost is zero",
+        rebuttal: "Agreement costs messages and round trips. A design that saves them may return stale data.",
         refuted_by: &[],
         gallery_example: "redis-stale-cache-stale-read",
     },
     Fallacy {
-        belief: "The network is homogeneous",
-        truth: "Clocks differ, links fail independently, and each link has its own latency.",
+        assumption: "The network is homogeneous",
+        rebuttal: "Clocks differ, links fail independently, and each link has its own latency.",
         refuted_by: &["skew", "one-way", "slow"],
         gallery_example: "quorum-lww-stale-read",
     },
@@ -160,14 +162,15 @@ pub(super) fn blocks(registry: &Registry) -> Vec<Block> {
         Block::Terms(terms.to_vec()),
         Block::Subsection(
             "The eight fallacies of distributed computing".to_owned(),
-            vec![Block::Terms(FALLACIES.iter().map(|fallacy| describe(fallacy, registry)).collect())],
+            vec![Block::Terms(FALLACIES.iter().map(|fallacy| describe_fallacy(fallacy, registry)).collect())],
         ),
     ]
 }
 
-fn describe(fallacy: &Fallacy, registry: &Registry) -> (String, String) {
+fn describe_fallacy(fallacy: &Fallacy, registry: &Registry) -> (String, String) {
     // Suggest only registered fault families, because an unregistered family cannot be run.
-    let registered_families = fallacy.refuted_by.iter().filter(|families| registry.nemeses_named(families).is_ok());
+    let registered_families =
+        fallacy.refuted_by.iter().filter(|families| registry.parse_nemesis_list(families).is_ok());
     let suggestions: Vec<String> = registered_families.map(|families| format!("--nemesis {families}")).collect();
     let suggestions = match (fallacy.refuted_by.is_empty(), suggestions.is_empty()) {
         (true, _) => String::new(),
@@ -178,7 +181,7 @@ fn describe(fallacy: &Fallacy, registry: &Registry) -> (String, String) {
         "" => String::new(),
         counterexample => format!(" For an example, see results/gallery/{counterexample}."),
     };
-    (fallacy.belief.to_owned(), format!("{}{suggestions}{example_hint}", fallacy.truth))
+    (fallacy.assumption.to_owned(), format!("{}{suggestions}{example_hint}", fallacy.rebuttal))
 }
 
 #[cfg(test)]
@@ -189,8 +192,8 @@ mod tests {
     fn fault_docs_list_the_same_faults_and_example_for_each_fallacy() {
         let page = include_str!("../../docs/faults.md");
         for fallacy in &FALLACIES {
-            let row = page.lines().find(|line| line.starts_with(&format!("| {} ", fallacy.belief)));
-            let row = row.unwrap_or_else(|| panic!("faults.md has no row for: {}", fallacy.belief));
+            let row = page.lines().find(|line| line.starts_with(&format!("| {} ", fallacy.assumption)));
+            let row = row.unwrap_or_else(|| panic!("faults.md has no row for: {}", fallacy.assumption));
             let faults = fallacy.refuted_by.iter().map(|families| format!("`{}`", families.replace(',', "+")));
             for expected in faults.chain([fallacy.gallery_example.to_owned()]) {
                 assert!(row.contains(&expected), "`{expected}` is missing in: {row}");
@@ -200,16 +203,16 @@ mod tests {
 
     #[test]
     fn every_example_is_in_the_gallery_and_every_fault_is_registered() {
-        let gallery = concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/gallery");
-        let gallery = std::path::Path::new(gallery);
+        let gallery_dir = concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/gallery");
+        let gallery_dir = std::path::Path::new(gallery_dir);
         for fallacy in &FALLACIES {
             for families in fallacy.refuted_by {
-                assert!(Registry::builtin().nemeses_named(families).is_ok(), "{families}");
+                assert!(Registry::builtin().parse_nemesis_list(families).is_ok(), "{families}");
             }
-            let has_report = gallery.join(fallacy.gallery_example).join("report.html").is_file();
-            let is_committed = gallery.join("gallery.csv").is_file();
+            let has_report = gallery_dir.join(fallacy.gallery_example).join("report.html").is_file();
+            let gallery_exists = gallery_dir.join("gallery.csv").is_file();
             assert!(
-                has_report || !is_committed || fallacy.gallery_example.is_empty(),
+                has_report || !gallery_exists || fallacy.gallery_example.is_empty(),
                 "{} is not in the gallery",
                 fallacy.gallery_example
             );

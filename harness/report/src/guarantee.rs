@@ -2,8 +2,8 @@
 
 use netsplit_runtime::system::Level;
 
-use super::story::ReportContext;
-use super::{model, words};
+use super::context::ReportContext;
+use super::{formatting, model};
 use crate::cluster::ProgramCluster;
 use crate::judge::Overall;
 
@@ -18,9 +18,11 @@ pub(super) struct Guarantee {
 }
 
 const DURABILITY: &str = "durability";
-const NO_LOST_WRITES: &str = "No acknowledged write is lost, and reads return only values that may have been written";
-const EXACT_COUNTS: &str = "Every acknowledged increment is counted exactly once";
-const ALL_OR_NOTHING: &str = "A transaction takes effect completely or not at all, and no reader sees only part of it";
+const DURABILITY_DEFINITION: &str =
+    "No acknowledged write is lost, and reads return only values that may have been written";
+const COUNTER_ACCURACY_DEFINITION: &str = "Every acknowledged increment is counted exactly once";
+const ATOMICITY_DEFINITION: &str =
+    "A transaction takes effect completely or not at all, and no reader sees only part of it";
 const ISOLATION: &str = "transaction isolation";
 const SERIALIZABILITY: &str = "serializability";
 const STRICT_SERIALIZABILITY: &str = "strict serializability";
@@ -36,7 +38,7 @@ const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
         "All nodes announce the same winner for an item, and no higher acknowledged bid is ignored",
     ),
     ("availability", "availability", "The required share of all requests succeeds"),
-    ("counter", "counter accuracy", EXACT_COUNTS),
+    ("counter", "counter accuracy", COUNTER_ACCURACY_DEFINITION),
     ("echo", "valid responses", "A node responds with the text that it received"),
     ("election-safety", "election safety", "Each term has at most one leader, which a majority has elected"),
     ("every-request-answered", "availability", "Nodes complete requests while no fault is active"),
@@ -50,16 +52,16 @@ const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
     ("monotonic-numbers", "monotonic numbers", "No number listed under `[monotonic]` decreases while its process runs"),
     ("mutual-exclusion", "mutual exclusion", "No client acquires a lock while another client holds it"),
     ("no-panic", "crash freedom", "A node keeps running unless a fault stops it"),
-    ("pn-counter", "counter accuracy", EXACT_COUNTS),
+    ("pn-counter", "counter accuracy", COUNTER_ACCURACY_DEFINITION),
     ("presence", "accurate membership", "After the cluster settles, every node lists exactly the live group members"),
     ("protocol", "protocol conformance", "Nodes follow the Maelstrom protocol"),
     ("runs-once", "a single instance", "After the cluster settles, each process runs on exactly one node"),
-    ("set", DURABILITY, NO_LOST_WRITES),
-    ("set-full", DURABILITY, NO_LOST_WRITES),
+    ("set", DURABILITY, DURABILITY_DEFINITION),
+    ("set-full", DURABILITY, DURABILITY_DEFINITION),
     ("single-holder", "name uniqueness", "A global name never has two holders and never resolves to a dead process"),
     ("stable-storage", DURABILITY, "After a restart, a node still has the state that other nodes rely on"),
     ("state-machine-safety", "state machine safety", "A committed log entry is never changed or removed on any node"),
-    ("swaps", "atomicity and isolation", ALL_OR_NOTHING),
+    ("swaps", "atomicity and isolation", ATOMICITY_DEFINITION),
     ("unique", "uniqueness", "No ID is returned twice"),
     ("word-count", "exactly-once processing", "Every word of an accepted text is counted exactly once"),
 ];
@@ -78,29 +80,29 @@ const DISCLAIMED_GUARANTEES: &[(&[&str], &[&str])] = &[
 impl Guarantee {
     /// Returns the guarantee of the checker that failed. If no checker failed, returns the guarantee of the workload's
     /// first checker.
-    pub(super) fn for_run(story: &ReportContext<'_>) -> Guarantee {
-        let level = story.case.applicable_claim().level;
-        if let Some((checker, evidence)) = story.counterexample() {
+    pub(super) fn for_run(context: &ReportContext<'_>) -> Guarantee {
+        let level = context.case.applicable_claim().level;
+        if let Some((checker, evidence)) = context.counterexample() {
             // A set checker reports a late element only if the system must show writes immediately.
             if checker == "set-full" && evidence.anomaly == "stale-read" {
                 return Guarantee::from_level(level);
             }
-            return Guarantee::for_checker(story, checker).unwrap_or_else(|| {
-                let checker = words::truncate(checker);
+            return Guarantee::for_checker(context, checker).unwrap_or_else(|| {
+                let checker = formatting::truncate(checker);
                 Guarantee::new(&checker, &format!("The history passes the {checker} checker"))
             });
         }
-        if story.results.overall == Overall::Liveness {
+        if context.results.overall == Overall::Liveness {
             return Guarantee::new("recovery", "Every node serves requests again after all faults have ended");
         }
         let mut guarantees =
-            story.results.verdicts.iter().filter_map(|result| Guarantee::for_checker(story, &result.checker));
+            context.results.verdicts.iter().filter_map(|result| Guarantee::for_checker(context, &result.checker));
         guarantees.next().unwrap_or_else(|| Guarantee::from_level(level))
     }
 
-    fn for_checker(story: &ReportContext<'_>, checker: &str) -> Option<Guarantee> {
-        let is_maelstrom = story.case.cluster.as_ref().is_some_and(|cluster| cluster.maelstrom.is_some());
-        Some(match (checker, story.case.applicable_claim().level) {
+    fn for_checker(context: &ReportContext<'_>, checker: &str) -> Option<Guarantee> {
+        let is_maelstrom = context.case.cluster.as_ref().is_some_and(|cluster| cluster.maelstrom.is_some());
+        Some(match (checker, context.case.applicable_claim().level) {
             ("linearizable", _) => Guarantee::from_level(Level::Linearizable),
             ("sequential", _) => Guarantee::from_level(Level::Sequential),
             ("timeline", _) => Guarantee::from_level(Level::Timeline),
@@ -114,7 +116,7 @@ impl Guarantee {
             ("list-append" | "rw-register", _) => {
                 Guarantee::new(ISOLATION, "Transactions show no anomaly that the configured isolation level forbids")
             }
-            ("total-queue", _) if story.case.workload.name == "exactly-once-queue" => Guarantee::new(
+            ("total-queue", _) if context.case.workload.name == "exactly-once-queue" => Guarantee::new(
                 "exactly-once delivery",
                 "Every acknowledged message is delivered exactly once, in any order, and no other message appears",
             ),
@@ -140,28 +142,29 @@ impl Guarantee {
 }
 
 /// Returns the `Expected` line: the guarantee, and whether the system claims it under the faults of the run.
-pub(super) fn expected_line(story: &ReportContext<'_>) -> String {
-    let Guarantee { name, definition: meaning, .. } = Guarantee::for_run(story);
-    let system = story.case.system;
-    let families = story.families();
+pub(super) fn expected_line(context: &ReportContext<'_>) -> String {
+    let Guarantee { name, definition: meaning, .. } = Guarantee::for_run(context);
+    let system = context.case.system;
+    let families = context.fault_families();
     let Some(claim) = system.claim_under(&families) else {
-        let unclaimed_faults = fault_condition(&story.case.unclaimed_families());
+        let unclaimed_faults = describe_fault_condition(&context.case.unclaimed_families());
         return format!("{meaning} ({name}). {} does not guarantee this {unclaimed_faults}.", system.name);
     };
-    if !story.case.settings().has_known_design {
-        let disclaimer = if is_disclaimed(story, &name) { ", which this configuration does not guarantee" } else { "" };
+    if !context.case.settings().has_known_design {
+        let disclaimer =
+            if is_disclaimed(context, &name) { ", which this configuration does not guarantee" } else { "" };
         format!("{meaning}. The run was checked for {name}{disclaimer}.")
     } else if !claim.weakened {
-        format!("{meaning} ({name}). {} guarantees this {}.", system.name, fault_condition(&families))
-    } else if story.has_violation() {
+        format!("{meaning} ({name}). {} guarantees this {}.", system.name, describe_fault_condition(&families))
+    } else if context.has_violation() {
         format!("{meaning} ({name}).")
     } else {
         format!("{meaning} ({name}). This variant has a deliberate bug, so other runs may fail.")
     }
 }
 
-fn is_disclaimed(story: &ReportContext<'_>, guarantee: &str) -> bool {
-    let server = story.case.cluster.as_ref().and_then(ProgramCluster::built_in_server);
+fn is_disclaimed(context: &ReportContext<'_>, guarantee: &str) -> bool {
+    let server = context.case.cluster.as_ref().and_then(ProgramCluster::built_in_server);
     server.is_some_and(|server| {
         DISCLAIMED_GUARANTEES
             .iter()
@@ -169,20 +172,20 @@ fn is_disclaimed(story: &ReportContext<'_>, guarantee: &str) -> bool {
     })
 }
 
-fn fault_condition(families: &[&str]) -> String {
+fn describe_fault_condition(families: &[&str]) -> String {
     let faults: Vec<String> =
-        families.iter().copied().filter(|family| *family != "none").map(words::truncate).collect();
+        families.iter().copied().filter(|family| *family != "none").map(formatting::truncate).collect();
     if faults.is_empty() {
         "when there are no faults".to_owned()
     } else {
-        format!("under {} faults", words::format_list(&faults))
+        format!("under {} faults", formatting::format_list(&faults))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::DISCLAIMED_GUARANTEES;
-    use netsplit_programs::cluster::ready_made::BUILT_IN_CLUSTERS;
+    use netsplit_programs::cluster::built_in::BUILT_IN_CLUSTERS;
 
     #[test]
     fn every_disclaimer_belongs_to_a_built_in_server() {

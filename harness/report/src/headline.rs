@@ -4,64 +4,66 @@ use std::time::Duration;
 
 use netsplit_checker::{Evidence, Verdict};
 
-use super::story::ReportContext;
-use super::{anomaly, words};
+use super::context::ReportContext;
+use super::{anomaly, formatting};
 use crate::judge::{CheckerResult, Overall};
-use crate::recording::Stuck;
+use crate::recording::StuckNode;
 
 /// Returns the title of the HTML page.
-pub(super) fn title(story: &ReportContext<'_>) -> String {
-    format!("{}: {}", story.results.overall.label(), story.run_label())
+pub(super) fn title(context: &ReportContext<'_>) -> String {
+    format!("{}: {}", context.results.overall.label(), context.run_label())
 }
 
 /// Returns the heading of the report, such as `Lost write: redis-failover dropped an acknowledged write`.
-pub(super) fn heading(story: &ReportContext<'_>) -> String {
-    let results = story.results;
-    let outcome = match (results.overall, story.counterexample()) {
-        (Overall::Invalid, Some((_, evidence))) => return anomaly::title(story, evidence),
+pub(super) fn heading(context: &ReportContext<'_>) -> String {
+    let results = context.results;
+    let outcome = match (results.overall, context.counterexample()) {
+        (Overall::Invalid, Some((_, evidence))) => return anomaly::title(context, evidence),
         (Overall::Invalid, None) => "violation".to_owned(),
-        (Overall::Liveness, _) => format!("{} failed to recover", words::count(results.stuck.len(), "node")),
+        (Overall::Liveness, _) => {
+            format!("{} failed to recover", formatting::format_count(results.stuck.len(), "node"))
+        }
         (Overall::Valid, _) => "no violation found".to_owned(),
         (Overall::Vacuous, _) => "inconclusive (vacuous run)".to_owned(),
         (Overall::Unknown, _) => "inconclusive (checker could not decide)".to_owned(),
     };
-    let families = if story.has_violation() { story.case.present_families() } else { story.families() };
-    let families: Vec<String> = families.into_iter().map(words::truncate).collect();
+    let families = if context.has_violation() { context.case.families_in_plan() } else { context.fault_families() };
+    let families: Vec<String> = families.into_iter().map(formatting::truncate).collect();
     let fault_condition = if families.iter().all(|family| family == "none") {
         "without any fault".to_owned()
     } else {
         format!(
             "under {}",
-            words::format_list(&families.into_iter().filter(|family| family != "none").collect::<Vec<_>>())
+            formatting::format_list(&families.into_iter().filter(|family| family != "none").collect::<Vec<_>>())
         )
     };
-    format!("{}: {outcome} {fault_condition}", story.case.system.name)
+    format!("{}: {outcome} {fault_condition}", context.case.system.name)
 }
 
 /// Returns the CSS class and the text of the verdict badge. A failure under faults that the system does not claim to
 /// tolerate is labeled as outside its guarantees.
-pub(super) fn badge(story: &ReportContext<'_>) -> (&'static str, String) {
-    let overall = story.results.overall;
-    if story.has_violation() && story.is_outside_guarantees() {
+pub(super) fn badge(context: &ReportContext<'_>) -> (&'static str, String) {
+    let overall = context.results.overall;
+    if context.has_violation() && context.is_outside_guarantees() {
         return ("beyond", format!("{}, outside its guarantees", overall.label()));
     }
     (overall.as_str(), overall.label().to_owned())
 }
 
 /// Returns the `Observed` line, which summarizes the outcome of the run.
-pub(super) fn observed_line(story: &ReportContext<'_>) -> String {
-    let results = story.results;
+pub(super) fn observed_line(context: &ReportContext<'_>) -> String {
+    let results = context.results;
     match results.overall {
-        Overall::Invalid => match story.counterexample() {
-            Some((_, evidence)) => describe_violation(story, evidence),
+        Overall::Invalid => match context.counterexample() {
+            Some((_, evidence)) => describe_violation(context, evidence),
             None => "A guarantee was violated".to_owned(),
         },
         Overall::Liveness => {
-            let stuck_nodes = words::count(results.stuck.len(), "node");
+            let stuck_nodes = formatting::format_count(results.stuck.len(), "node");
             if results.effects.is_empty() {
                 format!("{stuck_nodes} did not respond to the final reads, although no fault was injected")
             } else {
-                let recovery_timeout = words::format_duration(story.case.recovery_window());
+                let recovery_timeout = formatting::format_duration(context.case.recovery_window());
                 format!("{stuck_nodes} failed to recover within {recovery_timeout} after all faults were healed")
             }
         }
@@ -70,49 +72,54 @@ pub(super) fn observed_line(story: &ReportContext<'_>) -> String {
             "No violation was found, but the run was vacuous: it could not have revealed a violation".to_owned()
         }
         Overall::Valid => {
-            let effective_faults = results.effects.iter().filter(|effect| effect.is_effective()).count();
-            let fault_suffix = match effective_faults {
+            let effective_fault_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
+            let fault_suffix = match effective_fault_count {
                 0 => String::new(),
-                effective_faults => format!(" under {}", words::count(effective_faults, "effective fault")),
+                effective_fault_count => {
+                    format!(" under {}", formatting::format_count(effective_fault_count, "effective fault"))
+                }
             };
-            format!("No violation was found in {}{fault_suffix}", words::count(story.operations.len(), "operation"))
+            format!(
+                "No violation was found in {}{fault_suffix}",
+                formatting::format_count(context.operations.len(), "operation")
+            )
         }
     }
 }
 
 /// Describes a violation in complete sentences, without the final period.
-pub(super) fn describe_violation(story: &ReportContext<'_>, evidence: &Evidence) -> String {
-    anomaly::description(story, evidence)
+pub(super) fn describe_violation(context: &ReportContext<'_>, evidence: &Evidence) -> String {
+    anomaly::description(context, evidence)
 }
 
 /// Returns the reasons for the verdict, with one line for each checker and for each node that failed to recover.
-pub(super) fn verdict_reasons(story: &ReportContext<'_>) -> Vec<String> {
-    let results = story.results;
+pub(super) fn verdict_reasons(context: &ReportContext<'_>) -> Vec<String> {
+    let results = context.results;
     let mut reasons: Vec<String> = results.verdicts.iter().map(format_verdict).collect();
     let is_vacuous = |result: &CheckerResult| matches!(result.verdict, Verdict::Valid { vacuous: Some(_) });
     // The run's reason is that of its first vacuous checker, unless no request succeeded.
     let has_own_reason =
-        results.was_checked() && crate::judge::no_success_reason(story.case, story.recording).is_some();
+        results.was_checked() && crate::judge::no_success_reason(context.case, context.recording).is_some();
     let is_already_listed = !has_own_reason && results.verdicts.iter().any(is_vacuous);
     let other_reasons = results.vacuous.iter().filter(|_| results.overall != Overall::Invalid && !is_already_listed);
     reasons.extend(other_reasons.map(|reason| format!("The run is inconclusive: {reason}.")));
-    reasons.extend(results.stuck.iter().take(50).map(describe_stuck_node));
+    reasons.extend(results.stuck.iter().take(50).map(describe_unrecovered_node));
     reasons.extend(
-        story
+        context
             .case
             .describe_slow_disks()
             .filter(|_| !results.stuck.is_empty())
-            .map(|disks| slow_disk_note(&disks, story)),
+            .map(|disks| slow_disk_note(&disks, context)),
     );
     reasons
 }
 
 /// Explains that slow disks stay slow until the end of the run. This note is shown when nodes failed to recover.
-fn slow_disk_note(disks: &str, story: &ReportContext<'_>) -> String {
+fn slow_disk_note(disk_description: &str, context: &ReportContext<'_>) -> String {
     let leader_note =
         ". A leader that waits for its disk sends its heartbeats late, so it can lose its leadership repeatedly";
-    let leader_note = if story.case.system.leads { leader_note } else { "" };
-    format!("Slow disks are never healed: {disks} until the end of the run{leader_note}.")
+    let leader_note = if context.case.system.leads { leader_note } else { "" };
+    format!("Slow disks are never healed: {disk_description} until the end of the run{leader_note}.")
 }
 
 /// Formats a checker's verdict as one sentence.
@@ -122,14 +129,18 @@ fn format_verdict(result: &CheckerResult) -> String {
         Verdict::Valid { vacuous: Some(reason) } => format!("inconclusive, because {reason}"),
         Verdict::Unknown(cause) => format!("inconclusive, because it could not decide: {cause}"),
         Verdict::Invalid(evidence) => {
-            let mut kinds: Vec<String> = Vec::new();
+            let mut anomaly_names: Vec<String> = Vec::new();
             for evidence in evidence {
-                let kind = words::truncate(&evidence.anomaly);
-                if !kinds.contains(&kind) && kinds.len() < 6 {
-                    kinds.push(kind);
+                let anomaly_name = formatting::truncate(&evidence.anomaly);
+                if !anomaly_names.contains(&anomaly_name) && anomaly_names.len() < 6 {
+                    anomaly_names.push(anomaly_name);
                 }
             }
-            format!("invalid, {} ({})", words::count(evidence.len(), "violation"), words::format_list(&kinds))
+            format!(
+                "invalid, {} ({})",
+                formatting::format_count(evidence.len(), "violation"),
+                formatting::format_list(&anomaly_names)
+            )
         }
     };
     format!("Checker {}: {description}.", result.checker)
@@ -139,14 +150,14 @@ fn format_verdict(result: &CheckerResult) -> String {
 /// for its exit.
 pub(super) const MAX_REASON_CHARS: usize = 300;
 
-fn describe_stuck_node(stuck: &Stuck) -> String {
-    let last_response = stuck.last_answer_ms.map_or_else(
+fn describe_unrecovered_node(failure: &StuckNode) -> String {
+    let last_response = failure.last_answer_ms.map_or_else(
         || "It never responded".to_owned(),
-        |ms| format!("It last responded at {}", words::format_timestamp(Duration::from_millis(ms))),
+        |ms| format!("It last responded at {}", formatting::format_timestamp(Duration::from_millis(ms))),
     );
-    let reason = words::truncate_to(stuck.reason.trim_end(), MAX_REASON_CHARS);
+    let reason = formatting::truncate_to(failure.reason.trim_end(), MAX_REASON_CHARS);
     format!(
         "Node {} failed to recover: it did not complete the final reads. {last_response}. The last request failed: {reason}.",
-        stuck.node
+        failure.node
     )
 }

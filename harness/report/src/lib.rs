@@ -3,23 +3,23 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`story`], [`headline`], [`summary`] | Provide the report's view of the run, the title and the summary. |
+//! | [`context`], [`headline`], [`summary`] | Provide the report's view of the run, the title and the summary. |
 //! | [`guarantee`], [`fault_text`] | Describe the checked guarantee and the faults. |
 //! | [`document`], [`table`] | Represent report content independently of the output format. |
 //! | [`outline`] | Defines the order of chapters and sections. |
 //! | [`plan_command`] | Reconstructs the command that generates the run's plan. |
-//! | [`anomaly`], [`counterexample`], [`argument`], [`orders`], [`events`] | Build the sections about the violation. |
+//! | [`anomaly`], [`counterexample`], [`explanation`], [`order_picker`], [`events`] | Build the sections about the violation. |
 //! | [`mechanism`], [`model`], [`fixes`] | Build the sections about the cause, the model and possible fixes. |
 //! | [`frequency`], [`statistics`], [`run_setup`], [`glossary`] | Build the remaining sections. |
 //! | `node_states`, `program_cause` | Collect the nodes' states, and describe the cause for real programs. |
 //! | [`fault_analysis`] | Shows which faults the failure needs, based on additional runs. |
 //! | [`value_trace`] | Traces a missing value through the nodes. |
 //! | [`step_conditions`], [`unclaimed_faults`] | Select the failure mode that matches the run. |
-//! | [`axis`], [`timeline`], [`flights`], [`space_time`], [`log_marks`] | Draw operations and messages over time. |
-//! | [`rates`], [`latency`], [`availability`], [`clocks`], [`agreement`] | Draw the remaining figures. |
-//! | [`readers`] | Decodes the network messages of real programs. |
+//! | [`axis`], [`timeline`], [`message_trace`], [`space_time`], [`log_marks`] | Draw operations and messages over time. |
+//! | [`rates`], [`latency`], [`availability`], [`clocks`], [`convergence_chart`] | Draw the remaining figures. |
+//! | [`protocol_decoders`] | Decodes the network messages of real programs. |
 //! | [`program_log`], [`log_relevance`] | Format and rank the log lines of real programs. |
-//! | `words`, `layout` | Format times and operations, and provide the HTML template. |
+//! | `formatting`, `layout` | Format times and operations, and provide the HTML template. |
 //! | [`page`], [`markdown`], [`terminal`] | Render the three output formats. |
 //!
 //! Rendering is deterministic: the same run always produces the same bytes. All data from a history is untrusted and
@@ -27,20 +27,21 @@
 
 pub mod layout;
 
-mod agreement;
 mod anomaly;
-mod argument;
 mod availability;
 mod axis;
 mod clocks;
 mod compat;
+pub mod context;
+mod convergence_chart;
 mod counterexample;
 mod document;
 mod events;
+mod explanation;
 mod fault_analysis;
 mod fault_text;
 mod fixes;
-pub mod flights;
+pub mod formatting;
 mod frequency;
 mod glossary;
 mod guarantee;
@@ -50,28 +51,27 @@ mod log_marks;
 mod log_relevance;
 mod markdown;
 mod mechanism;
+pub mod message_trace;
 mod model;
 mod node_states;
-mod orders;
+mod order_picker;
 mod outline;
 mod page;
 mod plan_command;
 mod program_cause;
 mod program_log;
+mod protocol_decoders;
 mod rates;
-mod readers;
 mod run_setup;
 mod space_time;
 mod statistics;
 mod step_conditions;
-pub mod story;
 mod summary;
 pub mod table;
 mod terminal;
 mod timeline;
 mod unclaimed_faults;
 mod value_trace;
-pub mod words;
 
 #[cfg(test)]
 #[path = "../../core/src/fuzz.rs"]
@@ -92,13 +92,13 @@ use netsplit_core::{cluster, deployment, judge, plan, recording, registry, rerun
 use crate::judge::Results;
 use crate::plan::case::Case;
 use crate::recording::Recording;
-use story::ReportContext;
+use context::ReportContext;
 
+pub use formatting::format_count;
 pub use markdown::escaped as escaped_for_markdown;
 pub use page::SCRIPTS;
 pub use terminal::TerminalOptions;
 pub use terminal::verdict_style;
-pub use words::count;
 
 /// The name of [`Frequency`] in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "renamed to `Frequency`")]
@@ -130,15 +130,15 @@ impl Report<'_> {
     /// measured the frequency.
     #[doc(hidden)]
     pub fn files(&self, directory: &Path, frequency_command: Option<&str>) -> (String, String) {
-        let mut story = ReportContext::new(self);
-        (story.directory, story.frequency_command) = (Some(directory), frequency_command);
-        (page::html(&story), markdown::markdown(&story))
+        let mut context = ReportContext::new(self);
+        (context.directory, context.frequency_command) = (Some(directory), frequency_command);
+        (page::html(&context), markdown::render(&context))
     }
 
     /// Renders the report as Markdown, for use in an issue tracker. Figures are omitted, but their data appears in
     /// tables.
     pub fn markdown(&self) -> String {
-        markdown::markdown(&ReportContext::new(self))
+        markdown::render(&ReportContext::new(self))
     }
 
     /// Returns the summary as pairs of a label and a short text. The summary covers the expected behavior, the observed
@@ -155,8 +155,8 @@ impl Report<'_> {
     }
 
     /// Renders the report for a terminal, without figures or optional details.
-    pub fn terminal(&self, paper: TerminalOptions) -> String {
-        terminal::render(&ReportContext::new(self), paper)
+    pub fn terminal(&self, options: TerminalOptions) -> String {
+        terminal::render(&ReportContext::new(self), options)
     }
 }
 
@@ -167,10 +167,10 @@ fn render(request: &ReportRequest<'_>) -> Reports {
     let ReportRequest {
         trial: Trial { case, recording, results },
         directory,
-        replay,
+        replay_command: replay,
         frequency,
-        frequency_command: counted_by,
+        frequency_command: measuring_command,
     } = *request;
-    let (html, markdown) = Report { case, recording, results, replay, frequency }.files(directory, counted_by);
+    let (html, markdown) = Report { case, recording, results, replay, frequency }.files(directory, measuring_command);
     Reports { html, markdown }
 }

@@ -12,7 +12,8 @@ use crate::plan::case::Case;
 use crate::recording::log;
 
 /// Prefixes of words that servers use to report leadership changes.
-const ROLE_PREFIXES: &[&str] = &["elect", "failover", "leader", "master", "primary", "promot", "stepdown", "stepping"];
+const LEADERSHIP_PREFIXES: &[&str] =
+    &["elect", "failover", "leader", "master", "primary", "promot", "stepdown", "stepping"];
 
 /// Prefixes of words that servers use to report errors or discarded data.
 const ERROR_PREFIXES: &[&str] =
@@ -25,7 +26,7 @@ const MAX_REPEATS: usize = 3;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Relevance {
     /// The line is about leadership.
-    Role,
+    Leadership,
     /// The line reports an error or a warning.
     Problem,
     /// Any other line. All lines of nodes that are not real programs have this rank, because these nodes log only
@@ -37,7 +38,7 @@ pub(super) enum Relevance {
 
 /// A log line with its display text and relevance.
 pub(super) struct RankedLine<'l> {
-    pub(super) line: log::Line<'l>,
+    pub(super) line: log::LogLine<'l>,
     /// The display text, as returned by [`program_log::format_line`].
     pub(super) text: Cow<'l, str>,
     pub(super) relevance: Relevance,
@@ -50,12 +51,12 @@ pub(super) fn ranked_lines<'l>(
     should_include: impl Fn(Duration) -> bool,
 ) -> Vec<RankedLine<'l>> {
     let is_unstructured = case.settings().has_unstructured_logs;
-    let start = Duration::from_millis(case.start_ms);
-    let startup_lines = log::lines(log).filter(|line| is_unstructured && line.at < start);
+    let workload_start = Duration::from_millis(case.start_ms);
+    let startup_lines = log::parse_lines(log).filter(|line| is_unstructured && line.time < workload_start);
     let startup_patterns: BTreeSet<String> =
         startup_lines.map(|line| line_pattern(&program_log::format_line(case, line.text))).collect();
     let mut occurrences: BTreeMap<(&str, String), usize> = BTreeMap::new();
-    let entries = log::lines(log).filter(|line| should_include(line.at)).map(|line| {
+    let entries = log::parse_lines(log).filter(|line| should_include(line.time)).map(|line| {
         let text = program_log::format_line(case, line.text);
         if !is_unstructured {
             return RankedLine { line, text, relevance: Relevance::Other };
@@ -67,7 +68,7 @@ pub(super) fn ranked_lines<'l>(
         let relevance = match (*occurrences <= MAX_REPEATS, is_routine) {
             // Leadership lines are never routine, because the initial election uses the same wording as later
             // elections.
-            (true, _) if has_word_with_prefix(ROLE_PREFIXES, &text) => Relevance::Role,
+            (true, _) if has_word_with_prefix(LEADERSHIP_PREFIXES, &text) => Relevance::Leadership,
             (_, true) => Relevance::Routine,
             (true, false) if has_word_with_prefix(ERROR_PREFIXES, &text) => Relevance::Problem,
             (_, false) => Relevance::Other,
@@ -90,11 +91,11 @@ fn has_word_with_prefix(prefixes: &[&str], text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::Relevance::{Other, Problem, Role, Routine};
+    use super::Relevance::{Leadership, Other, Problem, Routine};
     use super::*;
     use crate::plan::Config;
     use crate::registry::Registry;
-    use netsplit_programs::cluster::ready_made::BUILT_IN_CLUSTERS;
+    use netsplit_programs::cluster::built_in::BUILT_IN_CLUSTERS;
 
     #[test]
     fn ranks_elections_above_errors_and_banners_last() {
@@ -111,7 +112,7 @@ mod tests {
             ("failed to reach n2, try 3", Problem),
             ("failed to reach n2, try 4", Other),
             ("SELECT by the postmaster", Other),
-            ("became leader at term 2", Role),
+            ("became leader at term 2", Leadership),
         ];
         let startup_log = startup_lines.map(|text| format!("    0.001s n1  INFO {text}\n"));
         let log = startup_log.concat() + &later_lines.map(|(text, _)| format!("   20.000s n1  INFO {text}\n")).concat();

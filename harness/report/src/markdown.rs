@@ -2,34 +2,36 @@
 
 use netsplit_checker::escape::is_unprintable;
 
+use super::context::ReportContext;
 use super::document::{Block, Section};
-use super::story::ReportContext;
 use super::table::captioned::CaptionedTable;
 use super::{headline, outline, summary};
 use crate::untrusted;
 
 /// Renders the complete report as Markdown.
-pub(super) fn markdown(story: &ReportContext<'_>) -> String {
+pub(super) fn render(context: &ReportContext<'_>) -> String {
     let mut out = MarkdownWriter::default();
-    out.paragraph(&format!("# {}", escaped(&headline::heading(story))));
-    out.paragraph(&format!("**{}** · {}", headline::badge(story).1, escaped(&story.run_label())));
-    let line = |(label, line): summary::Line| match (label == summary::CODE_LABEL).then(|| summary::code_url(story)) {
+    out.write_paragraph(&format!("# {}", escaped(&headline::heading(context))));
+    out.write_paragraph(&format!("**{}** · {}", headline::badge(context).1, escaped(&context.run_label())));
+    let line = |(label, line): summary::SummaryLine| match (label == summary::CODE_LABEL)
+        .then(|| summary::code_url(context))
+    {
         Some(Some(url)) => format!("- **{label}**: [{}]({url})", escaped(&line)),
         _ => format!("- **{label}**: {}", escaped(&line)),
     };
-    out.paragraph(&summary::lines(story).into_iter().map(line).collect::<Vec<_>>().join("\n"));
-    for chapter in outline::chapters(story) {
-        out.paragraph(&format!("## {}", chapter.title));
-        if chapter.is_folded {
+    out.write_paragraph(&summary::lines(context).into_iter().map(line).collect::<Vec<_>>().join("\n"));
+    for chapter in outline::chapters(context) {
+        out.write_paragraph(&format!("## {}", chapter.title));
+        if chapter.is_collapsed {
             let titles: Vec<&str> = chapter.sections.iter().map(|section| section.title.as_str()).collect();
             out.open_details(&titles.join(" · "));
         }
         for Section { title, blocks, .. } in &chapter.sections {
-            out.paragraph(&format!("### {}", escaped(title)));
-            out.blocks(blocks);
+            out.write_paragraph(&format!("### {}", escaped(title)));
+            out.write_blocks(blocks);
         }
-        if chapter.is_folded {
-            out.paragraph("</details>");
+        if chapter.is_collapsed {
+            out.write_paragraph("</details>");
         }
     }
     out.0
@@ -40,7 +42,7 @@ pub(super) fn markdown(story: &ReportContext<'_>) -> String {
 struct MarkdownWriter(String);
 
 impl MarkdownWriter {
-    fn paragraph(&mut self, text: &str) {
+    fn write_paragraph(&mut self, text: &str) {
         if !text.is_empty() {
             self.0.push_str(text);
             self.0.push_str("\n\n");
@@ -49,67 +51,67 @@ impl MarkdownWriter {
 
     /// Opens a `details` element. The caller closes it.
     fn open_details(&mut self, summary: &str) {
-        self.paragraph(&format!("<details><summary>{}</summary>", escaped(summary)));
+        self.write_paragraph(&format!("<details><summary>{}</summary>", escaped(summary)));
     }
 
-    fn blocks(&mut self, blocks: &[Block]) {
+    fn write_blocks(&mut self, blocks: &[Block]) {
         for block in blocks {
-            self.block(block);
+            self.write_block(block);
         }
     }
 
-    fn block(&mut self, block: &Block) {
+    fn write_block(&mut self, block: &Block) {
         match block {
-            Block::Text(text) | Block::Note(text) => self.paragraph(&escaped(text)),
-            Block::List(items) => self.list(items),
+            Block::Text(text) | Block::Note(text) => self.write_paragraph(&escaped(text)),
+            Block::List(items) => self.write_list(items),
             Block::Steps(steps) => {
                 let numbered_lines =
                     steps.iter().enumerate().map(|(index, step)| format!("{}. {}", index + 1, escaped(step)));
-                self.paragraph(&numbered_lines.collect::<Vec<_>>().join("\n"));
+                self.write_paragraph(&numbered_lines.collect::<Vec<_>>().join("\n"));
             }
             Block::Tiles(tiles) => {
-                let description =
+                let tile_texts =
                     tiles.iter().map(|tile| format!("{} **{}**", escaped(&tile.name), escaped(&tile.value)));
-                self.paragraph(&description.collect::<Vec<_>>().join(" · "));
+                self.write_paragraph(&tile_texts.collect::<Vec<_>>().join(" · "));
             }
-            Block::Table(table) => self.table(table),
+            Block::Table(table) => self.write_table(table),
             // An adjacent table contains the figure's data.
             Block::Figure(..) => {}
             Block::Command(command) => {
                 let command = untrusted::escape_for_terminal(command);
                 let indented_lines: Vec<String> = command.lines().map(|line| format!("    {line}")).collect();
-                self.paragraph(&indented_lines.join("\n"));
+                self.write_paragraph(&indented_lines.join("\n"));
             }
-            Block::Link(label, url) => self.paragraph(&format!("[{label}]({url})")),
+            Block::Link(label, url) => self.write_paragraph(&format!("[{label}]({url})")),
             Block::Terms(terms) => {
                 let lines: Vec<String> = terms.iter().map(|(term, meaning)| format!("{term}: {meaning}")).collect();
-                self.list(&lines);
+                self.write_list(&lines);
             }
             Block::Subsection(title, blocks) => {
-                self.paragraph(&format!("#### {}", escaped(title)));
-                self.blocks(blocks);
+                self.write_paragraph(&format!("#### {}", escaped(title)));
+                self.write_blocks(blocks);
             }
             Block::Details(title, blocks) | Block::LongDetails(title, blocks) => {
                 self.open_details(title);
-                self.blocks(blocks);
-                self.paragraph("</details>");
+                self.write_blocks(blocks);
+                self.write_paragraph("</details>");
             }
-            Block::Scoped(_, blocks) => self.blocks(blocks),
+            Block::Scoped(_, blocks) => self.write_blocks(blocks),
         }
     }
 
-    fn list<S: AsRef<str>>(&mut self, items: &[S]) {
+    fn write_list<S: AsRef<str>>(&mut self, items: &[S]) {
         let lines: Vec<String> = items.iter().map(|item| format!("- {}", escaped(item.as_ref()))).collect();
-        self.paragraph(&lines.join("\n"));
+        self.write_paragraph(&lines.join("\n"));
     }
 
-    fn table(&mut self, table: &CaptionedTable) {
+    fn write_table(&mut self, table: &CaptionedTable) {
         if table.is_empty() {
             return;
         }
-        self.paragraph(&format!("**{}**", escaped(&table.caption)));
-        self.paragraph(table.cells().map_cells(escaped).raw_markdown(table.is_numeric).trim_end());
-        self.paragraph(&table.omission_note().unwrap_or_default());
+        self.write_paragraph(&format!("**{}**", escaped(&table.caption)));
+        self.write_paragraph(table.cells().map_cells(escaped).raw_markdown(table.is_numeric).trim_end());
+        self.write_paragraph(&table.omission_note().unwrap_or_default());
     }
 }
 

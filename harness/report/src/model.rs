@@ -3,10 +3,10 @@
 
 use netsplit_runtime::system::Level;
 
+use super::context::ReportContext;
 use super::document::{Block, Section};
+use super::formatting;
 use super::guarantee::Guarantee;
-use super::story::ReportContext;
-use super::words;
 
 /// The URL of Jepsen's overview of consistency models.
 pub(super) const MODELS_URL: &str = "https://jepsen.io/consistency";
@@ -15,24 +15,24 @@ pub(super) const MODELS_URL: &str = "https://jepsen.io/consistency";
 const MODEL_HIERARCHY: [Level; 4] = [Level::Linearizable, Level::Sequential, Level::Causal, Level::Fifo];
 
 /// Returns the section, or `None` if the checked guarantee is not a consistency model.
-pub(super) fn section(story: &ReportContext<'_>) -> Option<Section> {
-    let level = Guarantee::for_run(story).level?;
+pub(super) fn section(context: &ReportContext<'_>) -> Option<Section> {
+    let level = Guarantee::for_run(context).level?;
     let name = name(level);
     let rank = MODEL_HIERARCHY.iter().position(|candidate| *candidate == level);
-    let weaker = rank.map_or(&[][..], |rank| &MODEL_HIERARCHY[rank + 1..]);
-    let stronger = rank.map_or(&[][..], |rank| &MODEL_HIERARCHY[..rank]);
+    let weaker_models = rank.map_or(&[][..], |rank| &MODEL_HIERARCHY[rank + 1..]);
+    let stronger_models = rank.map_or(&[][..], |rank| &MODEL_HIERARCHY[..rank]);
     let format_names =
-        |levels: &[Level]| words::format_list(&levels.iter().copied().map(self::name).collect::<Vec<_>>());
+        |levels: &[Level]| formatting::format_list(&levels.iter().copied().map(self::name).collect::<Vec<_>>());
     let mut lines = vec![format!("{}.", definition(level))];
-    if !weaker.is_empty() {
-        lines.push(format!("It implies {}.", format_names(weaker)));
+    if !weaker_models.is_empty() {
+        lines.push(format!("It implies {}.", format_names(weaker_models)));
     }
-    if !stronger.is_empty() {
-        lines.push(format!("Stronger models: {}.", format_names(stronger)));
+    if !stronger_models.is_empty() {
+        lines.push(format!("Stronger models: {}.", format_names(stronger_models)));
     }
     lines.extend(comparison_note(level).map(str::to_owned));
     let blocks = vec![Block::List(lines), Block::Link("Consistency models at jepsen.io", url(level))];
-    Some(Section::new("model", format!("Consistency model: {name}"), blocks).folded())
+    Some(Section::new("model", format!("Consistency model: {name}"), blocks).collapsed())
 }
 
 /// Returns the name of a consistency model as a noun.

@@ -1,67 +1,70 @@
 //! Defines the chapters and sections of a report, and their order.
 
+use super::context::ReportContext;
 use super::document::{Block, Chapter, Section};
-use super::story::ReportContext;
 use super::{
-    agreement, availability, clocks, counterexample, fault_analysis, frequency, glossary, headline, latency, mechanism,
-    model, rates, run_setup, statistics,
+    availability, clocks, convergence_chart, counterexample, fault_analysis, frequency, glossary, headline, latency,
+    mechanism, model, rates, run_setup, statistics,
 };
 
-/// Returns all chapters that follow the summary. Only the first chapter and the chapter with the replay command start
-/// unfolded.
-pub(super) fn chapters(story: &ReportContext<'_>) -> Vec<Chapter> {
-    let verdicts = Section::new("verdicts", "Checker results", vec![Block::List(headline::verdict_reasons(story))]);
-    let charts = Section::new("overview", "Charts of the whole run", chart_blocks(story));
-    let mut steps = counterexample::sections(story);
-    let (mut chapters, mut details) = (Vec::new(), Vec::new());
-    if let Some((_, evidence)) = story.counterexample() {
+/// Returns all chapters that follow the summary. Only the first chapter and the chapter with the replay command are
+/// initially expanded.
+pub(super) fn chapters(context: &ReportContext<'_>) -> Vec<Chapter> {
+    let verdicts_section =
+        Section::new("verdicts", "Checker results", vec![Block::List(headline::verdict_reasons(context))]);
+    let charts_section = Section::new("overview", "Charts of the whole run", chart_blocks(context));
+    let mut counterexample_sections = counterexample::sections(context);
+    let (mut chapters, mut detail_sections) = (Vec::new(), Vec::new());
+    if let Some((_, evidence)) = context.counterexample() {
         // Without operations there is no timeline, so the explanation takes its place.
-        let visible_count = if evidence.operations.is_empty() { steps.len().min(2) } else { 1 };
-        let visible_count = steps.iter().take(visible_count).take_while(|section| section.id != "others").count();
-        let visible_sections: Vec<Section> = steps.drain(..visible_count).collect();
-        chapters.push(Chapter::open("what", "What happened", visible_sections));
-        chapters.push(Chapter::folded("steps", "Step by step", steps));
-        details.extend([verdicts, charts.folded()]);
+        let visible_count = if evidence.operations.is_empty() { counterexample_sections.len().min(2) } else { 1 };
+        let visible_count =
+            counterexample_sections.iter().take(visible_count).take_while(|section| section.id != "others").count();
+        let visible_sections: Vec<Section> = counterexample_sections.drain(..visible_count).collect();
+        chapters.push(Chapter::expanded("what", "What happened", visible_sections));
+        chapters.push(Chapter::collapsed("steps", "Step by step", counterexample_sections));
+        detail_sections.extend([verdicts_section, charts_section.collapsed()]);
     } else {
-        chapters.push(Chapter::open("what", "What happened", vec![verdicts, charts]));
+        chapters.push(Chapter::expanded("what", "What happened", vec![verdicts_section, charts_section]));
     }
-    let experiments = fault_analysis::blocks(story).map(|blocks| Section::new("why", "Which faults matter", blocks));
-    let background = [experiments, mechanism::section(story), model::section(story)];
-    let title = if story.has_violation() { "Cause and fix" } else { "Design and guarantee" };
-    chapters.push(Chapter::folded("cause", title, background.into_iter().flatten().collect()));
-    let replay = vec![Section::new("replay", "Replay", replay_blocks(story)), frequency::section(story)];
-    chapters.push(Chapter::open("reproduce", "Reproduce this run", replay));
-    let limitation_notes = glossary::limitations(story.case.settings().uses_engine);
-    let setup = Section::new("tried", "Test setup and faults", run_setup::blocks(story));
-    details.extend([
-        Section::new("numbers", "Statistics", statistics::blocks(story)),
-        if story.counterexample().is_some() { setup.folded() } else { setup },
-        Section::new("blind", "Limitations of this test", vec![Block::List(limitation_notes)]).folded(),
-        Section::new("words", "Glossary", glossary::blocks(&story.case.registry)).folded(),
+    let experiments_section =
+        fault_analysis::blocks(context).map(|blocks| Section::new("why", "Which faults matter", blocks));
+    let cause_sections = [experiments_section, mechanism::section(context), model::section(context)];
+    let title = if context.has_violation() { "Cause and fix" } else { "Design and guarantee" };
+    chapters.push(Chapter::collapsed("cause", title, cause_sections.into_iter().flatten().collect()));
+    let replay_sections = vec![Section::new("replay", "Replay", replay_blocks(context)), frequency::section(context)];
+    chapters.push(Chapter::expanded("reproduce", "Reproduce this run", replay_sections));
+    let limitation_notes = glossary::limitations(context.case.settings().uses_engine);
+    let setup_section = Section::new("tried", "Test setup and faults", run_setup::blocks(context));
+    detail_sections.extend([
+        Section::new("numbers", "Statistics", statistics::blocks(context)),
+        if context.counterexample().is_some() { setup_section.collapsed() } else { setup_section },
+        Section::new("blind", "Limitations of this test", vec![Block::List(limitation_notes)]).collapsed(),
+        Section::new("words", "Glossary", glossary::blocks(&context.case.registry)).collapsed(),
     ]);
-    chapters.push(Chapter::folded("details", "Statistics, setup and glossary", details));
+    chapters.push(Chapter::collapsed("details", "Statistics, setup and glossary", detail_sections));
     chapters.retain(|chapter| !chapter.sections.is_empty());
     chapters
 }
 
-fn replay_blocks(story: &ReportContext<'_>) -> Vec<Block> {
-    if let Some(reason) = story.case.settings().no_replay_reason {
+fn replay_blocks(context: &ReportContext<'_>) -> Vec<Block> {
+    if let Some(reason) = context.case.settings().no_replay_reason {
         return vec![Block::Text(format!("This run cannot be replayed: {reason}."))];
     }
     vec![
         Block::Text("This command replays the run exactly:".to_owned()),
-        Block::Command(story.replay_command.to_owned()),
-        Block::Note(format!("Digest (SHA-256 of the history and the message log): {}", story.results.digest)),
+        Block::Command(context.replay_command.to_owned()),
+        Block::Note(format!("Digest (SHA-256 of the history and the message log): {}", context.results.digest)),
     ]
 }
 
-fn chart_blocks(story: &ReportContext<'_>) -> Vec<Block> {
+fn chart_blocks(context: &ReportContext<'_>) -> Vec<Block> {
     let figures = [
-        rates::blocks(story),
-        latency::blocks(story),
-        availability::blocks(story),
-        clocks::blocks(story),
-        agreement::blocks(story),
+        rates::blocks(context),
+        latency::blocks(context),
+        availability::blocks(context),
+        clocks::blocks(context),
+        convergence_chart::blocks(context),
     ];
     figures.into_iter().flatten().collect()
 }

@@ -3,8 +3,8 @@
 
 use maud::{Markup, html};
 
+use super::context::ReportContext;
 use super::document::{Block, Chapter, LinkScope, Section, TextFragment, Tile, split_references};
-use super::story::ReportContext;
 use super::table::Table;
 use super::table::captioned::CaptionedTable;
 use super::{counterexample, headline, outline, summary};
@@ -15,27 +15,27 @@ use crate::layout::Page;
 pub const SCRIPTS: &[&str] = &[include_str!("page.js"), include_str!("moments.js"), include_str!("orders.js")];
 
 /// Renders the complete HTML report.
-pub(crate) fn html(story: &ReportContext<'_>) -> String {
-    let page = Page { title: &headline::title(story), style: "", scripts: SCRIPTS, may_ask: false };
-    let chapters = html! { @for chapter in outline::chapters(story) { (chapter_html(&chapter)) } };
-    page.html(Some("report"), &header_html(story), &chapters)
+pub(crate) fn html(context: &ReportContext<'_>) -> String {
+    let page = Page { title: &headline::title(context), style: "", scripts: SCRIPTS, allows_forms: false };
+    let chapters = html! { @for chapter in outline::chapters(context) { (chapter_html(&chapter)) } };
+    page.render(Some("report"), &header_html(context), &chapters)
 }
 
-fn header_html(story: &ReportContext<'_>) -> Markup {
-    let (class, verdict) = headline::badge(story);
+fn header_html(context: &ReportContext<'_>) -> Markup {
+    let (class, verdict) = headline::badge(context);
     // The summary links to the operations of the first counterexample.
-    let scope = counterexample::first_scope(story);
-    let prefix = |index| scope.operations.contains(&index).then(|| scope.prefix.clone());
+    let scope = counterexample::first_link_scope(context);
+    let link_prefix_for = |index| scope.operations.contains(&index).then(|| scope.prefix.clone());
     html! {
-        p.run { span class=(format!("badge {class}")) { (verdict) } " " (story.run_label()) }
-        h1 { (headline::heading(story)) }
+        p.run { span class=(format!("badge {class}")) { (verdict) } " " (context.run_label()) }
+        h1 { (headline::heading(context)) }
         dl.summary {
-            @for (label, line) in summary::lines(story) {
+            @for (label, line) in summary::lines(context) {
                 dt { (label) }
                 dd {
                     @if label != summary::CODE_LABEL {
-                        (render_with_code(&line, prefix))
-                    } @else if let Some(url) = summary::code_url(story) {
+                        (render_with_code(&line, link_prefix_for))
+                    } @else if let Some(url) = summary::code_url(context) {
                         a href=(url) { code { (line) } }
                     } @else {
                         code { (line) }
@@ -49,17 +49,17 @@ fn header_html(story: &ReportContext<'_>) -> Markup {
 fn chapter_html(chapter: &Chapter) -> Markup {
     let heading = html! { h2 id=(chapter.id) { (chapter.title) } };
     let sections = html! { @for section in &chapter.sections { (section_html(section)) } };
-    html! { section aria-labelledby=(chapter.id) { (foldable(chapter.is_folded, &heading, &sections)) } }
+    html! { section aria-labelledby=(chapter.id) { (collapsible(chapter.is_collapsed, &heading, &sections)) } }
 }
 
 fn section_html(section: &Section) -> Markup {
     let heading = html! { h3 id=(section.id) { (section.title) } };
     let blocks = blocks_html(&section.blocks, &LinkScope::default());
-    html! { section aria-labelledby=(section.id) { (foldable(section.is_folded, &heading, &blocks)) } }
+    html! { section aria-labelledby=(section.id) { (collapsible(section.is_collapsed, &heading, &blocks)) } }
 }
 
-fn foldable(is_folded: bool, heading: &Markup, body: &Markup) -> Markup {
-    html! { @if is_folded { details { summary { (heading) } (body) } } @else { (heading) (body) } }
+fn collapsible(is_collapsed: bool, heading: &Markup, body: &Markup) -> Markup {
+    html! { @if is_collapsed { details { summary { (heading) } (body) } } @else { (heading) (body) } }
 }
 
 fn blocks_html(blocks: &[Block], scope: &LinkScope) -> Markup {
@@ -76,8 +76,8 @@ fn block_html(block: &Block, scope: &LinkScope) -> Markup {
             Block::Steps(steps) => ol { @for step in steps { li { (with_links(step)) } } },
             Block::Tiles(tiles) => dl.tiles { @for tile in tiles { (tile_html(tile)) } },
             Block::Table(table) => (table_html(table, scope)),
-            Block::Figure(drawing, caption) => figure {
-                div.scroll tabindex="0" role="group" aria-label="Scrollable figure" { (drawing) }
+            Block::Figure(markup, caption) => figure {
+                div.scroll tabindex="0" role="group" aria-label="Scrollable figure" { (markup) }
                 figcaption { (caption) }
             },
             Block::Link(label, url) => p { a href=(url) rel="noreferrer" { (label) } },
@@ -91,23 +91,23 @@ fn block_html(block: &Block, scope: &LinkScope) -> Markup {
 }
 
 fn tile_html(tile: &Tile) -> Markup {
-    html! { div.bad[tile.is_bad] { dt { (tile.name) } dd { (tile.value) } } }
+    html! { div.bad[tile.is_violation] { dt { (tile.name) } dd { (tile.value) } } }
 }
 
 fn table_html(table: &CaptionedTable, scope: &LinkScope) -> Markup {
     let row_id = |operation: Option<u64>| operation.map(|index| format!("{}-{index}", scope.prefix));
     // On a phone, each operation is shown as a card whose lines are labeled with the column headings.
     let Table { head: headings, rows } = table.cells();
-    let uses_cards = table.marks().iter().any(|row| row.operation.is_some());
+    let uses_cards = table.row_attributes().iter().any(|row| row.operation.is_some());
     html! {
         div.scroll tabindex="0" role="group" aria-label=(table.caption) {
             table.numbers[table.is_numeric].cards[uses_cards] {
                 caption { (table.caption) }
                 thead { tr { @for heading in headings { th scope="col" { (heading) } } } }
                 tbody {
-                    @for (cells, row) in rows.iter().zip(table.marks()) {
+                    @for (cells, row) in rows.iter().zip(table.row_attributes()) {
                         @let row_id = row_id(row.operation);
-                        tr id=[row_id.as_deref()] data-op=[row_id.as_deref()] data-x=[row.x] class=(row.class) {
+                        tr id=[row_id.as_deref()] data-op=[row_id.as_deref()] data-x=[row.x_position] class=(row.class) {
                             @for (column, cell) in cells.iter().enumerate() {
                                 @if let (0, Some(row_id)) = (column, &row_id) {
                                     th scope="row" { a href=(format!("#{row_id}-bar")) data-op=(row_id) title="Show in the timeline" { (cell) } }
@@ -129,24 +129,24 @@ fn link_scoped_operations(text: &str, scope: &LinkScope) -> Markup {
 }
 
 /// Like [`link_operations`], but renders text between backticks as code.
-fn render_with_code(text: &str, prefix: impl Fn(u64) -> Option<String>) -> Markup {
+fn render_with_code(text: &str, link_prefix_for: impl Fn(u64) -> Option<String>) -> Markup {
     if text.matches('`').count() % 2 == 1 {
-        return link_operations(text, &prefix);
+        return link_operations(text, &link_prefix_for);
     }
     html! {
         @for (index, part) in text.split('`').enumerate() {
-            @if index % 2 == 1 { code { (part) } } @else { (link_operations(part, &prefix)) }
+            @if index % 2 == 1 { code { (part) } } @else { (link_operations(part, &link_prefix_for)) }
         }
     }
 }
 
-fn link_operations(text: &str, prefix: impl Fn(u64) -> Option<String>) -> Markup {
+fn link_operations(text: &str, link_prefix_for: impl Fn(u64) -> Option<String>) -> Markup {
     html! {
         @for fragment in split_references(text) {
             @match fragment {
                 TextFragment::Text(text) => (text),
-                TextFragment::Operation(index) => @if let Some(prefix) = prefix(index) {
-                    @let row_id = format!("{prefix}-{index}");
+                TextFragment::Operation(index) => @if let Some(id_prefix) = link_prefix_for(index) {
+                    @let row_id = format!("{id_prefix}-{index}");
                     a href=(format!("#{row_id}")) data-op=(row_id) { "#" (index) }
                 } @else { "#" (index) },
             }

@@ -21,38 +21,38 @@ pub(super) enum CommandMatch {
 /// plan, returns a command for similar plans.
 ///
 /// Returns `None` if the plan, which is untrusted input, names nemeses that no command accepts.
-pub(super) fn command(case: &Case, system: &str, seeds: &str) -> Option<(CommandMatch, String)> {
-    let nemeses = case.registry.nemeses_named(&case.nemesis).ok()?;
+pub(super) fn reconstruct_command(case: &Case, system: &str, seeds: &str) -> Option<(CommandMatch, String)> {
+    let nemeses = case.registry.parse_nemesis_list(&case.nemesis).ok()?;
     let nemeses: Vec<&str> = nemeses.iter().map(|nemesis| nemesis.name).collect();
     let config = infer_config(case);
     let command_match = if config.is_some() { CommandMatch::Exact } else { CommandMatch::Approximate };
-    let size = config.as_ref().map(|config| (config.time_limit, config.rate, config.clients));
+    let run_size = config.as_ref().map(|config| (config.time_limit, config.rate, config.clients));
     let deployment = case.deployment();
-    let runs = RunSelection { size, nemesis: &nemeses.join(","), seeds };
-    if let Some(line) = deployment.message_protocol().and_then(|protocol| protocol.command(&runs)) {
-        return Some((command_match, line));
+    let selection = RunSelection { load_params: run_size, nemesis: &nemeses.join(","), seeds };
+    if let Some(command_line) = deployment.message_protocol().and_then(|protocol| protocol.command_line(&selection)) {
+        return Some((command_match, command_line));
     }
     let base_command =
         format!("run {} --workload {} --nemesis {}", case.system_flags(system), case.workload.name, nemeses.join(","));
-    let caller = Launcher::for_system(system);
-    let flags = config.map(|config| config.flags(&case.registry)).unwrap_or_default();
-    Some((command_match, caller.run_command(&format!("{base_command}{flags}"), seeds)))
+    let launcher = Launcher::for_system(system);
+    let flags = config.map(|config| config.non_default_flags(&case.registry)).unwrap_or_default();
+    Some((command_match, launcher.run_command(&format!("{base_command}{flags}"), seeds)))
 }
 
 /// Infers the config from which the plan was generated. Returns `None` if no candidate config regenerates the same
 /// plan.
 fn infer_config(case: &Case) -> Option<Config> {
     let length_ms = case.length_ms.checked_sub(case.start_ms).filter(|length_ms| *length_ms > 0)?;
-    let (operations, active_ms) = measure_load(case);
-    let rate_for = |operations: u64| u32::try_from((operations * 1000 + active_ms / 2) / active_ms.max(1)).ok();
+    let (gap_count, active_ms) = measure_load(case);
+    let rate_for = |gap_count: u64| u32::try_from((gap_count * 1000 + active_ms / 2) / active_ms.max(1)).ok();
     let config = Config {
         system: case.system.name.into(),
         workload: case.workload.name.into(),
         nemesis: case.nemesis.clone(),
-        nodes: case.asked_nodes().len(),
+        nodes: case.client_facing_nodes().len(),
         clients: case.scripts.len(),
         time_limit: Duration::from_millis(length_ms),
-        rate: rate_for(operations)?,
+        rate: rate_for(gap_count)?,
         redis: case.redis,
         beyond: false,
         core: !case.dead.is_empty(),
@@ -60,7 +60,7 @@ fn infer_config(case: &Case) -> Option<Config> {
     };
     // Gaps between operations are rounded to whole microseconds, so the plan may have one more operation than the rate
     // implies.
-    let with_lower_rate = Config { rate: rate_for(operations.saturating_sub(1))?, ..config.clone() };
+    let with_lower_rate = Config { rate: rate_for(gap_count.saturating_sub(1))?, ..config.clone() };
     let with_default_rate = Config { rate: Config::default().rate, ..config.clone() };
     let with_seed_load =
         Config { clients: config.clients, ..config.clone().with_default_load(case.seed, &case.registry) };
@@ -107,19 +107,25 @@ mod tests {
 
     #[test]
     fn command_is_exact_for_a_generated_plan_and_approximate_for_an_edited_plan() {
-        for (workload, nemesis, core, seconds) in [
+        for (workload, nemesis, stops_nodes, seconds) in [
             ("register", "partition", false, 3),
             ("retarget", "swarm", true, 3),
             ("register", "partition,lull", false, 5),
         ] {
             let time_limit = Duration::from_secs(seconds);
-            let config =
-                Config { workload: workload.into(), nemesis: nemesis.into(), time_limit, core, ..Config::default() };
+            let config = Config {
+                workload: workload.into(),
+                nemesis: nemesis.into(),
+                time_limit,
+                core: stops_nodes,
+                ..Config::default()
+            };
             let mut case = Case::generate(4, &config, &Registry::builtin()).unwrap();
-            let (command_match, command_line) = command(&case, "redis", "4").unwrap();
+            let (command_match, command_line) = reconstruct_command(&case, "redis", "4").unwrap();
             assert_eq!(command_match, CommandMatch::Exact);
             assert!(
-                command_line.contains(&format!("--duration {seconds}s")) && command_line.contains("--core") == core,
+                command_line.contains(&format!("--duration {seconds}s"))
+                    && command_line.contains("--core") == stops_nodes,
                 "{command_line}"
             );
             assert!(
@@ -128,7 +134,7 @@ mod tests {
             );
             case.plan.scripts[0].pop();
             let expected = format!("netsplit run redis --workload {workload} --nemesis {nemesis} --seed 4");
-            assert_eq!(command(&case, "redis", "4"), Some((CommandMatch::Approximate, expected)));
+            assert_eq!(reconstruct_command(&case, "redis", "4"), Some((CommandMatch::Approximate, expected)));
         }
     }
 }

@@ -10,12 +10,12 @@ use netsplit_checker::{Evidence, Operation};
 use netsplit_nemesis::{CLIENTS, Step};
 use netsplit_runtime::net::message_log::{Message, MessageEvent};
 
-use super::story::{Fault, ReportContext};
-use super::{flights, program_log, words};
+use super::context::{FaultWindow, ReportContext};
+use super::{formatting, message_trace, program_log};
 use crate::judge::crashes;
 use crate::judge::stack_trace::StackTrace;
-use crate::recording::node_errors::CRASHED;
-use crate::recording::{Mistake, log};
+use crate::recording::node_errors::CRASH_ERROR_KIND;
+use crate::recording::{NodeFailure, log};
 
 /// The maximum number of faults that the line describes.
 const MAX_FAULTS: usize = 3;
@@ -36,16 +36,17 @@ const LEADER_CHANGE_PHRASES: &[&str] = &["+switch-master", "failover election wo
 const RETRY_PHRASES: &[&str] = &["timed out", "retry"];
 
 /// The key of the fault impact counter for bytes that a power loss discarded.
-const UNSYNCED_BYTES: &str = "unsynced bytes lost";
+const UNSYNCED_BYTES_KEY: &str = "unsynced bytes lost";
 
 /// A timestamp and a sentence. Facts are sorted by timestamp.
 type Fact = (Duration, String);
 
 /// Returns the `Cause` line. Returns `None` for a simulated system, or if the recording shows nothing beyond the
 /// violation itself.
-pub(super) fn cause_line(story: &ReportContext<'_>) -> Option<String> {
-    let (_, evidence) = story.counterexample().filter(|_| !story.case.settings().has_known_design)?;
-    let mut facts = if evidence.anomaly == CRASHED { crash_facts(story)? } else { violation_facts(story, evidence)? };
+pub(super) fn cause_line(context: &ReportContext<'_>) -> Option<String> {
+    let (_, evidence) = context.counterexample().filter(|_| !context.case.settings().has_known_design)?;
+    let mut facts =
+        if evidence.anomaly == CRASH_ERROR_KIND { crash_facts(context)? } else { violation_facts(context, evidence)? };
     facts.sort_by_key(|(at, _)| *at);
     Some(facts.into_iter().map(|(_, sentence)| sentence).collect::<Vec<_>>().join(" "))
 }
@@ -57,90 +58,105 @@ pub(super) fn is_lost_until_end(evidence: &Evidence) -> bool {
 }
 
 /// Describes the last fault before the first crash, and the source location at which the program failed.
-fn crash_facts(story: &ReportContext<'_>) -> Option<Vec<Fact>> {
-    let recorded_crash = story.recording.mistakes.iter().find(|mistake| mistake.kind == CRASHED).cloned();
-    let Mistake { node, at, .. } =
-        recorded_crash.or_else(|| crashes::find(story.case, story.recording).into_iter().next())?;
-    let StackTrace { exception, location, .. } = StackTrace::before_exit(&story.recording.log, &node, at)?;
+fn crash_facts(context: &ReportContext<'_>) -> Option<Vec<Fact>> {
+    let recorded_crash = context.recording.mistakes.iter().find(|mistake| mistake.kind == CRASH_ERROR_KIND).cloned();
+    let NodeFailure { node, at, .. } =
+        recorded_crash.or_else(|| crashes::find_crashes(context.case, context.recording).into_iter().next())?;
+    let StackTrace { exception, location, .. } = StackTrace::before_exit(&context.recording.log, &node, at)?;
     let location = location.map(|frame| format!(" The innermost stack frame is `{}`.", quote(&frame)));
     let exit_sentence =
-        format!("{node} printed `{}` and exited at {}.", quote(&exception), words::format_timestamp(at));
-    let last_fault = story.faults().filter(|fault| fault.effective && fault.from <= at).max_by_key(|fault| fault.from);
-    let last_fault = last_fault.and_then(|fault| describe_fault(story, &fault, &[&node]));
+        format!("{node} printed `{}` and exited at {}.", quote(&exception), formatting::format_timestamp(at));
+    let last_fault = context
+        .faults()
+        .filter(|fault| fault.is_effective && fault.start_time <= at)
+        .max_by_key(|fault| fault.start_time);
+    let last_fault = last_fault.and_then(|fault| describe_fault(context, &fault, &[&node]));
     Some(last_fault.into_iter().chain([(at, exit_sentence + &location.unwrap_or_default())]).collect())
 }
 
 /// Describes the nodes that ran the operations of a counterexample, and the events that affected these nodes in the
 /// meantime.
-fn violation_facts(story: &ReportContext<'_>, evidence: &Evidence) -> Option<Vec<Fact>> {
+fn violation_facts(context: &ReportContext<'_>, evidence: &Evidence) -> Option<Vec<Fact>> {
     let evidence_operations: Vec<&Operation<'_>> =
-        evidence.operations.iter().filter_map(|&index| story.operation(index)).collect();
-    let pair = write_and_read(evidence, &evidence_operations);
-    let mut operations = pair.map_or(evidence_operations, Vec::from);
-    operations.retain(|operation| words::is_ok(operation));
-    let from = operations.iter().map(|operation| operation.invocation.time).min()?;
-    let last_end = operations.iter().map(|operation| story.end_time(operation)).max()?;
-    let to = if is_lost_until_end(evidence) { story.end } else { last_end };
+        evidence.operations.iter().filter_map(|&index| context.operation(index)).collect();
+    let write_read_pair = find_write_and_read(evidence, &evidence_operations);
+    let mut operations = write_read_pair.map_or(evidence_operations, Vec::from);
+    operations.retain(|operation| formatting::is_ok(operation));
+    let first_start = operations.iter().map(|operation| operation.invocation.time).min()?;
+    let last_end_time = operations.iter().map(|operation| context.end_time(operation)).max()?;
+    let window_end = if is_lost_until_end(evidence) { context.end } else { last_end_time };
     let nodes: Vec<&str> = operations.iter().filter_map(|operation| operation.invocation.node.as_deref()).collect();
 
     let mut facts = Vec::new();
     if operations.len() <= MAX_OPERATIONS {
-        facts.extend(operations.iter().filter_map(|operation| describe_operation(story, operation)));
+        facts.extend(operations.iter().filter_map(|operation| describe_operation(context, operation)));
     }
-    let mut faults: Vec<Fault> = story.faults().filter(|fault| fault.effective && fault.from <= to).collect();
+    let mut faults: Vec<FaultWindow> =
+        context.faults().filter(|fault| fault.is_effective && fault.start_time <= window_end).collect();
     // In a shrunk run with few faults, every fault is necessary, even a fault that ended before the first operation.
     if faults.len() > MAX_FAULTS {
-        faults.retain(|fault| fault.to >= from);
+        faults.retain(|fault| fault.end_time >= first_start);
     }
-    facts.extend(faults.iter().take(MAX_FAULTS).filter_map(|fault| describe_fault(story, fault, &nodes)));
-    if let Some(next) = faults.get(MAX_FAULTS) {
-        facts.push((next.from, format!("{} followed.", words::count(faults.len() - MAX_FAULTS, "more fault"))));
+    facts.extend(faults.iter().take(MAX_FAULTS).filter_map(|fault| describe_fault(context, fault, &nodes)));
+    if let Some(first_omitted_fault) = faults.get(MAX_FAULTS) {
+        facts.push((
+            first_omitted_fault.start_time,
+            format!("{} followed.", formatting::format_count(faults.len() - MAX_FAULTS, "more fault")),
+        ));
     }
-    let window_start = faults.iter().map(|fault| fault.from).fold(from, Duration::min);
-    let change = leader_change(story, window_start, to);
-    let leader = last_leader(story, window_start).filter(|_| change.is_none());
-    facts.extend(change);
+    let window_start = faults.iter().map(|fault| fault.start_time).fold(first_start, Duration::min);
+    let leader_change_fact = find_leader_change(context, window_start, window_end);
+    let leader = last_leader(context, window_start).filter(|_| leader_change_fact.is_none());
+    facts.extend(leader_change_fact);
     facts.extend(leader.map(|(at, node)| {
-        (at, format!("{node} logged at {} that it had become the leader.", words::format_timestamp(at)))
+        (at, format!("{node} logged at {} that it had become the leader.", formatting::format_timestamp(at)))
     }));
-    if let (Some([write, _]), &[writer, reader]) = (pair, nodes.as_slice()) {
-        facts.extend(retry_fact(story, writer, write));
+    if let (Some([write, _]), &[writer, reader]) = (write_read_pair, nodes.as_slice()) {
+        facts.extend(retry_fact(context, writer, write));
         let source = leader.map(|(_, node)| node).filter(|node| *node != reader).unwrap_or(writer);
-        facts.extend(describe_data_flow(story, source, reader, from, to).map(|sentence| (to, sentence)));
+        facts.extend(
+            describe_data_flow(context, source, reader, first_start, window_end).map(|sentence| (window_end, sentence)),
+        );
     }
     (!facts.is_empty()).then_some(facts)
 }
 
 /// If the operation blamed for the violation is a read, returns the last write acknowledged before that read started,
 /// followed by the read.
-fn write_and_read<'s, 'a>(evidence: &Evidence, operations: &[&'s Operation<'a>]) -> Option<[&'s Operation<'a>; 2]> {
+fn find_write_and_read<'s, 'a>(
+    evidence: &Evidence,
+    operations: &[&'s Operation<'a>],
+) -> Option<[&'s Operation<'a>; 2]> {
     let read = *operations.iter().find(|read| Some(read.index()) == evidence.culprit && read.f() == "read")?;
     let is_earlier_write = |write: &&Operation<'_>| {
-        write.f() != "read" && words::is_ok(write) && write.completion.is_some_and(|end| end.index < read.index())
+        write.f() != "read" && formatting::is_ok(write) && write.completion.is_some_and(|end| end.index < read.index())
     };
     Some([operations.iter().copied().filter(is_earlier_write).max_by_key(|write| write.completed_at)?, read])
 }
 
 /// Names the node that completed a successful operation.
-fn describe_operation(story: &ReportContext<'_>, operation: &Operation<'_>) -> Option<Fact> {
-    let (node, at) = (operation.invocation.node.as_deref()?, story.end_time(operation));
+fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) -> Option<Fact> {
+    let (node, at) = (operation.invocation.node.as_deref()?, context.end_time(operation));
     let (verb, noun) = match operation.f() {
         "read" => ("served", "read"),
         "txn" => ("committed", "transaction"),
         f @ ("write" | "add" | "broadcast" | "enqueue" | "increment") => ("acknowledged", f),
         _ => ("responded to", "operation"),
     };
-    Some((at, format!("{node} {verb} {noun} #{} at {}.", operation.index(), words::format_timestamp(at))))
+    Some((at, format!("{node} {verb} {noun} #{} at {}.", operation.index(), formatting::format_timestamp(at))))
 }
 
 /// Describes a fault. A partition is described from the perspective of the most isolated node in `nodes`.
-fn describe_fault(story: &ReportContext<'_>, fault: &Fault, nodes: &[&str]) -> Option<Fact> {
-    let step = story.case.schedule.iter().find(|step| step.id == fault.step)?;
-    let targets = flights::target_hosts(story, step);
-    let (hosts, from, to) =
-        (words::format_list(&targets), words::format_timestamp(fault.from), words::format_timestamp(fault.to));
+fn describe_fault(context: &ReportContext<'_>, fault: &FaultWindow, nodes: &[&str]) -> Option<Fact> {
+    let step = context.case.schedule.iter().find(|step| step.id == fault.step_id)?;
+    let targets = message_trace::target_hosts(context, step);
+    let (hosts, from, to) = (
+        formatting::format_list(&targets),
+        formatting::format_timestamp(fault.start_time),
+        formatting::format_timestamp(fault.end_time),
+    );
     let verb = if targets.len() == 1 { "was" } else { "were" };
-    let sentence = match (step.fault.family(), most_isolated(story, step, &targets, nodes)) {
+    let sentence = match (step.fault.family(), most_isolated_node(context, step, &targets, nodes)) {
         ("partition", Some((node, peers))) => format!("{node} was partitioned from {peers} between {from} and {to}."),
         ("one-way", Some((node, peers))) => format!("{node} could not send to {peers} between {from} and {to}."),
         ("flapping", Some((node, peers))) => {
@@ -151,25 +167,28 @@ fn describe_fault(story: &ReportContext<'_>, fault: &Fault, nodes: &[&str]) -> O
         ("pause", _) => format!("{hosts} {verb} paused between {from} and {to}."),
         ("power-loss", _) => {
             let discarded_data =
-                story.recording.impacts.get(&step.id).and_then(|impact| impact.counts.get(UNSYNCED_BYTES));
+                context.recording.impacts.get(&step.id).and_then(|impact| impact.counts.get(UNSYNCED_BYTES_KEY));
             let discarded_data = discarded_data.filter(|bytes| **bytes > 0).map(|bytes| {
-                format!(" The power loss discarded {} that had not been synced to disk.", words::count(*bytes, "byte"))
+                format!(
+                    " The power loss discarded {} that had not been synced to disk.",
+                    formatting::format_count(*bytes, "byte")
+                )
             });
             format!("{hosts} lost power at {from} and restarted at {to}.{}", discarded_data.unwrap_or_default())
         }
-        _ => format!("A fault was active between {from} and {to}: {}.", words::truncate(&fault.name)),
+        _ => format!("A fault was active between {from} and {to}: {}.", formatting::truncate(&fault.label)),
     };
-    Some((fault.from, sentence))
+    Some((fault.start_time, sentence))
 }
 
 /// Returns the node that a fault separates from the most hosts, and a list of these hosts. Ties go to the earlier node.
-fn most_isolated<'n>(
-    story: &ReportContext<'_>,
+fn most_isolated_node<'n>(
+    context: &ReportContext<'_>,
     step: &Step,
     targets: &[String],
     nodes: &[&'n str],
 ) -> Option<(&'n str, String)> {
-    let hosts = story.case.cluster().hosts_with_clients();
+    let hosts = context.case.cluster().hosts_with_clients();
     let unreachable_peers = |node: &str| -> Vec<&str> {
         let peers = hosts.iter().map(String::as_str).filter(|peer| *peer != node);
         let blocked_peers = peers.filter(|peer| step.fault.blocks(targets, node, peer));
@@ -177,70 +196,71 @@ fn most_isolated<'n>(
     };
     let (node, peers) =
         nodes.iter().rev().map(|&node| (node, unreachable_peers(node))).max_by_key(|(_, peers)| peers.len())?;
-    (!peers.is_empty()).then(|| (node, words::format_list(&peers)))
+    (!peers.is_empty()).then(|| (node, formatting::format_list(&peers)))
 }
 
 /// Returns whether a program's log line contains one of the lowercase `phrases`.
-fn has_phrase(line: &log::Line<'_>, phrases: &[&str]) -> bool {
+fn has_phrase(line: &log::LogLine<'_>, phrases: &[&str]) -> bool {
     let lowercase = line.text.to_ascii_lowercase();
     phrases.iter().any(|phrase| lowercase.contains(phrase))
 }
 
 /// Quotes the first log line between `from` and `to` that reports a new leader.
-fn leader_change(story: &ReportContext<'_>, from: Duration, to: Duration) -> Option<Fact> {
-    let mut lines = log::lines(&story.recording.log).filter(|line| (from..=to).contains(&line.at));
+fn find_leader_change(context: &ReportContext<'_>, from: Duration, to: Duration) -> Option<Fact> {
+    let mut lines = log::parse_lines(&context.recording.log).filter(|line| (from..=to).contains(&line.time));
     let line = lines.find(|line| has_phrase(line, BECAME_LEADER_PHRASES) || has_phrase(line, LEADER_CHANGE_PHRASES))?;
-    let text = quote(&program_log::format_line(story.case, line.text));
+    let text = quote(&program_log::format_line(context.case, line.text));
     Some((
-        line.at,
-        format!("{} logged a change of leader at {}: `{text}`.", line.host, words::format_timestamp(line.at)),
+        line.time,
+        format!("{} logged a change of leader at {}: `{text}`.", line.host, formatting::format_timestamp(line.time)),
     ))
 }
 
 /// Returns the last node that logged its own election before the time `before`, and the time of that log line.
 ///
 /// Only the logs of built-in servers are considered, because another program may use the same words to describe a peer.
-fn last_leader<'r>(story: &ReportContext<'r>, before: Duration) -> Option<(Duration, &'r str)> {
-    story.case.cluster.as_ref()?.built_in_server()?;
-    let elections =
-        log::lines(&story.recording.log).filter(|line| line.at < before && has_phrase(line, BECAME_LEADER_PHRASES));
-    elections.last().map(|line| (line.at, line.host))
+fn last_leader<'r>(context: &ReportContext<'r>, before: Duration) -> Option<(Duration, &'r str)> {
+    context.case.cluster.as_ref()?.built_in_server()?;
+    let elections = log::parse_lines(&context.recording.log)
+        .filter(|line| line.time < before && has_phrase(line, BECAME_LEADER_PHRASES));
+    elections.last().map(|line| (line.time, line.host))
 }
 
 /// Quotes the first timeout or retry that `node` logged while `write` was in progress.
-fn retry_fact(story: &ReportContext<'_>, node: &str, write: &Operation<'_>) -> Option<Fact> {
-    let write_interval = write.invocation.time..=story.end_time(write);
-    let mut lines =
-        log::lines(&story.recording.log).filter(|line| line.host == node && write_interval.contains(&line.at));
+fn retry_fact(context: &ReportContext<'_>, node: &str, write: &Operation<'_>) -> Option<Fact> {
+    let write_interval = write.invocation.time..=context.end_time(write);
+    let mut lines = log::parse_lines(&context.recording.log)
+        .filter(|line| line.host == node && write_interval.contains(&line.time));
     let line = lines.find(|line| has_phrase(line, RETRY_PHRASES))?;
-    let (text, at) = (quote(&program_log::format_line(story.case, line.text)), words::format_timestamp(line.at));
-    Some((line.at, format!("{node} logged `{text}` at {at}, while #{} was in progress.", write.index())))
+    let (text, at) =
+        (quote(&program_log::format_line(context.case, line.text)), formatting::format_timestamp(line.time));
+    Some((line.time, format!("{node} logged `{text}` at {at}, while #{} was in progress.", write.index())))
 }
 
 /// Describes why data from `source` may not have reached `reader` between `from` and `to`, or which hosts it may have
 /// passed through.
 fn describe_data_flow(
-    story: &ReportContext<'_>,
+    context: &ReportContext<'_>,
     source: &str,
     reader: &str,
     from: Duration,
     to: Duration,
 ) -> Option<String> {
     // A real-time run does not record the traffic between nodes.
-    if source == reader || story.case.is_nondeterministic() {
+    if source == reader || context.case.is_nondeterministic() {
         return None;
     }
-    let messages = &story.recording.record.messages;
-    let endpoints = |message: &Message| [message.from, message.to].map(|host| flights::host(story, host));
-    let contacts = |node: &str| -> BTreeSet<&str> {
+    let messages = &context.recording.record.messages;
+    let endpoints = |message: &Message| [message.from, message.to].map(|host| message_trace::host_name(context, host));
+    let contacted_hosts = |node: &str| -> BTreeSet<&str> {
         let links = messages.iter().map(endpoints).filter(|link| link.contains(&node));
         links.flatten().filter(|host| *host != node && *host != CLIENTS).collect()
     };
-    let (source_contacts, reader_contacts) = (contacts(source), contacts(reader));
+    let (source_contacts, reader_contacts) = (contacted_hosts(source), contacted_hosts(reader));
     if !source_contacts.contains(reader) {
         let shared_contacts: Vec<&str> = source_contacts.intersection(&reader_contacts).copied().collect();
         if !shared_contacts.is_empty() {
-            let shared_contacts = words::format_list(&shared_contacts);
+            let shared_contacts = formatting::format_list(&shared_contacts);
             return Some(format!(
                 "{source} and {reader} never contacted each other, but both had connections with {shared_contacts}."
             ));
@@ -260,7 +280,7 @@ fn describe_data_flow(
 }
 
 fn quote(output: &str) -> String {
-    words::truncate_to(&output.replace('`', "'"), MAX_QUOTE_CHARS)
+    formatting::truncate_to(&output.replace('`', "'"), MAX_QUOTE_CHARS)
 }
 
 #[cfg(test)]
@@ -273,11 +293,11 @@ mod tests {
     fn reports_the_shared_database_for_nodes_without_direct_contact() {
         let (trial, _) = find_failing_run("redis-stale-cache", "register", "none");
         let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
-        let story = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
         assert_eq!(
-            describe_data_flow(&story, "n1", "n2", Duration::ZERO, story.end).as_deref(),
+            describe_data_flow(&context, "n1", "n2", Duration::ZERO, context.end).as_deref(),
             Some("n1 and n2 never contacted each other, but both had connections with redis.")
         );
-        assert_eq!(describe_data_flow(&story, "redis", "n2", Duration::ZERO, story.end), None);
+        assert_eq!(describe_data_flow(&context, "redis", "n2", Duration::ZERO, context.end), None);
     }
 }

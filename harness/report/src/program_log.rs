@@ -22,9 +22,9 @@ pub(super) fn format_line<'t>(case: &Case, text: &'t str) -> Cow<'t, str> {
     }
     let body = json_message(text).unwrap_or_else(|| strip_timestamp(text).to_owned());
     // Iterate in reverse so that 10.0.0.12 is replaced before its prefix 10.0.0.1.
-    let with_node_names =
+    let text_with_node_names =
         case.nodes.iter().rev().fold(body, |body, node| body.replace(&address(&case.nodes, node).to_string(), node));
-    with_node_names.split(' ').map(shorten_id).collect::<Vec<_>>().join(" ").into()
+    text_with_node_names.split(' ').map(shorten_id).collect::<Vec<_>>().join(" ").into()
 }
 
 /// Extracts the message and the optional error from a JSON log line.
@@ -70,7 +70,7 @@ mod tests {
     use crate::plan::Config;
     use crate::plan::case::Case;
     use crate::registry::Registry;
-    use netsplit_programs::cluster::ready_made::BUILT_IN_CLUSTERS;
+    use netsplit_programs::cluster::built_in::BUILT_IN_CLUSTERS;
 
     #[test]
     fn replaces_addresses_and_strips_timestamps() {

@@ -6,13 +6,13 @@ use maud::{Markup, html};
 use netsplit_checker::{Operation, Outcome};
 
 use super::axis::{Axis, LINE_HEIGHT, WIDTH};
+use super::context::ReportContext;
 use super::document::Block;
-use super::story::ReportContext;
+use super::formatting;
 use super::table::captioned::CaptionedTable;
-use super::words;
 
 /// The minimum width of a time bucket. The actual width is a multiple of this value.
-const BUCKET_MS: u64 = 500;
+const MIN_BUCKET_WIDTH_MS: u64 = 500;
 const MAX_BUCKETS: u64 = 120;
 /// The height of a chart's plot area, in SVG units.
 pub(super) const PLOT_HEIGHT: u64 = 150;
@@ -31,14 +31,14 @@ pub(super) struct Buckets<'s, 'a> {
 impl<'s, 'a> Buckets<'s, 'a> {
     /// Groups the run's operations into buckets. The number of buckets is limited so that each bar is wide enough to
     /// see.
-    pub(super) fn new(story: &'s ReportContext<'a>) -> Buckets<'s, 'a> {
-        let end_ms = u64::try_from(story.end.as_millis()).unwrap_or(u64::MAX).max(1);
-        let width_ms = BUCKET_MS * end_ms.div_ceil(BUCKET_MS * MAX_BUCKETS);
-        let count = usize::try_from(end_ms / width_ms + 1).expect("there are few buckets");
-        let mut operations_by_bucket = vec![Vec::new(); count];
-        for operation in &story.operations {
+    pub(super) fn new(context: &'s ReportContext<'a>) -> Buckets<'s, 'a> {
+        let end_ms = u64::try_from(context.end.as_millis()).unwrap_or(u64::MAX).max(1);
+        let width_ms = MIN_BUCKET_WIDTH_MS * end_ms.div_ceil(MIN_BUCKET_WIDTH_MS * MAX_BUCKETS);
+        let bucket_count = usize::try_from(end_ms / width_ms + 1).expect("there are few buckets");
+        let mut operations_by_bucket = vec![Vec::new(); bucket_count];
+        for operation in &context.operations {
             let index = operation.invocation.time.as_millis() / u128::from(width_ms);
-            let index = usize::try_from(index).unwrap_or(usize::MAX).min(count - 1);
+            let index = usize::try_from(index).unwrap_or(usize::MAX).min(bucket_count - 1);
             operations_by_bucket[index].push(operation);
         }
         Buckets { width: Duration::from_millis(width_ms), operations_by_bucket }
@@ -71,75 +71,75 @@ pub(super) fn count_outcomes<'s, 'a: 's>(operations: impl IntoIterator<Item = &'
 }
 
 /// Returns the chart and its data table.
-pub(super) fn blocks(story: &ReportContext<'_>) -> Vec<Block> {
-    let buckets = Buckets::new(story);
+pub(super) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
+    let buckets = Buckets::new(context);
     let caption = format!(
         "Operations per {}, by start time. Each bar stacks ok, fail (hollow) and info (amber, dashed). Shaded \
          areas are faults, with dashed edges if the fault had no effect. All faults end at the dotted line ({}). \
          The settle time and the final reads follow.",
-        words::format_millis(buckets.width),
-        words::format_timestamp(story.heal_time())
+        formatting::format_millis(buckets.width),
+        formatting::format_timestamp(context.heal_time())
     );
-    let figure = Block::Figure(render_chart(story, &buckets), caption);
-    let table_block = Block::Details("Outcomes as a table".to_owned(), vec![Block::Table(table(&buckets))]);
+    let figure = Block::Figure(render_chart(context, &buckets), caption);
+    let table_block = Block::Details("Outcomes as a table".to_owned(), vec![Block::Table(build_table(&buckets))]);
     vec![Block::Subsection("Outcomes".to_owned(), vec![figure, table_block])]
 }
 
-fn table(buckets: &Buckets<'_, '_>) -> CaptionedTable {
+fn build_table(buckets: &Buckets<'_, '_>) -> CaptionedTable {
     let mut table = CaptionedTable::new_numeric("Operations by start time", &["from", "ok", "fail", "info"]);
-    for (from, operations) in buckets.iter().filter(|(_, operations)| !operations.is_empty()) {
+    for (bucket_start, operations) in buckets.iter().filter(|(_, operations)| !operations.is_empty()) {
         table.add_row(
-            std::iter::once(words::format_timestamp(from))
+            std::iter::once(formatting::format_timestamp(bucket_start))
                 .chain(count_outcomes(operations).map(|count| count.to_string())),
         );
     }
     table
 }
 
-fn render_chart(story: &ReportContext<'_>, buckets: &Buckets<'_, '_>) -> Markup {
-    let axis = Axis::new(Duration::ZERO, story.end);
-    let top = 8 + axis.label_line_count(story) * LINE_HEIGHT;
+fn render_chart(context: &ReportContext<'_>, buckets: &Buckets<'_, '_>) -> Markup {
+    let axis = Axis::new(Duration::ZERO, context.end);
+    let top = 8 + axis.label_line_count(context) * LINE_HEIGHT;
     let bottom = top + PLOT_HEIGHT;
     let max_count = buckets.operations_by_bucket.iter().map(Vec::len).max().unwrap_or(0).max(1) as u64;
-    let height = |count: u64| count * (PLOT_HEIGHT - 8) / max_count;
+    let count_to_height = |count: u64| count * (PLOT_HEIGHT - 8) / max_count;
     let plot = html! {
-        text.lanelabel x="4" y=(bottom - height(max_count) + 5) { (max_count) " operations" }
+        text.lanelabel x="4" y=(bottom - count_to_height(max_count) + 5) { (max_count) " operations" }
         text.lanelabel x="4" y=(bottom) { "0" }
-        @for (from, operations) in buckets.iter() {
-            @let (x, end) = (axis.x(from), axis.x(from + buckets.width));
+        @for (bucket_start, operations) in buckets.iter() {
+            @let (x, end_x) = (axis.x(bucket_start), axis.x(bucket_start + buckets.width));
             @let counts = count_outcomes(operations);
             g {
-                title { (words::format_timestamp(from)) ": " (counts[0]) " ok, " (counts[1]) " fail, " (counts[2]) " info" }
+                title { (formatting::format_timestamp(bucket_start)) ": " (counts[0]) " ok, " (counts[1]) " fail, " (counts[2]) " info" }
                 @for (index, class) in OUTCOME_CLASSES.iter().enumerate() {
                     @let count_below: u64 = counts[..index].iter().sum();
-                    @let bar_height = height(count_below + counts[index]) - height(count_below);
+                    @let bar_height = count_to_height(count_below + counts[index]) - count_to_height(count_below);
                     @if counts[index] > 0 {
-                        rect class=(format!("bar {class}")) x=(x) y=(bottom - height(count_below) - bar_height.max(1)) width=(end.saturating_sub(x + 1).max(1)) height=(bar_height.max(1)) {}
+                        rect class=(format!("bar {class}")) x=(x) y=(bottom - count_to_height(count_below) - bar_height.max(1)) width=(end_x.saturating_sub(x + 1).max(1)) height=(bar_height.max(1)) {}
                     }
                 }
             }
         }
     };
-    render_run_chart(story, &axis, bottom, "rates", "Outcomes over time", &plot)
+    render_run_chart(context, &axis, bottom, "rates", "Outcomes over time", &plot)
 }
 
 /// Wraps `plot` in an SVG chart that spans the whole run, with the faults in the background. The caller must provide a
 /// table with the same data.
 pub(super) fn render_run_chart(
-    story: &ReportContext<'_>,
+    context: &ReportContext<'_>,
     axis: &Axis,
     bottom: u64,
     id: &str,
     title: &str,
     plot: &Markup,
 ) -> Markup {
-    let heal_time = story.heal_time();
+    let heal_time = context.heal_time();
     html! {
         svg viewBox=(format!("0 0 {WIDTH} {}", bottom + 22)) role="img" aria-labelledby=(format!("{id}-title {id}-desc")) {
             title id=(format!("{id}-title")) { (title) }
             desc id=(format!("{id}-desc")) { (axis.describe()) " The table below has the same data." }
-            (axis.bands(story, 4, bottom))
-            (axis.ticks(4, bottom))
+            (axis.render_bands(context, 4, bottom))
+            (axis.render_ticks(4, bottom))
             line.heal x1=(axis.x(heal_time)) y1="4" x2=(axis.x(heal_time)) y2=(bottom) { title { "end of all faults" } }
             (plot)
         }

@@ -1,9 +1,9 @@
 //! The report section that describes the test setup: the system, the workload, and each fault with its effects.
 
+use super::context::ReportContext;
 use super::document::Block;
-use super::story::ReportContext;
-use super::table::captioned::{CaptionedTable, MarkedRow};
-use super::words;
+use super::formatting;
+use super::table::captioned::{AttributedRow, CaptionedTable};
 use crate::judge::total_operations;
 
 const MAX_ROWS: usize = 60;
@@ -39,11 +39,11 @@ const EFFECT_LABELS: &[(&str, &str, &str)] = &[
 /// Returns the blocks of the test setup section.
 pub(super) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
     let mut blocks = vec![Block::Table(setup_table(context))];
-    let faults = fault_table(context);
-    blocks.push(if faults.is_empty() {
+    let faults_table = fault_table(context);
+    blocks.push(if faults_table.is_empty() {
         Block::Text("This run has no faults.".to_owned())
     } else {
-        Block::Table(faults)
+        Block::Table(faults_table)
     });
     blocks
 }
@@ -53,7 +53,8 @@ fn setup_table(context: &ReportContext<'_>) -> CaptionedTable {
     let (case, results) = (context.case, context.results);
     let effective_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
     let mut table = CaptionedTable::new_text("Test setup", &["item", "value"]);
-    let mut add_row = |name: &str, value: String| table.add_row([name.to_owned(), words::truncate_to(&value, 300)]);
+    let mut add_row =
+        |name: &str, value: String| table.add_row([name.to_owned(), formatting::truncate_to(&value, 300)]);
     add_row("system", format!("{}: {}", case.system.name, case.system.about));
     add_row("trade-off", format!("gives up {}", case.system.gives_up));
     add_row("workload", format!("{}: {}", case.workload.name, case.workload.about));
@@ -69,7 +70,7 @@ fn setup_table(context: &ReportContext<'_>) -> CaptionedTable {
     add_row("operations that overlap a fault", operations_during_faults.to_string());
     add_row("keys used", count_keys(context).to_string());
     add_row("messages sent", results.messages.to_string());
-    add_row("simulated time", words::format_timestamp(results.simulated));
+    add_row("simulated time", formatting::format_timestamp(results.simulated));
     table
 }
 
@@ -94,23 +95,23 @@ fn fault_table(context: &ReportContext<'_>) -> CaptionedTable {
     let headings = ["fault", "from", "to", "description", "effect"];
     let mut table = CaptionedTable::new_text("Faults and their effects", &headings);
     for (effect, fault) in context.results.effects.iter().zip(context.faults()) {
-        let format_time = |ms: u64| words::format_timestamp(std::time::Duration::from_millis(ms));
+        let format_time = |ms: u64| formatting::format_timestamp(std::time::Duration::from_millis(ms));
         let (from, to) = effect.window_ms;
         let effect_counts = effect.hits.iter().map(|(key, count)| format_effect_count(*count, key));
         let effect_text = match effect_counts.collect::<Vec<_>>() {
             effect_counts if effect_counts.is_empty() => "no message or operation affected".to_owned(),
             effect_counts => effect_counts.join(", "),
         };
-        table.push(MarkedRow {
+        table.push(AttributedRow {
             class: if effect.is_effective() { "" } else { "missed" },
             cells: vec![
                 effect.step.to_string(),
                 format_time(from),
                 format_time(to),
-                words::truncate_to(&fault.clause, 200),
+                formatting::truncate_to(&fault.clause, 200),
                 effect_text,
             ],
-            ..MarkedRow::default()
+            ..AttributedRow::default()
         });
     }
     table.truncated(MAX_ROWS)

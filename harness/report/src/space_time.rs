@@ -9,12 +9,12 @@ use netsplit_checker::{Operation, Outcome};
 use netsplit_nemesis::Step;
 
 use super::axis::{Axis, LINE_HEIGHT, LabelLayout, PLOT_LEFT, PLOT_RIGHT, WIDTH, text_width};
+use super::context::ReportContext;
 use super::document::{Block, LinkScope};
-use super::flights::{self, DeliveryOutcome, Flight, host, target_hosts};
-use super::log_marks::Mark;
-use super::story::ReportContext;
+use super::log_marks::LogMark;
+use super::message_trace::{self, DeliveryOutcome, TracedMessage, host_name, target_hosts};
 use super::table::captioned::CaptionedTable;
-use super::{log_marks, timeline, words};
+use super::{formatting, log_marks, timeline};
 use crate::plan::CLIENTS;
 
 /// The maximum number of messages in the diagram and rows in its table. The report states how many it omits.
@@ -25,7 +25,7 @@ const LANE_HEIGHT: u64 = 58;
 
 /// A message in the diagram, and whether it belongs to an operation of the counterexample.
 struct DiagramMessage<'a> {
-    flight: Flight<'a>,
+    traced: TracedMessage<'a>,
     is_in_counterexample: bool,
     /// The client process that sent or received the message, if its operation is part of the counterexample.
     process: Option<u64>,
@@ -33,17 +33,17 @@ struct DiagramMessage<'a> {
 
 impl DiagramMessage<'_> {
     /// Returns the name of the lane for `endpoint`, which is the message's sender or receiver.
-    fn lane(&self, context: &ReportContext<'_>, endpoint: u16) -> String {
-        match (host(context, endpoint), self.process) {
+    fn lane_name(&self, context: &ReportContext<'_>, endpoint: u16) -> String {
+        match (host_name(context, endpoint), self.process) {
             (CLIENTS, Some(process)) => client_lane_name(process),
-            (CLIENTS, None) => OTHER_CLIENTS.to_owned(),
+            (CLIENTS, None) => OTHER_CLIENTS_LANE.to_owned(),
             (node, _) => node.to_owned(),
         }
     }
 }
 
 /// The name of the shared lane for clients whose operations are not part of the counterexample.
-const OTHER_CLIENTS: &str = "other clients";
+const OTHER_CLIENTS_LANE: &str = "other clients";
 
 fn client_lane_name(process: u64) -> String {
     format!("client {process}")
@@ -59,16 +59,16 @@ pub(super) fn blocks(
         return None;
     }
     let axis = Axis::covering(timeline::required_spans(context, operations));
-    let MessageSelection { messages, omitted, served_locally } = select_messages(context, &axis, operations);
+    let MessageSelection { messages, omitted_count, locally_served_ops } = select_messages(context, &axis, operations);
     let lanes = lane_names(context, &messages, operations);
-    let marks = log_marks::marks(context, &axis);
+    let marks = log_marks::select_marks(context, &axis);
     let figure = render_svg(context, &axis, &messages, &lanes, operations, scope, &marks);
     let mut caption = format!("{} {}", axis.describe(), legend(context, &axis, &messages, &lanes, &marks).join(" "));
-    caption.push_str(&words::omission_note(omitted, "other message"));
+    caption.push_str(&formatting::omission_note(omitted_count, "other message"));
     let (description, message_table) =
         (summarize_messages(&messages, context), build_message_table(context, &messages));
     let mut blocks = vec![Block::Text(description)];
-    blocks.extend(served_locally.iter().take(8).map(|(index, node)| {
+    blocks.extend(locally_served_ops.iter().take(8).map(|(index, node)| {
         Block::Text(format!(
             "{node} served #{index} from its local state, without exchanging a message with another node."
         ))
@@ -84,63 +84,63 @@ pub(super) fn blocks(
 fn legend(
     context: &ReportContext<'_>,
     axis: &Axis,
-    messages: &[DiagramMessage<'_>],
+    diagram_messages: &[DiagramMessage<'_>],
     lanes: &[String],
-    marks: &[Mark<'_>],
+    marks: &[LogMark<'_>],
 ) -> Vec<&'static str> {
-    let any_message = |predicate: fn(&DiagramMessage<'_>) -> bool| messages.iter().any(predicate);
-    let is_down = lanes.iter().any(|lane| !downtime_ranges(context, axis, lane).is_empty());
-    let symbols = [
+    let any_message = |predicate: fn(&DiagramMessage<'_>) -> bool| diagram_messages.iter().any(predicate);
+    let any_host_is_down = lanes.iter().any(|lane| !downtime_ranges(context, axis, lane).is_empty());
+    let legend_entries = [
         (true, "Each horizontal line is a host. A message runs from its sender to the dot where it was received."),
         (
-            any_message(|messages| !messages.is_in_counterexample),
+            any_message(|message| !message.is_in_counterexample),
             "Dark messages belong to the counterexample or to the nodes that served it. Other messages are pale.",
         ),
         (
-            any_message(|messages| matches!(messages.flight.fate, DeliveryOutcome::Held(_))),
+            any_message(|message| matches!(message.traced.outcome, DeliveryOutcome::Delayed(_))),
             "A dashed amber message was delayed by a fault.",
         ),
         (
-            any_message(|messages| matches!(messages.flight.fate, DeliveryOutcome::Lost)),
+            any_message(|message| matches!(message.traced.outcome, DeliveryOutcome::Lost)),
             "A red message that ends in a cross was lost.",
         ),
         (
-            any_message(|messages| matches!(messages.flight.fate, DeliveryOutcome::Unread)),
+            any_message(|message| matches!(message.traced.outcome, DeliveryOutcome::Unread)),
             "A gray message that ends in a bar was never read, because the receiver timed out or the run ended.",
         ),
-        (any_message(|messages| messages.flight.is_opening()), "A dotted message opens a connection."),
+        (any_message(|message| message.traced.is_connection_attempt()), "A dotted message opens a connection."),
         (!marks.is_empty(), "A diamond is a log line."),
-        (is_down, "A gray segment of a host's line means that the host was down."),
+        (any_host_is_down, "A gray segment of a host's line means that the host was down."),
     ];
-    symbols.into_iter().filter(|(is_present, _)| *is_present).map(|(_, meaning)| meaning).collect()
+    legend_entries.into_iter().filter(|(is_present, _)| *is_present).map(|(_, meaning)| meaning).collect()
 }
 
 /// Summarizes the number of messages in the diagram, and how many were lost, delayed or never read.
-fn summarize_messages(messages: &[DiagramMessage<'_>], context: &ReportContext<'_>) -> String {
-    let count = |predicate: fn(&DeliveryOutcome) -> bool| {
-        messages.iter().filter(|messages| predicate(&messages.flight.fate)).count()
+fn summarize_messages(diagram_messages: &[DiagramMessage<'_>], context: &ReportContext<'_>) -> String {
+    let count_matching = |predicate: fn(&DeliveryOutcome) -> bool| {
+        diagram_messages.iter().filter(|message| predicate(&message.traced.outcome)).count()
     };
-    let counterexample_count = messages.iter().filter(|messages| messages.is_in_counterexample).count();
-    let lost = count(|fate| matches!(fate, DeliveryOutcome::Lost));
-    let delayed = count(|fate| matches!(fate, DeliveryOutcome::Held(_)));
-    let unread = count(|fate| matches!(fate, DeliveryOutcome::Unread));
-    let fault_effect = match (lost, delayed) {
+    let counterexample_count = diagram_messages.iter().filter(|message| message.is_in_counterexample).count();
+    let lost_count = count_matching(|outcome| matches!(outcome, DeliveryOutcome::Lost));
+    let delayed_count = count_matching(|outcome| matches!(outcome, DeliveryOutcome::Delayed(_)));
+    let unread_count = count_matching(|outcome| matches!(outcome, DeliveryOutcome::Unread));
+    let fault_effect = match (lost_count, delayed_count) {
         (0, 0) if context.case.schedule.is_empty() => "The run has no faults.".to_owned(),
         (0, 0) => "No fault affected them.".to_owned(),
-        (lost, 0) => format!("Faults dropped {lost} of them."),
-        (0, delayed) => format!("Faults delayed {delayed} of them."),
-        (lost, delayed) => format!("Faults dropped {lost} of them and delayed {delayed}."),
+        (lost_count, 0) => format!("Faults dropped {lost_count} of them."),
+        (0, delayed_count) => format!("Faults delayed {delayed_count} of them."),
+        (lost_count, delayed_count) => format!("Faults dropped {lost_count} of them and delayed {delayed_count}."),
     };
-    let unread = if unread == 0 {
+    let unread_sentence = if unread_count == 0 {
         String::new()
     } else {
-        let verb = if unread == 1 { "was" } else { "were" };
-        format!(" Another {unread} {verb} never read, because the receiver timed out or the run ended.")
+        let verb = if unread_count == 1 { "was" } else { "were" };
+        format!(" Another {unread_count} {verb} never read, because the receiver timed out or the run ended.")
     };
     format!(
         "The diagram shows {}, including {counterexample_count} for the counterexample and the nodes that served it. \
-         {fault_effect}{unread}",
-        words::count(messages.len(), "message")
+         {fault_effect}{unread_sentence}",
+        formatting::format_count(diagram_messages.len(), "message")
     )
 }
 
@@ -148,9 +148,10 @@ fn summarize_messages(messages: &[DiagramMessage<'_>], context: &ReportContext<'
 struct MessageSelection<'a> {
     /// The messages to draw. Messages of the counterexample take priority if there are too many.
     messages: Vec<DiagramMessage<'a>>,
-    omitted: usize,
+    /// The number of visible messages that exceeded the limit.
+    omitted_count: usize,
     /// The index and node of each operation that was served from the node's local state.
-    served_locally: Vec<(u64, String)>,
+    locally_served_ops: Vec<(u64, String)>,
 }
 
 fn select_messages<'a>(
@@ -158,46 +159,46 @@ fn select_messages<'a>(
     axis: &Axis,
     operations: &[&Operation<'_>],
 ) -> MessageSelection<'a> {
-    let is_visible = |sent, arrived: Option<Duration>| {
-        axis.overlaps(sent, sent) || arrived.is_some_and(|index| axis.overlaps(index, index))
+    let is_visible = |sent_at, arrival_time: Option<Duration>| {
+        axis.overlaps(sent_at, sent_at) || arrival_time.is_some_and(|time| axis.overlaps(time, time))
     };
-    let visible_messages = flights::collect(context, is_visible);
+    let visible_messages = message_trace::trace_messages(context, is_visible);
     let calls: Vec<ClientCall<'_>> = operations
         .iter()
         .filter_map(|operation| ClientCall::from_operation(context, &visible_messages, operation))
         .collect();
-    let served_locally = calls.iter().filter(|call| call.was_served_locally(context, &visible_messages));
-    let served_locally = served_locally.map(|call| (call.index, call.node.to_owned())).collect();
+    let locally_served_ops = calls.iter().filter(|call| call.was_served_locally(context, &visible_messages));
+    let locally_served_ops = locally_served_ops.map(|call| (call.index, call.node.to_owned())).collect();
     let is_in_counterexample: Vec<bool> =
-        visible_messages.iter().map(|flight| calls.iter().any(|call| call.includes(context, flight))).collect();
-    let process = |flight: &Flight<'_>| {
-        let involves_client = [flight.from, flight.to].iter().any(|&index| host(context, index) == CLIENTS);
-        calls.iter().find(|call| involves_client && call.includes(context, flight)).map(|call| call.process)
+        visible_messages.iter().map(|traced| calls.iter().any(|call| call.includes_message(context, traced))).collect();
+    let client_process_of = |traced: &TracedMessage<'_>| {
+        let involves_client = [traced.from, traced.to].iter().any(|&time| host_name(context, time) == CLIENTS);
+        calls.iter().find(|call| involves_client && call.includes_message(context, traced)).map(|call| call.process)
     };
-    let mut order: Vec<usize> = (0..visible_messages.len()).collect();
+    let mut selected_indices: Vec<usize> = (0..visible_messages.len()).collect();
     // Prefer messages of the counterexample, then messages that were lost, delayed or never read.
-    order.sort_by_key(|&index| {
-        (!is_in_counterexample[index], matches!(visible_messages[index].fate, DeliveryOutcome::Arrived(_)), index)
+    selected_indices.sort_by_key(|&time| {
+        (!is_in_counterexample[time], matches!(visible_messages[time].outcome, DeliveryOutcome::Arrived(_)), time)
     });
-    let omitted = order.len().saturating_sub(MAX_MESSAGES);
-    order.truncate(MAX_MESSAGES);
-    order.sort_unstable();
-    let messages = order
+    let omitted_count = selected_indices.len().saturating_sub(MAX_MESSAGES);
+    selected_indices.truncate(MAX_MESSAGES);
+    selected_indices.sort_unstable();
+    let messages = selected_indices
         .into_iter()
-        .map(|index| DiagramMessage {
-            flight: visible_messages[index].clone(),
-            is_in_counterexample: is_in_counterexample[index],
-            process: process(&visible_messages[index]),
+        .map(|time| DiagramMessage {
+            traced: visible_messages[time].clone(),
+            is_in_counterexample: is_in_counterexample[time],
+            process: client_process_of(&visible_messages[time]),
         })
         .collect();
-    MessageSelection { messages, omitted, served_locally }
+    MessageSelection { messages, omitted_count, locally_served_ops }
 }
 
 /// The network view of an operation: its node, its time span, and the port of the connection that carried it.
 struct ClientCall<'a> {
     index: u64,
     process: u64,
-    succeeded: bool,
+    is_ok: bool,
     node: &'a str,
     invoked_at: Duration,
     completed_at: Duration,
@@ -211,54 +212,58 @@ impl<'a> ClientCall<'a> {
     /// responses arrived when the operation completed, the connection must also have carried one of those responses.
     fn from_operation(
         context: &ReportContext<'_>,
-        flights: &[Flight<'_>],
+        messages: &[TracedMessage<'_>],
         operation: &Operation<'a>,
     ) -> Option<ClientCall<'a>> {
         let node = operation.invocation.node.as_deref()?;
         let invoked_at = operation.invocation.time;
         let completed_at = operation.completion.map_or(invoked_at, |event| event.time);
-        let port = |flight: &Flight<'_>| flight.connection.0;
-        let is_between = |flight: &&Flight<'_>, sender: &str, receiver: &str| {
-            host(context, flight.from) == sender && host(context, flight.to) == receiver
+        let connection_port = |traced: &TracedMessage<'_>| traced.connection.0;
+        let is_between = |traced: &&TracedMessage<'_>, sender: &str, receiver: &str| {
+            host_name(context, traced.from) == sender && host_name(context, traced.to) == receiver
         };
-        let is_request = |flight: &&Flight<'_>| {
-            is_between(flight, CLIENTS, node) && flight.sent >= invoked_at && flight.sent <= completed_at
+        let is_request = |traced: &&TracedMessage<'_>| {
+            is_between(traced, CLIENTS, node) && traced.sent_at >= invoked_at && traced.sent_at <= completed_at
         };
-        let is_response =
-            |flight: &&Flight<'_>| is_between(flight, node, CLIENTS) && flight.arrived() == Some(completed_at);
-        let response_ports: BTreeSet<u16> = flights.iter().filter(is_response).map(port).collect();
-        let mut request_ports = flights.iter().filter(|flight| !flight.is_opening()).filter(is_request).map(port);
-        let port = request_ports.find(|port| response_ports.is_empty() || response_ports.contains(port));
-        let succeeded = matches!(operation.outcome(), Outcome::Ok(_));
+        let is_response = |traced: &&TracedMessage<'_>| {
+            is_between(traced, node, CLIENTS) && traced.arrival_time() == Some(completed_at)
+        };
+        let response_ports: BTreeSet<u16> = messages.iter().filter(is_response).map(connection_port).collect();
+        let mut request_ports =
+            messages.iter().filter(|traced| !traced.is_connection_attempt()).filter(is_request).map(connection_port);
+        let request_port =
+            request_ports.find(|request_port| response_ports.is_empty() || response_ports.contains(request_port));
+        let is_ok = matches!(operation.outcome(), Outcome::Ok(_));
         Some(ClientCall {
             index: operation.index(),
             process: operation.process(),
-            succeeded,
+            is_ok,
             node,
             invoked_at,
             completed_at,
-            port,
+            port: request_port,
         })
     }
 
     /// Returns whether the node served the operation from its local state, exchanging messages only with clients.
-    fn was_served_locally(&self, context: &ReportContext<'_>, flights: &[Flight<'_>]) -> bool {
+    fn was_served_locally(&self, context: &ReportContext<'_>, messages: &[TracedMessage<'_>]) -> bool {
         let is_fully_visible = self.completed_at.saturating_sub(self.invoked_at) <= timeline::LONG_OPERATION_THRESHOLD;
-        let call_messages = || flights.iter().filter(|flight| self.includes(context, flight));
-        let involves_client =
-            |flight: &Flight<'_>| [flight.from, flight.to].iter().any(|&at| host(context, at) == CLIENTS);
-        self.succeeded && is_fully_visible && call_messages().next().is_some() && call_messages().all(involves_client)
+        let call_messages = || messages.iter().filter(|traced| self.includes_message(context, traced));
+        let involves_client = |traced: &TracedMessage<'_>| {
+            [traced.from, traced.to].iter().any(|&host_index| host_name(context, host_index) == CLIENTS)
+        };
+        self.is_ok && is_fully_visible && call_messages().next().is_some() && call_messages().all(involves_client)
     }
 
-    /// Returns whether `flight` is the call's request or response, or a message between the call's node and another
+    /// Returns whether a message is the call's request or response, or a message between the call's node and another
     /// host during the call.
-    fn includes(&self, context: &ReportContext<'_>, flight: &Flight<'_>) -> bool {
-        let endpoints = [host(context, flight.from), host(context, flight.to)];
+    fn includes_message(&self, context: &ReportContext<'_>, traced: &TracedMessage<'_>) -> bool {
+        let endpoints = [host_name(context, traced.from), host_name(context, traced.to)];
         let involves_client = endpoints.contains(&CLIENTS);
         // A message that a client sends at the completion time is the client's next request.
-        let is_during_call =
-            flight.sent >= self.invoked_at && (flight.sent < self.completed_at || self.completed_at == self.invoked_at);
-        is_during_call && endpoints.contains(&self.node) && (!involves_client || self.port == Some(flight.connection.0))
+        let is_during_call = traced.sent_at >= self.invoked_at
+            && (traced.sent_at < self.completed_at || self.completed_at == self.invoked_at);
+        is_during_call && endpoints.contains(&self.node) && (!involves_client || self.port == Some(traced.connection.0))
     }
 }
 
@@ -266,43 +271,43 @@ impl<'a> ClientCall<'a> {
 /// that appear in the counterexample or in a message.
 fn lane_names(
     context: &ReportContext<'_>,
-    messages: &[DiagramMessage<'_>],
+    diagram_messages: &[DiagramMessage<'_>],
     operations: &[&Operation<'_>],
 ) -> Vec<String> {
-    let endpoint_lanes = messages
-        .iter()
-        .flat_map(|messages| [messages.flight.from, messages.flight.to].map(|end| messages.lane(context, end)));
+    let endpoint_lanes = diagram_messages.iter().flat_map(|message| {
+        [message.traced.from, message.traced.to].map(|endpoint| message.lane_name(context, endpoint))
+    });
     let used_lanes: BTreeSet<String> = endpoint_lanes
         .chain(operations.iter().filter_map(|operation| operation.invocation.node.as_deref().map(str::to_owned)))
         .collect();
     let processes: BTreeSet<u64> = operations.iter().map(|operation| operation.process()).collect();
     let mut hosts: Vec<&str> = context.recording.record.hosts.iter().map(AsRef::as_ref).collect();
-    let cluster = context.case.cluster().hosts();
-    hosts.sort_by_key(|host| cluster.iter().position(|cluster_host| cluster_host == host));
-    let other_lanes = std::iter::once(OTHER_CLIENTS).chain(hosts).filter(|name| used_lanes.contains(*name));
+    let cluster_hosts = context.case.cluster().hosts();
+    hosts.sort_by_key(|host| cluster_hosts.iter().position(|cluster_host| cluster_host == host));
+    let other_lanes = std::iter::once(OTHER_CLIENTS_LANE).chain(hosts).filter(|name| used_lanes.contains(*name));
     processes.into_iter().map(client_lane_name).chain(other_lanes.map(str::to_owned)).collect()
 }
 
 fn render_svg(
     context: &ReportContext<'_>,
     axis: &Axis,
-    messages: &[DiagramMessage<'_>],
+    diagram_messages: &[DiagramMessage<'_>],
     lanes: &[String],
     operations: &[&Operation<'_>],
     scope: &LinkScope,
-    marks: &[Mark<'_>],
+    marks: &[LogMark<'_>],
 ) -> Markup {
-    let mut levels = LabelLayout::default();
+    let mut label_layout = LabelLayout::default();
     let operation_labels: Vec<(u64, u64, String, &Operation<'_>)> = operations
         .iter()
         .map(|operation| {
             let label = format!("#{} {}", operation.index(), operation.f());
             let x = axis.x(operation.invocation.time).min(PLOT_RIGHT - text_width(&label)).max(PLOT_LEFT);
-            (x, levels.place(x, x + text_width(&label)), label, *operation)
+            (x, label_layout.place(x, x + text_width(&label)), label, *operation)
         })
         .collect();
     let top = 8 + axis.label_line_count(context) * LINE_HEIGHT;
-    let first_lane_y = top + levels.line_count() * LINE_HEIGHT + 24;
+    let first_lane_y = top + label_layout.line_count() * LINE_HEIGHT + 24;
     let lane_y =
         |name: &str| first_lane_y + LANE_HEIGHT * lanes.iter().position(|lane| lane == name).unwrap_or(0) as u64;
     let bottom = first_lane_y + LANE_HEIGHT * (lanes.len() as u64).saturating_sub(1) + 16;
@@ -311,21 +316,21 @@ fn render_svg(
         svg.zoomable viewBox=(format!("0 0 {WIDTH} {}", bottom + 22)) role="group" aria-labelledby=(format!("{id}-title")) aria-describedby=(format!("{id}-desc")) {
             title id=(format!("{id}-title")) { "Space-time diagram of the messages around the counterexample" }
             desc id=(format!("{id}-desc")) { "Each horizontal line is a host, and each slanted line is a message. " (axis.describe()) " The table below has the same data." }
-            (axis.bands(context, 4, bottom))
-            (axis.ticks(4, bottom))
+            (axis.render_bands(context, 4, bottom))
+            (axis.render_ticks(4, bottom))
             @for name in lanes {
                 line.host x1=(PLOT_LEFT) y1=(lane_y(name)) x2=(PLOT_RIGHT) y2=(lane_y(name)) {}
                 text.lanelabel x="4" y=(lane_y(name) + 4) { (name) }
                 @for (from, to) in downtime_ranges(context, axis, name) { line.down x1=(from) y1=(lane_y(name)) x2=(to) y2=(lane_y(name)) { title { (name) " is down" } } }
             }
-            @for messages in messages { (render_arrow(context, axis, messages, &lane_y)) }
+            @for message in diagram_messages { (render_arrow(context, axis, message, &lane_y)) }
             @for name in lanes { (log_marks::render_marks(marks, axis, name, lane_y(name))) }
-            @for (x, level, label, operation) in &operation_labels {
+            @for (x, label_line, label, operation) in &operation_labels {
                 @let name = format!("{}-{}", scope.prefix, operation.index());
                 @let (from, to) = (axis.x(operation.invocation.time), axis.x(context.end_time(operation)));
                 a href=(format!("#{name}")) data-op=(name) {
-                    rect class=(format!("bar {} told", words::outcome_class(operation))) x=(from) y=(lane_y(&client_lane_name(operation.process())) - 5) width=((to - from).max(4)) height="10" rx="2" {}
-                    text.barlabel x=(x) y=(top + level * LINE_HEIGHT + 14) { (label) }
+                    rect class=(format!("bar {} told", formatting::outcome_class(operation))) x=(from) y=(lane_y(&client_lane_name(operation.process())) - 5) width=((to - from).max(4)) height="10" rx="2" {}
+                    text.barlabel x=(x) y=(top + label_line * LINE_HEIGHT + 14) { (label) }
                 }
             }
         }
@@ -333,13 +338,14 @@ fn render_svg(
 }
 
 /// Returns the x ranges of the axis during which the host is down.
-fn downtime_ranges(context: &ReportContext<'_>, axis: &Axis, name: &str) -> Vec<(u64, u64)> {
+fn downtime_ranges(context: &ReportContext<'_>, axis: &Axis, host_name: &str) -> Vec<(u64, u64)> {
     let stops_host =
-        |step: &&Step| step.fault.stops_processes() && target_hosts(context, step).iter().any(|host| host == name);
+        |step: &&Step| step.fault.stops_processes() && target_hosts(context, step).iter().any(|host| host == host_name);
     let steps = context.case.schedule.iter().filter(stops_host).map(|step| context.recording.resolve_step(step));
-    let times = steps.map(|step| (step.at_ms.min(context.case.length_ms), step.ends_ms().min(context.case.length_ms)));
-    let times = times.map(|(from, to)| (Duration::from_millis(from), Duration::from_millis(to)));
-    times.filter(|(from, to)| axis.overlaps(*from, *to)).map(|(from, to)| (axis.x(from), axis.x(to))).collect()
+    let down_intervals =
+        steps.map(|step| (step.at_ms.min(context.case.length_ms), step.ends_ms().min(context.case.length_ms)));
+    let down_intervals = down_intervals.map(|(from, to)| (Duration::from_millis(from), Duration::from_millis(to)));
+    down_intervals.filter(|(from, to)| axis.overlaps(*from, *to)).map(|(from, to)| (axis.x(from), axis.x(to))).collect()
 }
 
 fn render_arrow(
@@ -348,28 +354,28 @@ fn render_arrow(
     message: &DiagramMessage<'_>,
     lane_y: &impl Fn(&str) -> u64,
 ) -> Markup {
-    let flight = &message.flight;
-    let [y1, y2] = [flight.from, flight.to].map(|end| lane_y(&message.lane(context, end)));
-    let x1 = axis.x(flight.sent);
-    let outcome_class = match flight.fate {
+    let traced = &message.traced;
+    let [y1, y2] = [traced.from, traced.to].map(|endpoint| lane_y(&message.lane_name(context, endpoint)));
+    let x1 = axis.x(traced.sent_at);
+    let outcome_class = match traced.outcome {
         DeliveryOutcome::Arrived(_) => "arrived",
-        DeliveryOutcome::Held(_) => "held",
+        DeliveryOutcome::Delayed(_) => "held",
         DeliveryOutcome::Lost => "lost",
         DeliveryOutcome::Unread => "unread",
     };
-    let opening_class = if flight.is_opening() { "opening" } else { "" };
+    let opening_class = if traced.is_connection_attempt() { "opening" } else { "" };
     let emphasis_class = if message.is_in_counterexample { "own" } else { "around" };
     // A message that never arrives ends halfway between the two lanes.
-    let (x2, y2) = match flight.arrived() {
+    let (x2, y2) = match traced.arrival_time() {
         Some(at) => (axis.x(at).max(x1 + 1), y2),
         None => (x1 + 12, u64::midpoint(y1, y2)),
     };
     html! {
         g class=(format!("flight {outcome_class} {emphasis_class} {opening_class}")) {
-            title { (describe_message(context, flight)) }
+            title { (describe_message(context, traced)) }
             line x1=(x1) y1=(y1) x2=(x2) y2=(y2) {}
-            @match flight.fate {
-                DeliveryOutcome::Arrived(_) | DeliveryOutcome::Held(_) => { circle cx=(x2) cy=(y2) r="2" {} },
+            @match traced.outcome {
+                DeliveryOutcome::Arrived(_) | DeliveryOutcome::Delayed(_) => { circle cx=(x2) cy=(y2) r="2" {} },
                 DeliveryOutcome::Lost => { path d=(format!("M{} {}l8 8m0 -8l-8 8", x2.saturating_sub(4), y2.saturating_sub(4))) {} },
                 DeliveryOutcome::Unread => { path d=(format!("M{} {}h8", x2.saturating_sub(4), y2)) {} },
             }
@@ -377,41 +383,41 @@ fn render_arrow(
     }
 }
 
-fn describe_arrival(flight: &Flight<'_>) -> String {
-    match flight.fate {
-        DeliveryOutcome::Arrived(at) => words::format_timestamp(at),
-        DeliveryOutcome::Held(at) => format!("delayed until {}", words::format_timestamp(at)),
+fn describe_arrival(traced: &TracedMessage<'_>) -> String {
+    match traced.outcome {
+        DeliveryOutcome::Arrived(at) => formatting::format_timestamp(at),
+        DeliveryOutcome::Delayed(at) => format!("delayed until {}", formatting::format_timestamp(at)),
         DeliveryOutcome::Lost => "lost because of a fault".to_owned(),
         DeliveryOutcome::Unread => "never read (the receiver timed out or the run ended)".to_owned(),
     }
 }
 
-fn describe_message(context: &ReportContext<'_>, flight: &Flight<'_>) -> String {
-    let (from, to) = (host(context, flight.from), host(context, flight.to));
+fn describe_message(context: &ReportContext<'_>, traced: &TracedMessage<'_>) -> String {
+    let (from, to) = (host_name(context, traced.from), host_name(context, traced.to));
     format!(
         "{from} → {to}, {}, sent {}, arrived: {}",
-        words::truncate(&flight.text()),
-        words::format_timestamp(flight.sent),
-        describe_arrival(flight)
+        formatting::truncate(&traced.text()),
+        formatting::format_timestamp(traced.sent_at),
+        describe_arrival(traced)
     )
 }
 
 /// Returns a table of the counterexample's messages and of all messages that were lost, delayed or never read.
-fn build_message_table(context: &ReportContext<'_>, messages: &[DiagramMessage<'_>]) -> CaptionedTable {
+fn build_message_table(context: &ReportContext<'_>, diagram_messages: &[DiagramMessage<'_>]) -> CaptionedTable {
     let mut table = CaptionedTable::new_text(
         "Messages of the counterexample and messages affected by a fault",
         &["sent", "from", "to", "content", "arrived"],
     );
-    for DiagramMessage { flight, .. } in messages.iter().filter(|messages| {
-        messages.is_in_counterexample || !matches!(messages.flight.fate, DeliveryOutcome::Arrived(_))
+    for DiagramMessage { traced, .. } in diagram_messages.iter().filter(|message| {
+        message.is_in_counterexample || !matches!(message.traced.outcome, DeliveryOutcome::Arrived(_))
     }) {
-        let (from, to) = (host(context, flight.from), host(context, flight.to));
+        let (from, to) = (host_name(context, traced.from), host_name(context, traced.to));
         table.add_row([
-            words::format_timestamp(flight.sent),
+            formatting::format_timestamp(traced.sent_at),
             from.to_owned(),
             to.to_owned(),
-            words::truncate(&flight.text()),
-            describe_arrival(flight),
+            formatting::truncate(&traced.text()),
+            describe_arrival(traced),
         ]);
     }
     table.truncated(MAX_ROWS)

@@ -41,8 +41,8 @@ impl Condition {
     }
 
     /// Returns whether a run with faults of these families meets the condition.
-    fn holds(self, families: &BTreeSet<&str>) -> bool {
-        let any_of: &[&str] = match self {
+    fn is_met_by(self, families: &BTreeSet<&str>) -> bool {
+        let matching_families: &[&str] = match self {
             Condition::Always => return true,
             Condition::Partition => &["partition", "one-way", "flapping"],
             Condition::Reordering => &["reordering", "duplication", "slow"],
@@ -53,7 +53,7 @@ impl Condition {
             Condition::Skew => &["skew"],
             Condition::Duplication => &["duplication"],
         };
-        any_of.iter().any(|family| families.contains(family))
+        matching_families.iter().any(|family| families.contains(family))
     }
 }
 
@@ -73,9 +73,9 @@ fn parse(step: &str) -> Option<Vec<(Condition, &str)>> {
 }
 
 /// Returns the text of `step` for a run with faults of these families, or `None` if the step needs another fault.
-pub(super) fn select<'s>(step: &'s str, families: &BTreeSet<&str>) -> Option<&'s str> {
+pub(super) fn select_alternative<'s>(step: &'s str, families: &BTreeSet<&str>) -> Option<&'s str> {
     let Some(alternatives) = parse(step) else { return Some(step) };
-    alternatives.into_iter().find(|(condition, _)| condition.holds(families)).map(|(_, text)| text)
+    alternatives.into_iter().find(|(condition, _)| condition.is_met_by(families)).map(|(_, text)| text)
 }
 
 #[cfg(test)]
@@ -83,11 +83,11 @@ mod tests {
     use super::*;
     use crate::registry::Registry;
     use crate::unclaimed_faults;
-    use netsplit_programs::cluster::ready_made::BUILT_IN_CLUSTERS;
+    use netsplit_programs::cluster::built_in::BUILT_IN_CLUSTERS;
 
     #[test]
     fn selects_the_first_alternative_whose_fault_occurred() {
-        let select = |step, family| select(step, &BTreeSet::from([family]));
+        let select = |step, family| select_alternative(step, &BTreeSet::from([family]));
         let step = "[if pause] Paused. [else if partition] Partitioned. [else] Late.";
         assert_eq!(select(step, "pause"), Some("Paused."));
         assert_eq!(select(step, "flapping"), Some("Partitioned."));
@@ -106,7 +106,7 @@ mod tests {
             .chain(unclaimed_faults::GENERIC_FAILURES.iter().map(|(_, failure)| failure))
             .flat_map(|failure| failure.steps);
         for step in steps {
-            let Some(text) = select(step, &BTreeSet::new()) else { continue };
+            let Some(text) = select_alternative(step, &BTreeSet::new()) else { continue };
             for word in ["[if", "[else", "partition", "crash", "power", "paused", "overtake"] {
                 assert!(!text.contains(word), "this step is shown for a run without faults: {step}");
             }

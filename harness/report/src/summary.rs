@@ -2,21 +2,21 @@
 
 use netsplit_runtime::catalog::DeliberateBug;
 
+use super::context::ReportContext;
 use super::mechanism::{self, Cause};
-use super::story::ReportContext;
-use super::{fault_analysis, fixes, guarantee, headline, program_cause, value_trace, words};
+use super::{fault_analysis, fixes, formatting, guarantee, headline, program_cause, value_trace};
 use crate::judge::Overall;
 
 /// The label and the text of a summary line.
-pub(super) type Line = (&'static str, String);
+pub(super) type SummaryLine = (&'static str, String);
 
 /// The label of the line that gives the location of a deliberate bug.
 pub(super) const CODE_LABEL: &str = "Code";
 
 /// Returns all summary lines that apply to the run.
-pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<Line> {
-    let observed = format!("{}.", words::capitalize(&headline::observed_line(context)));
-    let mut lines = vec![("Expected", guarantee::expected_line(context)), ("Observed", observed)];
+pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
+    let observed_text = format!("{}.", formatting::capitalize(&headline::observed_line(context)));
+    let mut lines = vec![("Expected", guarantee::expected_line(context)), ("Observed", observed_text)];
     match context.results.overall {
         Overall::Valid if !context.case.applicable_claim().weakened => {
             lines.push(("Trade-off", format!("This design gives up {}.", context.case.system.gives_up)));
@@ -24,11 +24,11 @@ pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<Line> {
         Overall::Invalid | Overall::Liveness => lines.extend(explanation_lines(context)),
         Overall::Valid | Overall::Vacuous | Overall::Unknown => {}
     }
-    lines.into_iter().map(|(label, text)| (label, words::strip_url_hosts(&text))).collect()
+    lines.into_iter().map(|(label, text)| (label, formatting::strip_url_hosts(&text))).collect()
 }
 
 /// Returns the lines that explain a failure.
-fn explanation_lines(context: &ReportContext<'_>) -> Vec<Line> {
+fn explanation_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     let mut lines = vec![("Trigger", fault_analysis::trigger(context))];
     lines.extend(value_trace::last_error(context).map(|error| ("Error", error)));
     let (bug, known_cause) = (mechanism::deliberate_bug(context), mechanism::find_cause(context));

@@ -4,13 +4,13 @@ use console::{Style, measure_text_width};
 use netsplit_checker::escape;
 use textwrap::{Options, WordSeparator, WordSplitter, wrap};
 
+use super::context::ReportContext;
 use super::document::{Block, Section, TextFragment, split_references};
-use super::story::ReportContext;
 use super::table::Table;
 use super::table::captioned::CaptionedTable;
 use super::{headline, outline, summary};
 use crate::judge::Overall;
-use crate::untrusted::single_line;
+use crate::untrusted::to_single_line;
 
 /// The width and color settings for terminal output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,7 +41,7 @@ pub(super) fn render(context: &ReportContext<'_>, options: TerminalOptions) -> S
         writer.write_paragraph(&format!("{name:<9} {line}"), "", "          ");
     }
     let sections = outline::chapters(context).into_iter().flat_map(|chapter| chapter.sections);
-    for Section { id, title, blocks, is_folded } in sections {
+    for Section { id, title, blocks, is_collapsed: is_folded } in sections {
         if !is_folded && !OMITTED_SECTIONS.contains(&id) {
             writer.write_heading(&title);
             writer.write_blocks(&blocks);
@@ -52,8 +52,8 @@ pub(super) fn render(context: &ReportContext<'_>, options: TerminalOptions) -> S
 }
 
 /// Returns the color and style for a verdict.
-pub fn verdict_style(overall: Overall) -> Style {
-    let style = match overall {
+pub fn verdict_style(verdict: Overall) -> Style {
+    let style = match verdict {
         Overall::Valid => Style::new().green(),
         Overall::Invalid | Overall::Liveness => Style::new().red(),
         Overall::Vacuous | Overall::Unknown => Style::new().yellow(),
@@ -85,14 +85,14 @@ impl TerminalWriter {
 
     fn write_heading(&mut self, title: &str) {
         self.write_blank_line();
-        for line in wrap(&single_line(title), self.options.width) {
+        for line in wrap(&to_single_line(title), self.options.width) {
             let line = self.styled(&Style::new().bold(), &line);
             self.write_line(&line);
         }
     }
 
     fn write_paragraph(&mut self, text: &str, initial_indent: &str, subsequent_indent: &str) {
-        let text = single_line(text);
+        let text = to_single_line(text);
         // Names and paths must stay on one line so that they can be copied.
         let options = Options::new(self.options.width)
             .word_separator(WordSeparator::AsciiSpace)
@@ -107,11 +107,11 @@ impl TerminalWriter {
     /// Highlights the operation references in `line`, such as `#3`.
     fn highlight_operations(&self, line: &str) -> String {
         let style = Style::new().cyan();
-        let pieces = split_references(line).into_iter().map(|piece| match piece {
+        let fragments = split_references(line).into_iter().map(|fragment| match fragment {
             TextFragment::Text(text) => text.to_owned(),
             TextFragment::Operation(index) => self.styled(&style, &format!("#{index}")),
         });
-        pieces.collect()
+        fragments.collect()
     }
 
     fn write_list<S: AsRef<str>>(&mut self, items: &[S], marker: impl Fn(usize) -> String) {
@@ -134,23 +134,21 @@ impl TerminalWriter {
             Block::Steps(steps) => self.write_list(steps, |index| format!("{:>2}. ", index + 1)),
             Block::Tiles(tiles) => {
                 // Non-breaking spaces keep each number on the same line as its label.
-                let description =
-                    tiles.iter().map(|tile| format!("{} {}", tile.value, tile.name).replace(' ', "\u{a0}"));
-                let description: Vec<String> = description.collect();
-                self.write_paragraph(&description.join(" · "), "  ", "  ");
+                let entries = tiles.iter().map(|tile| format!("{} {}", tile.value, tile.name).replace(' ', "\u{a0}"));
+                let entries: Vec<String> = entries.collect();
+                self.write_paragraph(&entries.join(" · "), "  ", "  ");
             }
             Block::Table(table) => self.write_table(table),
             // Figures and collapsed blocks do not fit in a terminal. The HTML report includes both.
             Block::Figure(..) | Block::Details(..) => {}
             Block::Command(command) => {
-                let command = self.styled(&Style::new().green(), &single_line(command));
+                let command = self.styled(&Style::new().green(), &to_single_line(command));
                 self.write_line(&format!("    {command}"));
             }
             Block::Link(label, url) => self.write_paragraph(&format!("{label}: {url}"), "  ", "  "),
             Block::Terms(terms) => {
-                let description: Vec<String> =
-                    terms.iter().map(|(term, meaning)| format!("{term}: {meaning}")).collect();
-                self.write_list(&description, |_| "- ".to_owned());
+                let entries: Vec<String> = terms.iter().map(|(term, meaning)| format!("{term}: {meaning}")).collect();
+                self.write_list(&entries, |_| "- ".to_owned());
             }
             Block::Subsection(title, blocks) => {
                 self.write_heading(title);
@@ -163,9 +161,9 @@ impl TerminalWriter {
     /// Writes a table as aligned columns if it fits. If a text table is too wide, its last column is wrapped, provided
     /// that the column gets at least half of the width. Otherwise, each row is written as a paragraph.
     fn write_table(&mut self, table: &CaptionedTable) {
-        let Table { head, rows } = table.cells();
-        let escaped = table.cells().map_cells(single_line);
-        let widths = escaped.column_widths();
+        let Table { head: header, rows } = table.cells();
+        let escaped_table = table.cells().map_cells(to_single_line);
+        let widths = escaped_table.column_widths();
         self.write_blank_line();
         let last_column_width = widths.last().copied().unwrap_or(0);
         let leading_width: usize = widths.iter().map(|width| width + 2).sum::<usize>() - last_column_width;
@@ -173,32 +171,32 @@ impl TerminalWriter {
         if !table.is_numeric && last_column_width > available_width && available_width >= self.options.width / 2 {
             for row in rows {
                 let cells = row.iter().zip(&widths).take(widths.len() - 1);
-                let padded = cells.map(|(text, width)| {
-                    let text = single_line(text);
-                    let space = " ".repeat(width.saturating_sub(measure_text_width(&text)));
-                    format!("  {text}{space}")
+                let padded_cells = cells.map(|(text, width)| {
+                    let text = to_single_line(text);
+                    let padding = " ".repeat(width.saturating_sub(measure_text_width(&text)));
+                    format!("  {text}{padding}")
                 });
-                let row_prefix = format!("{}  ", padded.collect::<String>());
+                let row_prefix = format!("{}  ", padded_cells.collect::<String>());
                 let text = row.last().map(String::as_str).unwrap_or_default();
                 self.write_paragraph(text, &row_prefix, &" ".repeat(leading_width));
             }
         } else if leading_width + last_column_width <= self.options.width {
-            for line in escaped.aligned_lines(table.is_numeric) {
+            for line in escaped_table.aligned_lines(table.is_numeric) {
                 let line = self.highlight_operations(&format!("  {line}"));
                 self.write_line(&line);
             }
         } else {
             for row in rows {
-                let labeled_cells = head.iter().zip(row).skip(1).filter(|(_, cell)| *cell != "–");
-                let has_two_columns = head.len() == 2;
-                let description = labeled_cells.map(|(head, cell)| match head {
+                let labeled_cells = header.iter().zip(row).skip(1).filter(|(_, cell)| *cell != "–");
+                let has_two_columns = header.len() == 2;
+                let cell_texts = labeled_cells.map(|(header, cell)| match header {
                     _ if has_two_columns => cell.clone(),
-                    question if question.contains(' ') => format!("{question}: {cell}"),
-                    word => format!("{word} {cell}"),
+                    multi_word_header if multi_word_header.contains(' ') => format!("{multi_word_header}: {cell}"),
+                    single_word_header => format!("{single_word_header} {cell}"),
                 });
                 let row_heading = row.first().cloned().unwrap_or_default();
                 self.write_paragraph(
-                    &format!("{row_heading}: {}", description.collect::<Vec<_>>().join("; ")),
+                    &format!("{row_heading}: {}", cell_texts.collect::<Vec<_>>().join("; ")),
                     "  ",
                     "      ",
                 );

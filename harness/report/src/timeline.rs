@@ -8,9 +8,9 @@ use maud::{Markup, html};
 use netsplit_checker::{Evidence, Operation, Value};
 
 use super::axis::{Axis, LINE_HEIGHT, LabelLayout, PLOT_LEFT, PLOT_RIGHT, WIDTH, text_width};
+use super::context::ReportContext;
 use super::document::LinkScope;
-use super::story::ReportContext;
-use super::words;
+use super::formatting;
 
 /// The maximum number of lanes, unless the counterexample itself needs more. The caption states how many operations are
 /// omitted.
@@ -38,7 +38,7 @@ struct Bar<'s, 'a> {
 
 /// Returns the timeline and its caption. The timeline includes at most `max_other_operations` operations that are not
 /// part of the counterexample, and the caption states how many are omitted.
-pub(super) fn figure(
+pub(super) fn render_figure(
     context: &ReportContext<'_>,
     evidence: &Evidence,
     operations: &[&Operation<'_>],
@@ -46,7 +46,7 @@ pub(super) fn figure(
     max_other_operations: usize,
 ) -> (Markup, String) {
     let axis = Axis::covering(required_spans(context, operations));
-    let (visible_operations, omitted) = select_operations(context, &axis, operations, max_other_operations);
+    let (visible_operations, omitted_count) = select_operations(context, &axis, operations, max_other_operations);
     let top = 8 + axis.label_line_count(context) * LINE_HEIGHT;
     let lanes = layout_lanes(&axis, &visible_operations, &scope.operations, top + 6);
     let bottom = lanes.last().map_or(top, |lane| lane.top + lane.height) + 4;
@@ -59,8 +59,8 @@ pub(super) fn figure(
                 "Each row is a process, and each bar is an operation from invocation to completion. " (axis.describe())
                 " The table above has the same data."
             }
-            (axis.bands(context, 4, bottom))
-            (axis.ticks(4, bottom))
+            (axis.render_bands(context, 4, bottom))
+            (axis.render_ticks(4, bottom))
             @if axis.overlaps(heal_time, heal_time) {
                 line.heal x1=(axis.x(heal_time)) y1="4" x2=(axis.x(heal_time)) y2=(bottom) { title { "end of all faults" } }
             }
@@ -69,7 +69,7 @@ pub(super) fn figure(
     };
     let mut caption =
         format!("{} {}", axis.describe(), legend(context, &axis, &visible_operations, operations.len()).join(" "));
-    caption.push_str(&words::omission_note(omitted, "other operation"));
+    caption.push_str(&formatting::omission_note(omitted_count, "other operation"));
     (svg_markup, caption)
 }
 
@@ -81,10 +81,10 @@ fn legend(
     counterexample_len: usize,
 ) -> Vec<&'static str> {
     let [has_ok, has_fail, has_info] = super::rates::count_outcomes(visible_operations).map(|count| count > 0);
-    let has_fault = |effective| {
-        context
-            .faults()
-            .any(|has_fault| has_fault.effective == effective && axis.overlaps(has_fault.from, has_fault.to))
+    let visible_fault = |effective| {
+        context.faults().any(|visible_fault| {
+            visible_fault.is_effective == effective && axis.overlaps(visible_fault.start_time, visible_fault.end_time)
+        })
     };
     let symbols = [
         (has_ok, "A filled bar succeeded (ok)."),
@@ -97,8 +97,8 @@ fn legend(
             visible_operations.len() > counterexample_len,
             "Labeled bars belong to the counterexample. Pale bars are other operations on the same key.",
         ),
-        (has_fault(true), "Shaded areas are faults."),
-        (has_fault(false), "A fault with dashed edges had no effect."),
+        (visible_fault(true), "Shaded areas are faults."),
+        (visible_fault(false), "A fault with dashed edges had no effect."),
     ];
     symbols.into_iter().filter(|(is_present, _)| *is_present).map(|(_, meaning)| meaning).collect()
 }
@@ -108,24 +108,25 @@ fn legend(
 pub(super) fn required_spans(context: &ReportContext<'_>, operations: &[&Operation<'_>]) -> Vec<(Duration, Duration)> {
     let mut spans = Vec::new();
     for operation in operations {
-        let from = operation.invocation.time;
+        let start = operation.invocation.time;
         // An operation with an unknown outcome can take effect until the end of the run. That span would compress the
         // rest of the axis, so use the completion time instead.
-        let to = operation.completion.map_or(from, |event| event.time);
-        if to.saturating_sub(from) > LONG_OPERATION_THRESHOLD {
-            spans.extend([(from, from + MIN_VISIBLE_DURATION), (to.saturating_sub(MIN_VISIBLE_DURATION), to)]);
+        let end = operation.completion.map_or(start, |event| event.time);
+        if end.saturating_sub(start) > LONG_OPERATION_THRESHOLD {
+            spans.extend([(start, start + MIN_VISIBLE_DURATION), (end.saturating_sub(MIN_VISIBLE_DURATION), end)]);
         } else {
-            spans.push((from, to));
+            spans.push((start, end));
         }
     }
     spans.sort();
-    let first_fault = |pair: &[(Duration, Duration)]| {
-        let (from, to) = (pair[0].1, pair[1].0);
-        let fault = context.faults().find(|fault| fault.effective && fault.from > from && fault.from < to)?;
-        Some((fault.from, fault.to.min(fault.from + MIN_VISIBLE_DURATION).min(to)))
+    let first_fault_in_gap = |pair: &[(Duration, Duration)]| {
+        let (start, end) = (pair[0].1, pair[1].0);
+        let fault =
+            context.faults().find(|fault| fault.is_effective && fault.start_time > start && fault.start_time < end)?;
+        Some((fault.start_time, fault.end_time.min(fault.start_time + MIN_VISIBLE_DURATION).min(end)))
     };
-    let faults: Vec<(Duration, Duration)> = spans.windows(2).filter_map(first_fault).take(3).collect();
-    spans.extend(faults);
+    let fault_spans: Vec<(Duration, Duration)> = spans.windows(2).filter_map(first_fault_in_gap).take(3).collect();
+    spans.extend(fault_spans);
     spans
 }
 
@@ -141,7 +142,7 @@ fn select_operations<'s, 'a>(
     let mut processes: BTreeSet<u64> = operations.iter().map(|operation| operation.process()).collect();
     let counterexample_indices: BTreeSet<u64> = operations.iter().map(|operation| operation.index()).collect();
     let mut visible_operations = operations.to_vec();
-    let mut omitted = 0;
+    let mut omitted_count = 0;
     for operation in &context.operations {
         let is_off_axis = !axis.overlaps(operation.invocation.time, context.end_time(operation));
         if is_off_axis
@@ -155,11 +156,11 @@ fn select_operations<'s, 'a>(
             processes.insert(operation.process());
             visible_operations.push(operation);
         } else {
-            omitted += 1;
+            omitted_count += 1;
         }
     }
     visible_operations.sort_by_key(|operation| operation.invoked_at);
-    (visible_operations, omitted)
+    (visible_operations, omitted_count)
 }
 
 fn layout_lanes<'s, 'a>(
@@ -168,30 +169,30 @@ fn layout_lanes<'s, 'a>(
     counterexample_indices: &BTreeSet<u64>,
     top: u64,
 ) -> Vec<Lane<'s, 'a>> {
-    let mut by_process: BTreeMap<u64, Vec<&'s Operation<'a>>> = BTreeMap::new();
+    let mut operations_by_process: BTreeMap<u64, Vec<&'s Operation<'a>>> = BTreeMap::new();
     for operation in visible_operations {
-        by_process.entry(operation.process()).or_default().push(operation);
+        operations_by_process.entry(operation.process()).or_default().push(operation);
     }
     let mut top = top;
-    let layout_lane = |(process, operations): (u64, Vec<&'s Operation<'a>>)| {
-        let mut levels = LabelLayout::default();
+    let lane = |(process, operations): (u64, Vec<&'s Operation<'a>>)| {
+        let mut label_layout = LabelLayout::default();
         let bars: Vec<Bar<'s, 'a>> = operations
             .into_iter()
             .map(|operation| {
                 let label = counterexample_indices.contains(&operation.index()).then(|| {
                     let label = operation_label(operation);
                     let x = label_x(axis, operation, &label);
-                    let level = levels.place(x, x + text_width(&label));
-                    (label, x, level)
+                    let label_line = label_layout.place(x, x + text_width(&label));
+                    (label, x, label_line)
                 });
                 Bar { operation, label }
             })
             .collect();
-        let layout_lane = Lane { process, top, height: levels.line_count() * LINE_HEIGHT + BAR_HEIGHT + 10, bars };
-        top += layout_lane.height;
-        layout_lane
+        let lane = Lane { process, top, height: label_layout.line_count() * LINE_HEIGHT + BAR_HEIGHT + 10, bars };
+        top += lane.height;
+        lane
     };
-    by_process.into_iter().map(layout_lane).collect()
+    operations_by_process.into_iter().map(lane).collect()
 }
 
 fn operation_label(operation: &Operation<'_>) -> String {
@@ -199,7 +200,7 @@ fn operation_label(operation: &Operation<'_>) -> String {
     format!(
         "#{} {}{node}",
         operation.index(),
-        words::truncate_to(&words::format_request_and_response(operation), MAX_LABEL_CHARS)
+        formatting::truncate_to(&formatting::format_request_and_response(operation), MAX_LABEL_CHARS)
     )
 }
 
@@ -224,19 +225,19 @@ fn render_lane(
         @for bar in &lane.bars {
             @let operation = bar.operation;
             @let (x, end) = (axis.x(operation.invocation.time), axis.x(context.end_time(operation)));
-            @let class = words::outcome_class(operation);
+            @let class = formatting::outcome_class(operation);
             @let width = end.saturating_sub(x).max(4);
-            @if let Some((label, label_x, level)) = &bar.label {
-                @let name = format!("{}-{}", scope.prefix, operation.index());
+            @if let Some((label, label_x, label_line)) = &bar.label {
+                @let anchor_id = format!("{}-{}", scope.prefix, operation.index());
                 @let culprit_class = if evidence.culprit == Some(operation.index()) { "culprit" } else { "" };
-                a id=(format!("{name}-bar")) href=(format!("#{name}")) data-op=(name) class=(culprit_class) {
-                    title { (label) ", " (words::outcome(operation)) ", from " (words::format_timestamp(operation.invocation.time)) }
+                a id=(format!("{anchor_id}-bar")) href=(format!("#{anchor_id}")) data-op=(anchor_id) class=(culprit_class) {
+                    title { (label) ", " (formatting::outcome(operation)) ", from " (formatting::format_timestamp(operation.invocation.time)) }
                     rect class=(format!("bar {class} told")) x=(x) y=(bar_top) width=(width) height=(BAR_HEIGHT) rx="2" {}
-                    text.barlabel x=(label_x) y=(lane.top + level * LINE_HEIGHT + 13) { (label) }
+                    text.barlabel x=(label_x) y=(lane.top + label_line * LINE_HEIGHT + 13) { (label) }
                 }
             } @else {
                 rect class=(format!("bar {class} around")) x=(x) y=(bar_top) width=(width) height=(BAR_HEIGHT) rx="2" {
-                    title { (operation_label(operation)) ", " (words::outcome(operation)) }
+                    title { (operation_label(operation)) ", " (formatting::outcome(operation)) }
                 }
             }
         }

@@ -3,20 +3,20 @@
 //! If a system makes no guarantee under a fault family, the report describes one of these failure modes instead of a
 //! failure mode of the system's own design.
 
-use netsplit_runtime::system::description::Failure;
+use netsplit_runtime::system::description::FailureMode;
 
-use super::story::ReportContext;
+use super::context::ReportContext;
 
 /// Returns the generic failure modes that explain the run's anomaly. Only fault families that occurred in the run and
 /// that the system does not claim to tolerate are considered.
-pub(super) fn matching_failures(story: &ReportContext<'_>) -> Vec<&'static Failure> {
-    let unclaimed_families = story.case.unclaimed_families();
-    let has_occurred = |family: &str| story.case.schedule.iter().any(|step| step.fault.family() == family);
-    let anomaly = story.counterexample().map_or(STUCK, |(_, evidence)| evidence.anomaly.as_str());
-    let is_applicable = |(family, failure): &&(&str, Failure)| {
+pub(super) fn matching_failures(context: &ReportContext<'_>) -> Vec<&'static FailureMode> {
+    let unclaimed_families = context.case.unclaimed_families();
+    let has_occurred = |family: &str| context.case.schedule.iter().any(|step| step.fault.family() == family);
+    let anomaly = context.counterexample().map_or(STUCK_ANOMALY, |(_, evidence)| evidence.anomaly.as_str());
+    let is_applicable = |(family, failure): &&(&str, FailureMode)| {
         // A failure mode for unresponsive nodes does not explain wrong responses, and vice versa.
         let matches_anomaly = match failure.anomalies {
-            [] => !UNRESPONSIVE.contains(&anomaly),
+            [] => !UNRESPONSIVE_ANOMALIES.contains(&anomaly),
             anomalies => anomalies.contains(&anomaly),
         };
         unclaimed_families.contains(family) && has_occurred(family) && matches_anomaly
@@ -24,40 +24,42 @@ pub(super) fn matching_failures(story: &ReportContext<'_>) -> Vec<&'static Failu
     GENERIC_FAILURES.iter().filter(is_applicable).map(|(_, failure)| failure).collect()
 }
 
-/// Returns the failure mode for duplicated packets if duplication is the run's only fault, and the system has real
-/// guarantees but none that covers duplication. The system's own failure modes describe other faults, so they do not
-/// apply.
-pub(super) fn duplication_failure(story: &ReportContext<'_>) -> Option<&'static Failure> {
-    let schedule = &story.case.schedule;
-    let is_only_duplication = !schedule.is_empty() && schedule.iter().all(|step| step.fault.family() == DUPLICATION);
-    let mut real_claims = story.case.system.claims.iter().filter(|claim| !claim.weakened).peekable();
-    let is_unclaimed = real_claims.peek().is_some() && real_claims.all(|claim| !claim.under.contains(&DUPLICATION));
-    let (_, failure) = GENERIC_FAILURES.iter().find(|(family, _)| *family == DUPLICATION)?;
+/// Returns the failure mode for duplicated packets if duplication is the run's only fault and none of the system's
+/// guarantees covers it. Returns `None` for a system that has no guarantees. The system's own failure modes describe
+/// other faults, so they do not apply.
+pub(super) fn duplication_failure(context: &ReportContext<'_>) -> Option<&'static FailureMode> {
+    let schedule = &context.case.schedule;
+    let is_only_duplication =
+        !schedule.is_empty() && schedule.iter().all(|step| step.fault.family() == DUPLICATION_FAMILY);
+    let mut guarantees = context.case.system.claims.iter().filter(|claim| !claim.weakened).peekable();
+    let is_unclaimed =
+        guarantees.peek().is_some() && guarantees.all(|claim| !claim.under.contains(&DUPLICATION_FAMILY));
+    let (_, failure) = GENERIC_FAILURES.iter().find(|(family, _)| *family == DUPLICATION_FAMILY)?;
     (is_only_duplication && is_unclaimed).then_some(failure)
 }
 
-const DUPLICATION: &str = "duplication";
+const DUPLICATION_FAMILY: &str = "duplication";
 
 /// The anomaly name for a node that failed to recover.
-const STUCK: &str = "stuck";
+const STUCK_ANOMALY: &str = "stuck";
 
-/// The failures in which nodes stop responding. A failure mode with an empty list of anomalies explains all other
-/// failures.
-const UNRESPONSIVE: &[&str] = &[STUCK, "unanswered", "unavailable"];
+/// The anomalies in which nodes stop responding. A failure mode with an empty list of anomalies explains all other
+/// anomalies.
+const UNRESPONSIVE_ANOMALIES: &[&str] = &[STUCK_ANOMALY, "unanswered", "unavailable"];
 
 const CHECKSUM_FIX: &str = "Protect every record with a checksum, and repair a damaged record from a replica (Alagappan et al., \
      \"Protocol-Aware Recovery for Consensus-Based Storage\", FAST 2018).";
 /// The fix for corruption that a checksum has already detected.
 const REPAIR_FIX: &str = "Repair the damaged record from a replica, so that the node can start again (Alagappan et al., \
      \"Protocol-Aware Recovery for Consensus-Based Storage\", FAST 2018).";
-const COST_OF_RECOVERY: &str = "Each record grows by a few bytes. Recovery must also distinguish a corrupted record from an incomplete \
+const CHECKSUM_FIX_COST: &str = "Each record grows by a few bytes. Recovery must also distinguish a corrupted record from an incomplete \
      write, because truncating a corrupted record loses acknowledged writes.";
 
 /// The generic failure modes, each paired with its fault family.
-pub(super) const GENERIC_FAILURES: &[(&str, Failure)] = &[
+pub(super) const GENERIC_FAILURES: &[(&str, FailureMode)] = &[
     (
-        DUPLICATION,
-        Failure {
+        DUPLICATION_FAMILY,
+        FailureMode {
             anomalies: &[],
             steps: &[
                 "[if duplication] The network delivers a packet twice, which duplicates a request from one node to \
@@ -74,7 +76,7 @@ pub(super) const GENERIC_FAILURES: &[(&str, Failure)] = &[
     ),
     (
         "amnesia",
-        Failure {
+        FailureMode {
             anomalies: &[],
             steps: &[
                 "A machine loses its disk and restarts with an empty disk under the same name.",
@@ -93,7 +95,7 @@ pub(super) const GENERIC_FAILURES: &[(&str, Failure)] = &[
     ),
     (
         "lying-sync",
-        Failure {
+        FailureMode {
             anomalies: &[],
             steps: &[
                 "A disk reports a successful sync while the data is still only in its cache.",
@@ -109,8 +111,8 @@ pub(super) const GENERIC_FAILURES: &[(&str, Failure)] = &[
     ),
     (
         "bit-flip",
-        Failure {
-            anomalies: &[STUCK],
+        FailureMode {
+            anomalies: &[STUCK_ANOMALY],
             steps: &[
                 "While a process is down, one bit on its disk is flipped.",
                 "A checksum covers the bit. The process detects the corruption at startup and refuses to start, \
@@ -124,7 +126,7 @@ pub(super) const GENERIC_FAILURES: &[(&str, Failure)] = &[
     ),
     (
         "bit-flip",
-        Failure {
+        FailureMode {
             anomalies: &[],
             steps: &[
                 "While a process is down, one bit on its disk is flipped.",
@@ -132,13 +134,13 @@ pub(super) const GENERIC_FAILURES: &[(&str, Failure)] = &[
             ],
             remedy: CHECKSUM_FIX,
             variant: None,
-            cost: COST_OF_RECOVERY,
+            cost: CHECKSUM_FIX_COST,
         },
     ),
     (
         "failed-sync",
-        Failure {
-            anomalies: UNRESPONSIVE,
+        FailureMode {
+            anomalies: UNRESPONSIVE_ANOMALIES,
             steps: &[
                 "A sync fails, so the node cannot know which recent writes are durable. Retrying does not help, \
                  because the next sync succeeds without writing the lost data (Rebello et al., \"Can \
@@ -152,8 +154,8 @@ pub(super) const GENERIC_FAILURES: &[(&str, Failure)] = &[
     ),
     (
         "disk-full",
-        Failure {
-            anomalies: UNRESPONSIVE,
+        FailureMode {
+            anomalies: UNRESPONSIVE_ANOMALIES,
             steps: &[
                 "A disk is full, so the node cannot store new data.",
                 "Writes are rejected or left incomplete. A node that must write during startup cannot start.",
@@ -165,8 +167,8 @@ pub(super) const GENERIC_FAILURES: &[(&str, Failure)] = &[
     ),
     (
         "slow-disk",
-        Failure {
-            anomalies: UNRESPONSIVE,
+        FailureMode {
+            anomalies: UNRESPONSIVE_ANOMALIES,
             steps: &[
                 "Every sync is slow, and each durable write waits for a sync.",
                 "Requests queue up until the clients time out without learning the outcome.",
@@ -194,7 +196,7 @@ mod tests {
         trial.case.plan.schedule = vec![Step { id: 1, at_ms: 400, lasts_ms: 200, mid_sync: false, fault }];
         assert!(trial.case.unclaimed_families().contains(&"slow-disk"));
         let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
-        let story = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
-        assert_eq!(matching_failures(&story), Vec::<&Failure>::new());
+        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+        assert_eq!(matching_failures(&context), Vec::<&FailureMode>::new());
     }
 }

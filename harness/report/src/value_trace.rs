@@ -9,9 +9,9 @@ use netsplit_checker::{Evidence, Operation, Outcome, Value};
 use netsplit_runtime::annotations::Role;
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
+use super::context::ReportContext;
+use super::formatting;
 use super::headline::MAX_REASON_CHARS;
-use super::story::ReportContext;
-use super::words;
 
 /// The maximum number of elections to mention. The most recent elections are kept.
 const MAX_ELECTIONS: usize = 2;
@@ -43,31 +43,39 @@ pub(super) enum FactKind<'r> {
 
 impl fmt::Display for Fact<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let at = words::format_timestamp(self.at);
+        let timestamp = formatting::format_timestamp(self.at);
         match &self.kind {
             FactKind::Acknowledged { write, holders } => {
-                let only = if holders.len() == 1 { "only " } else { "" };
+                let only_prefix = if holders.len() == 1 { "only " } else { "" };
                 write!(
                     f,
-                    "At {at}, when #{write} was acknowledged, {only}{} had applied it.",
-                    words::format_list(holders)
+                    "At {timestamp}, when #{write} was acknowledged, {only_prefix}{} had applied it.",
+                    formatting::format_list(holders)
                 )
             }
-            FactKind::Elected { node, role } => write!(f, "At {at}, {node} became {role}."),
+            FactKind::Elected { node, role } => write!(f, "At {timestamp}, {node} became {role}."),
             FactKind::Dropped { nodes, has_stopped: true } => {
-                write!(f, "At {at}, {} went down. No other running node had the write.", words::format_list(nodes))
+                write!(
+                    f,
+                    "At {timestamp}, {} went down. No other running node had the write.",
+                    formatting::format_list(nodes)
+                )
             }
             FactKind::Dropped { nodes, has_stopped: false } => {
-                write!(f, "At {at}, {} discarded the write. No other running node had it.", words::format_list(nodes))
+                write!(
+                    f,
+                    "At {timestamp}, {} discarded the write. No other running node had it.",
+                    formatting::format_list(nodes)
+                )
             }
             FactKind::Starting { read, node } => {
                 write!(f, "When #{read} was sent, {node} was still starting and had not finished loading its data.")
             }
             FactKind::Behind { read, write, node, holders } => {
-                let holders = words::format_list(holders);
+                let holders = formatting::format_list(holders);
                 write!(
                     f,
-                    "At {at}, when #{read} started, the value of #{write} was visible on {holders} but not on {node}."
+                    "At {timestamp}, when #{read} started, the value of #{write} was visible on {holders} but not on {node}."
                 )
             }
         }
@@ -75,107 +83,107 @@ impl fmt::Display for Fact<'_> {
 }
 
 /// Returns the facts as sentences, or `None` if the nodes reported nothing relevant.
-pub(super) fn describe_facts(story: &ReportContext<'_>) -> Option<String> {
-    let (_, facts) = facts(story)?;
+pub(super) fn describe_facts(context: &ReportContext<'_>) -> Option<String> {
+    let (_, facts) = collect_facts(context)?;
     Some(facts.iter().map(Fact::to_string).collect::<Vec<_>>().join(" "))
 }
 
 /// Returns the missing value and the facts about it in chronological order.
-pub(super) fn facts<'r>(story: &'r ReportContext<'_>) -> Option<(String, Vec<Fact<'r>>)> {
-    let (_, evidence) = story.counterexample()?;
-    let read = story.operation(evidence.culprit?)?;
-    let (value, mut facts) = trace_value(story, evidence, read).unwrap_or_default();
-    facts.extend(startup_fact(story, read));
+pub(super) fn collect_facts<'r>(context: &'r ReportContext<'_>) -> Option<(String, Vec<Fact<'r>>)> {
+    let (_, evidence) = context.counterexample()?;
+    let read = context.operation(evidence.culprit?)?;
+    let (value, mut facts) = trace_value(context, evidence, read).unwrap_or_default();
+    facts.extend(startup_fact(context, read));
     facts.sort_by_key(|fact| fact.at);
     (!facts.is_empty()).then_some((value, facts))
 }
 
 /// Returns a fact if the node that served `read` last reported that it was starting.
-fn startup_fact<'r>(story: &'r ReportContext<'_>, read: &Operation<'_>) -> Option<Fact<'r>> {
-    let (at, node) = (read.invocation.time, read.invocation.node.as_deref()?);
+fn startup_fact<'r>(context: &'r ReportContext<'_>, read: &Operation<'_>) -> Option<Fact<'r>> {
+    let (read_start, node) = (read.invocation.time, read.invocation.node.as_deref()?);
     let is_role_change = |state: &&NodeState| *state.node == *node && !matches!(state.says, StateChange::Holds(..));
-    let latest = story.states().iter().filter(is_role_change).rfind(|state| state.at <= at)?;
-    let StateChange::Role(role) = &latest.says else { return None };
+    let latest_state = context.states().iter().filter(is_role_change).rfind(|state| state.at <= read_start)?;
+    let StateChange::Role(role) = &latest_state.says else { return None };
     // A node that finished loading during the read may have served the read from its loaded data.
-    let is_unchanged = !story
+    let is_unchanged = !context
         .states()
         .iter()
         .filter(is_role_change)
-        .any(|later_state| at < later_state.at && later_state.at <= story.end_time(read));
-    (is_unchanged && *story.recording.role(role)? == Role::starting())
-        .then(|| Fact { at, kind: FactKind::Starting { read: read.index(), node: &latest.node } })
+        .any(|later_state| read_start < later_state.at && later_state.at <= context.end_time(read));
+    (is_unchanged && *context.recording.typed_role(role)? == Role::starting())
+        .then(|| Fact { at: read_start, kind: FactKind::Starting { read: read.index(), node: &latest_state.node } })
 }
 
 /// Returns the value that `read` missed, and the facts about the nodes that held the value.
 fn trace_value<'r>(
-    story: &'r ReportContext<'_>,
+    context: &'r ReportContext<'_>,
     evidence: &Evidence,
     read: &Operation<'_>,
 ) -> Option<(String, Vec<Fact<'r>>)> {
     let write = match evidence.anomaly.as_str() {
-        "lost" => story.missed_write(evidence)?,
-        "stale-read" => find_missed_write(story, evidence)?,
+        "lost" => context.missed_write(evidence)?,
+        "stale-read" => find_missed_write(context, evidence)?,
         _ => return None,
     };
     let value = value_text(&write.invocation.value)?;
     // A register loses a value legitimately when another write replaces it.
-    let may_be_replaced = evidence.anomaly == "stale-read" && has_later_write(story, write, read);
-    let loss = if may_be_replaced { None } else { trace_lost_value(story, write, read, &value) };
-    let facts = loss.or_else(|| Some(vec![lagging_node_fact(story, write, read, &value)?]))?;
+    let may_be_replaced = evidence.anomaly == "stale-read" && has_later_write(context, write, read);
+    let loss_facts = if may_be_replaced { None } else { trace_lost_value(context, write, read, &value) };
+    let facts = loss_facts.or_else(|| Some(vec![lagging_node_fact(context, write, read, &value)?]))?;
     Some((value, facts))
 }
 
 /// Returns the last error of the first node that failed to recover, if no checker found a violation.
-pub(super) fn last_error(story: &ReportContext<'_>) -> Option<String> {
-    let stuck = story.results.stuck.first().filter(|_| story.counterexample().is_none())?;
+pub(super) fn last_error(context: &ReportContext<'_>) -> Option<String> {
+    let stuck_node = context.results.stuck.first().filter(|_| context.counterexample().is_none())?;
     Some(format!(
         "The last request to {} failed: {}.",
-        stuck.node,
-        words::truncate_to(stuck.reason.trim_end(), MAX_REASON_CHARS)
+        stuck_node.node,
+        formatting::truncate_to(stuck_node.reason.trim_end(), MAX_REASON_CHARS)
     ))
 }
 
 /// Returns the acknowledged write of the only value that a stale read could legally return.
-fn find_missed_write<'s, 'a>(story: &'s ReportContext<'a>, evidence: &Evidence) -> Option<&'s Operation<'a>> {
+fn find_missed_write<'s, 'a>(context: &'s ReportContext<'a>, evidence: &Evidence) -> Option<&'s Operation<'a>> {
     let [legal_value] = evidence.legal.as_slice() else { return None };
     // Concurrent writes have no newest value, so the nodes' copies do not explain the read.
-    if has_concurrent_writes(story, evidence) {
+    if has_concurrent_writes(context, evidence) {
         return None;
     }
-    let mut operations = evidence.operations.iter().filter_map(|&index| story.operation(index));
-    operations.rfind(|write| words::is_ok(write) && write.invocation.value.to_string() == *legal_value)
+    let mut operations = evidence.operations.iter().filter_map(|&index| context.operation(index));
+    operations.rfind(|write| formatting::is_ok(write) && write.invocation.value.to_string() == *legal_value)
 }
 
 /// Returns whether another write to the same key may have taken effect after `write` and before `read` ended.
-fn has_later_write(story: &ReportContext<'_>, write: &Operation<'_>, read: &Operation<'_>) -> bool {
+fn has_later_write(context: &ReportContext<'_>, write: &Operation<'_>, read: &Operation<'_>) -> bool {
     let mut other_writes =
-        story.operations.iter().filter(|other| other.index() != write.index() && other.f() != "read");
-    other_writes.any(|other| {
-        other.invocation.key == write.invocation.key
-            && !matches!(other.outcome(), Outcome::Fail)
-            && other.invocation.time <= story.end_time(read)
-            && story.end_time(other) > write.invocation.time
+        context.operations.iter().filter(|other_op| other_op.index() != write.index() && other_op.f() != "read");
+    other_writes.any(|other_op| {
+        other_op.invocation.key == write.invocation.key
+            && !matches!(other_op.outcome(), Outcome::Fail)
+            && other_op.invocation.time <= context.end_time(read)
+            && context.end_time(other_op) > write.invocation.time
     })
 }
 
 /// Traces an acknowledged value that no running node holds when the read ends.
 fn trace_lost_value<'r>(
-    story: &'r ReportContext<'_>,
+    context: &'r ReportContext<'_>,
     write: &Operation<'_>,
     read: &Operation<'_>,
     value: &str,
 ) -> Option<Vec<Fact<'r>>> {
-    let (ack_time, read_end) = (write.completion?.time, story.end_time(read));
+    let (ack_time, read_end) = (write.completion?.time, context.end_time(read));
     let mut copies = ValueCopies::default();
     let (mut holders, mut losses) = (BTreeSet::new(), Vec::new());
     let mut roles: BTreeMap<&str, &str> = BTreeMap::new();
     let mut elections: Vec<(Duration, &str, String)> = Vec::new();
-    for state in story.states().iter().filter(|state| state.at <= read_end) {
+    for state in context.states().iter().filter(|state| state.at <= read_end) {
         let was_held = copies.holders().contains(&*state.node);
         copies.apply_report(&state.node, &state.says, value);
         if let StateChange::Role(role) = &state.says
             && roles.insert(&state.node, role) != Some(role)
-            && let Some(role) = story.recording.role(role).filter(|role| role.is_leader)
+            && let Some(role) = context.recording.typed_role(role).filter(|role| role.is_leader)
         {
             let term = role.term.map(|(term_label, number)| format!(" ({term_label} {number})")).unwrap_or_default();
             elections.push((state.at, &state.node, format!("{}{term}", role.name)));
@@ -186,7 +194,7 @@ fn trace_lost_value<'r>(
             losses.push(state);
         }
     }
-    let drop_fact = final_loss_fact(story, &losses).filter(|_| copies.holders().is_empty() && !holders.is_empty())?;
+    let drop_fact = final_loss_fact(context, &losses).filter(|_| copies.holders().is_empty() && !holders.is_empty())?;
     // An initial leader, or a leader that has the value, does not explain the loss.
     elections.retain(|(at, node, _)| !holders.contains(node) && *at <= drop_fact.at && !at.is_zero());
     elections.reverse();
@@ -203,12 +211,12 @@ fn trace_lost_value<'r>(
 
 /// Describes the most recent entries of `losses`. `losses` contains the state reports in which a node lost the value,
 /// in chronological order.
-fn final_loss_fact<'r>(story: &ReportContext<'_>, losses: &[&'r NodeState]) -> Option<Fact<'r>> {
-    let last = losses.last()?;
-    let (at, has_stopped) = (last.at, last.says == StateChange::Nothing);
+fn final_loss_fact<'r>(context: &ReportContext<'_>, losses: &[&'r NodeState]) -> Option<Fact<'r>> {
+    let last_loss = losses.last()?;
+    let (at, has_stopped) = (last_loss.at, last_loss.says == StateChange::Nothing);
     let final_losses = || losses.iter().filter(|loss| loss.at == at);
     // The time of a stop is known only if a fault caused it.
-    let has_known_time = |loss: &NodeState| !has_stopped || story.stop_times(&loss.node).contains(&at);
+    let has_known_time = |loss: &NodeState| !has_stopped || context.stop_times(&loss.node).contains(&at);
     let nodes: BTreeSet<&str> = final_losses().map(|loss| &*loss.node).collect();
     final_losses()
         .all(|loss| (loss.says == StateChange::Nothing) == has_stopped && has_known_time(loss))
@@ -217,17 +225,19 @@ fn final_loss_fact<'r>(story: &ReportContext<'_>, losses: &[&'r NodeState]) -> O
 
 /// Returns a fact if other nodes had the value while the node that served the read did not.
 fn lagging_node_fact<'r>(
-    story: &'r ReportContext<'_>,
+    context: &'r ReportContext<'_>,
     write: &Operation<'_>,
     read: &Operation<'_>,
     value: &str,
 ) -> Option<Fact<'r>> {
     let (read_start, read_end) = (read.invocation.time, read.completion?.time);
-    let states = story.states();
+    let states = context.states();
     // A node that never reports a value may have no storage of its own.
-    let served_read = |node: &str| read.invocation.node.as_deref() == Some(node);
-    let node =
-        &*states.iter().find(|state| served_read(&state.node) && matches!(state.says, StateChange::Holds(..)))?.node;
+    let is_serving_node = |node: &str| read.invocation.node.as_deref() == Some(node);
+    let node = &*states
+        .iter()
+        .find(|state| is_serving_node(&state.node) && matches!(state.says, StateChange::Holds(..)))?
+        .node;
     let mut copies = ValueCopies::default();
     let mut holders = BTreeSet::new();
     for state in states.iter().filter(|state| state.at <= read_end) {
@@ -247,8 +257,8 @@ fn lagging_node_fact<'r>(
 }
 
 /// Returns whether two writes of the counterexample overlap in time.
-fn has_concurrent_writes(story: &ReportContext<'_>, evidence: &Evidence) -> bool {
-    let operations = evidence.operations.iter().filter_map(|&index| story.operation(index));
+fn has_concurrent_writes(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let operations = evidence.operations.iter().filter_map(|&index| context.operation(index));
     let mut writes: Vec<_> = operations.filter(|operation| operation.f() != "read").collect();
     writes.sort_by_key(|write| write.invoked_at);
     writes.windows(2).any(|pair| pair[0].completed_at.is_none_or(|end| end > pair[1].invoked_at))
@@ -263,9 +273,9 @@ fn value_text(value: &Value) -> Option<String> {
 struct ValueCopies<'r>(BTreeMap<&'r str, BTreeSet<&'r str>>);
 
 impl<'r> ValueCopies<'r> {
-    fn apply_report(&mut self, node: &'r str, report: &'r StateChange, value: &str) {
+    fn apply_report(&mut self, node: &'r str, change: &'r StateChange, value: &str) {
         let keys = self.0.entry(node).or_default();
-        match report {
+        match change {
             StateChange::Nothing => keys.clear(),
             StateChange::Holds(key, Some(stored_value)) if contains_word(stored_value, value) => _ = keys.insert(key),
             StateChange::Holds(key, _) => _ = keys.remove(key.as_str()),
@@ -302,15 +312,15 @@ mod tests {
     #[test]
     fn a_stopped_node_holds_no_value_until_it_reports_it_again() {
         let mut copies = ValueCopies::default();
-        let says = [
+        let state_change = [
             StateChange::Holds("a".into(), Some("x".into())),
             StateChange::Nothing,
             StateChange::Holds("b".into(), Some("x".into())),
         ];
-        let holders = says.each_ref().map(|says| {
-            copies.apply_report("n1", says, "x");
+        let holder_counts = state_change.each_ref().map(|state_change| {
+            copies.apply_report("n1", state_change, "x");
             copies.holders().len()
         });
-        assert_eq!(holders, [1, 0, 1]);
+        assert_eq!(holder_counts, [1, 0, 1]);
     }
 }

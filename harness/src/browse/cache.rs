@@ -13,13 +13,13 @@ use crate::capsule;
 use crate::untrusted;
 
 /// The name of the cache file in the index's directory. The file is safe to delete at any time.
-const FILE: &str = ".runs.json";
+const CACHE_FILE_NAME: &str = ".runs.json";
 
 /// Run summaries from the previous index update and from the current scan, keyed by run directory.
 #[derive(Default)]
 pub(super) struct RunCache {
-    previous: BTreeMap<String, CacheEntry>,
-    current: BTreeMap<String, CacheEntry>,
+    previous_entries: BTreeMap<String, CacheEntry>,
+    current_entries: BTreeMap<String, CacheEntry>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -42,33 +42,39 @@ type FileStamp = (Duration, u64);
 impl RunCache {
     /// Loads the cache from `root`. Returns an empty cache if the file is missing, unreadable or from another version.
     pub(super) fn load(root: &Path) -> RunCache {
-        let stored = untrusted::read_json::<CacheFile>(&root.join(FILE)).ok();
-        let compatible_cache = stored.filter(|stored| stored.version == env!("CARGO_PKG_VERSION"));
-        RunCache { previous: compatible_cache.map(|stored| stored.runs).unwrap_or_default(), current: BTreeMap::new() }
+        let cache_file = untrusted::read_json::<CacheFile>(&root.join(CACHE_FILE_NAME)).ok();
+        let compatible_cache = cache_file.filter(|cache_file| cache_file.version == env!("CARGO_PKG_VERSION"));
+        RunCache {
+            previous_entries: compatible_cache.map(|cache_file| cache_file.runs).unwrap_or_default(),
+            current_entries: BTreeMap::new(),
+        }
     }
 
     /// Returns the summary of the run in `dir`. Reads the run's files only if they have changed since they were cached.
     pub(super) fn get_or_read(&mut self, dir: &Path, name: &str) -> Result<Run, String> {
         let stamps = file_stamp(&dir.join("capsule.json"))
             .and_then(|capsule_stamp| Ok([capsule_stamp, file_stamp(&dir.join("results.json"))?]));
-        let cached_entry = self.previous.get(name).filter(|row| stamps.as_ref().is_ok_and(|files| row.files == *files));
+        let cached_entry = self
+            .previous_entries
+            .get(name)
+            .filter(|entry| stamps.as_ref().is_ok_and(|current_stamps| entry.files == *current_stamps));
         let run = match cached_entry {
-            Some(row) => Run { files: runs::existing_files(dir), ..row.run.clone() },
+            Some(entry) => Run { files: runs::existing_files(dir), ..entry.run.clone() },
             None => runs::read_run(dir, name)?,
         };
-        if let Ok(files) = stamps {
-            self.current.insert(name.to_owned(), CacheEntry { files, run: run.clone() });
+        if let Ok(current_stamps) = stamps {
+            self.current_entries.insert(name.to_owned(), CacheEntry { files: current_stamps, run: run.clone() });
         }
         Ok(run)
     }
 
     /// Saves the results of the current scan for the next index update.
     pub(super) fn save(self, root: &Path) -> io::Result<()> {
-        if self.current == self.previous {
+        if self.current_entries == self.previous_entries {
             return Ok(());
         }
-        let stored = CacheFile { version: env!("CARGO_PKG_VERSION").to_owned(), runs: self.current };
-        capsule::write_atomically(&root.join(FILE), serde_json::to_vec(&stored)?)
+        let cache_file = CacheFile { version: env!("CARGO_PKG_VERSION").to_owned(), runs: self.current_entries };
+        capsule::write_atomically(&root.join(CACHE_FILE_NAME), serde_json::to_vec(&cache_file)?)
     }
 }
 

@@ -40,11 +40,11 @@ pub(super) const TITLE: &str = "Six lessons in distributed systems";
 
 /// Returns `true` if `root` contains all of the lesson files.
 pub(super) fn exists_in(root: &Path) -> bool {
-    lessons::all().all(|lesson| root.join(lesson.path).is_file())
+    lessons::index_entries().all(|lesson| root.join(lesson.path).is_file())
 }
 
 /// Renders the page header, which introduces the course and its intended audience.
-pub(super) fn header() -> Markup {
+pub(super) fn render_header() -> Markup {
     html! {
         h1 { (TITLE) }
         p.lead {
@@ -56,10 +56,10 @@ pub(super) fn header() -> Markup {
 }
 
 /// Renders the list of lessons, the exercises and the notes for teachers.
-pub(super) fn section() -> Markup {
+pub(super) fn render_section() -> Markup {
     html! {
         ol.course {
-            @for lesson in lessons::all() {
+            @for lesson in lessons::index_entries() {
                 li { a href=(lesson.path) { (lesson.title) } p { (lesson.teaser) } }
             }
         }
@@ -95,7 +95,7 @@ mod tests {
 
     #[test]
     fn exercise_answers_match_the_actual_runs() {
-        for (exercise, expected) in EXERCISES.iter().zip(EXPECTED_ANOMALIES) {
+        for (exercise, expected_anomaly) in EXERCISES.iter().zip(EXPECTED_ANOMALIES) {
             let words: Vec<&str> = exercise.command.split(' ').collect();
             let [_, _, system, "--workload", workload, "--nemesis", nemesis, ..] = words[..] else {
                 panic!("`{}` must name a system, a workload and a nemesis", exercise.command)
@@ -108,7 +108,7 @@ mod tests {
             };
             let trial = Trial::run(Case::generate(0, &config, &Registry::builtin()).unwrap()).unwrap();
             let anomaly = trial.results.evidence().map(|(_, evidence)| evidence.anomaly.as_str()).next();
-            assert_eq!(anomaly, expected, "{}", exercise.command);
+            assert_eq!(anomaly, expected_anomaly, "{}", exercise.command);
         }
     }
 }

@@ -43,8 +43,8 @@ impl RunFilter {
     }
 
     fn matches_search(&self, run: &Run) -> bool {
-        let row: Vec<String> = COLUMNS.iter().map(|column| (column.text)(run).to_lowercase()).collect();
-        row.join(" ").contains(&self.search.trim().to_lowercase())
+        let cell_texts: Vec<String> = COLUMNS.iter().map(|column| (column.text)(run).to_lowercase()).collect();
+        cell_texts.join(" ").contains(&self.search.trim().to_lowercase())
     }
 
     /// Sorts the runs by the selected column. Runs that have no value in a numeric column come last.
@@ -53,7 +53,7 @@ impl RunFilter {
         let apply_direction = |order: Ordering| if self.down { order.reverse() } else { order };
         runs.sort_by(|a, b| match column.key {
             None => apply_direction((column.text)(a).cmp(&(column.text)(b))),
-            Some(key) => match (key(a), key(b)) {
+            Some(sort_key) => match (sort_key(a), sort_key(b)) {
                 (Some(a), Some(b)) => apply_direction(a.total_cmp(&b)),
                 (a, b) => b.is_some().cmp(&a.is_some()),
             },

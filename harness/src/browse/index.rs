@@ -9,10 +9,12 @@ use maud::{Markup, html};
 use super::cache::RunCache;
 use super::course;
 use super::filter::RunFilter;
-use super::runs::{FILES, REPORT, Run, Runs};
+use super::runs::{LINKED_FILES, REPORT_FILE, Run, Runs};
 use crate::capsule;
+#[doc(hidden)]
+pub use crate::compat::in_browse_index::*;
 use crate::judge::Overall;
-use crate::report::count;
+use crate::report::format_count;
 use crate::report::layout::{Page, TABLE_SCRIPT};
 use netsplit_compare::comparison::page::ANALYSES_PATH;
 use netsplit_report::table::sortable::{self, Column};
@@ -101,47 +103,47 @@ const RELATED_PAGES: [(&str, &str); 6] = [
 
 /// Atomically writes an index page into `root`. The page lists the runs in the subdirectories `subdirs`.
 pub fn write(root: &Path, subdirs: &[&str]) -> io::Result<()> {
-    capsule::write_atomically(&root.join(FILE), text(root, subdirs)?)
+    capsule::write_atomically(&root.join(FILE), render_html(root, subdirs)?)
 }
 
 /// Rewrites the index of all runs under `root`. Runs that are unchanged since the last update come from the cache.
 pub fn update(root: &Path) -> io::Result<()> {
     let mut cache = RunCache::load(root);
     let runs = Runs::scan_cached(root, &[""], &mut cache);
-    capsule::write_atomically(&root.join(FILE), page(root, &runs, None))?;
+    capsule::write_atomically(&root.join(FILE), render_page(root, &runs, None))?;
     cache.save(root)
 }
 
 /// Returns the HTML that [`write()`] would write.
-pub fn text(root: &Path, subdirs: &[&str]) -> io::Result<String> {
-    Ok(page(root, &Runs::scan(root, subdirs)?, None))
+pub fn render_html(root: &Path, subdirs: &[&str]) -> io::Result<String> {
+    Ok(render_page(root, &Runs::scan(root, subdirs)?, None))
 }
 
 /// Renders the index page. `filter` is `Some` when the page is served over HTTP, which lets the form submit new
 /// filters.
-pub(super) fn page(root: &Path, runs: &Runs, filter: Option<&RunFilter>) -> String {
+pub(super) fn render_page(root: &Path, runs: &Runs, filter: Option<&RunFilter>) -> String {
     let runs_and_columns = html! {
-        (all_runs(runs, filter))
+        (render_runs(runs, filter))
         h2 #columns { "Column definitions" }
         (sortable::render_legend(COLUMNS))
     };
     let (title, header, main) = if course::exists_in(root) {
         let main = html! {
-            (course::section())
+            (course::render_section())
             h2 #runs { "More results" }
-            (related_links(root))
+            (render_related_links(root))
             // A user who applies a filter wants to see the table, so expand it.
-            details open[filter.is_some()] { summary { "Gallery: " (count(runs.all.len(), "small failing run")) } (runs_and_columns) }
+            details open[filter.is_some()] { summary { "Gallery: " (format_count(runs.all.len(), "small failing run")) } (runs_and_columns) }
         };
-        (course::TITLE, course::header(), main)
+        (course::TITLE, course::render_header(), main)
     } else {
-        ("netsplit: runs", html! { h1 { "Runs" } (related_links(root)) }, runs_and_columns)
+        ("netsplit: runs", html! { h1 { "Runs" } (render_related_links(root)) }, runs_and_columns)
     };
-    let page = Page { title, style: STYLE, scripts: &[TABLE_SCRIPT], may_ask: filter.is_some() };
-    page.html(Some("wide"), &header, &main)
+    let page = Page { title, style: STYLE, scripts: &[TABLE_SCRIPT], allows_forms: filter.is_some() };
+    page.render(Some("wide"), &header, &main)
 }
 
-fn related_links(root: &Path) -> Markup {
+fn render_related_links(root: &Path) -> Markup {
     let pages: Vec<_> = RELATED_PAGES.iter().filter(|(file, _)| root.join(file).is_file()).collect();
     html! {
         @if !pages.is_empty() {
@@ -150,15 +152,15 @@ fn related_links(root: &Path) -> Markup {
     }
 }
 
-fn all_runs(runs: &Runs, filter: Option<&RunFilter>) -> Markup {
+fn render_runs(runs: &Runs, filter: Option<&RunFilter>) -> Markup {
     html! {
         @if runs.all.is_empty() {
             p { "There are no runs yet. Start one with " code { "netsplit run" } "." }
         } @else {
-            @let (similar, others) = partition_similar(&runs.all, filter);
-            (filter_form(&others, filter))
-            (runs_table(&others, filter))
-            (collapsed_groups(&similar))
+            @let (collapsed_runs, listed_runs) = partition_similar(&runs.all, filter);
+            (render_filter_form(&listed_runs, filter))
+            (render_runs_table(&listed_runs, filter))
+            (render_collapsed_groups(&collapsed_runs))
         }
         @if !runs.unreadable.is_empty() {
             h2 #unreadable { "Unreadable run directories" }
@@ -177,21 +179,22 @@ const MAX_SIMILAR_RUNS: usize = 5;
 fn partition_similar<'r>(runs: &'r [Run], filter: Option<&RunFilter>) -> (Vec<&'r Run>, Vec<&'r Run>) {
     let only_failed_to_recover = |run: &Run| run.verdict == Overall::Liveness && run.anomalies.len() == 1;
     let should_collapse = |run: &&Run| {
-        let similar = runs.iter().filter(|other| only_failed_to_recover(other) && other.nemesis == run.nemesis);
-        filter.is_none() && only_failed_to_recover(run) && similar.count() > MAX_SIMILAR_RUNS
+        let similar_runs =
+            runs.iter().filter(|other_run| only_failed_to_recover(other_run) && other_run.nemesis == run.nemesis);
+        filter.is_none() && only_failed_to_recover(run) && similar_runs.count() > MAX_SIMILAR_RUNS
     };
     runs.iter().partition(should_collapse)
 }
 
 /// Renders a collapsed group for each nemesis, with a link to each run's report.
-fn collapsed_groups(runs: &[&Run]) -> Markup {
+fn render_collapsed_groups(runs: &[&Run]) -> Markup {
     let nemeses: BTreeSet<&str> = runs.iter().map(|run| run.nemesis.as_str()).collect();
     html! {
         @for nemesis in nemeses {
             @let group: Vec<_> = runs.iter().filter(|run| run.nemesis == nemesis).collect();
             details {
                 summary { (group.len()) " more runs that failed to recover from " (nemesis) " faults" }
-                ul { @for run in group { li { a href=(format!("{}/{REPORT}", encode_path(&run.folder))) { (run.system) } ", " (run.workload) } } }
+                ul { @for run in group { li { a href=(format!("{}/{REPORT_FILE}", encode_path(&run.folder))) { (run.system) } ", " (run.workload) } } }
             }
         }
     }
@@ -199,11 +202,11 @@ fn collapsed_groups(runs: &[&Run]) -> Markup {
 
 /// Renders the filter form. In a static file, the form stays hidden until the script that handles it loads. Over HTTP,
 /// the server handles the form.
-fn filter_form(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
+fn render_filter_form(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
     let current_filter = filter.cloned().unwrap_or_default();
     let distinct_values =
         |field: fn(&Run) -> Vec<&str>| runs.iter().flat_map(|run| field(run)).collect::<BTreeSet<_>>();
-    let lists = [
+    let dropdowns = [
         ("system", &current_filter.system, distinct_values(|run| vec![&run.system])),
         ("workload", &current_filter.workload, distinct_values(|run| vec![&run.workload])),
         ("nemesis", &current_filter.nemesis, distinct_values(|run| vec![&run.nemesis])),
@@ -213,7 +216,7 @@ fn filter_form(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
     html! {
         form.filters hidden[filter.is_none()] role="search" {
             label { "Search " input type="search" name="search" autocomplete="off" value=(current_filter.search); }
-            @for (name, selection, distinct_values) in &lists {
+            @for (name, selection, distinct_values) in &dropdowns {
                 label {
                     (name) " "
                     select name=(name) {
@@ -237,8 +240,8 @@ fn filter_form(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
 }
 
 /// Returns the text of a filter option. The verdict filter submits stored values but displays human-readable labels.
-fn option_label<'v>(filter: &str, value: &'v str) -> &'v str {
-    match (filter, value) {
+fn option_label<'v>(field_name: &str, value: &'v str) -> &'v str {
+    match (field_name, value) {
         ("verdict", "liveness") => Overall::Liveness.label(),
         ("verdict", "unknown") => "inconclusive (undecided)",
         ("verdict", "vacuous") => "inconclusive (vacuous)",
@@ -246,31 +249,31 @@ fn option_label<'v>(filter: &str, value: &'v str) -> &'v str {
     }
 }
 
-fn runs_table(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
+fn render_runs_table(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
     let is_hidden = |run: &Run| filter.is_some_and(|filter| !filter.matches(run));
     html! {
         div.scroll tabindex="0" role="group" aria-label="Runs" {
             table.numbers.sortable {
                 caption { "Runs" }
                 thead { tr { (sortable::render_headings(COLUMNS)) th.words scope="col" { "files" } } }
-                tbody { @for run in runs { (row(run, is_hidden(run))) } }
+                tbody { @for run in runs { (render_row(run, is_hidden(run))) } }
             }
         }
     }
 }
 
-fn row(run: &Run, is_hidden: bool) -> Markup {
+fn render_row(run: &Run, is_hidden: bool) -> Markup {
     let anomalies: Vec<String> =
         run.anomalies.iter().map(|anomaly| anomaly.replace(char::is_whitespace, "-")).collect();
     // The file links are in the last column, which a narrow window hides, so the first cell also links to the report.
-    let report = format!("{}/{REPORT}", encode_path(&run.folder));
-    let report = run.files.contains(&REPORT).then_some(report.as_str());
+    let report_url = format!("{}/{REPORT_FILE}", encode_path(&run.folder));
+    let report_url = run.files.contains(&REPORT_FILE).then_some(report_url.as_str());
     html! {
         tr hidden[is_hidden] class=(run.verdict.as_str()) data-system=(run.system) data-workload=(run.workload)
             data-nemesis=(run.nemesis) data-verdict=(run.verdict.as_str()) data-anomaly=(anomalies.join(" ")) {
-            (sortable::render_cells(COLUMNS, run, report))
-            td.files { @for (file, name) in FILES.iter().filter(|(file, _)| run.files.contains(file)) {
-                a href=(format!("{}/{file}", encode_path(&run.folder))) download[*file == "capsule.json"] { (name) } " "
+            (sortable::render_cells(COLUMNS, run, report_url))
+            td.files { @for (file, link_text) in LINKED_FILES.iter().filter(|(file, _)| run.files.contains(file)) {
+                a href=(format!("{}/{file}", encode_path(&run.folder))) download[*file == "capsule.json"] { (link_text) } " "
             } }
         }
     }

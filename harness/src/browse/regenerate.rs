@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
-use super::runs::REPORT;
+use super::runs::REPORT_FILE;
 use crate::capsule::Capsule;
 use crate::pipeline::Trial;
 use crate::registry::Registry;
@@ -13,11 +13,11 @@ static REPLAY_LOCK: Mutex<()> = Mutex::new(());
 
 /// Returns `true` if the directory has a capsule but no report.
 pub(super) fn has_missing_report(dir: &Path) -> bool {
-    dir.join("capsule.json").is_file() && !dir.join(REPORT).exists()
+    dir.join("capsule.json").is_file() && !dir.join(REPORT_FILE).exists()
 }
 
 /// Replays the run and returns its HTML report, or an error message for the user.
-pub(super) async fn report(dir: &Path) -> Result<Vec<u8>, String> {
+pub(super) async fn regenerate_report(dir: &Path) -> Result<Vec<u8>, String> {
     let (sender, receiver) = tokio::sync::oneshot::channel();
     let dir = dir.to_owned();
     // A run creates its own tokio runtime, and runtimes cannot be nested, so the replay needs a separate thread.
@@ -29,19 +29,19 @@ pub(super) async fn report(dir: &Path) -> Result<Vec<u8>, String> {
 }
 
 fn replay_and_render(dir: &Path) -> Result<Vec<u8>, String> {
-    let capsule = dir.join("capsule.json");
+    let capsule_path = dir.join("capsule.json");
     let replay_error = |error: &dyn std::fmt::Display| {
-        format!("{}: {error}. Try `replay` with the program that recorded this run.", capsule.display())
+        format!("{}: {error}. Try `replay` with the program that recorded this run.", capsule_path.display())
     };
-    let (stored, case) = Capsule::read(&capsule, &Registry::builtin()).map_err(|error| replay_error(&error))?;
+    let (capsule, case) = Capsule::read(&capsule_path, &Registry::builtin()).map_err(|error| replay_error(&error))?;
     let trial = Trial::run(case).map_err(|error| replay_error(&error))?;
-    if trial.results.digest != stored.digest {
+    if trial.results.digest != capsule.digest {
         return Err(replay_error(&"the replay differs from the recorded run"));
     }
-    let files = trial.files(dir, stored.redis_version.as_deref(), None).map_err(|error| replay_error(&error))?;
+    let files = trial.files(dir, capsule.redis_version.as_deref(), None).map_err(|error| replay_error(&error))?;
     files
         .into_iter()
-        .find(|(name, _)| *name == REPORT)
+        .find(|(name, _)| *name == REPORT_FILE)
         .map(|(_, page)| page)
         .ok_or_else(|| replay_error(&"the replay produced no report"))
 }

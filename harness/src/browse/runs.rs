@@ -15,11 +15,11 @@ use crate::untrusted;
 const MAX_DEPTH: usize = 3;
 
 /// The file name of a run's HTML report.
-pub(super) const REPORT: &str = "report.html";
+pub(super) const REPORT_FILE: &str = "report.html";
 
 /// The files of a run that the index links to, each with its link text.
-pub(super) const FILES: [(&str, &str); 4] =
-    [(REPORT, "report"), ("history.jsonl", "history"), ("log.txt", "log"), ("capsule.json", "capsule")];
+pub(super) const LINKED_FILES: [(&str, &str); 4] =
+    [(REPORT_FILE, "report"), ("history.jsonl", "history"), ("log.txt", "log"), ("capsule.json", "capsule")];
 
 /// The maximum displayed length of a name, in characters. The report shows longer names in full.
 const MAX_NAME_CHARS: usize = 80;
@@ -64,8 +64,8 @@ pub struct Runs {
 impl Runs {
     /// Finds the runs in the given subdirectories of `root`, without following symlinks. Run directories are reported
     /// relative to `root`.
-    pub fn scan(root: &Path, below: &[&str]) -> io::Result<Runs> {
-        Ok(Runs::scan_cached(root, below, &mut RunCache::default()))
+    pub fn scan(root: &Path, subdirs: &[&str]) -> io::Result<Runs> {
+        Ok(Runs::scan_cached(root, subdirs, &mut RunCache::default()))
     }
 
     /// Like [`Runs::scan`], but takes unchanged runs from the cache instead of reading their files.
@@ -142,15 +142,15 @@ pub(super) fn read_run(dir: &Path, name: &str) -> Result<Run, String> {
     let Capsule { verdict, plan } = read_json(&dir.join("capsule.json"))?;
     let results: Results = read_json(&dir.join("results.json"))?;
     let mut anomalies: Vec<String> = Vec::new();
-    let stuck = results.stuck.iter().map(|_| "stuck");
-    for anomaly in results.evidence().map(|(_, evidence)| evidence.anomaly.as_str()).chain(stuck) {
+    let stuck_anomalies = results.stuck.iter().map(|_| "stuck");
+    for anomaly in results.evidence().map(|(_, evidence)| evidence.anomaly.as_str()).chain(stuck_anomalies) {
         let anomaly = sanitize_name(anomaly);
         if !anomalies.contains(&anomaly) {
             anomalies.push(anomaly);
         }
     }
-    let overall = &results.stats.overall;
-    let effective_faults = results.effects.iter().filter(|effect| effect.is_effective()).count();
+    let overall_stats = &results.stats.overall;
+    let effective_fault_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
     Ok(Run {
         folder: name.to_owned(),
         system: sanitize_name(&plan.system),
@@ -159,16 +159,16 @@ pub(super) fn read_run(dir: &Path, name: &str) -> Result<Run, String> {
         seed: plan.seed,
         verdict,
         anomalies,
-        operations: total_operations(overall),
-        answered_permille: overall.availability_permille,
-        faults: (effective_faults, results.effects.len()),
+        operations: total_operations(overall_stats),
+        answered_permille: overall_stats.availability_permille,
+        faults: (effective_fault_count, results.effects.len()),
         files: existing_files(dir),
     })
 }
 
-/// Returns the entries of `FILES` that exist in the directory.
+/// Returns the entries of `LINKED_FILES` that exist in the directory.
 pub(super) fn existing_files(dir: &Path) -> Vec<&'static str> {
-    FILES.iter().map(|(file, _)| *file).filter(|file| dir.join(file).is_file()).collect()
+    LINKED_FILES.iter().map(|(file, _)| *file).filter(|file| dir.join(file).is_file()).collect()
 }
 
 /// Sanitizes and truncates a name from an untrusted file.

@@ -22,7 +22,7 @@ use super::filter::RunFilter;
 use super::index;
 use super::regenerate;
 use super::resolve::resolve_under;
-use super::runs::{REPORT, Runs};
+use super::runs::{REPORT_FILE, Runs};
 use crate::report::layout::{TABLE_SCRIPT, content_security_policy};
 use crate::untrusted;
 use netsplit_compare::lessons;
@@ -48,31 +48,31 @@ pub(super) fn router(root: PathBuf) -> Router {
         .with_state(Arc::new(root))
 }
 
-type Root = State<Arc<PathBuf>>;
+type RootDirState = State<Arc<PathBuf>>;
 
 /// Scans the directory and responds with an up-to-date index page.
-async fn serve_index(State(root): Root, Query(filter): Query<RunFilter>) -> Response {
+async fn serve_index(State(root): RootDirState, Query(filter): Query<RunFilter>) -> Response {
     match Runs::scan(&root, &[""]) {
         Ok(mut runs) => {
             for run in &mut runs.all {
                 // Always link to the report. A missing report is generated on request.
-                if !run.files.contains(&REPORT) {
-                    run.files.insert(0, REPORT);
+                if !run.files.contains(&REPORT_FILE) {
+                    run.files.insert(0, REPORT_FILE);
                 }
             }
             filter.sort(&mut runs.all);
-            html_response(index::page(&root, &runs, Some(&filter)).into_bytes(), true)
+            html_response(index::render_page(&root, &runs, Some(&filter)).into_bytes(), true)
         }
         Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, format!("{}: {error}\n", root.display())).into_response(),
     }
 }
 
 /// Serves a file. A request for a run directory is redirected to the run's report.
-async fn serve_file(State(root): Root, Asked(path): Asked<String>) -> Response {
+async fn serve_file(State(root): RootDirState, Asked(path): Asked<String>) -> Response {
     let Some(resolved_path) = resolve_under(&root, &path) else {
         let dir = path.strip_suffix("/report.html").and_then(|dir| resolve_under(&root, dir));
         let Some(dir) = dir.filter(|dir| regenerate::has_missing_report(dir)) else { return not_found() };
-        let report_result = regenerate::report(&dir).await;
+        let report_result = regenerate::regenerate_report(&dir).await;
         return report_result.map_or_else(
             |message| (StatusCode::UNPROCESSABLE_ENTITY, format!("{message}\n")).into_response(),
             |bytes| html_response(bytes, false),
@@ -80,11 +80,11 @@ async fn serve_file(State(root): Root, Asked(path): Asked<String>) -> Response {
     };
     if resolved_path.is_dir() {
         let is_run = resolved_path.join("report.html").is_file() || regenerate::has_missing_report(&resolved_path);
-        let report = format!("/{}/report.html", index::encode_path(path.trim_end_matches('/')));
-        return if is_run { Redirect::temporary(&report).into_response() } else { not_found() };
+        let report_url = format!("/{}/report.html", index::encode_path(path.trim_end_matches('/')));
+        return if is_run { Redirect::temporary(&report_url).into_response() } else { not_found() };
     }
     match fs::metadata(&resolved_path) {
-        Ok(metadata) if metadata.len() > MAX_FILE_BYTES => too_large(&resolved_path),
+        Ok(metadata) if metadata.len() > MAX_FILE_BYTES => too_large_response(&resolved_path),
         _ => untrusted::read_bytes(&resolved_path, MAX_FILE_BYTES)
             .map_or_else(|_| not_found(), |bytes| file_response(&resolved_path, bytes)),
     }
@@ -93,9 +93,9 @@ async fn serve_file(State(root): Root, Asked(path): Asked<String>) -> Response {
 /// The maximum size of a served file. The whole file is held in memory, and browsers cannot display larger text files.
 const MAX_FILE_BYTES: u64 = 256 << 20;
 
-fn too_large(path: &Path) -> Response {
-    let description = format!("{} is too large for a browser. Open the file directly.\n", path.display());
-    (StatusCode::PAYLOAD_TOO_LARGE, description).into_response()
+fn too_large_response(path: &Path) -> Response {
+    let message = format!("{} is too large for a browser. Open the file directly.\n", path.display());
+    (StatusCode::PAYLOAD_TOO_LARGE, message).into_response()
 }
 
 fn not_found() -> Response {

@@ -22,7 +22,7 @@ fn write_run(root: &Path, dir: &str, system: &str) {
 }
 
 /// Creates a directory that contains one valid run and one invalid run.
-fn two_runs() -> tempfile::TempDir {
+fn dir_with_two_runs() -> tempfile::TempDir {
     let root = tempfile::tempdir().unwrap();
     write_run(root.path(), "runs/b", "redis");
     write_run(root.path(), "gallery/a", "redis-stale-cache");
@@ -31,7 +31,7 @@ fn two_runs() -> tempfile::TempDir {
 
 #[test]
 fn lists_each_run_once_with_its_verdict() {
-    let root = two_runs();
+    let root = dir_with_two_runs();
     let runs = Runs::scan(root.path(), &[""]).unwrap();
     let summaries: Vec<_> =
         runs.all.iter().map(|run| (run.folder.as_str(), run.verdict, run.anomalies.as_slice())).collect();
@@ -46,26 +46,26 @@ fn lists_each_run_once_with_its_verdict() {
 
 #[test]
 fn index_update_rereads_only_modified_runs() {
-    let root = two_runs();
+    let root = dir_with_two_runs();
     let update_index = || {
         index::update(root.path()).unwrap();
         std::fs::read_to_string(root.path().join(index::FILE)).unwrap()
     };
     let initial_page = update_index();
-    assert_eq!(initial_page, index::text(root.path(), &[""]).unwrap());
-    let results = root.path().join("runs/b/results.json");
-    let (modified, bytes) =
-        (std::fs::metadata(&results).unwrap().modified().unwrap(), std::fs::read(&results).unwrap());
-    let touch = |content: &[u8], mtime: std::time::SystemTime| {
-        std::fs::write(&results, content).unwrap();
-        std::fs::File::options().write(true).open(&results).unwrap().set_modified(mtime).unwrap();
+    assert_eq!(initial_page, index::render_html(root.path(), &[""]).unwrap());
+    let results_path = root.path().join("runs/b/results.json");
+    let (original_mtime, original_bytes) =
+        (std::fs::metadata(&results_path).unwrap().modified().unwrap(), std::fs::read(&results_path).unwrap());
+    let write_with_mtime = |content: &[u8], mtime: std::time::SystemTime| {
+        std::fs::write(&results_path, content).unwrap();
+        std::fs::File::options().write(true).open(&results_path).unwrap().set_modified(mtime).unwrap();
     };
-    touch(&vec![b' '; bytes.len()], modified);
+    write_with_mtime(&vec![b' '; original_bytes.len()], original_mtime);
     assert_eq!(update_index(), initial_page, "a file with the same size and time is not read again");
-    touch(&vec![b' '; bytes.len()], modified + Duration::from_secs(1));
+    write_with_mtime(&vec![b' '; original_bytes.len()], original_mtime + Duration::from_secs(1));
     assert!(update_index().contains("runs/b: results.json"), "a modified file is read again");
     std::fs::write(root.path().join(".runs.json"), "{").unwrap();
-    touch(&bytes, modified);
+    write_with_mtime(&original_bytes, original_mtime);
     assert_eq!(update_index(), initial_page, "a corrupt cache is rebuilt");
     std::fs::remove_dir_all(root.path().join("runs/b")).unwrap();
     assert!(!update_index().contains("runs/b"));
@@ -73,20 +73,20 @@ fn index_update_rereads_only_modified_runs() {
 
 #[test]
 fn reports_unreadable_directories_with_the_error() {
-    let root = two_runs();
+    let root = dir_with_two_runs();
     std::fs::write(root.path().join("runs/b/results.json"), "{").unwrap();
     let runs = Runs::scan(root.path(), &[""]).unwrap();
     assert_eq!(runs.all.len(), 1);
     assert!(runs.unreadable[0].0 == "runs/b" && runs.unreadable[0].1.contains("results.json"), "{runs:?}");
-    assert!(index::page(root.path(), &runs, None).contains("runs/b: results.json"));
+    assert!(index::render_page(root.path(), &runs, None).contains("runs/b: results.json"));
 }
 
 #[test]
 fn verdicts_are_displayed_by_label_and_filtered_by_stored_value() {
-    let root = two_runs();
+    let root = dir_with_two_runs();
     let mut runs = Runs::scan(root.path(), &[""]).unwrap();
     (runs.all[0].verdict, runs.all[1].verdict) = (Overall::Liveness, Overall::Vacuous);
-    let page = index::page(root.path(), &runs, None);
+    let page = index::render_page(root.path(), &runs, None);
     for expected in [
         "<td>failed to recover</td>",
         "data-verdict=\"liveness\"",
@@ -99,7 +99,7 @@ fn verdicts_are_displayed_by_label_and_filtered_by_stored_value() {
 
 #[test]
 fn filters_and_sorts_runs() {
-    let root = two_runs();
+    let root = dir_with_two_runs();
     let mut runs = Runs::scan(root.path(), &[""]).unwrap().all;
     let matching_dirs = |filter: &RunFilter| -> Vec<String> {
         runs.iter().filter(|run| filter.matches(run)).map(|run| run.folder.clone()).collect()
@@ -118,15 +118,15 @@ fn filters_and_sorts_runs() {
 
 #[test]
 fn escapes_untrusted_names_and_links() {
-    let root = two_runs();
+    let root = dir_with_two_runs();
     let mut runs = Runs::scan(root.path(), &[""]).unwrap();
-    let hostile = "\"><script>alert(1)</script>";
-    runs.all[0].system = hostile.into();
-    runs.all[0].anomalies = vec![hostile.into()];
+    let malicious_text = "\"><script>alert(1)</script>";
+    runs.all[0].system = malicious_text.into();
+    runs.all[0].anomalies = vec![malicious_text.into()];
     runs.all[0].folder = "javascript:alert(1)?x=\"><img src=x>".into();
-    runs.unreadable.push((hostile.into(), hostile.into()));
-    for filter in [None, Some(&RunFilter { search: hostile.into(), ..RunFilter::default() })] {
-        let page = index::page(root.path(), &runs, filter);
+    runs.unreadable.push((malicious_text.into(), malicious_text.into()));
+    for filter in [None, Some(&RunFilter { search: malicious_text.into(), ..RunFilter::default() })] {
+        let page = index::render_page(root.path(), &runs, filter);
         assert_eq!(page.matches("<script").count(), 1);
         assert!(!page.contains("<img") && page.contains("&lt;script&gt;"));
         assert!(page.contains("href=\"javascript%3Aalert%281%29%3Fx%3D%22%3E%3Cimg%20src%3Dx%3E/report.html\""));
@@ -135,7 +135,7 @@ fn escapes_untrusted_names_and_links() {
 
 #[test]
 fn index_file_is_complete_and_deterministic() {
-    let root = two_runs();
+    let root = dir_with_two_runs();
     let write_index = || {
         index::write(root.path(), &[""]).unwrap();
         std::fs::read_to_string(root.path().join(index::FILE)).unwrap()
@@ -166,45 +166,45 @@ fn http_get(root: &Path, target: &str, host: &str) -> (u16, String, String) {
             response = exchange => response,
             server_result = serve::serve(listener, root.to_owned()) => panic!("the server ended: {server_result:?}"),
         };
-        let (head, body) = response.split_once("\r\n\r\n").expect("the response has headers");
-        (head[9..12].parse().unwrap(), head.to_lowercase(), body.to_owned())
+        let (headers, body) = response.split_once("\r\n\r\n").expect("the response has headers");
+        (headers[9..12].parse().unwrap(), headers.to_lowercase(), body.to_owned())
     })
 }
 
 #[test]
 fn serves_the_index_and_the_files_of_each_run() {
-    let root = two_runs();
+    let root = dir_with_two_runs();
     let get = |target: &str| http_get(root.path(), target, "localhost");
-    let (status, head, body) = get("/?verdict=valid&sort=system");
-    assert!(status == 200 && head.contains("default-src 'none'") && head.contains("nosniff"), "{head}");
+    let (status, headers, body) = get("/?verdict=valid&sort=system");
+    assert!(status == 200 && headers.contains("default-src 'none'") && headers.contains("nosniff"), "{headers}");
     assert!(body.contains("runs/b/report.html") && body.contains("<tr hidden class=\"invalid\""), "{body}");
-    let (status, head, body) = get("/gallery/a/report.html");
-    assert!(status == 200 && head.contains("text/html") && head.contains("script-src 'sha256-"));
+    let (status, headers, body) = get("/gallery/a/report.html");
+    assert!(status == 200 && headers.contains("text/html") && headers.contains("script-src 'sha256-"));
     assert!(body.contains("redis-stale-cache"));
     for (file, content_type) in
         [("history.jsonl", "text/plain"), ("log.txt", "text/plain"), ("capsule.json", "application/json")]
     {
-        let (status, head, _) = get(&format!("/runs/b/{file}"));
-        assert!(status == 200 && head.contains(content_type), "{file}: {head}");
+        let (status, headers, _) = get(&format!("/runs/b/{file}"));
+        assert!(status == 200 && headers.contains(content_type), "{file}: {headers}");
     }
-    let (status, head, _) = get("/runs/latest/");
-    assert!(status == 307 && head.contains("location: /runs/latest/report.html"), "{head}");
+    let (status, headers, _) = get("/runs/latest/");
+    assert!(status == 307 && headers.contains("location: /runs/latest/report.html"), "{headers}");
 }
 
 #[test]
 fn generates_a_missing_report_on_request() {
-    let root = two_runs();
-    let run = root.path().canonicalize().unwrap().join("runs/b");
-    let trial = Trial::run(Capsule::read(&run.join("capsule.json"), &Registry::builtin()).unwrap().1).unwrap();
-    trial.write(&run, None).unwrap();
-    let original_report = std::fs::read_to_string(run.join("report.html")).unwrap();
-    std::fs::remove_file(run.join("report.html")).unwrap();
+    let root = dir_with_two_runs();
+    let run_dir = root.path().canonicalize().unwrap().join("runs/b");
+    let trial = Trial::run(Capsule::read(&run_dir.join("capsule.json"), &Registry::builtin()).unwrap().1).unwrap();
+    trial.write(&run_dir, None).unwrap();
+    let original_report = std::fs::read_to_string(run_dir.join("report.html")).unwrap();
+    std::fs::remove_file(run_dir.join("report.html")).unwrap();
     let get = |target: &str| http_get(root.path(), target, "localhost");
     assert!(get("/").2.contains("runs/b/report.html"));
     assert_eq!(get("/runs/b").0, 307);
-    let (status, head, body) = get("/runs/b/report.html");
-    assert!(status == 200 && head.contains("text/html") && body == original_report, "{status} {head}");
-    std::fs::write(run.join("capsule.json"), "{}").unwrap();
+    let (status, headers, body) = get("/runs/b/report.html");
+    assert!(status == 200 && headers.contains("text/html") && body == original_report, "{status} {headers}");
+    std::fs::write(run_dir.join("capsule.json"), "{}").unwrap();
     let (status, _, body) = get("/runs/b/report.html");
     assert!(status == 422 && body.contains("not a netsplit capsule"), "{status} {body}");
     assert_eq!(get("/runs/report.html").0, 404);
@@ -221,14 +221,14 @@ fn rejects_an_oversized_file() {
 
 #[test]
 fn rejects_path_traversal() {
-    let outer = tempfile::tempdir().unwrap();
-    let root = outer.path().join("results");
+    let parent_dir = tempfile::tempdir().unwrap();
+    let root = parent_dir.path().join("results");
     std::fs::create_dir(&root).unwrap();
-    std::fs::write(outer.path().join("secret"), "the secret").unwrap();
+    std::fs::write(parent_dir.path().join("secret"), "the secret").unwrap();
     #[cfg(unix)]
-    std::os::unix::fs::symlink(outer.path().join("secret"), root.join("link")).unwrap();
-    let absolute = outer.path().join("secret").display().to_string();
-    let encoded = absolute.replace('/', "%2F");
+    std::os::unix::fs::symlink(parent_dir.path().join("secret"), root.join("link")).unwrap();
+    let absolute_path = parent_dir.path().join("secret").display().to_string();
+    let encoded_path = absolute_path.replace('/', "%2F");
     for target in [
         "/../secret",
         "/%2e%2e/secret",
@@ -243,8 +243,8 @@ fn rejects_path_traversal() {
         "/%2e%2e/%2e%2e/etc/passwd",
         "/%00",
         "/%ff",
-        &format!("/{absolute}"),
-        &format!("/{encoded}"),
+        &format!("/{absolute_path}"),
+        &format!("/{encoded_path}"),
     ] {
         let (status, _, body) = http_get(&root, target, "127.0.0.1:80");
         assert!(status >= 400 && !body.contains("the secret") && !body.contains("root:"), "{target}: {status} {body}");
@@ -253,7 +253,7 @@ fn rejects_path_traversal() {
 
 #[test]
 fn rejects_a_foreign_host_header() {
-    let root = two_runs();
+    let root = dir_with_two_runs();
     for host in ["evil.example", "evil.example:7227", "127.0.0.1.evil.example", ""] {
         assert_eq!(http_get(root.path(), "/", host).0, 421, "{host}");
     }

@@ -6,7 +6,7 @@ use super::output::print_info;
 use super::planted_bugs::emit_json_rows;
 use crate::plan::Config;
 use crate::registry::Registry;
-use netsplit_compare::speed::Speed;
+use netsplit_compare::speed::SpeedStats;
 use netsplit_report::table::Table;
 
 /// Arguments of `bench`.
@@ -56,17 +56,18 @@ pub(super) fn bench(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     let Some(config) = Config::for_first_system(registry) else {
         return Err(CliError::usage("no system is registered"));
     };
-    let measure = |nodes: usize, runs: u32| {
-        Speed::measure(&Config { nodes, ..config.clone() }, runs, registry).map_err(CliError::usage)
+    let measure = |node_count: usize, run_count: u32| {
+        SpeedStats::measure(&Config { nodes: node_count, ..config.clone() }, run_count, registry)
+            .map_err(CliError::usage)
     };
     // Do a warm-up run, because the first run in a process includes one-time initialization.
     let default_nodes = config.nodes;
     measure(default_nodes, 1)?;
     let baseline = measure(default_nodes, arguments.runs)?;
     let mut table = Table::new(&COLUMNS);
-    for nodes in &arguments.nodes {
-        let speed = if *nodes == default_nodes { baseline } else { measure(*nodes, arguments.runs)? };
-        table.rows.push(format_row(*nodes, &speed, &baseline));
+    for node_count in &arguments.nodes {
+        let speed = if *node_count == default_nodes { baseline } else { measure(*node_count, arguments.runs)? };
+        table.rows.push(format_row(*node_count, &speed, &baseline));
     }
     print_info(&format!(
         "system {}, faults {}, runs per cluster size: {}",
@@ -85,22 +86,22 @@ pub(super) fn bench(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     Ok(0)
 }
 
-fn format_row(nodes: usize, speed: &Speed, baseline: &Speed) -> Vec<String> {
-    let (cpu, percent) = (speed.cpu().as_secs_f64(), |percent: f64| format!("{:.0}", 100.0 * percent));
-    let idle = speed.idle.as_secs_f64().min(speed.simulating.as_secs_f64());
+fn format_row(node_count: usize, speed: &SpeedStats, baseline: &SpeedStats) -> Vec<String> {
+    let (cpu_secs, percent) = (speed.total_cpu_time().as_secs_f64(), |percent: f64| format!("{:.0}", 100.0 * percent));
+    let idle_secs = speed.idle.as_secs_f64().min(speed.simulating.as_secs_f64());
     #[expect(clippy::cast_precision_loss, reason = "counts of a few runs")]
     let rate = |count: u64, seconds: f64| format!("{:.0}", count as f64 / seconds);
     vec![
-        nodes.to_string(),
+        node_count.to_string(),
         format!("{:.1}", 1000.0 * speed.cpu_seconds_per_run()),
         format!("{:.2}", speed.cpu_seconds_per_run() / baseline.cpu_seconds_per_run()),
-        format!("{:.0}", speed.simulated.as_secs_f64() / cpu),
+        format!("{:.0}", speed.simulated.as_secs_f64() / cpu_secs),
         format!("{:.0}", 60.0 / speed.cpu_seconds_per_run()),
-        rate(speed.operations, cpu),
-        rate(speed.messages, cpu),
+        rate(speed.operations, cpu_secs),
+        rate(speed.messages, cpu_secs),
         rate(speed.operations, speed.judging.as_secs_f64()),
-        percent(idle / cpu),
-        percent((speed.simulating.as_secs_f64() - idle) / cpu),
-        percent((speed.drawing + speed.judging).as_secs_f64() / cpu),
+        percent(idle_secs / cpu_secs),
+        percent((speed.simulating.as_secs_f64() - idle_secs) / cpu_secs),
+        percent((speed.drawing + speed.judging).as_secs_f64() / cpu_secs),
     ]
 }

@@ -57,28 +57,28 @@ pub(super) struct Arguments {
 
 pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let path = capsule_path(&run_path::resolve(arguments.run.as_deref())?);
-    let good = match &arguments.good {
-        Some(good) => good.clone(),
+    let good_commit = match &arguments.good {
+        Some(good_commit) => good_commit.clone(),
         None => previous_campaign_commit(&path)
             .ok_or_else(|| CliError::usage("no good commit is known for this run; specify one with --good COMMIT"))?,
     };
-    let [good, bad] = [&good, &arguments.bad].map(|name| resolve_commit(name));
-    let (good, bad) = (good?, bad?);
+    let [good_commit, bad_commit] = [&good_commit, &arguments.bad].map(|name| resolve_commit(name));
+    let (good_commit, bad_commit) = (good_commit?, bad_commit?);
     if !git(&["status", "--porcelain", "--untracked-files=no"])?.stdout.is_empty() {
         return Err(CliError::usage("the working tree has uncommitted changes; commit or stash them before bisecting"));
     }
-    let program = std::env::current_exe().map_err(CliError::internal)?;
+    let netsplit_exe = std::env::current_exe().map_err(CliError::internal)?;
     // Copy the capsule out of the repository, because earlier commits may not contain it.
     let temp_dir = tempfile::tempdir().map_err(CliError::internal)?;
     let capsule_copy = temp_dir.path().join("bug.json");
     save_regression_test(&path, &capsule_copy, registry)?;
     interrupt::install_handlers("restoring the original checkout");
-    git_stdout(&["bisect", "start", &bad, &good])?;
+    git_stdout(&["bisect", "start", &bad_commit, &good_commit])?;
     let step_command = [
         OsStr::new("sh"),
         "-c".as_ref(),
         STEP_SCRIPT.as_ref(),
-        program.as_ref(),
+        netsplit_exe.as_ref(),
         capsule_copy.as_ref(),
         arguments.build.as_ref(),
     ];
@@ -88,7 +88,7 @@ pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     git_stdout(&["bisect", "reset"])?;
     if interrupt::stop_requested() {
         return Err(CliError {
-            exit_code: interrupt::INTERRUPTED,
+            exit_code: interrupt::EXIT_INTERRUPTED,
             message: "interrupted; the original checkout was restored".into(),
         });
     }
@@ -125,13 +125,13 @@ fn save_regression_test(path: &Path, capsule_copy: &Path, registry: &Registry) -
 
 /// Returns the commit that the previous campaign tested, if the run at `path` is a new finding of its campaign.
 fn previous_campaign_commit(path: &Path) -> Option<String> {
-    let campaign = path.parent()?.parent()?.parent()?;
-    let name = path.parent()?.file_name()?.to_string_lossy().into_owned();
-    let outcome: Outcome = untrusted::read_json(&campaign.join("results.json")).ok()?;
-    let is_run_dir = |dir: &String| dir.ends_with(&format!("/{name}"));
+    let campaign_dir = path.parent()?.parent()?.parent()?;
+    let finding_dir_name = path.parent()?.file_name()?.to_string_lossy().into_owned();
+    let outcome: Outcome = untrusted::read_json(&campaign_dir.join("results.json")).ok()?;
+    let is_run_dir = |dir: &String| dir.ends_with(&format!("/{finding_dir_name}"));
     let title = outcome.findings.iter().find(|finding| finding.folder.as_ref().is_some_and(is_run_dir))?.title();
-    let since = outcome.since.filter(|since| since.new.iter().any(|change| change.finding == title))?;
-    commits::parse_hash(&since.commit?).map(str::to_owned)
+    let comparison = outcome.since.filter(|comparison| comparison.new.iter().any(|change| change.finding == title))?;
+    commits::parse_hash(&comparison.commit?).map(str::to_owned)
 }
 
 /// Resolves a revision name to a full commit hash.

@@ -6,16 +6,18 @@ use std::path::{Path, PathBuf};
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use netsplit_checker::compact::HistorySize;
 use netsplit_checker::formats::{Format, Imported};
+use netsplit_checker::history::lint;
+use netsplit_checker::judge::inference;
 use netsplit_checker::judge::{self, JudgeError, Judgement};
 use netsplit_checker::linearizable::{Engine, is_disagreement};
 use netsplit_checker::models::{Options, UnknownModel};
 use netsplit_checker::txn::Model;
-use netsplit_checker::{Actor, Cause, History, Kind, Verdict, fitting, lint};
+use netsplit_checker::{Actor, Cause, History, Kind, Verdict};
 
 use super::output::{self, print_important, print_info, warn};
-use super::{CliError, fast_path, limits, netsplit_run, source};
+use super::{CliError, fast_path, history_source, limits, netsplit_run};
 use crate::judge::overall_verdict;
-use crate::unknown::{closest_names, did_you_mean};
+use crate::suggestions::{closest_names, did_you_mean};
 use serde_json::json;
 
 /// Arguments of `check`.
@@ -78,8 +80,9 @@ impl Arguments {
 fn format_parser() -> PossibleValuesParser {
     let history_formats = Format::ALL.map(Format::name);
     let is_history_only = |name: &&str| !output::FORMATS.contains(name);
-    let hidden = history_formats.into_iter().filter(is_history_only).map(|name| PossibleValue::new(name).hide(true));
-    PossibleValuesParser::new(output::FORMATS.into_iter().map(PossibleValue::new).chain(hidden))
+    let hidden_values =
+        history_formats.into_iter().filter(is_history_only).map(|name| PossibleValue::new(name).hide(true));
+    PossibleValuesParser::new(output::FORMATS.into_iter().map(PossibleValue::new).chain(hidden_values))
 }
 
 /// The command-line representation of [`Engine`].
@@ -116,28 +119,28 @@ pub(super) fn check(arguments: &Arguments) -> Result<u8, CliError> {
             None => Err(CliError::usage("`check` needs a history file or --manifest")),
         };
     };
-    let history = source::resolve_history_file(input_path);
+    let history_path = history_source::resolve_history_file(input_path);
     if arguments.ladder {
-        return super::ladder::check(&history, init, format, options.limits);
+        return super::strongest_model::check(&history_path, init, format, options.limits);
     }
     if let Some(model) = &arguments.model {
         judge::validate_model(model, init).map_err(|error| model_usage_error(&error))?;
-        if let Some((judgement, size)) = fast_path::try_check(&history, model, init, format, options) {
-            return Ok(report_verdict(&history, model, &judgement, size));
+        if let Some((judgement, size)) = fast_path::try_check(&history_path, model, init, format, options) {
+            return Ok(report_verdict(&history_path, model, &judgement, size));
         }
     }
-    let imported = read_history(&history, format, arguments.model.as_deref())?;
-    if let (None, None, Some(case)) = (&arguments.model, init, netsplit_run::find_case(&history)) {
-        return Ok(netsplit_run::check(&history, &case, &imported.history));
+    let imported_history = read_history(&history_path, format, arguments.model.as_deref())?;
+    if let (None, None, Some(case)) = (&arguments.model, init, netsplit_run::find_case(&history_path)) {
+        return Ok(netsplit_run::check(&history_path, &case, &imported_history.history));
     }
     let model = match &arguments.model {
         Some(model) => model.clone(),
-        None => infer_model(&history, &imported)?,
+        None => infer_model(&history_path, &imported_history)?,
     };
-    validate_operations(&history, &model, &imported.history)?;
-    let judgement = check_imported(&history, &imported, &model, init, options)?;
-    print_warnings(&history, &judge::remarks(&model, init, &imported.history));
-    Ok(report_verdict(&history, &model, &judgement, history_size(&imported.history)))
+    validate_operations(&history_path, &model, &imported_history.history)?;
+    let judgement = check_imported(&history_path, &imported_history, &model, init, options)?;
+    print_warnings(&history_path, &judge::assumption_warnings(&model, init, &imported_history.history));
+    Ok(report_verdict(&history_path, &model, &judgement, history_size(&imported_history.history)))
 }
 
 /// Prints the verdict and returns the exit code.
@@ -150,31 +153,32 @@ pub(super) fn report_verdict(path: &Path, model: &str, judgement: &Judgement, si
 }
 
 /// Infers the model when `--model` is omitted, and prints which model was chosen.
-fn infer_model(path: &Path, imported: &Imported) -> Result<String, CliError> {
-    let Some((model, reason)) = source::infer_model(path, &imported.history) else {
-        let candidates = fitting::models(&imported.history);
+fn infer_model(path: &Path, imported_history: &Imported) -> Result<String, CliError> {
+    let Some((model, reason)) = history_source::infer_model(path, &imported_history.history) else {
+        let candidates = inference::matching_models(&imported_history.history);
         let suggestion =
             if candidates.is_empty() { String::new() } else { format!(", such as {}", candidates.join(" or ")) };
         let message = "cannot infer the model from the operations; choose one with --model";
-        return Err(CliError::usage(format!("{}: {message}{suggestion}", source::display_path(path))));
+        return Err(CliError::usage(format!("{}: {message}{suggestion}", history_source::display_path(path))));
     };
     warn(&format!(
         "{}: using the model `{model}` because {reason}; use --model to choose another",
-        source::display_path(path)
+        history_source::display_path(path)
     ));
-    validate_format(path, imported, model)?;
+    validate_format(path, imported_history, model)?;
     Ok(model.to_owned())
 }
 
 /// Returns an error if the history has an operation that the model does not support, and some other model supports
 /// every operation.
 pub(super) fn validate_operations(path: &Path, model: &str, history: &History) -> Result<(), CliError> {
-    let Some(unknown_op) = fitting::unknown_operation(model, history) else { return Ok(()) };
-    let alternatives: Vec<String> = fitting::models(history).iter().map(|model| format!("`{model}`")).collect();
+    let Some(unknown_op) = inference::unknown_operation(model, history) else { return Ok(()) };
+    let alternatives: Vec<String> =
+        inference::matching_models(history).iter().map(|model| format!("`{model}`")).collect();
     if alternatives.is_empty() {
         return Ok(());
     }
-    let (path, unknown_op) = (source::display_path(path), unknown_op.escape_debug());
+    let (path, unknown_op) = (history_source::display_path(path), unknown_op.escape_debug());
     let alternatives = alternatives.join(", ");
     Err(CliError::usage(format!(
         "{path}: `{model}` has no operation `{unknown_op}`; the operations in this history fit {alternatives}"
@@ -186,7 +190,7 @@ const MAX_WARNINGS: usize = 5;
 
 pub(super) fn print_warnings(path: &Path, warnings: &[String]) {
     for warning in warnings.iter().take(MAX_WARNINGS) {
-        warn(&format!("{}: warning: {warning}", source::display_path(path)));
+        warn(&format!("{}: warning: {warning}", history_source::display_path(path)));
     }
 }
 
@@ -204,28 +208,30 @@ pub(super) fn check_file(
 /// Checks an imported history against `model`.
 fn check_imported(
     path: &Path,
-    imported: &Imported,
+    imported_history: &Imported,
     model: &str,
     init: Option<&str>,
     options: Options,
 ) -> Result<Judgement, CliError> {
-    let options = Options { final_from: imported.final_from, ..options };
+    let options = Options { final_from: imported_history.final_from, ..options };
     let mut judgement =
-        judge::judge(model, init, &imported.history, options).map_err(|error| model_usage_error(&error))?;
+        judge::judge(model, init, &imported_history.history, options).map_err(|error| model_usage_error(&error))?;
     let is_valid = |history: &History| {
         judge::judge(model, init, history, options)
             .is_ok_and(|judgement| matches!(judgement.verdict, Verdict::Valid { .. }))
     };
     // In a history that is ordered by timestamps, clock skew can look like a violation. The verdict is inconclusive if
     // adjusting the clocks makes the history valid.
-    if let Some(reason) = Some(&imported.history)
-        .filter(|_| imported.by_time && judgement.verdict.is_invalid())
+    if let Some(reason) = Some(&imported_history.history)
+        .filter(|_| imported_history.by_time && judgement.verdict.is_invalid())
         .and_then(|history| judge::clocks::explain_by_clock_skew(history, is_valid))
     {
         judgement.verdict = Verdict::Unknown(Cause::Undecided(reason));
     }
     for levels in [&mut judgement.levels, &mut judgement.proven] {
-        levels.retain(|level, _| imported.real_time || !Model::from_name(level).is_some_and(Model::respects_real_time));
+        levels.retain(|level, _| {
+            imported_history.real_time || !Model::from_name(level).is_some_and(Model::respects_real_time)
+        });
     }
     if let (true, Verdict::Unknown(cause)) = (is_disagreement(&judgement.verdict), &judgement.verdict) {
         return Err(CliError::internal(format!(
@@ -241,40 +247,44 @@ fn check_imported(
 /// Fails if the model requires matched invocations and completions, or real-time order, and the history lacks them.
 pub(super) fn read_history(path: &Path, format: Option<Format>, model: Option<&str>) -> Result<Imported, CliError> {
     let file_error =
-        |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", source::display_path(path)));
-    let imported = limits::read(source::open(path)?, format).map_err(|error| match error.conversion_script() {
-        Some(script) => {
-            let summary = file_error(&error.to_string().trim_end_matches(&script).trim_end());
-            CliError { message: format!("{}\n{script}", summary.message), ..summary }
-        }
-        None => file_error(&error),
-    })?;
-    let lint = imported.lint();
+        |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", history_source::display_path(path)));
+    let imported_history =
+        limits::read(history_source::open(path)?, format).map_err(|error| match error.conversion_script() {
+            Some(script) => {
+                let base_error = file_error(&error.to_string().trim_end_matches(&script).trim_end());
+                CliError { message: format!("{}\n{script}", base_error.message), ..base_error }
+            }
+            None => file_error(&error),
+        })?;
+    let lint_report = imported_history.lint();
     if let Some(model) = model {
-        validate_format(path, &imported, model)?;
+        validate_format(path, &imported_history, model)?;
     }
-    let needs_pairs = model.is_none_or(judge::needs_pairs);
-    let error =
-        if needs_pairs { lint.errors.first().cloned() } else { lint::first_mismatched_completion(&imported.history) };
+    let needs_pairs = model.is_none_or(judge::requires_paired_events);
+    let error = if needs_pairs {
+        lint_report.errors.first().cloned()
+    } else {
+        lint::first_mismatched_completion(&imported_history.history)
+    };
     if let Some(error) = error {
         return Err(file_error(&format!("malformed history: {error}")));
     }
     let warnings: Vec<String> =
-        imported.warnings.iter().cloned().chain(lint.warnings.iter().map(ToString::to_string)).collect();
+        imported_history.warnings.iter().cloned().chain(lint_report.warnings.iter().map(ToString::to_string)).collect();
     print_warnings(path, &warnings);
-    Ok(imported)
+    Ok(imported_history)
 }
 
 /// Returns an error if the model depends on real time but the history's format has no timestamps.
-fn validate_format(path: &Path, imported: &Imported, model: &str) -> Result<(), CliError> {
-    if imported.real_time || !judge::needs_real_time(model) {
+fn validate_format(path: &Path, imported_history: &Imported, model: &str) -> Result<(), CliError> {
+    if imported_history.real_time || !judge::needs_real_time(model) {
         return Ok(());
     }
     Err(CliError::usage(format!(
         "{}: the format `{}` has no timestamps, but `{model}` depends on real time; choose a level that does \
          not, such as `rw-register/strong-session-serializable` or `rw-register(session)/causal`",
-        source::display_path(path),
-        imported.format.name()
+        history_source::display_path(path),
+        imported_history.format.name()
     )))
 }
 
@@ -282,15 +292,15 @@ fn validate_format(path: &Path, imported: &Imported, model: &str) -> Result<(), 
 pub(super) fn model_usage_error(error: &JudgeError) -> CliError {
     CliError::usage(match error {
         JudgeError::Model(UnknownModel::Name(name)) => {
-            let similar_names = closest_names(name, judge::names()).join(", ");
+            let similar_names = closest_names(name, judge::model_names()).join(", ");
             format!(
                 "unknown model `{}`{}; similar names are {similar_names}. Run `netsplit list models` to see all models",
                 name.escape_debug(),
-                did_you_mean(name, judge::names())
+                did_you_mean(name, judge::model_names())
             )
         }
         JudgeError::Level { model, level } => {
-            format!("{error}{}", did_you_mean(level, judge::levels(model).into_iter()))
+            format!("{error}{}", did_you_mean(level, judge::isolation_levels(model).into_iter()))
         }
         JudgeError::Model(UnknownModel::Initial { .. }) => error.to_string(),
     })
@@ -299,15 +309,15 @@ pub(super) fn model_usage_error(error: &JudgeError) -> CliError {
 /// The maximum number of violations to print without `--verbose`.
 const MAX_PRINTED_VIOLATIONS: usize = 5;
 
-fn print_verdict(model: &str, judgement: &Judgement, size: &str) {
+fn print_verdict(model: &str, judgement: &Judgement, size_text: &str) {
     match &judgement.verdict {
-        Verdict::Valid { vacuous: None } => print_info(&format!("valid: {model} ({size})")),
+        Verdict::Valid { vacuous: None } => print_info(&format!("valid: {model} ({size_text})")),
         Verdict::Valid { vacuous: Some(reason) } => {
-            print_info(&format!("inconclusive: {model}: the history is vacuous because {reason} ({size})"));
+            print_info(&format!("inconclusive: {model}: the history is vacuous because {reason} ({size_text})"));
         }
-        Verdict::Unknown(cause) => print_info(&format!("inconclusive: {model}: {cause} ({size})")),
+        Verdict::Unknown(cause) => print_info(&format!("inconclusive: {model}: {cause} ({size_text})")),
         Verdict::Invalid(violations) => {
-            print_important(&format!("invalid: violates {model} ({size})"));
+            print_important(&format!("invalid: violates {model} ({size_text})"));
             let limit = if output::is_verbose() { violations.len() } else { MAX_PRINTED_VIOLATIONS };
             violations.iter().take(limit).for_each(super::print_evidence);
             if violations.len() > limit {
@@ -318,7 +328,7 @@ fn print_verdict(model: &str, judgement: &Judgement, size: &str) {
             }
         }
     }
-    let strongest_levels = judge::strongest(&judgement.proven);
+    let strongest_levels = judge::strongest_levels(&judgement.proven);
     if !strongest_levels.is_empty() {
         print_info(&format!("strongest level that still holds: {}", strongest_levels.join(", ")));
     }
@@ -338,8 +348,9 @@ pub(super) fn history_size(history: &History) -> HistorySize {
 }
 
 fn format_size(size: HistorySize) -> String {
-    let count = |n: u64, singular: &str, plural: &str| format!("{n} {}", if n == 1 { singular } else { plural });
-    let processes = count(size.processes as u64, "process", "processes");
+    let format_count =
+        |count: u64, singular: &str, plural: &str| format!("{count} {}", if count == 1 { singular } else { plural });
+    let processes = format_count(size.processes as u64, "process", "processes");
     let keys_suffix = if size.keys > 1 { format!(" on {} keys", size.keys) } else { String::new() };
-    format!("{} by {processes}{keys_suffix}", count(size.operations, "operation", "operations"))
+    format!("{} by {processes}{keys_suffix}", format_count(size.operations, "operation", "operations"))
 }

@@ -7,14 +7,14 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Instant;
 
-use netsplit_processes::kept_to_processor;
+use netsplit_processes::run_pinned_to_cpu;
 
-use super::bar::progress;
 use super::config::{PlanArguments, seeds};
 use super::output::{self, print_info};
-use super::surroundings::PerturbedHost;
+use super::perturbed_host::PerturbedHost;
+use super::progress_bar::progress_bar;
 use super::{CliError, cpu_count, interrupt};
-use crate::capsule::transcript::{Difference, transcript};
+use crate::capsule::transcript::{Difference, render_transcript};
 use crate::cluster::{NO_REPLAY_REASON, ProgramCluster};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
@@ -46,34 +46,37 @@ pub(super) struct Arguments {
 /// by a system that has its own source of randomness.
 pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     interrupt::install_handlers("stopping after the current runs finish");
-    let source = arguments.plan.source(registry)?;
-    if source.case(arguments.seed.start).map_err(CliError::usage)?.is_nondeterministic() {
+    let source = arguments.plan.plan_source(registry)?;
+    if source.generate_case(arguments.seed.start).map_err(CliError::usage)?.is_nondeterministic() {
         return Err(CliError::usage(NO_REPLAY_REASON));
     }
-    let total = arguments.seed.end - arguments.seed.start;
-    let bar = progress(total);
+    let seed_count = arguments.seed.end - arguments.seed.start;
+    let bar = progress_bar(seed_count);
     let (mut passed_count, mut failure) = (0, None);
     let jobs = Jobs { at_a_time: cpu_count(), stop: &interrupt::stop_requested, progress: &|_, _| () };
     jobs.for_each_ordered(
         arguments.seed.clone(),
         |seed| {
-            let case = source.case(seed).map_err(CliError::usage)?;
+            let case = source.generate_case(seed).map_err(CliError::usage)?;
             run_twice(&case)
         },
         |seed, result| {
             bar.inc(1);
             match result {
-                Ok(Ok(lines)) => {
+                Ok(Ok(line_count)) => {
                     bar.suspend(|| {
-                        output::emit_json("meta", &json!({ "seed": seed, "same": true, "lines": lines }));
+                        output::emit_json("meta", &json!({ "seed": seed, "same": true, "lines": line_count }));
                         print_info(&format!(
-                            "seed {seed:<6} deterministic: both runs produced the same {lines} events and messages"
+                            "seed {seed:<6} deterministic: both runs produced the same {line_count} events and messages"
                         ));
                     });
                     passed_count += 1;
                 }
                 Ok(Err(difference)) => {
-                    failure.get_or_insert(CliError::internal(format!("seed {seed}: {}", describe(&difference))));
+                    failure.get_or_insert(CliError::internal(format!(
+                        "seed {seed}: {}",
+                        describe_difference(&difference)
+                    )));
                 }
                 Err(error) => {
                     failure.get_or_insert(error);
@@ -85,7 +88,7 @@ pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> R
     bar.finish_and_clear();
     match failure {
         Some(failure) => Err(failure),
-        None if passed_count < total => {
+        None if passed_count < seed_count => {
             Err(interrupt::skipped_seeds_error(&(arguments.seed.start + passed_count..arguments.seed.end)))
         }
         None => Ok(0),
@@ -93,30 +96,30 @@ pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> R
 }
 
 /// Describes where the two runs of a determinism check first differ.
-pub(super) fn describe(difference: &Difference) -> String {
-    let lines = difference.describe("first run", "second run");
-    format!("not deterministic: two runs first differ at line {}{lines}", difference.line)
+pub(super) fn describe_difference(difference: &Difference) -> String {
+    let differing_lines = difference.describe("first run", "second run");
+    format!("not deterministic: two runs first differ at line {}{differing_lines}", difference.line)
 }
 
 /// Runs the plan in two processes, and returns either the number of matching transcript lines or the first difference.
-/// The second process runs with different [`PerturbedHost`].
+/// The second process runs under different host conditions (see [`PerturbedHost`]).
 #[expect(clippy::disallowed_methods, reason = "the second process must start at a different real time")]
 pub(super) fn run_twice(plan: &Plan) -> Result<Result<usize, Difference>, CliError> {
     let plan = serde_json::to_vec(plan).expect("plans serialize to JSON");
     let started_at = Instant::now();
-    let first_transcript = wait_for_transcript(kept_to_processor(0, || spawn_recorder(&plan, None))?)?;
-    let surroundings = PerturbedHost::start_after(started_at).map_err(CliError::internal)?;
+    let first_transcript = wait_for_transcript(run_pinned_to_cpu(0, || spawn_recorder(&plan, None))?)?;
+    let perturbed_host = PerturbedHost::start_after(started_at).map_err(CliError::internal)?;
     let second_transcript =
-        wait_for_transcript(kept_to_processor(1, || spawn_recorder(&plan, Some(surroundings.temp_dir())))?)?;
-    Ok(Difference::first(&first_transcript, &second_transcript)
+        wait_for_transcript(run_pinned_to_cpu(1, || spawn_recorder(&plan, Some(perturbed_host.temp_dir())))?)?;
+    Ok(Difference::find_first(&first_transcript, &second_transcript)
         .map_or_else(|| Ok(first_transcript.lines().count()), Err))
 }
 
 /// Spawns a child process that runs the plan. If `temp_dir` is set, it becomes the child's `TMPDIR`.
 fn spawn_recorder(plan: &[u8], temp_dir: Option<&Path>) -> Result<Child, CliError> {
     let spawn_error = |error| CliError::internal(format!("cannot start a netsplit subprocess: {error}"));
-    let program = std::env::current_exe().map_err(spawn_error)?;
-    let mut command = Command::new(program);
+    let netsplit_exe = std::env::current_exe().map_err(spawn_error)?;
+    let mut command = Command::new(netsplit_exe);
     command
         .envs(temp_dir.map(|temp_dir| ("TMPDIR", temp_dir)))
         .arg(RECORD_COMMAND)
@@ -140,7 +143,7 @@ fn wait_for_transcript(child: Child) -> Result<String, CliError> {
 }
 
 /// The entry point of the child process. Runs the plan from standard input and prints the run's transcript.
-pub(super) fn record(registry: &Registry) -> Result<u8, CliError> {
+pub(super) fn record_transcript(registry: &Registry) -> Result<u8, CliError> {
     let mut bytes = Vec::new();
     std::io::stdin().take(MAX_PLAN_BYTES).read_to_end(&mut bytes).map_err(CliError::internal)?;
     let plan: Plan =
@@ -149,7 +152,7 @@ pub(super) fn record(registry: &Registry) -> Result<u8, CliError> {
     plan.cluster.iter().for_each(ProgramCluster::allow);
     let case = Case::from_plan(plan, registry).map_err(CliError::usage)?;
     let trial = Trial::run(case).map_err(CliError::internal)?;
-    let write_result = std::io::stdout().write_all(transcript(&trial.recording).as_bytes());
+    let write_result = std::io::stdout().write_all(render_transcript(&trial.recording).as_bytes());
     write_result.map_err(CliError::internal)?;
     Ok(0)
 }

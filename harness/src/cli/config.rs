@@ -10,12 +10,12 @@ use super::CliError;
 use crate::cluster::{self, ProgramCluster, Timeout};
 use crate::date;
 use crate::plan::case::Case;
-use crate::plan::default_mix::{self, choose};
+use crate::plan::default_mix::{self, choose_workload_and_nemeses};
 use crate::plan::schedule::{self, ScheduleFile};
 pub(super) use crate::plan::seeds::parse as seeds;
 use crate::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan, RedisKind};
 use crate::registry::Registry;
-use crate::report::count;
+use crate::report::format_count;
 use crate::simulate::timeouts;
 use crate::untrusted;
 
@@ -90,6 +90,7 @@ pub(super) struct PlanSource {
     workload: Option<String>,
     nemesis: Option<String>,
     clients: Option<usize>,
+    /// The total number of operations per simulated second.
     rate: Option<u32>,
     /// The faults from `--schedule`, which replace the random faults.
     manual_schedule: Option<ScheduleFile>,
@@ -98,7 +99,7 @@ pub(super) struct PlanSource {
 
 impl PlanArguments {
     /// Builds the plan generator. Fails if a name is unknown or if the schedule file cannot be read.
-    pub(super) fn source(&self, registry: &Registry) -> Result<PlanSource, CliError> {
+    pub(super) fn plan_source(&self, registry: &Registry) -> Result<PlanSource, CliError> {
         let mut registry = resolve_registry(self.config_file().as_deref(), self.system_name(), registry)?;
         if let Some(date) = &self.date {
             let Some(cluster) = registry.cluster().cloned() else {
@@ -121,7 +122,7 @@ impl PlanArguments {
         }
         let registry = &registry;
         let system = self.system(registry)?;
-        if self.workload.is_none() && registry.workload_for(system).is_none() {
+        if self.workload.is_none() && registry.first_supported_workload(system).is_none() {
             let name = system.name;
             return Err(CliError::usage(format!("system `{name}` supports none of the registered workloads")));
         }
@@ -182,23 +183,23 @@ pub(super) fn config_path(argument: &str) -> Option<PathBuf> {
 
 /// Returns the registry to use for a command.
 ///
-/// If a config file is given, its cluster is registered and its programs are allowed to run. If `system` names a
+/// If a config file is given, its cluster is registered and its programs are allowed to run. If `system_name` names a
 /// built-in server, that server's cluster is registered. Otherwise, `registry` is returned unchanged.
 pub(super) fn resolve_registry(
-    cluster: Option<&Path>,
-    system: Option<&str>,
+    config_file: Option<&Path>,
+    system_name: Option<&str>,
     registry: &Registry,
 ) -> Result<Registry, CliError> {
-    let Some(file) = cluster else {
-        let builtin_server = registry.builtin_servers().iter().find(|server| Some(server.name) == system);
+    let Some(file) = config_file else {
+        let builtin_server = registry.builtin_servers().iter().find(|server| Some(server.name) == system_name);
         return Ok(builtin_server.map_or_else(
             || registry.clone(),
             |server| registry.with_cluster(&server.cluster().with_default_date(&date::today())),
         ));
     };
-    let cluster = cluster::read(file).map_err(CliError::usage)?;
-    cluster.allow();
-    Ok(registry.with_cluster(&cluster.with_default_date(&date::today())))
+    let config_file = cluster::read(file).map_err(CliError::usage)?;
+    config_file.allow();
+    Ok(registry.with_cluster(&config_file.with_default_date(&date::today())))
 }
 
 /// Fills in the cluster's timeouts by observing a run without faults. Does nothing if there is no cluster, if the
@@ -245,20 +246,20 @@ impl PlanSource {
     pub(super) fn with_schedule(self, path: Option<&Path>) -> Result<PlanSource, CliError> {
         let Some(path) = path else { return Ok(self) };
         let source = PlanSource { nemesis: Some(NONE.name.into()), ..self };
-        let manual_schedule = read_schedule(path, &source.case(0).map_err(CliError::usage)?)?;
+        let manual_schedule = read_schedule(path, &source.generate_case(0).map_err(CliError::usage)?)?;
         let source = PlanSource { manual_schedule: Some(manual_schedule), ..source };
         let file_error = |error| CliError::usage(format!("{}: {error}", path.display()));
-        source.case(0).map(|_| ()).map_err(file_error)?;
+        source.generate_case(0).map(|_| ()).map_err(file_error)?;
         Ok(source)
     }
 
     /// Returns `true` if the workload or the nemesis depends on the seed.
     pub(super) fn varies_by_seed(&self) -> bool {
-        let workloads = default_mix::workloads(&self.registry, self.system).len();
-        self.nemesis.is_none() || (self.workload.is_none() && workloads > 1)
+        let workload_count = default_mix::rotated_workloads(&self.registry, self.system).len();
+        self.nemesis.is_none() || (self.workload.is_none() && workload_count > 1)
     }
 
-    fn config(&self, seed: u64) -> Config {
+    fn config_for_seed(&self, seed: u64) -> Config {
         let seed_config = self.config.clone().with_default_load(seed, &self.registry);
         Config {
             clients: self.clients.unwrap_or(seed_config.clients),
@@ -272,17 +273,18 @@ impl PlanSource {
     pub(super) fn describe_load(&self, case: &Case) -> Vec<String> {
         let deployment = case.deployment();
         let Some(server) = deployment.server() else { return Vec::new() };
-        let Config { clients, rate, .. } = self.config(case.seed);
-        let load_summary = format!("{}, {} per second", count(clients, "client"), count(rate as usize, "operation"));
-        let keys = server.keys(case.workload, case.seed).map(|keys| keys.to_string());
+        let Config { clients, rate, .. } = self.config_for_seed(case.seed);
+        let load_summary =
+            format!("{}, {} per second", format_count(clients, "client"), format_count(rate as usize, "operation"));
+        let keys = server.key_distribution(case.workload, case.seed).map(|keys| keys.to_string());
         std::iter::once(load_summary).chain(keys).collect()
     }
 
     /// Generates the test case for `seed`.
-    pub(super) fn case(&self, seed: u64) -> Result<Case, BadConfig> {
+    pub(super) fn generate_case(&self, seed: u64) -> Result<Case, BadConfig> {
         let explicit_names = (self.workload.as_deref(), self.nemesis.as_deref());
-        let (workload, nemesis) = choose(&self.registry, self.system, seed, explicit_names);
-        let case = Case::generate(seed, &Config { workload, nemesis, ..self.config(seed) }, &self.registry)?;
+        let (workload, nemesis) = choose_workload_and_nemeses(&self.registry, self.system, seed, explicit_names);
+        let case = Case::generate(seed, &Config { workload, nemesis, ..self.config_for_seed(seed) }, &self.registry)?;
         let Some(ScheduleFile { schedule, syncs_ms }) = self.manual_schedule.clone() else { return Ok(case) };
         case.with_plan(Plan { schedule, syncs_ms, nemesis: MANUAL_NEMESIS.into(), ..case.plan.clone() })
     }
@@ -290,7 +292,7 @@ impl PlanSource {
     /// Returns the command that runs `case` with faults from a schedule file.
     pub(super) fn schedule_command(&self, case: &Case) -> String {
         // Omit `--unclaimed-faults`, which applies only to the swarm nemesis.
-        let flags = Config { beyond: false, ..self.config(case.seed) }.flags(&self.registry);
+        let flags = Config { beyond: false, ..self.config_for_seed(case.seed) }.non_default_flags(&self.registry);
         let (system, workload) = (case.system_flags(case.system.name), case.workload.name);
         format!("netsplit run {system} --schedule FILE --workload {workload}{flags} --seed {}", case.seed)
     }

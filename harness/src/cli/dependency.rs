@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 /// The name of the command-line flag that specifies the dependency's source.
-pub(super) const FLAG: &str = "netsplit";
+pub(super) const SOURCE_FLAG: &str = "netsplit";
 
 /// The project's public URL (`repository` in the workspace manifest). It is empty until the project is published.
 const REPOSITORY_URL: &str = env!("CARGO_PKG_REPOSITORY");
@@ -23,13 +23,13 @@ pub(super) enum Dependency {
 
 impl Dependency {
     /// Parses a command-line value, which is either a directory or the URL of a git repository.
-    pub(super) fn parse(named: &str) -> Result<Dependency, String> {
-        if named.contains("://") || named.starts_with("git@") {
-            return Ok(Dependency::Git { url: named.to_owned(), git_ref: None });
+    pub(super) fn parse(value: &str) -> Result<Dependency, String> {
+        if value.contains("://") || value.starts_with("git@") {
+            return Ok(Dependency::Git { url: value.to_owned(), git_ref: None });
         }
-        let dir = Path::new(named);
+        let dir = Path::new(value);
         from_checkout(dir).or_else(|| from_checkout(&dir.join("harness"))).ok_or_else(|| {
-            format!("{named} does not contain the `netsplit` crate; pass the directory that contains its Cargo.toml")
+            format!("{value} does not contain the `netsplit` crate; pass the directory that contains its Cargo.toml")
         })
     }
 
@@ -37,13 +37,13 @@ impl Dependency {
     pub(super) fn detect() -> Result<Dependency, String> {
         let current_dir = std::env::current_dir().unwrap_or_default();
         let enclosing_checkout = current_dir.ancestors().find_map(|dir| from_checkout(&dir.join("harness")));
-        let program = std::env::current_exe().ok();
+        let current_exe = std::env::current_exe().ok();
         enclosing_checkout
-            .or_else(|| from_install_root(program?.parent()?.parent()?))
+            .or_else(|| from_install_root(current_exe?.parent()?.parent()?))
             .or_else(from_public_repository)
             .ok_or_else(|| {
                 format!(
-                    "cannot find the netsplit source for the new crate to depend on; pass --{FLAG} DIR or --{FLAG} URL"
+                    "cannot find the netsplit source for the new crate to depend on; pass --{SOURCE_FLAG} DIR or --{SOURCE_FLAG} URL"
                 )
             })
     }
@@ -91,12 +91,12 @@ fn from_checkout(dir: &Path) -> Option<Dependency> {
 /// Returns the source that `cargo install` recorded for netsplit in `.crates.toml` under the install `root`.
 fn from_install_root(root: &Path) -> Option<Dependency> {
     let install_records = std::fs::read_to_string(root.join(".crates.toml")).ok()?.parse::<toml::Table>().ok()?;
-    install_records.get("v1")?.as_table()?.keys().find_map(|package| source(package))
+    install_records.get("v1")?.as_table()?.keys().find_map(|package_id| parse_package_source(package_id))
 }
 
 /// Parses the source from a Cargo package ID, such as `netsplit 0.2.0 (git+https://host/path?branch=main#1a2b3c)`.
-fn source(package: &str) -> Option<Dependency> {
-    let (version, source) = package.strip_prefix("netsplit ")?.split_once(" (")?;
+fn parse_package_source(package_id: &str) -> Option<Dependency> {
+    let (version, source) = package_id.strip_prefix("netsplit ")?.split_once(" (")?;
     let (kind, address) = source.strip_suffix(')')?.split_once('+')?;
     match kind {
         "registry" | "sparse" => Some(Dependency::Registry(version.to_owned())),
@@ -121,11 +121,14 @@ mod tests {
 
     #[test]
     fn derives_the_dependency_from_a_cargo_package_id() {
-        let manifest_value = |package: &str| source(package).map(|source| source.to_manifest_value());
-        let git = "netsplit 0.2.0 (git+https://git.example/netsplit?branch=main#1a2b3c)";
-        assert_eq!(manifest_value(git).as_deref(), Some(r#"git = "https://git.example/netsplit", rev = "1a2b3c""#));
-        let registry = "netsplit 0.2.0 (registry+https://github.com/rust-lang/crates.io-index)";
-        assert_eq!(manifest_value(registry).as_deref(), Some(r#"version = "0.2.0""#));
+        let manifest_value = |package: &str| parse_package_source(package).map(|source| source.to_manifest_value());
+        let git_package_id = "netsplit 0.2.0 (git+https://git.example/netsplit?branch=main#1a2b3c)";
+        assert_eq!(
+            manifest_value(git_package_id).as_deref(),
+            Some(r#"git = "https://git.example/netsplit", rev = "1a2b3c""#)
+        );
+        let registry_package_id = "netsplit 0.2.0 (registry+https://github.com/rust-lang/crates.io-index)";
+        assert_eq!(manifest_value(registry_package_id).as_deref(), Some(r#"version = "0.2.0""#));
         for unusable_id in
             ["netsplit-cli 1.0.0 (registry+https://x)", "netsplit 0.2.0 (path+file:///nowhere/at/all)", "netsplit"]
         {
@@ -135,9 +138,9 @@ mod tests {
 
     #[test]
     fn accepts_only_the_crate_or_workspace_directory_or_a_url() {
-        let package = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let expected = Dependency::Path(package.canonicalize().unwrap());
-        for dir in [package, package.parent().unwrap()] {
+        let package_dir = Path::new(env!("CARGO_MANIFEST_DIR"));
+        let expected = Dependency::Path(package_dir.canonicalize().unwrap());
+        for dir in [package_dir, package_dir.parent().unwrap()] {
             assert_eq!(Dependency::parse(dir.to_str().unwrap()), Ok(expected.clone()));
         }
         assert!(Dependency::parse("/").is_err_and(|reason| reason.contains("Cargo.toml")));

@@ -6,7 +6,7 @@ use netsplit_processes::Platform;
 
 use super::output::{self, print_info};
 use super::{CliError, EXIT_HARNESS_FAILURE, check_determinism, cpu_count};
-use crate::cluster::ready_made::BuiltInServer;
+use crate::cluster::built_in::BuiltInServer;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
@@ -23,15 +23,15 @@ pub(super) fn doctor(registry: &Registry) -> Result<u8, CliError> {
         "platform",
         &format!("{}: simulated systems, `check`, reports and campaigns work", Platform::current()),
     );
-    let engine = probe_engine();
-    match &engine {
+    let engine_probe = probe_engine();
+    match &engine_probe {
         Ok(()) => print_check("real programs", "supported: a test program ran under ptrace"),
         Err(error) => print_check("real programs", &format!("unavailable: {error}")),
     }
     print_check("cores", &format!("{} (the default for `--jobs`)", cpu_count()));
-    match redis_server::version() {
+    match redis_server::installed_version() {
         Ok(version) => {
-            let status = if engine.is_ok() { "works" } else { "is unavailable here" };
+            let status = if engine_probe.is_ok() { "works" } else { "is unavailable here" };
             print_check("redis-server", &format!("version {version}: `run --redis server` {status}"));
         }
         Err(error) => {
@@ -44,7 +44,7 @@ pub(super) fn doctor(registry: &Registry) -> Result<u8, CliError> {
     for hint in hints {
         print_check("server", &format!("optional: {hint}"));
     }
-    match BROWSERS.iter().find_map(|name| version_of(name)) {
+    match BROWSERS.iter().find_map(|name| program_version(name)) {
         Some(version) => print_check("browser", &format!("{version} (used only by netsplit's own tests)")),
         None => print_check("browser", "not found; needed only by netsplit's own tests"),
     }
@@ -53,15 +53,15 @@ pub(super) fn doctor(registry: &Registry) -> Result<u8, CliError> {
     };
     let case = Case::generate(0, &config, registry).map_err(CliError::usage)?;
     match check_determinism::run_twice(&case)? {
-        Ok(lines) => {
+        Ok(line_count) => {
             print_check(
                 "determinism",
-                &format!("ok: two runs of one seed produced the same {lines} events and messages"),
+                &format!("ok: two runs of one seed produced the same {line_count} events and messages"),
             );
             Ok(0)
         }
         Err(difference) => {
-            print_check("determinism", &check_determinism::describe(&difference));
+            print_check("determinism", &check_determinism::describe_difference(&difference));
             Ok(EXIT_HARNESS_FAILURE)
         }
     }
@@ -73,8 +73,8 @@ fn print_check(check_name: &str, status: &str) {
 }
 
 /// Returns the output of `program --version`, or `None` if the program is missing or fails.
-fn version_of(program: &str) -> Option<String> {
+fn program_version(program: &str) -> Option<String> {
     let output = Command::new(program).arg("--version").stdin(Stdio::null()).stderr(Stdio::null()).output().ok()?;
-    let description = String::from_utf8_lossy(&output.stdout).trim().to_owned();
-    (output.status.success() && !description.is_empty()).then_some(description)
+    let version = String::from_utf8_lossy(&output.stdout).trim().to_owned();
+    (output.status.success() && !version.is_empty()).then_some(version)
 }

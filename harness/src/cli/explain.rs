@@ -42,14 +42,16 @@ pub(super) fn explain(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     let capsule_path = capsule_path(path);
     let (capsule, case) = super::replay::read_capsule(&capsule_path, registry)?;
     arguments.consent.apply(&capsule_path, registry)?;
-    let (recording, results) = if path.is_dir() { read_or_run(path, &case)? } else { run_again(&capsule, &case)? };
-    let replay = Launcher::current().replay_command(&capsule_path);
-    let report = Report { case: &case, recording: &recording, results: &results, replay: &replay, frequency: None };
+    let (recording, results) =
+        if path.is_dir() { load_run_dir(path, &case)? } else { replay_capsule(&capsule, &case)? };
+    let replay_command = Launcher::current().replay_command(&capsule_path);
+    let report =
+        Report { case: &case, recording: &recording, results: &results, replay: &replay_command, frequency: None };
     output::emit_json("explain", &json!({ "folder": path, "markdown": report.markdown(), "results": results }));
     if !is_json() {
         // Print the report without sanitizing it, because it contains color codes. The text that it quotes contains
         // none.
-        print(report.terminal(terminal_settings(arguments.width)).trim_end());
+        print(report.terminal(terminal_options(arguments.width)).trim_end());
     }
     Ok(results.overall.exit_code())
 }
@@ -59,7 +61,7 @@ const MAX_RUN_DURATION: Duration = Duration::from_secs(1 << 32);
 
 /// Loads the run in `dir`. The saved files do not include network messages, so the run is replayed. If the replay fails
 /// or differs, for example because another version recorded the run, the saved files are used instead.
-fn read_or_run(dir: &Path, case: &Case) -> Result<(Recording, Results), CliError> {
+fn load_run_dir(dir: &Path, case: &Case) -> Result<(Recording, Results), CliError> {
     let (recording, results) = read_saved_run(dir)?;
     let replay_result = simulate::run(case).ok().map(|recording| (check_run(case, &recording), recording));
     Ok(match replay_result {
@@ -78,8 +80,9 @@ fn read_saved_run(dir: &Path) -> Result<(Recording, Results), CliError> {
     };
     let results: Results =
         untrusted::read_json(&dir.join("results.json")).map_err(|error| file_error("results.json")(&error))?;
-    let history = untrusted::open(&dir.join("history.jsonl")).map_err(|error| file_error("history.jsonl")(&error))?;
-    let imported = formats::read(BufReader::new(history), Some(Format::Jsonl))
+    let history_file =
+        untrusted::open(&dir.join("history.jsonl")).map_err(|error| file_error("history.jsonl")(&error))?;
+    let imported = formats::read(BufReader::new(history_file), Some(Format::Jsonl))
         .map_err(|error| file_error("history.jsonl")(&error))?;
     let times = imported.history.events.iter().map(|event| event.time);
     if times.chain([results.simulated]).any(|time| time > MAX_RUN_DURATION) {
@@ -88,7 +91,7 @@ fn read_saved_run(dir: &Path) -> Result<(Recording, Results), CliError> {
     Ok((Recording { history: imported.history, ..Recording::default() }, results))
 }
 
-fn run_again(capsule: &Capsule, case: &Case) -> Result<(Recording, Results), CliError> {
+fn replay_capsule(capsule: &Capsule, case: &Case) -> Result<(Recording, Results), CliError> {
     let recording = simulate::run(case).map_err(CliError::internal)?;
     let results = check_run(case, &recording);
     if results.digest != capsule.digest {
@@ -99,7 +102,7 @@ fn run_again(capsule: &Capsule, case: &Case) -> Result<(Recording, Results), Cli
 
 /// Returns the report's width and color settings. Color is used only on a terminal, and respects
 /// <https://no-color.org>.
-fn terminal_settings(width: Option<u16>) -> TerminalOptions {
+fn terminal_options(width: Option<u16>) -> TerminalOptions {
     let width = width.map(usize::from).or_else(output::terminal_width).unwrap_or(100);
     TerminalOptions { width, is_coloured: Term::stdout().is_term() && console::colors_enabled() }
 }

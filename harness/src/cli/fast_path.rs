@@ -37,14 +37,15 @@ pub(super) fn try_check(
     if options.engine != Engine::Own || !compact::supports_model(model) || !path.is_file() {
         return None;
     }
-    let compact = limits::read_plain(BufReader::new(File::open(path).ok()?), format)?;
-    let judgement = compact::judge(model, init, &compact, options)?;
+    let compact_history = limits::read_plain(BufReader::new(File::open(path).ok()?), format)?;
+    let judgement = compact::judge(model, init, &compact_history, options)?;
     // A violation in a CSV history may be caused by clock skew, which only the slow path checks for.
-    let is_reliable = !judgement.verdict.is_invalid() || !is_csv(path, format) || !compact.has_read_before_write();
+    let is_reliable =
+        !judgement.verdict.is_invalid() || !is_csv(path, format) || !compact_history.has_read_before_write();
     let is_final = is_reliable && !is_disagreement(&judgement.verdict);
     is_final.then(|| {
-        print_warnings(path, &Vec::from_iter(compact::assumption_warning(model, init, &compact)));
-        (judgement, compact.size())
+        print_warnings(path, &Vec::from_iter(compact::assumption_warning(model, init, &compact_history)));
+        (judgement, compact_history.size())
     })
 }
 
@@ -65,15 +66,15 @@ fn try_check_appends(
     {
         return None;
     }
-    let open = || File::open(path).map(BufReader::new).ok();
-    let appends = limits::read_plain_appends(open()?, format)?;
+    let open_file = || File::open(path).map(BufReader::new).ok();
+    let appends = limits::read_plain_appends(open_file()?, format)?;
     let size = appends.size();
     let conflicting_lists = appends.anomalous_keys()?;
     if conflicting_lists.is_empty() {
-        let levels = || Model::ALL.iter().map(|level| (level.name(), Verdict::VALID)).collect();
-        return Some((Judgement { verdict: Verdict::VALID, levels: levels(), proven: levels() }, size));
+        let valid_levels = || Model::ALL.iter().map(|level| (level.name(), Verdict::VALID)).collect();
+        return Some((Judgement { verdict: Verdict::VALID, levels: valid_levels(), proven: valid_levels() }, size));
     }
-    let history = limits::read_plain_appends_to(&conflicting_lists, open()?, format)?;
+    let history = limits::read_plain_appends_to(&conflicting_lists, open_file()?, format)?;
     judge::judge(model, None, &history, options).ok().map(|judgement| (judgement, size))
 }
 
@@ -88,7 +89,7 @@ fn try_check_sessions(
         return None;
     }
     let (sessions, assumption) = limits::read_plain_sessions(BufReader::new(File::open(path).ok()?), format)?;
-    let judgement = judge::plain_sessions(model, init, &sessions)?;
+    let judgement = judge::check_plain_sessions(model, init, &sessions)?;
     print_warnings(path, &Vec::from_iter(assumption.map(str::to_owned)));
     Some((judgement, sessions.size()))
 }

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use clap::Command;
 
 /// The headings of the command list, each with its commands in display order.
-const GROUPS: [(&str, &[&str]); 5] = [
+const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
     ("Test systems", &["compare", "run", "maelstrom", "check", "list"]),
     ("Investigate a run", &["explain", "view", "replay", "shrink", "plan", "check-determinism"]),
     ("Run in CI", &["campaign", "merge", "bisect"]),
@@ -32,18 +32,19 @@ Exit codes:
 
 /// Replaces the flat command list in the help of the root `command` with the grouped list.
 pub(super) fn with_groups(command: Command) -> Command {
-    let (header, literal) = (*command.get_styles().get_header(), *command.get_styles().get_literal());
-    let width = GROUPS.iter().flat_map(|(_, names)| *names).map(|name| name.len()).max().unwrap_or_default();
-    let mut list = String::new();
-    for (heading, names) in GROUPS {
-        write!(list, "\n{header}{heading}:{header:#}\n").expect("writing to a string cannot fail");
+    let (header_style, literal_style) = (*command.get_styles().get_header(), *command.get_styles().get_literal());
+    let width = COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).map(|name| name.len()).max().unwrap_or_default();
+    let mut command_list = String::new();
+    for (heading, names) in COMMAND_GROUPS {
+        write!(command_list, "\n{header_style}{heading}:{header_style:#}\n").expect("writing to a string cannot fail");
         for name in names {
             let about = command.find_subcommand(name).and_then(Command::get_about).expect("commands have a summary");
-            writeln!(list, "  {literal}{name:<width$}{literal:#}  {about}").expect("writing to a string cannot fail");
+            writeln!(command_list, "  {literal_style}{name:<width$}{literal_style:#}  {about}")
+                .expect("writing to a string cannot fail");
         }
     }
     command.help_template(format!(
-        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{list}\n{header}Options:{header:#}\n{{options}}{{after-help}}"
+        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{command_list}\n{header_style}Options:{header_style:#}\n{{options}}{{after-help}}"
     ))
 }
 
@@ -62,14 +63,14 @@ mod tests {
     fn every_visible_command_is_in_exactly_one_group() {
         let root = Arguments::command();
         let mut commands: Vec<&str> = visible_subcommands(&root).map(Command::get_name).collect();
-        let mut grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| *names).copied().collect();
+        let mut grouped_commands: Vec<&str> = COMMAND_GROUPS.iter().flat_map(|(_, names)| *names).copied().collect();
         commands.sort_unstable();
-        grouped.sort_unstable();
-        assert_eq!(grouped, commands);
+        grouped_commands.sort_unstable();
+        assert_eq!(grouped_commands, commands);
     }
 
     /// Returns the section of the command reference that has this heading.
-    fn section(heading: &str) -> &'static str {
+    fn reference_section(heading: &str) -> &'static str {
         let mut sections = include_str!("../../docs/cli.md").split("\n## ");
         let section = sections.find(|section| section.starts_with(heading));
         section.unwrap_or_else(|| panic!("docs/cli.md has no section {heading}"))
@@ -85,26 +86,28 @@ mod tests {
 
     #[test]
     fn the_reference_documents_every_command_and_option() {
-        let (root, global) = (Arguments::command(), section("Global options"));
-        let mut missing = undocumented_options(&root, global);
+        let (root, global_section) = (Arguments::command(), reference_section("Global options"));
+        let mut missing_options = undocumented_options(&root, global_section);
         for parent in visible_subcommands(&root) {
-            let nested = visible_subcommands(parent).next();
-            let suffix = nested.map(|nested| format!(" {}", nested.get_name())).unwrap_or_default();
+            let nested_command = visible_subcommands(parent).next();
+            let suffix =
+                nested_command.map(|nested_command| format!(" {}", nested_command.get_name())).unwrap_or_default();
             let name = format!("{}{suffix}", parent.get_name());
             // These commands refer to `run` for the options that select a test.
-            let shared = if ["plan", "check-determinism"].contains(&name.as_str()) { section("`run`") } else { "" };
-            let text = [section(&format!("`{name}`")), shared, global].concat();
-            let options = undocumented_options(nested.unwrap_or(parent), &text);
-            missing.extend(options.iter().map(|flag| format!("{name} {flag}")));
+            let run_section =
+                if ["plan", "check-determinism"].contains(&name.as_str()) { reference_section("`run`") } else { "" };
+            let text = [reference_section(&format!("`{name}`")), run_section, global_section].concat();
+            let options = undocumented_options(nested_command.unwrap_or(parent), &text);
+            missing_options.extend(options.iter().map(|flag| format!("{name} {flag}")));
         }
-        assert!(missing.is_empty(), "docs/cli.md does not mention {missing:?}");
+        assert!(missing_options.is_empty(), "docs/cli.md does not mention {missing_options:?}");
     }
 
     #[test]
     fn the_command_list_fits_in_80_columns() {
         let help = with_groups(Arguments::command()).render_help().to_string();
-        let (list, _) = help.split_once("Options:").expect("the options follow the commands");
-        assert!(list.contains("\nRun in CI:\n  campaign  "), "{list}");
-        assert!(list.lines().all(|line| line.len() <= 80), "{list}");
+        let (command_list, _) = help.split_once("Options:").expect("the options follow the commands");
+        assert!(command_list.contains("\nRun in CI:\n  campaign  "), "{command_list}");
+        assert!(command_list.lines().all(|line| line.len() <= 80), "{command_list}");
     }
 }

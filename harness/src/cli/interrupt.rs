@@ -13,7 +13,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use super::{CliError, warn};
 
 /// The exit code after an interrupt. By shell convention, it is 128 plus the signal number.
-pub(super) const INTERRUPTED: u8 = 130;
+pub(super) const EXIT_INTERRUPTED: u8 = 130;
 
 static STOP_REQUESTED: AtomicBool = AtomicBool::new(false);
 
@@ -21,7 +21,7 @@ static STOP_REQUESTED: AtomicBool = AtomicBool::new(false);
 pub(super) fn install_handlers(message: &'static str) {
     let install_result = ctrlc::set_handler(move || {
         if STOP_REQUESTED.swap(true, Ordering::SeqCst) {
-            std::process::exit(INTERRUPTED.into());
+            std::process::exit(EXIT_INTERRUPTED.into());
         }
         warn(&format!("{message}; press Ctrl-C again to exit immediately"));
     });
@@ -70,11 +70,11 @@ pub(super) fn stop_requested() -> bool {
 pub(super) fn skipped_seeds_error(skipped_seeds: &Range<u64>) -> CliError {
     let Range { start, end } = skipped_seeds;
     let message = format!("interrupted: seeds {start}..{end} were skipped; use --seed {start}..{end} to run them");
-    CliError { exit_code: INTERRUPTED, message }
+    CliError { exit_code: EXIT_INTERRUPTED, message }
 }
 
 /// Returns the error for an interrupted command that writes its output only after all runs finish.
-pub(super) fn nothing_written_error(done: u64, total: u64) -> CliError {
-    let message = format!("interrupted after {done} of {total} runs; nothing was written");
-    CliError { exit_code: INTERRUPTED, message }
+pub(super) fn nothing_written_error(completed_runs: u64, total_runs: u64) -> CliError {
+    let message = format!("interrupted after {completed_runs} of {total_runs} runs; nothing was written");
+    CliError { exit_code: EXIT_INTERRUPTED, message }
 }

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use clap::builder::RangedU64ValueParser;
 use netsplit_checker::formats::{self, DecompressionLimits, Format, FormatError, Imported};
-use netsplit_checker::txn::appends::Appends;
-use netsplit_checker::txn::plain_sessions::PlainSessions;
+use netsplit_checker::txn::appends::CompactAppendHistory;
+use netsplit_checker::txn::compact_sessions::CompactSessions;
 use netsplit_checker::{CompactHistory, History, linearizable};
 
 /// Limits on reading and checking a history. Exceeding a limit is reported by name, and never produces a valid verdict.
@@ -48,8 +48,9 @@ impl Arguments {
     pub(super) fn install(self) -> linearizable::Limits {
         let _ = CONFIGURED_LIMITS.set(self);
         let defaults = linearizable::Limits::default();
-        let bytes = remaining_address_space().map_or(defaults.bytes, |remaining| defaults.bytes.min(remaining / 4));
-        linearizable::Limits { time: self.time, bytes, ..defaults }
+        let max_search_bytes =
+            remaining_address_space().map_or(defaults.bytes, |remaining_bytes| defaults.bytes.min(remaining_bytes / 4));
+        linearizable::Limits { time: self.time, bytes: max_search_bytes, ..defaults }
     }
 
     fn read_limits(self) -> (formats::Limits, DecompressionLimits) {
@@ -67,40 +68,40 @@ fn configured_read_limits() -> (formats::Limits, DecompressionLimits) {
 }
 
 /// Calls [`formats::read`] with the configured limits.
-pub(super) fn read(bytes: impl BufRead, format: Option<Format>) -> Result<Imported, FormatError> {
-    let (limits, unpacking) = configured_read_limits();
-    formats::read_with_decompression_limits(bytes, format, limits, unpacking)
+pub(super) fn read(reader: impl BufRead, format: Option<Format>) -> Result<Imported, FormatError> {
+    let (limits, decompression_limits) = configured_read_limits();
+    formats::read_with_decompression_limits(reader, format, limits, decompression_limits)
 }
 
 /// Calls [`formats::read_plain`] with the configured limits.
-pub(super) fn read_plain(bytes: impl BufRead, format: Option<Format>) -> Option<CompactHistory> {
-    let (limits, unpacking) = configured_read_limits();
-    formats::read_plain(bytes, format, limits, unpacking)
+pub(super) fn read_plain(reader: impl BufRead, format: Option<Format>) -> Option<CompactHistory> {
+    let (limits, decompression_limits) = configured_read_limits();
+    formats::read_plain(reader, format, limits, decompression_limits)
 }
 
 /// Calls [`formats::read_plain_appends`] with the configured limits.
-pub(super) fn read_plain_appends(bytes: impl BufRead, format: Option<Format>) -> Option<Appends> {
-    let (limits, unpacking) = configured_read_limits();
-    formats::read_plain_appends(bytes, format, limits, unpacking)
+pub(super) fn read_plain_appends(reader: impl BufRead, format: Option<Format>) -> Option<CompactAppendHistory> {
+    let (limits, decompression_limits) = configured_read_limits();
+    formats::read_plain_appends(reader, format, limits, decompression_limits)
 }
 
 /// Calls [`formats::read_plain_sessions`] with the configured limits.
 pub(super) fn read_plain_sessions(
-    bytes: impl BufRead,
+    reader: impl BufRead,
     format: Option<Format>,
-) -> Option<(PlainSessions, Option<&'static str>)> {
-    let (limits, unpacking) = configured_read_limits();
-    formats::read_plain_sessions(bytes, format, limits, unpacking)
+) -> Option<(CompactSessions, Option<&'static str>)> {
+    let (limits, decompression_limits) = configured_read_limits();
+    formats::read_plain_sessions(reader, format, limits, decompression_limits)
 }
 
 /// Calls [`formats::read_plain_appends_to`] with the configured limits.
 pub(super) fn read_plain_appends_to(
-    lists: &BTreeSet<i64>,
-    bytes: impl BufRead,
+    list_keys: &BTreeSet<i64>,
+    reader: impl BufRead,
     format: Option<Format>,
 ) -> Option<History> {
-    let (limits, unpacking) = configured_read_limits();
-    formats::read_plain_appends_to(lists, bytes, format, limits, unpacking)
+    let (limits, decompression_limits) = configured_read_limits();
+    formats::read_plain_appends_to(list_keys, reader, format, limits, decompression_limits)
 }
 
 /// Returns the default memory limit for a parsed history, in bytes. The rest of the available memory is left for the
@@ -141,8 +142,8 @@ fn parse_bytes(text: &str) -> Result<u64, String> {
         "T" => Some(40),
         _ => None,
     };
-    let bytes = number.parse::<u64>().ok().zip(shift).and_then(|(number, shift)| number.checked_mul(1 << shift));
-    bytes.ok_or_else(|| "expected a size in bytes, such as `500M` or `8G`".to_owned())
+    let size_bytes = number.parse::<u64>().ok().zip(shift).and_then(|(number, shift)| number.checked_mul(1 << shift));
+    size_bytes.ok_or_else(|| "expected a size in bytes, such as `500M` or `8G`".to_owned())
 }
 
 #[cfg(test)]

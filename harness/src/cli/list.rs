@@ -4,12 +4,12 @@ use std::iter;
 
 use clap::ValueEnum;
 use netsplit_checker::judge;
-use netsplit_systems::system::{Claim, MINIMUM, System};
+use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
 use textwrap::{Options, WordSplitter, fill};
 
 use super::CliError;
 use super::output::{self, print_info};
-use crate::cluster::ready_made::BUILT_IN_CLUSTERS;
+use crate::cluster::built_in::BUILT_IN_CLUSTERS;
 use crate::registry::Registry;
 use crate::serve::redis;
 use netsplit_nemesis::Nemesis;
@@ -68,8 +68,8 @@ pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, Cli
         print_info("Built-in servers (real programs that must be installed separately):");
         for server in registry.builtin_servers() {
             let install_hint = server.install_hint().map(|hint| format!(". {hint}"));
-            let about = format!("{}; gives up {}", server.about, server.gives_up);
-            print_row(server.name, &format!("{about}{}", install_hint.unwrap_or_default()));
+            let description = format!("{}; gives up {}", server.about, server.gives_up);
+            print_row(server.name, &format!("{description}{}", install_hint.unwrap_or_default()));
         }
     }
     if is_selected(Category::Workloads) {
@@ -89,7 +89,7 @@ pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, Cli
     if is_selected(Category::Models) {
         print_separator();
         print_info("Models for `netsplit check --model`:");
-        print_row("", &judge::names().collect::<Vec<_>>().join(", "));
+        print_row("", &judge::model_names().collect::<Vec<_>>().join(", "));
         print_row(
             "MODEL/LEVEL",
             "checks transactions at an isolation level, such as list-append/serializable; the default level is strict \
@@ -116,7 +116,8 @@ fn print_system_details(arguments: &Arguments, registry: &Registry) -> Result<u8
         .map_err(CliError::usage)?;
     output::emit_json("list", &to_json(registry));
     systems.into_iter().for_each(print_system);
-    let standard_faults = MINIMUM.iter().filter(|family| **family != "none").copied().collect::<Vec<_>>().join(", ");
+    let standard_faults =
+        BASELINE_FAULTS.iter().filter(|family| **family != "none").copied().collect::<Vec<_>>().join(", ");
     print_wrapped("  The standard faults are: ", &standard_faults);
     Ok(0)
 }
@@ -125,24 +126,25 @@ fn print_system_details(arguments: &Arguments, registry: &Registry) -> Result<u8
 fn to_json(registry: &Registry) -> serde_json::Value {
     let claim =
         |claim: &Claim| json!({ "level": claim.level.description(), "under": claim.under, "weakened": claim.weakened });
-    let offers = |system: &System| system.offers.iter().map(|offer| offer.description()).collect::<Vec<_>>();
+    let offers_to_json = |system: &System| system.offers.iter().map(|offer| offer.description()).collect::<Vec<_>>();
     let system = |system: &&System| {
         json!({
             "name": system.name, "about": system.about, "gives_up": system.gives_up, "source": system.source,
-            "offers": offers(system), "claims": system.claims.iter().map(claim).collect::<Vec<_>>(),
+            "offers": offers_to_json(system), "claims": system.claims.iter().map(claim).collect::<Vec<_>>(),
         })
     };
-    let workload = |entry: &&Workload| json!({ "name": entry.name, "about": entry.about, "needs": entry.needs.iter().map(|requirement| requirement.description()).collect::<Vec<_>>() });
-    let nemesis = |entry: &&Nemesis| json!({ "name": entry.name, "about": entry.about, "families": entry.families });
+    let workload_to_json = |entry: &&Workload| json!({ "name": entry.name, "about": entry.about, "needs": entry.needs.iter().map(|requirement| requirement.description()).collect::<Vec<_>>() });
+    let nemesis_to_json =
+        |entry: &&Nemesis| json!({ "name": entry.name, "about": entry.about, "families": entry.families });
     json!({
         "systems": registry.systems().iter().map(&system).collect::<Vec<_>>(),
         "real_programs": registry.builtin_servers().iter().map(|entry| json!({
             "name": entry.name, "about": entry.about, "gives_up": entry.gives_up, "missing": entry.first_missing_dependency(),
         })).collect::<Vec<_>>(),
         "zoo": registry.buggy_variants().iter().map(system).collect::<Vec<_>>(),
-        "workloads": registry.workloads().iter().map(workload).collect::<Vec<_>>(),
-        "nemeses": registry.nemeses().iter().map(nemesis).collect::<Vec<_>>(),
-        "models": judge::names().collect::<Vec<_>>(),
+        "workloads": registry.workloads().iter().map(workload_to_json).collect::<Vec<_>>(),
+        "nemeses": registry.nemeses().iter().map(nemesis_to_json).collect::<Vec<_>>(),
+        "models": judge::model_names().collect::<Vec<_>>(),
     })
 }
 
@@ -180,10 +182,10 @@ fn format_families(claim: &Claim) -> String {
     if faults.clone().next().is_none() {
         return "without faults".into();
     }
-    if !MINIMUM.iter().all(|standard_family| claim.under.contains(standard_family)) {
+    if !BASELINE_FAULTS.iter().all(|standard_family| claim.under.contains(standard_family)) {
         return format!("under {}", join_names(&mut faults.into_iter()));
     }
-    let extra_families = join_names(&mut faults.filter(|family| !MINIMUM.contains(family)));
+    let extra_families = join_names(&mut faults.filter(|family| !BASELINE_FAULTS.contains(family)));
     if extra_families.is_empty() {
         "under the standard faults".into()
     } else {

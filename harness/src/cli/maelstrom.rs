@@ -9,7 +9,7 @@ use super::config::{PlanSource, seeds};
 use super::run::Batch;
 use crate::cluster::template::Template;
 use crate::maelstrom::Maelstrom;
-use crate::maelstrom::options::{Kind, Spread, Topology};
+use crate::maelstrom::options::{LatencyDistribution, Topology, WorkloadKind};
 use crate::maelstrom::program;
 use crate::plan::Config;
 use crate::registry::Registry;
@@ -31,16 +31,16 @@ pub(super) struct Arguments {
 #[derive(clap::Subcommand)]
 enum Command {
     /// Run a program on every node of a simulated cluster, inject faults, and check the results
-    Test(Box<Test>),
+    Test(Box<TestArguments>),
 }
 
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 #[expect(clippy::struct_excessive_bools, reason = "each field is an independent flag")]
-struct Test {
+struct TestArguments {
     /// The workload to run
     #[arg(short, long, value_enum, default_value = "lin-kv")]
-    workload: Kind,
+    workload: WorkloadKind,
     /// The executable or script that every node runs
     #[arg(long, value_name = "FILE")]
     bin: PathBuf,
@@ -61,7 +61,7 @@ struct Test {
     latency: u64,
     /// Distribution of message latencies
     #[arg(long, value_enum, default_value = "constant")]
-    latency_dist: Spread,
+    latency_dist: LatencyDistribution,
     /// Faults to inject, such as `partition` or `partition+pause` (see `netsplit list nemeses`)
     #[arg(long, default_value = "none")]
     nemesis: String,
@@ -135,12 +135,12 @@ impl std::str::FromStr for Concurrency {
 
     fn from_str(text: &str) -> Result<Concurrency, String> {
         let parse_count = |text: &str| text.parse().ok().filter(|parse_count| *parse_count > 0);
-        let parsed = match text.strip_suffix('n') {
+        let concurrency = match text.strip_suffix('n') {
             Some("") => Some(Concurrency::PerNode(1)),
             Some(per_node) => parse_count(per_node).map(Concurrency::PerNode),
             None => parse_count(text).map(Concurrency::Total),
         };
-        parsed.ok_or_else(|| {
+        concurrency.ok_or_else(|| {
             "expected a positive number of clients, such as `10`, or a number per node, such as `4n`".to_owned()
         })
     }
@@ -149,8 +149,8 @@ impl std::str::FromStr for Concurrency {
 /// Parses a positive number of seconds, or a duration with a unit, such as `2m`.
 fn parse_seconds(text: &str) -> Result<Duration, String> {
     let seconds = text.parse::<f64>().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
-    let parsed = seconds.or_else(|| humantime::parse_duration(text).ok());
-    parsed
+    let duration = seconds.or_else(|| humantime::parse_duration(text).ok());
+    duration
         .filter(|time| !time.is_zero())
         .ok_or_else(|| "expected a positive number of seconds, such as `20`".to_owned())
 }
@@ -187,45 +187,45 @@ fn parse_isolation_level(text: &str) -> Result<String, String> {
 }
 
 pub(super) fn maelstrom(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let Command::Test(test) = &arguments.command;
+    let Command::Test(test_args) = &arguments.command;
     require_engine().map_err(CliError::internal)?;
-    let program = program::find(&test.bin).map_err(CliError::usage)?;
-    let command = [vec![program.path], test.args.clone()].concat();
-    let mut cluster = test.options().cluster(&command, test.node_count);
+    let program = program::validate_executable(&test_args.bin).map_err(CliError::usage)?;
+    let command = [vec![program.path], test_args.args.clone()].concat();
+    let mut cluster = test_args.options().into_cluster(&command, test_args.node_count);
     let search_path = program.search_path.map(|search_path| ("PATH".to_owned(), Template::literal(&search_path)));
     cluster.environment.extend(search_path);
     cluster.allow();
     let registry = registry.with_cluster(&cluster);
     let config = Config {
-        nemesis: test.nemesis.clone(),
-        nodes: test.node_count,
-        clients: match test.concurrency {
+        nemesis: test_args.nemesis.clone(),
+        nodes: test_args.node_count,
+        clients: match test_args.concurrency {
             Concurrency::Total(clients) => clients,
-            Concurrency::PerNode(clients) => clients.saturating_mul(test.node_count),
+            Concurrency::PerNode(clients) => clients.saturating_mul(test_args.node_count),
         },
-        time_limit: test.time_limit,
-        rate: test.rate,
+        time_limit: test_args.time_limit,
+        rate: test_args.rate,
         ..Config::for_first_system(&registry).expect("a Maelstrom cluster always has a workload")
     };
-    let source = PlanSource::from_config(config, &registry)?.with_schedule(test.schedule.as_deref())?;
-    let seeds = test.runs.map_or_else(|| test.seed.clone(), |count| 0..count);
-    let out: &Path = &test.out;
-    let print_log = test.log_stderr || test.log_net_send || test.log_net_recv;
-    let shrink_failures = !test.no_shrink;
+    let source = PlanSource::from_config(config, &registry)?.with_schedule(test_args.schedule.as_deref())?;
+    let seeds = test_args.runs.map_or_else(|| test_args.seed.clone(), |count| 0..count);
+    let out_dir: &Path = &test_args.out;
+    let print_log = test_args.log_stderr || test_args.log_net_send || test_args.log_net_recv;
+    let shrink_failures = !test_args.no_shrink;
     Batch {
         source,
         seeds,
-        jobs: test.jobs,
+        jobs: test_args.jobs,
         require_coverage: false,
         redis_version: None,
-        out,
+        out_dir,
         print_log,
         shrink_failures,
     }
     .run()
 }
 
-impl Test {
+impl TestArguments {
     fn options(&self) -> Maelstrom {
         Maelstrom {
             workload: self.workload,

@@ -22,14 +22,18 @@ use serde_json::json;
 
 /// A row of the manifest. Other columns are ignored.
 #[derive(Deserialize)]
-struct Row {
+struct ManifestRow {
+    /// The path of the history file, relative to the manifest's directory.
     file: String,
     model: String,
+    /// The initial value of every key. Empty if there is none.
     #[serde(default)]
     init: String,
     #[serde(default)]
     format: String,
+    /// The expected verdict: `ok`, `invalid` or `unknown`.
     expected: String,
+    /// A JSON object that maps each isolation level to its expected verdict. May be empty.
     #[serde(default)]
     levels: String,
 }
@@ -43,7 +47,7 @@ enum RowOutcome {
 }
 
 /// The allowed values of the `expected` column, as returned by [`verdict_name`].
-const VERDICTS: [&str; 3] = ["ok", "invalid", "unknown"];
+const VERDICT_NAMES: [&str; 3] = ["ok", "invalid", "unknown"];
 
 /// The maximum size of a manifest file.
 const MAX_MANIFEST_BYTES: u64 = 64 << 20;
@@ -53,22 +57,23 @@ const EXIT_VACUOUS: u8 = 2;
 
 /// Checks every row. Returns exit code 0 only if at least one row was scored and every scored row has the expected
 /// verdict.
-pub(super) fn check(manifest: &Path, options: Options) -> Result<u8, CliError> {
-    let manifest_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", manifest.display()));
-    if manifest.is_dir() {
+pub(super) fn check(manifest_path: &Path, options: Options) -> Result<u8, CliError> {
+    let manifest_error =
+        |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", manifest_path.display()));
+    if manifest_path.is_dir() {
         return Err(manifest_error(&"expected a manifest file, but this is a directory"));
     }
-    let text = untrusted::read_text(manifest, MAX_MANIFEST_BYTES).map_err(|error| manifest_error(&error))?;
+    let text = untrusted::read_text(manifest_path, MAX_MANIFEST_BYTES).map_err(|error| manifest_error(&error))?;
     let (columns, rows) = parse_table(&text).map_err(|error| manifest_error(&error))?;
     for required_column in ["file", "model", "expected"] {
         if !columns.iter().any(|column| column == required_column) {
             return Err(manifest_error(&format!("the manifest header has no `{required_column}` column")));
         }
     }
-    let dir = manifest.parent().unwrap_or(Path::new("."));
-    let mut counts = [0_usize; 4];
+    let dir = manifest_path.parent().unwrap_or(Path::new("."));
+    let mut outcome_counts = [0_usize; 4];
     for (index, row) in rows.iter().enumerate() {
-        let mut row: Row = row.deserialize(Some(&columns)).map_err(|error| manifest_error(&error))?;
+        let mut row: ManifestRow = row.deserialize(Some(&columns)).map_err(|error| manifest_error(&error))?;
         for label in [&mut row.model, &mut row.format, &mut row.expected] {
             label.make_ascii_lowercase();
         }
@@ -80,9 +85,9 @@ pub(super) fn check(manifest: &Path, options: Options) -> Result<u8, CliError> {
                 row.file.escape_debug()
             )));
         }
-        let add_row_context = |failure: CliError| CliError {
-            message: format!("{}: row {}: {}", manifest.display(), index + 1, failure.message),
-            ..failure
+        let add_row_context = |cli_error: CliError| CliError {
+            message: format!("{}: row {}: {}", manifest_path.display(), index + 1, cli_error.message),
+            ..cli_error
         };
         let (outcome, description) = check_row(dir, &row, options).map_err(add_row_context)?;
         let label = match outcome {
@@ -91,18 +96,18 @@ pub(super) fn check(manifest: &Path, options: Options) -> Result<u8, CliError> {
             RowOutcome::NotScored => "not scored",
             RowOutcome::NotSupported => "not supported",
         };
-        counts[outcome as usize] += 1;
+        outcome_counts[outcome as usize] += 1;
         let (model, file) = (row.model.escape_debug().to_string(), row.file.escape_debug());
         print_info(&format!("{label:<14} {model:<28} {description:<34} {file}"));
         output::emit_json("row", &json!({ "file": row.file, "model": row.model, "ended": label, "told": description }));
     }
-    let [agree, disagree, not_scored, not_supported] = counts;
+    let [agree_count, disagree_count, unscored_count, unsupported_count] = outcome_counts;
     print_info("");
     print_info(&format!(
-        "{} histories: {agree} agree, {disagree} disagree, {not_scored} not scored, {not_supported} with an unsupported model",
-        counts.iter().sum::<usize>()
+        "{} histories: {agree_count} agree, {disagree_count} disagree, {unscored_count} not scored, {unsupported_count} with an unsupported model",
+        outcome_counts.iter().sum::<usize>()
     ));
-    match (disagree, agree) {
+    match (disagree_count, agree_count) {
         (0, 0) => Ok(EXIT_VACUOUS),
         (0, _) => Ok(0),
         _ => Ok(1),
@@ -117,8 +122,8 @@ fn parse_table(text: &str) -> csv::Result<(StringRecord, Vec<StringRecord>)> {
     let is_header = |line: &&str| ["file", "model"].iter().all(|name| line.to_ascii_lowercase().contains(name));
     let header = text.lines().find(is_header).or(text.lines().next()).unwrap_or_default();
     let text = &text[text.find(header).unwrap_or(0)..];
-    let occurrences = |separator: &u8| header.bytes().filter(|byte| byte == separator).count();
-    let separator = [b'\t', b';', b','].into_iter().max_by_key(occurrences).unwrap_or(b',');
+    let count_in_header = |separator: &u8| header.bytes().filter(|byte| byte == separator).count();
+    let separator = [b'\t', b';', b','].into_iter().max_by_key(count_in_header).unwrap_or(b',');
     let mut reader =
         ReaderBuilder::new().delimiter(separator).flexible(true).trim(Trim::All).from_reader(text.as_bytes());
     let columns = reader.headers()?.iter().map(str::to_ascii_lowercase).collect();
@@ -128,15 +133,15 @@ fn parse_table(text: &str) -> csv::Result<(StringRecord, Vec<StringRecord>)> {
 }
 
 /// Checks one row. Returns the outcome and a description of the actual and expected verdicts.
-fn check_row(dir: &Path, row: &Row, options: Options) -> Result<(RowOutcome, String), CliError> {
+fn check_row(dir: &Path, row: &ManifestRow, options: Options) -> Result<(RowOutcome, String), CliError> {
     if matches!(judge::validate_model(&row.model, None), Err(JudgeError::Model(UnknownModel::Name(_)))) {
         return Ok((RowOutcome::NotSupported, format!("expected {}", row.expected)));
     }
-    if !VERDICTS.contains(&row.expected.as_str()) {
+    if !VERDICT_NAMES.contains(&row.expected.as_str()) {
         let expected = untrusted::sanitize(&row.expected, 80);
         return Err(CliError::usage(format!(
             "unknown expected verdict `{expected}`; use one of: {}",
-            VERDICTS.join(", ")
+            VERDICT_NAMES.join(", ")
         )));
     }
     let non_empty = |text: &str| (!text.is_empty()).then(|| text.to_owned());
@@ -149,23 +154,23 @@ fn check_row(dir: &Path, row: &Row, options: Options) -> Result<(RowOutcome, Str
     }
     let check_model = |model: &str| check_file(&file, model, init.as_deref(), format, options);
     let judgement = match check_model(&row.model) {
-        Ok(judgement) => with_levels(judgement, row, check_model)?,
+        Ok(judgement) => with_extra_levels(judgement, row, check_model)?,
         // A malformed history counts as a disagreement. A missing file is an error in the manifest.
-        Err(failure) if failure.exit_code == super::EXIT_USAGE && file.is_file() => {
+        Err(cli_error) if cli_error.exit_code == super::EXIT_USAGE && file.is_file() => {
             let outcome = if row.expected == "unknown" { RowOutcome::NotScored } else { RowOutcome::Disagrees };
-            return Ok((outcome, failure.message));
+            return Ok((outcome, cli_error.message));
         }
-        Err(failure) => return Err(failure),
+        Err(cli_error) => return Err(cli_error),
     };
-    let actual = verdict_name(&judgement.verdict);
+    let actual_verdict = verdict_name(&judgement.verdict);
     let mismatches = differing_levels(&row.levels, &judgement)?;
-    let mut description = format!("{actual}, expected {}", row.expected);
+    let mut description = format!("{actual_verdict}, expected {}", row.expected);
     if !mismatches.is_empty() {
         description = format!("{description}; {}", mismatches.join(", "));
     }
     let outcome = match row.expected.as_str() {
         "unknown" => RowOutcome::NotScored,
-        expected if expected == actual && mismatches.is_empty() => RowOutcome::Agrees,
+        expected if expected == actual_verdict && mismatches.is_empty() => RowOutcome::Agrees,
         _ => RowOutcome::Disagrees,
     };
     Ok((outcome, description))
@@ -173,32 +178,36 @@ fn check_row(dir: &Path, row: &Row, options: Options) -> Result<(RowOutcome, Str
 
 /// Checks the additional isolation levels that the row lists, beyond those covered by its model, and adds their
 /// results.
-fn with_levels(
+fn with_extra_levels(
     mut judgement: Judgement,
-    row: &Row,
+    row: &ManifestRow,
     check_model: impl Fn(&str) -> Result<Judgement, CliError>,
 ) -> Result<Judgement, CliError> {
-    let (kind, _) = row.model.split_once('/').unwrap_or((&row.model, ""));
+    let (data_model, _) = row.model.split_once('/').unwrap_or((&row.model, ""));
     // Levels that depend on real time are skipped.
     let is_missing = |level: &&str| {
         let needs_real_time = Model::from_name(level).is_some_and(Model::respects_real_time);
         !needs_real_time && !judgement.levels.contains_key(*level) && row.levels.contains(&format!("\"{level}\""))
     };
-    let missing: Vec<&str> =
-        judge::levels(kind).into_iter().filter(|_| !judgement.levels.is_empty()).filter(is_missing).collect();
-    for level in missing {
-        judgement.levels.extend(check_model(&format!("{kind}/{level}"))?.levels);
+    let missing_levels: Vec<&str> = judge::isolation_levels(data_model)
+        .into_iter()
+        .filter(|_| !judgement.levels.is_empty())
+        .filter(is_missing)
+        .collect();
+    for level in missing_levels {
+        judgement.levels.extend(check_model(&format!("{data_model}/{level}"))?.levels);
     }
     Ok(judgement)
 }
 
-/// Describes each isolation level whose verdict differs from the expected verdict in `levels`, a JSON object.
-fn differing_levels(levels: &str, judgement: &Judgement) -> Result<Vec<String>, CliError> {
-    if levels.is_empty() {
+/// Describes each isolation level whose verdict differs from the expected verdict in `expected_levels_json`, a JSON
+/// object.
+fn differing_levels(expected_levels_json: &str, judgement: &Judgement) -> Result<Vec<String>, CliError> {
+    if expected_levels_json.is_empty() {
         return Ok(Vec::new());
     }
-    let expected: BTreeMap<String, String> = serde_json::from_str(levels).map_err(|error| {
-        CliError::usage(format!("the levels `{}` are not valid JSON: {error}", levels.escape_debug()))
+    let expected: BTreeMap<String, String> = serde_json::from_str(expected_levels_json).map_err(|error| {
+        CliError::usage(format!("the levels `{}` are not valid JSON: {error}", expected_levels_json.escape_debug()))
     })?;
     let mut mismatches = Vec::new();
     for (level, expected) in expected.iter().filter(|(_, expected)| *expected != "unknown") {

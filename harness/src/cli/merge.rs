@@ -3,7 +3,7 @@
 
 use std::path::PathBuf;
 
-use super::campaign::outputs::{self, Outputs};
+use super::campaign::outputs::{self, ReportingOptions};
 use super::campaign::regression_tests;
 use super::{CliError, cpu_count, interrupt};
 use netsplit_campaign::jobs::Jobs;
@@ -39,12 +39,12 @@ pub(super) struct Arguments {
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
     jobs: Option<u16>,
     #[command(flatten)]
-    telling: Outputs,
+    telling: ReportingOptions,
 }
 
 pub(super) fn merge(arguments: &Arguments) -> Result<u8, CliError> {
-    let out = &arguments.out;
-    let since = arguments.telling.resolve_baseline()?;
+    let out_dir = &arguments.out;
+    let baseline = arguments.telling.resolve_baseline()?;
     interrupt::install_handlers("stopping and saving partial results");
     let jobs = Jobs {
         at_a_time: arguments.jobs.map_or_else(cpu_count, usize::from),
@@ -53,11 +53,11 @@ pub(super) fn merge(arguments: &Arguments) -> Result<u8, CliError> {
     };
     let outcome = merge::merge(
         &arguments.shards,
-        out,
+        out_dir,
         regression_tests::read_known_issues(arguments.accepted.as_deref())?,
-        since.as_ref().map(|since| since.dir.as_path()),
+        baseline.as_ref().map(|baseline| baseline.dir.as_path()),
         &jobs,
         &mut outputs::print_event,
     )?;
-    outputs::report_outcome(&outcome, out, &arguments.telling)
+    outputs::report_outcome(&outcome, out_dir, &arguments.telling)
 }

@@ -1,6 +1,6 @@
 //! The command line: its commands and their terminal output. `docs/verdicts.md` describes the exit codes.
 
-mod bar;
+mod auto_shrink;
 mod bench;
 mod bisect;
 mod campaign;
@@ -13,8 +13,8 @@ mod doctor;
 mod explain;
 mod fast_path;
 mod help;
+mod history_source;
 mod interrupt;
-mod ladder;
 mod limits;
 mod list;
 mod maelstrom;
@@ -24,18 +24,18 @@ mod merge;
 mod netsplit_run;
 mod new;
 mod output;
+mod perturbed_host;
 mod plan;
 mod planted_bugs;
+mod progress_bar;
 mod replay;
 mod run;
 mod run_path;
 mod serve;
 mod shell;
 mod shrink;
-mod smallest;
-mod source;
+mod strongest_model;
 mod summary;
-mod surroundings;
 mod usage;
 mod view;
 
@@ -71,7 +71,7 @@ struct Arguments {
     command: Command,
 }
 
-// Every visible command must also be listed in `help::GROUPS` and in `docs/cli.md`.
+// Every visible command must also be listed in `help::COMMAND_GROUPS` and in `docs/cli.md`.
 #[derive(Subcommand)]
 enum Command {
     /// Compare how systems handle partitions and crashes
@@ -119,7 +119,7 @@ enum Command {
     /// Run a batch of tests in parallel and write reports for CI
     Campaign(Box<campaign::Arguments>),
     /// Internal: perform runs for `campaign`
-    #[command(name = worker::COMMAND, hide = true)]
+    #[command(name = worker::WORKER_SUBCOMMAND, hide = true)]
     Worker,
     /// Combine the results of a sharded campaign
     Merge(merge::Arguments),
@@ -179,14 +179,14 @@ impl From<SweepError> for CliError {
     fn from(error: SweepError) -> CliError {
         match error {
             SweepError::Files(path, error) => write_error(&path, &error),
-            other => CliError::internal(other),
+            other_error => CliError::internal(other_error),
         }
     }
 }
 
 impl From<JobsError<SweepError>> for CliError {
-    fn from(halted: JobsError<SweepError>) -> CliError {
-        match halted {
+    fn from(jobs_error: JobsError<SweepError>) -> CliError {
+        match jobs_error {
             JobsError::Stopped { done, all } => interrupt::nothing_written_error(done, all),
             JobsError::Failed(error) => error.into(),
         }
@@ -199,7 +199,7 @@ impl From<CampaignError> for CliError {
             CampaignError::Unusable(message) => CliError::usage(message),
             CampaignError::Files(path, error) => write_error(&path, &error),
             CampaignError::Journal(error) => CliError::internal(error),
-            CampaignError::Stopped(message) => CliError { exit_code: interrupt::INTERRUPTED, message },
+            CampaignError::Stopped(message) => CliError { exit_code: interrupt::EXIT_INTERRUPTED, message },
         }
     }
 }
@@ -213,8 +213,8 @@ pub fn main(registry: &Registry) -> ExitCode {
         return run_command(registry);
     }
     std::thread::scope(|scope| {
-        let thread = std::thread::Builder::new().name("main".into()).stack_size(STACK_BYTES);
-        let handle = thread.spawn_scoped(scope, || run_command(registry)).expect("the main thread should start");
+        let builder = std::thread::Builder::new().name("main".into()).stack_size(STACK_BYTES);
+        let handle = builder.spawn_scoped(scope, || run_command(registry)).expect("the main thread should start");
         handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })
 }
@@ -223,8 +223,8 @@ fn run_command(registry: &Registry) -> ExitCode {
     // Allow negative numbers, so that `--seed -1` is reported as an invalid value instead of an unknown flag.
     let command =
         help::with_groups(Arguments::command()).mut_subcommands(|subcommand| subcommand.allow_negative_numbers(true));
-    let parsed = command.clone().try_get_matches().and_then(|matches| Arguments::from_arg_matches(&matches));
-    let arguments = match parsed {
+    let parse_result = command.clone().try_get_matches().and_then(|matches| Arguments::from_arg_matches(&matches));
+    let arguments = match parse_result {
         Ok(arguments) => arguments,
         Err(error) => return usage::report_parse_error(&error, &command),
     };
@@ -238,7 +238,7 @@ fn run_command(registry: &Registry) -> ExitCode {
         Command::Replay(arguments) => replay::replay(&arguments, registry),
         Command::Shrink(arguments) => shrink::shrink(&arguments, registry),
         Command::CheckDeterminism(arguments) => check_determinism::check_determinism(&arguments, registry),
-        Command::Record => check_determinism::record(registry),
+        Command::Record => check_determinism::record_transcript(registry),
         Command::Serve(arguments) => serve::serve(&arguments, registry),
         Command::Guard(arguments) => serve::guard(&arguments),
         Command::Campaign(arguments) => campaign::campaign(&arguments, registry),
@@ -260,9 +260,9 @@ fn run_command(registry: &Registry) -> ExitCode {
     };
     match result.and_then(output::check_stdout) {
         Ok(exit_code) => ExitCode::from(exit_code),
-        Err(failure) => {
-            warn(&failure.message);
-            ExitCode::from(failure.exit_code)
+        Err(cli_error) => {
+            warn(&cli_error.message);
+            ExitCode::from(cli_error.exit_code)
         }
     }
 }
@@ -298,8 +298,8 @@ fn cpu_count() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
-fn create_output_dir(out: &Path) -> Result<(), CliError> {
-    capsule::create_output_dir(out).map_err(CliError::usage)
+fn create_output_dir(dir: &Path) -> Result<(), CliError> {
+    capsule::create_output_dir(dir).map_err(CliError::usage)
 }
 
 /// Updates the index page of the runs in `dir`.

@@ -8,18 +8,18 @@ use netsplit_checker::History;
 use netsplit_checker::judge::Judgement;
 
 use super::check::{history_size, report_verdict};
+use super::history_source::display_path;
 use super::output::warn;
-use super::source::display_path;
 use crate::capsule::Capsule;
 use crate::judge::{run_checkers, worst_exit_code};
 use crate::plan::case::Case;
 use crate::registry::Registry;
 
 /// Returns the test case that produced the history file, or `None` if the history is not part of a netsplit run.
-pub(super) fn find_case(history: &Path) -> Option<Case> {
-    let capsule = history.with_file_name("capsule.json");
-    let has_standard_name = history.file_name().is_some_and(|name| name == "history.jsonl");
-    let loaded_capsule = has_standard_name.then(|| Capsule::read(&capsule, &Registry::builtin()).ok())?;
+pub(super) fn find_case(history_path: &Path) -> Option<Case> {
+    let capsule_path = history_path.with_file_name("capsule.json");
+    let has_standard_name = history_path.file_name().is_some_and(|name| name == "history.jsonl");
+    let loaded_capsule = has_standard_name.then(|| Capsule::read(&capsule_path, &Registry::builtin()).ok())?;
     loaded_capsule.map(|(_, case)| case)
 }
 

@@ -6,7 +6,7 @@ mod yaml;
 
 use std::path::{Path, PathBuf};
 
-use super::dependency::{Dependency, FLAG};
+use super::dependency::{Dependency, SOURCE_FLAG};
 use super::{CliError, print_info};
 
 /// Arguments of `new`.
@@ -23,7 +23,7 @@ pub(super) struct Arguments {
     compose: Option<PathBuf>,
     /// Source of the new crate's netsplit dependency. Pass either a Git URL or the path to the `netsplit` crate
     /// [default: the netsplit checkout that you are in, or the source that this binary was installed from]
-    #[arg(long = FLAG, value_name = "DIR|URL")]
+    #[arg(long = SOURCE_FLAG, value_name = "DIR|URL")]
     netsplit: Option<String>,
 }
 
@@ -33,8 +33,8 @@ const TEMPLATE_CRATE_NAME: &str = "own-system";
 /// The `netsplit` dependency in the template's manifest, which is replaced with the actual source.
 const TEMPLATE_DEPENDENCY: &str = "path = \"..\"";
 
-/// The source of the crate `netsplit-testing` in the template's manifest.
-const TESTING_SOURCE: &str = "path = \"../testing\"";
+/// The `netsplit-testing` dependency in the template's manifest, which is replaced with the actual source.
+const TEMPLATE_TESTING_DEPENDENCY: &str = "path = \"../testing\"";
 
 /// Rust keywords and crate names that a new crate cannot use as its name.
 const RESERVED_NAMES: &[&str] = &[
@@ -111,7 +111,7 @@ pub(super) fn new(arguments: &Arguments) -> Result<u8, CliError> {
             name.escape_debug()
         )));
     }
-    let netsplit = match &arguments.netsplit {
+    let dependency = match &arguments.netsplit {
         Some(source) => Dependency::parse(source),
         None => Dependency::detect(),
     }
@@ -121,23 +121,23 @@ pub(super) fn new(arguments: &Arguments) -> Result<u8, CliError> {
         return Err(CliError::usage(format!("{name} already exists; choose another name or another directory")));
     }
     for (path, text) in TEMPLATE_FILES {
-        write(&dir.join(path), &render_template(text, name, &netsplit))?;
+        write_file(&dir.join(path), &render_template(text, name, &dependency))?;
     }
     print_info(&format!("created {name}: a replicated register with a deliberate bug, and a test that finds the bug"));
-    print_info(&format!("uses    netsplit from {netsplit}"));
+    print_info(&format!("uses    netsplit from {dependency}"));
     print_info(&format!("test    cd {name} && cargo test -- --nocapture"));
     print_info(&format!("explore cd {name} && cargo run --features cli --example netsplit -- run --seed 0..20"));
     Ok(0)
 }
 
-fn render_template(text: &str, name: &str, netsplit: &Dependency) -> String {
-    text.replace(TEMPLATE_DEPENDENCY, &netsplit.to_manifest_value())
-        .replace(TESTING_SOURCE, &netsplit.testing_crate().to_manifest_value())
+fn render_template(text: &str, name: &str, dependency: &Dependency) -> String {
+    text.replace(TEMPLATE_DEPENDENCY, &dependency.to_manifest_value())
+        .replace(TEMPLATE_TESTING_DEPENDENCY, &dependency.testing_crate().to_manifest_value())
         .replace(TEMPLATE_CRATE_NAME, name)
         .replace(&TEMPLATE_CRATE_NAME.replace('-', "_"), &name.replace('-', "_"))
 }
 
-fn write(path: &Path, text: &str) -> Result<(), CliError> {
+fn write_file(path: &Path, text: &str) -> Result<(), CliError> {
     let dir = path.parent().expect("the path has a parent directory");
     std::fs::create_dir_all(dir)
         .and_then(|()| std::fs::write(path, text))

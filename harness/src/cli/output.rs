@@ -47,9 +47,9 @@ pub(super) struct Arguments {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct OutputMode {
-    json: bool,
-    quiet: bool,
-    verbose: bool,
+    is_json: bool,
+    is_quiet: bool,
+    is_verbose: bool,
 }
 
 static OUTPUT_MODE: OnceLock<OutputMode> = OnceLock::new();
@@ -58,7 +58,7 @@ impl Arguments {
     /// Sets the output mode for the rest of the process.
     pub(super) fn apply(&self) {
         let json = self.format == FORMATS[1];
-        OUTPUT_MODE.get_or_init(|| OutputMode { json, quiet: self.quiet, verbose: self.verbose });
+        OUTPUT_MODE.get_or_init(|| OutputMode { is_json: json, is_quiet: self.quiet, is_verbose: self.verbose });
     }
 }
 
@@ -74,17 +74,17 @@ pub(super) fn terminal_width() -> Option<usize> {
 
 /// Returns `true` if `--verbose` is set.
 pub(super) fn is_verbose() -> bool {
-    output_mode().verbose
+    output_mode().is_verbose
 }
 
 /// Returns `true` if the output format is JSON.
 pub(super) fn is_json() -> bool {
-    output_mode().json
+    output_mode().is_json
 }
 
 /// Prints an informational line, unless `--quiet` is set or the format is JSON.
 pub(super) fn print_info(line: &str) {
-    if !output_mode().quiet {
+    if !output_mode().is_quiet {
         print_important(line);
     }
 }
@@ -104,7 +104,7 @@ fn sanitize(line: &str) -> String {
 /// Prints the seed, the verdict and the details of a run, and colors the verdict if colors are enabled. `--quiet`
 /// suppresses valid runs.
 pub(super) fn print_verdict_line(seed: u64, overall: Overall, details: &str) {
-    if is_json() || output_mode().quiet && overall == Overall::Valid {
+    if is_json() || output_mode().is_quiet && overall == Overall::Valid {
         return;
     }
     let verdict = colorize(&verdict_style(overall), overall.label());
@@ -134,16 +134,16 @@ fn wrap_to_width(text: &str, columns: Option<usize>, indent: &str) -> String {
 }
 
 /// Prints a label followed by text, wrapped with a hanging indent. For example: `why       Crash n1, …`.
-pub(super) fn print_labeled(name: &str, text: &str) {
+pub(super) fn print_labeled(label: &str, text: &str) {
     if is_json() {
         return;
     }
     let options = Options::new(terminal_width().unwrap_or(DEFAULT_COLUMNS))
         .subsequent_indent("          ")
         .word_splitter(WordSplitter::NoHyphenation);
-    for (index, line) in wrap(&truncate_and_escape(&format!("{name:<9} {text}")), options).iter().enumerate() {
-        let name = if index == 0 { name } else { "" };
-        let (label, rest) = line.split_at_checked(name.len()).unwrap_or(("", line));
+    for (index, line) in wrap(&truncate_and_escape(&format!("{label:<9} {text}")), options).iter().enumerate() {
+        let label = if index == 0 { label } else { "" };
+        let (label, rest) = line.split_at_checked(label.len()).unwrap_or(("", line));
         print(&format!("{}{rest}", colorize(&Style::new().bold(), label)));
     }
 }
@@ -199,8 +199,8 @@ pub(super) fn warn(line: &str) {
 }
 
 /// Prints a progress line to standard error, so that standard output holds only results.
-pub(super) fn progress(line: &str) {
-    if !output_mode().quiet && !is_json() {
+pub(super) fn print_progress(line: &str) {
+    if !output_mode().is_quiet && !is_json() {
         let _write_result = writeln!(std::io::stderr().lock(), "{}", truncate_and_escape(line));
     }
 }

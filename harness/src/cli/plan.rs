@@ -6,7 +6,7 @@ use super::output::{is_json, print, print_json};
 use crate::plan::case::Case;
 use crate::plan::schedule::{self, ScheduleFile};
 use crate::registry::Registry;
-use crate::report::count;
+use crate::report::format_count;
 use crate::untrusted::escape_for_terminal;
 
 /// Arguments of `plan`.
@@ -28,8 +28,8 @@ pub(super) struct Arguments {
 
 /// Prints the faults as a schedule file for `netsplit run --schedule`, or the complete plan with `--json`.
 pub(super) fn plan(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let source = arguments.plan.source(registry)?;
-    let case = source.case(arguments.seed).map_err(CliError::usage)?;
+    let source = arguments.plan.plan_source(registry)?;
+    let case = source.generate_case(arguments.seed).map_err(CliError::usage)?;
     if is_json() {
         print_json(&serde_json::to_string(&case.plan).expect("plans serialize to JSON"));
     } else if arguments.json {
@@ -44,14 +44,14 @@ pub(super) fn plan(arguments: &Arguments, registry: &Registry) -> Result<u8, Cli
 
 /// Returns the comment lines at the top of a schedule file, which describe the rest of the plan.
 fn schedule_header(case: &Case, command: &str) -> String {
-    let operations: usize = case.scripts.iter().map(Vec::len).sum();
-    let length = humantime::format_duration(std::time::Duration::from_millis(case.length_ms));
+    let operation_count: usize = case.scripts.iter().map(Vec::len).sum();
+    let duration = humantime::format_duration(std::time::Duration::from_millis(case.length_ms));
     format!(
-        "# {} ({}, seed {}) for {}, with {operations} `{}` operations in {length}\n\
+        "# {} ({}, seed {}) for {}, with {operation_count} `{}` operations in {duration}\n\
          # hosts: {}\n\
          # Save this schedule to a file, edit it, and run it with:\n\
          # {command}\n",
-        count(case.schedule.len(), "fault"),
+        format_count(case.schedule.len(), "fault"),
         case.nemesis,
         case.seed,
         case.system.name,

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 
 use indicatif::ProgressBar;
 
-use super::bar::with_bar;
 use super::output::{self, print_info};
+use super::progress_bar::with_bar;
 use super::{CliError, cpu_count, create_output_dir, interrupt, write_error};
 use crate::registry::Registry;
 use netsplit_campaign::SweepError;
@@ -71,7 +71,7 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    fn seeds(&self) -> u64 {
+    fn seed_count(&self) -> u64 {
         self.seeds.unwrap_or(if self.quick { 12 } else { 500 })
     }
 
@@ -79,7 +79,7 @@ impl Arguments {
         self.out.as_deref().unwrap_or(Path::new(if self.quick { "results/quick" } else { "results" }))
     }
 
-    fn jobs(&self) -> usize {
+    fn parallelism(&self) -> usize {
         self.jobs.map_or_else(cpu_count, usize::from)
     }
 }
@@ -95,31 +95,31 @@ pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result
     create_output_dir(arguments.out_dir())?;
     let (available_bugs, unavailable_bugs): (Vec<Bug>, Vec<Bug>) =
         selected_bugs.into_iter().partition(|bug| bug.check_registered(registry).is_ok());
-    let skipped: Vec<String> = unavailable_bugs.iter().filter_map(|bug| skip_reason(bug, registry)).collect();
+    let skip_reasons: Vec<String> = unavailable_bugs.iter().filter_map(|bug| skip_reason(bug, registry)).collect();
     let saved_table =
         std::fs::read_to_string(arguments.out_dir().join(CSV_FILE)).ok().and_then(|text| Table::from_csv(&text).ok());
     let saved_table = saved_table.unwrap_or_else(describe::empty_table);
-    let (mut runs, mut new_rows) = (SignaturesByCell::new(), describe::empty_table());
-    with_bar(arguments.jobs(), |jobs, bar| {
+    let (mut signature_cache, mut new_rows) = (SignaturesByCell::new(), describe::empty_table());
+    with_bar(arguments.parallelism(), |jobs, bar| {
         for bug in &available_bugs {
-            let row = test_bug(bug, &mut runs, arguments, registry, jobs, bar);
-            new_rows.rows.push(row.map_err(|halted| {
-                halt_error(halted, new_rows.rows.len(), available_bugs.len(), arguments.out_dir())
+            let row = test_bug(bug, &mut signature_cache, arguments, registry, jobs, bar);
+            new_rows.rows.push(row.map_err(|jobs_error| {
+                to_cli_error(jobs_error, new_rows.rows.len(), available_bugs.len(), arguments.out_dir())
             })?);
             let table = describe::merge_tables(&saved_table, &new_rows);
             write_file(&arguments.out_dir().join(CSV_FILE), &table.csv())?;
-            write_file(&arguments.out_dir().join("zoo.md"), &describe::markdown(&table, &skipped))?;
+            write_file(&arguments.out_dir().join("zoo.md"), &describe::render_markdown(&table, &skip_reasons))?;
         }
         Ok::<_, CliError>(())
     })?;
-    print_summary(&new_rows, &skipped, arguments.out_dir());
+    print_summary(&new_rows, &skip_reasons, arguments.out_dir());
     Ok(u8::from(new_rows.rows.is_empty() || new_rows.rows().any(|row| row.text("right") != "true")))
 }
 
 /// Returns the bugs with the given names, or all bugs if `names` is empty.
 fn select_bugs(names: &[String]) -> Result<Vec<Bug>, CliError> {
-    let unknown = names.iter().find(|name| !BUGS.iter().any(|bug| bug.system == name.as_str()));
-    if let Some(name) = unknown {
+    let unknown_name = names.iter().find(|name| !BUGS.iter().any(|bug| bug.system == name.as_str()));
+    if let Some(name) = unknown_name {
         let known_names: Vec<&str> = BUGS.iter().map(|bug| bug.system).collect();
         let name = name.escape_debug();
         return Err(CliError::usage(format!(
@@ -132,19 +132,19 @@ fn select_bugs(names: &[String]) -> Result<Vec<Bug>, CliError> {
 }
 
 fn skip_reason(bug: &Bug, registry: &Registry) -> Option<String> {
-    bug.check_registered(registry).err().map(|unknown| format!("{}: {}", bug.system, unknown.short_message()))
+    bug.check_registered(registry).err().map(|error| format!("{}: {}", bug.system, error.short_message()))
 }
 
 /// Searches for one bug, prints the result, and returns the bug's table row.
 fn test_bug(
     bug: &Bug,
-    runs: &mut SignaturesByCell,
+    signature_cache: &mut SignaturesByCell,
     arguments: &Arguments,
     registry: &Registry,
     jobs: &Jobs<'_>,
     bar: &ProgressBar,
 ) -> Result<Vec<String>, JobsError<SweepError>> {
-    let bug_result = planted_bugs::test_bug(*bug, arguments.seeds(), runs, registry, jobs)?;
+    let bug_result = planted_bugs::test_bug(*bug, arguments.seed_count(), signature_cache, registry, jobs)?;
     bar.suspend(|| print_info(&describe::progress_line(&bug_result)));
     let counterexample = if arguments.quick {
         None
@@ -155,15 +155,18 @@ fn test_bug(
     if interrupt::stop_requested() {
         Err(JobsError::Stopped { done: 0, all: 1 })
     } else {
-        Ok(describe::row(&bug_result, counterexample))
+        Ok(describe::data_row(&bug_result, counterexample))
     }
 }
 
-fn halt_error(halted: JobsError<SweepError>, done: usize, total: usize, out: &Path) -> CliError {
-    let JobsError::Stopped { .. } = halted else { return halted.into() };
-    let table = out.join(CSV_FILE);
-    let message = format!("interrupted after {done} of {total} bugs; the completed rows are in {}", table.display());
-    CliError { exit_code: interrupt::INTERRUPTED, message }
+fn to_cli_error(error: JobsError<SweepError>, completed_bugs: usize, total_bugs: usize, out_dir: &Path) -> CliError {
+    let JobsError::Stopped { .. } = error else { return error.into() };
+    let csv_path = out_dir.join(CSV_FILE);
+    let message = format!(
+        "interrupted after {completed_bugs} of {total_bugs} bugs; the completed rows are in {}",
+        csv_path.display()
+    );
+    CliError { exit_code: interrupt::EXIT_INTERRUPTED, message }
 }
 
 pub(super) fn write_file(path: &Path, text: &str) -> Result<(), CliError> {
@@ -177,16 +180,16 @@ pub(super) fn emit_json_rows(kind: &str, table: &Table) {
     }
 }
 
-fn print_summary(new_rows: &Table, skipped: &[String], out: &Path) {
+fn print_summary(new_rows: &Table, skip_reasons: &[String], out_dir: &Path) {
     emit_json_rows("zoo", new_rows);
     print_info("");
     print_info(describe::display_table(new_rows).to_plain_text().trim_end());
     print_info("");
-    for line in describe::summary(new_rows) {
+    for line in describe::summary_lines(new_rows) {
         print_info(&line);
     }
-    for reason in skipped {
+    for reason in skip_reasons {
         print_info(&format!("not run: {reason}"));
     }
-    print_info(&format!("table   {}", out.join("zoo.md").display()));
+    print_info(&format!("table   {}", out_dir.join("zoo.md").display()));
 }

@@ -81,7 +81,7 @@ pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     print_info(&format!("verdict  {} (capsule: {})", results.overall.label(), capsule.verdict.label()));
     print_info(&format!("digest   {} (capsule: {})", results.digest, capsule.digest));
     let is_replayable = !trial.case.is_nondeterministic();
-    let comparison = if is_replayable { compare(&path, &capsule, &trial) } else { Ok(()) };
+    let comparison = if is_replayable { verify_replay(&path, &capsule, &trial) } else { Ok(()) };
     let document =
         json!({ "capsule": path, "verdict": results.overall, "digest": results.digest, "same": comparison.is_ok() });
     output::emit_json("replay", &document);
@@ -97,14 +97,14 @@ pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, C
         if status == RegressionStatus::Same {
             print_info("The replay is identical to the recorded run, and no variation reproduces the bug.");
         }
-        let overall = match (status, results.overall) {
-            (RegressionStatus::Broken, overall) => overall.max(Overall::Invalid),
+        let verdict = match (status, results.overall) {
+            (RegressionStatus::Broken, verdict) => verdict.max(Overall::Invalid),
             // A minimal run can become vacuous once its bug is fixed. It counts as valid, because the variations
             // confirm the fix.
             (RegressionStatus::Same | RegressionStatus::Differs, Overall::Vacuous) => Overall::Valid,
-            (_, overall) => overall,
+            (_, verdict) => verdict,
         };
-        return Ok(overall.exit_code());
+        return Ok(verdict.exit_code());
     }
     if comparison.is_err() && capsule.has_different_engine_version() {
         print_info(&engine_mismatch_message(&capsule, &trial));
@@ -167,14 +167,21 @@ fn replay_variation(
     Ok(results.overall.exit_code())
 }
 
-/// Saves the run to `file` as a regression test, for either its current bug or the bug recorded for the capsule at
-/// `path`.
-fn save_regression_test(file: &Path, path: &Path, capsule: Capsule, trial: &Trial) -> Result<(), CliError> {
-    let saved_capsule = regressions::save(file, path, capsule, trial).map_err(|error| save_error(file, &error))?;
+/// Saves the run to `destination` as a regression test, for either its current bug or the bug recorded for the capsule
+/// at
+/// `source_path`.
+fn save_regression_test(
+    destination: &Path,
+    source_path: &Path,
+    capsule: Capsule,
+    trial: &Trial,
+) -> Result<(), CliError> {
+    let saved_capsule =
+        regressions::save(destination, source_path, capsule, trial).map_err(|error| save_error(destination, &error))?;
     let bug = saved_capsule.bug.unwrap_or_default();
     let bug_name = bug.signature.as_ref().map_or_else(|| "any failure".into(), ToString::to_string);
-    let commit = bug.commit.map(|commit| format!(", at commit {commit}")).unwrap_or_default();
-    print_info(&format!("saved    {} as a regression test for {bug_name}{commit}", file.display()));
+    let commit_suffix = bug.commit.map(|commit_suffix| format!(", at commit {commit_suffix}")).unwrap_or_default();
+    print_info(&format!("saved    {} as a regression test for {bug_name}{commit_suffix}", destination.display()));
     Ok(())
 }
 
@@ -202,7 +209,7 @@ pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial)
     warn_if_programs_changed(&capsule, &case);
     if case.redis == RedisKind::Server {
         require_engine().map_err(CliError::internal)?;
-        let installed_version = redis_server::version().map_err(CliError::usage)?;
+        let installed_version = redis_server::installed_version().map_err(CliError::usage)?;
         if capsule.redis_version.as_deref() != Some(installed_version.as_str()) {
             let recorded_version = capsule.redis_version.as_deref().unwrap_or("an unknown version");
             return Err(file_error(&format_args!(
@@ -218,8 +225,8 @@ pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial)
 /// Returns an error if the run cannot be replayed exactly, which shrinking requires.
 pub(super) fn require_replayable(path: &Path, registry: &Registry) -> Result<(), CliError> {
     let (_, case) = read_capsule(path, registry)?;
-    let not_replayable = || CliError::usage(format!("{}: {NO_REPLAY_REASON}", path.display()));
-    if case.is_nondeterministic() { Err(not_replayable()) } else { Ok(()) }
+    let not_replayable_error = || CliError::usage(format!("{}: {NO_REPLAY_REASON}", path.display()));
+    if case.is_nondeterministic() { Err(not_replayable_error()) } else { Ok(()) }
 }
 
 /// Prints a warning if the run's programs or files have changed since the capsule was recorded.
@@ -227,15 +234,15 @@ pub(super) fn warn_if_programs_changed(capsule: &Capsule, case: &Case) {
     let mut current_digests =
         case.plan.cluster.as_ref().map(cluster::ProgramCluster::program_digests).unwrap_or_default();
     current_digests.extend(cluster::file_digests(capsule.files.keys().map(Path::new)));
-    let recorded = capsule.programs.iter().chain(&capsule.files);
-    let recorded = recorded.map(|(name, digest)| (name.clone(), digest.clone())).collect();
-    if let Some(difference) = cluster::describe_program_changes(&recorded, &current_digests) {
+    let recorded_digests = capsule.programs.iter().chain(&capsule.files);
+    let recorded_digests = recorded_digests.map(|(name, digest)| (name.clone(), digest.clone())).collect();
+    if let Some(difference) = cluster::describe_program_changes(&recorded_digests, &current_digests) {
         warn(&format!("warning: {difference}; the replay may differ from the recorded run"));
     }
 }
 
 /// Compares a replay with its capsule at `path`. The error describes the first difference.
-pub(super) fn compare(path: &Path, capsule: &Capsule, trial: &Trial) -> Result<(), CliError> {
+pub(super) fn verify_replay(path: &Path, capsule: &Capsule, trial: &Trial) -> Result<(), CliError> {
     if trial.results.digest == capsule.digest && trial.results.overall == capsule.verdict {
         return Ok(());
     }
@@ -243,17 +250,17 @@ pub(super) fn compare(path: &Path, capsule: &Capsule, trial: &Trial) -> Result<(
 }
 
 /// Describes the first difference between the replayed history and the saved history next to the capsule.
-fn describe_difference(capsule: &Path, recording: &Recording) -> String {
+fn describe_difference(capsule_file: &Path, recording: &Recording) -> String {
     let prefix = "the replay differs from the recorded run";
-    let history_path = capsule.with_file_name("history.jsonl");
-    let Ok(recorded) = fs::read_to_string(&history_path) else {
+    let history_path = capsule_file.with_file_name("history.jsonl");
+    let Ok(recorded_history) = fs::read_to_string(&history_path) else {
         return format!(
             "{prefix}; cannot locate the first difference because {} is not readable",
             history_path.display()
         );
     };
     let replayed_history = digest::canonical_history(recording);
-    match Difference::first(&recorded, &String::from_utf8_lossy(&replayed_history)) {
+    match Difference::find_first(&recorded_history, &String::from_utf8_lossy(&replayed_history)) {
         Some(difference) => {
             format!("{prefix}, starting at event {}{}", difference.line, difference.describe("recorded", "replay"))
         }

@@ -5,20 +5,20 @@ use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use super::bar::progress;
 use super::config::{PlanArguments, PlanSource, seeds};
 use super::output::{self, is_verbose, print_info, warn};
+use super::progress_bar::progress_bar;
 use super::summary::Summary;
 use super::{
-    CliError, EXIT_HARNESS_FAILURE, cpu_count, create_output_dir, interrupt, print_evidence, smallest, worst_exit_code,
-    write_error,
+    CliError, EXIT_HARNESS_FAILURE, auto_shrink, cpu_count, create_output_dir, interrupt, print_evidence,
+    worst_exit_code, write_error,
 };
 use serde_json::json;
 
 use crate::capsule::{self, Capsule, Reports};
 use crate::cluster::ProgramCluster;
 use crate::judge::coverage::Coverage;
-use crate::judge::hint::hint;
+use crate::judge::misconfiguration_hint::misconfiguration_hint;
 use crate::judge::signature::Signature;
 use crate::judge::{Overall, Results, total_operations};
 use crate::pipeline::Trial;
@@ -26,7 +26,7 @@ use crate::plan::RedisKind;
 use crate::plan::case::Case;
 use crate::recording::log;
 use crate::registry::Registry;
-use crate::report::words::format_duration;
+use crate::report::formatting::format_duration;
 use crate::simulate::{ProgramError, SimulationError, UnfinishedRun, redis_server, require_engine};
 use crate::untrusted::{escape_for_terminal, sanitize};
 use netsplit_campaign::jobs::Jobs;
@@ -90,7 +90,7 @@ pub(super) struct FinishedRun {
     pub(super) dir: PathBuf,
     coverage: Coverage,
     /// Lines that describe the client load of this seed.
-    load: Vec<String>,
+    load_description: Vec<String>,
     /// A troubleshooting hint, if the history suggests that the test is misconfigured.
     pub(super) hint: Option<&'static str>,
     /// The complete run, retained only if it is the first run with one of its findings. It is used for shrinking and
@@ -99,10 +99,10 @@ pub(super) struct FinishedRun {
 }
 
 pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let source = arguments.plan.source(registry)?;
+    let source = arguments.plan.plan_source(registry)?;
     // A configuration error affects every seed, so report it before any run starts.
-    let first_case = source.case(arguments.seed.start).map_err(CliError::usage)?;
-    require_server(&first_case.registry)?;
+    let first_case = source.generate_case(arguments.seed.start).map_err(CliError::usage)?;
+    require_server_installed(&first_case.registry)?;
     if arguments.plan.redis == RedisKind::Server && first_case.system.redis.is_none() {
         let name = first_case.system.name;
         return Err(CliError::usage(format!("system `{name}` does not use Redis; remove `--redis server`")));
@@ -111,7 +111,7 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliE
         RedisKind::Embedded => None,
         RedisKind::Server => {
             require_engine().map_err(CliError::internal)?;
-            Some(redis_server::version().map_err(CliError::usage)?)
+            Some(redis_server::installed_version().map_err(CliError::usage)?)
         }
     };
     let Arguments { seed, jobs, require, no_shrink, out, .. } = arguments;
@@ -122,7 +122,7 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliE
         jobs: *jobs,
         require_coverage: *require,
         redis_version,
-        out,
+        out_dir: out,
         print_log: false,
         shrink_failures,
     }
@@ -130,7 +130,7 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliE
 }
 
 /// Fails with the install command if the system is a built-in server that is not installed.
-pub(super) fn require_server(registry: &Registry) -> Result<(), CliError> {
+pub(super) fn require_server_installed(registry: &Registry) -> Result<(), CliError> {
     let hint = registry.cluster().and_then(|cluster| cluster.built_in_server()?.install_hint());
     hint.map_or(Ok(()), |hint| Err(CliError::internal(hint)))
 }
@@ -148,7 +148,7 @@ pub(super) struct Batch<'a> {
     /// The version of the real Redis server, if the runs use one.
     pub(super) redis_version: Option<String>,
     /// The directory that contains the run directories.
-    pub(super) out: &'a Path,
+    pub(super) out_dir: &'a Path,
     /// Whether to print the nodes' logs.
     pub(super) print_log: bool,
     /// Whether to shrink failing runs.
@@ -158,40 +158,46 @@ pub(super) struct Batch<'a> {
 impl Batch<'_> {
     /// Runs, checks and saves every seed, prints the results, and returns the exit code.
     pub(super) fn run(&self) -> Result<u8, CliError> {
-        let Batch { source, seeds, require_coverage: require, out, .. } = self;
+        let Batch { source, seeds, require_coverage: coverage_required, out_dir: out, .. } = self;
         // A configuration error affects every seed, so report it before any run starts.
-        let first_case = source.case(seeds.start).map_err(CliError::usage)?;
+        let first_case = source.generate_case(seeds.start).map_err(CliError::usage)?;
         create_output_dir(out)?;
         interrupt::install_handlers("stopping after the current runs finish");
-        let total = seeds.end - seeds.start;
-        let varies_by_seed = total > 1 && source.varies_by_seed();
+        let seed_count = seeds.end - seeds.start;
+        let varies_by_seed = seed_count > 1 && source.varies_by_seed();
         print_info(&format_header(&first_case, varies_by_seed, seeds));
         let timeouts = first_case.deployment().server().map(Server::timeouts).unwrap_or_default();
         if is_verbose() && !timeouts.is_empty() {
             let timeouts: Vec<String> = timeouts.iter().map(|timeout| format!("{} s", timeout.as_secs_f64())).collect();
             print_info(&format!("timeouts    {}", timeouts.join(", ")));
         }
-        let (finished, failures) = self.run_seeds(total, varies_by_seed);
+        let (finished_runs, error_count) = self.run_seeds(seed_count, varies_by_seed);
         // Seeds start in order, and every started seed is completed, so the skipped seeds are the end of the range.
-        let skipped_seeds = seeds.start + (finished.len() + failures) as u64..seeds.end;
-        let failing_trials = finished.iter().filter_map(|run| run.trial.as_ref()).filter(|_| self.shrink_failures);
-        let shrunk_runs = smallest::shrink_each_finding(failing_trials, self.redis_version.as_deref(), out)?;
-        Summary { finished: &finished, failures, skipped_seeds: &skipped_seeds, total, shrunk_runs: &shrunk_runs }
-            .print();
+        let skipped_seeds = seeds.start + (finished_runs.len() + error_count) as u64..seeds.end;
+        let failing_trials = finished_runs.iter().filter_map(|run| run.trial.as_ref()).filter(|_| self.shrink_failures);
+        let shrunk_runs = auto_shrink::shrink_each_finding(failing_trials, self.redis_version.as_deref(), out)?;
+        Summary {
+            finished_runs: &finished_runs,
+            error_count,
+            skipped_seeds: &skipped_seeds,
+            requested_runs: seed_count,
+            shrunk_runs: &shrunk_runs,
+        }
+        .print();
         super::update_index(out)?;
-        let coverage_unmet = report_coverage(&finished, *require);
+        let coverage_unmet = report_coverage(&finished_runs, *coverage_required);
         if interrupt::stop_requested() && !skipped_seeds.is_empty() {
             return Err(interrupt::skipped_seeds_error(&skipped_seeds));
         }
-        let extra_exit_codes = (0..failures).map(|_| EXIT_HARNESS_FAILURE);
+        let extra_exit_codes = (0..error_count).map(|_| EXIT_HARNESS_FAILURE);
         let extra_exit_codes = extra_exit_codes.chain(coverage_unmet.then(|| Overall::Vacuous.exit_code()));
-        Ok(worst_exit_code(finished.iter().map(|run| run.results.overall.exit_code()).chain(extra_exit_codes)))
+        Ok(worst_exit_code(finished_runs.iter().map(|run| run.results.overall.exit_code()).chain(extra_exit_codes)))
     }
 
     /// Runs each seed. Returns the finished runs and the number of seeds that could not run.
-    fn run_seeds(&self, total: u64, varies_by_seed: bool) -> (Vec<FinishedRun>, usize) {
-        let bar = progress(total);
-        let (mut finished, mut failures, mut seen_signatures) = (Vec::new(), 0, BTreeSet::new());
+    fn run_seeds(&self, seed_count: u64, varies_by_seed: bool) -> (Vec<FinishedRun>, usize) {
+        let bar = progress_bar(seed_count);
+        let (mut finished_runs, mut error_count, mut seen_signatures) = (Vec::new(), 0, BTreeSet::new());
         let mut fatal_errors = BTreeSet::new();
         let parallelism = self.jobs.map_or_else(cpu_count, usize::from);
         let jobs = Jobs { at_a_time: parallelism, stop: &interrupt::stop_requested, progress: &|_, _| () };
@@ -199,40 +205,40 @@ impl Batch<'_> {
             self.seeds.clone(),
             |seed| {
                 // The first seed always keeps its report, because the summary links to it if all runs are valid.
-                let keep_all_files = total <= MAX_RUNS_WITH_REPORTS || seed == self.seeds.start || self.print_log;
-                run_seed(seed, &self.source, self.redis_version.as_deref(), self.out, keep_all_files)
+                let keep_all_files = seed_count <= MAX_RUNS_WITH_REPORTS || seed == self.seeds.start || self.print_log;
+                run_seed(seed, &self.source, self.redis_version.as_deref(), self.out_dir, keep_all_files)
             },
             |seed, result| {
                 bar.inc(1);
                 let (message, should_continue) = match result {
                     Ok(mut run) => {
-                        let seen_before = seen_signatures.len();
-                        seen_signatures.extend(Signature::all(&run.case, &run.results));
-                        run.trial = run.trial.filter(|_| seen_signatures.len() > seen_before);
+                        let previous_signature_count = seen_signatures.len();
+                        seen_signatures.extend(Signature::from_results(&run.case, &run.results));
+                        run.trial = run.trial.filter(|_| seen_signatures.len() > previous_signature_count);
                         bar.suspend(|| {
                             print_run(&run, varies_by_seed);
                             if self.print_log {
                                 print_node_logs(&run);
                             }
                         });
-                        finished.push(run);
+                        finished_runs.push(run);
                         return true;
                     }
                     Err(SeedError::Run(message)) => (message, true),
                     Err(SeedError::Fatal(message)) => (message, false),
-                    Err(SeedError::Startup(message)) => (message, !finished.is_empty()),
-                    Err(SeedError::Write(failure)) => (failure.message, false),
+                    Err(SeedError::Startup(message)) => (message, !finished_runs.is_empty()),
+                    Err(SeedError::Write(error)) => (error.message, false),
                 };
                 // Runs that were already in progress repeat the error that stops the batch.
                 if should_continue || fatal_errors.insert(message.clone()) {
                     bar.suspend(|| warn(&format!("seed {seed}: {message}")));
                 }
-                failures += 1;
+                error_count += 1;
                 should_continue
             },
         );
         bar.finish_and_clear();
-        (finished, failures)
+        (finished_runs, error_count)
     }
 }
 
@@ -266,9 +272,9 @@ fn write_run(trial: &Trial, dir: &Path, redis_version: Option<&str>, keep_all_fi
     let capsule = Capsule::new(case, results, redis_version.map(str::to_owned)).with_file_digests(recording);
     let mut files = capsule::output_files(&capsule, recording, results, Reports::default())?;
     files.retain(|(name, _)| MINIMAL_FILES.contains(name));
-    capsule::write(dir, &files)?;
+    capsule::write_run_dir(dir, &files)?;
     case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
-    capsule::point_latest(dir)
+    capsule::update_latest_link(dir)
 }
 
 /// Plans, runs, checks and saves one seed.
@@ -276,19 +282,20 @@ fn run_seed(
     seed: u64,
     source: &PlanSource,
     redis_version: Option<&str>,
-    out: &Path,
+    out_dir: &Path,
     keep_all_files: bool,
 ) -> Result<FinishedRun, SeedError> {
-    let case = source.case(seed).map_err(|error| SeedError::Run(error.to_string()))?;
-    let dir = out.join(capsule::run_dir_name(&case));
-    let trial = Trial::run_with_log(case).map_err(|unfinished| handle_unfinished(&dir, unfinished))?;
+    let case = source.generate_case(seed).map_err(|error| SeedError::Run(error.to_string()))?;
+    let dir = out_dir.join(capsule::run_dir_name(&case));
+    let trial = Trial::run_with_log(case).map_err(|unfinished_run| handle_unfinished(&dir, unfinished_run))?;
     write_run(&trial, &dir, redis_version, keep_all_files)
         .map_err(|error| SeedError::Write(write_error(&dir, &error)))?;
     let coverage = Coverage::from_run(&trial.case, &trial.recording);
-    let hint = hint(&trial.recording.history).filter(|_| trial.results.was_checked());
-    let (load, case, results) = (source.describe_load(&trial.case), trial.case.clone(), trial.results.clone());
+    let hint = misconfiguration_hint(&trial.recording.history).filter(|_| trial.results.was_checked());
+    let (load_description, case, results) =
+        (source.describe_load(&trial.case), trial.case.clone(), trial.results.clone());
     let trial = Some(trial).filter(|trial| !trial.signatures().is_empty());
-    Ok(FinishedRun { case, results, dir, coverage, load, hint, trial })
+    Ok(FinishedRun { case, results, dir, coverage, load_description, hint, trial })
 }
 
 /// Saves the log of a run that did not finish to its directory, and returns the corresponding error.
@@ -301,7 +308,9 @@ fn handle_unfinished(dir: &Path, UnfinishedRun { reason, log }: UnfinishedRun) -
     let mut message = reason.to_string();
     if !log.is_empty() {
         let text = format!("{log}{}\n", escape_for_terminal(&message)).into_bytes();
-        match capsule::write(dir, &vec![(capsule::LOG_FILE, text)]).and_then(|()| capsule::point_latest(dir)) {
+        match capsule::write_run_dir(dir, &vec![(capsule::LOG_FILE, text)])
+            .and_then(|()| capsule::update_latest_link(dir))
+        {
             Ok(()) => message = format!("{message}\n            log     {}", dir.join(capsule::LOG_FILE).display()),
             Err(error) => return SeedError::Write(write_error(dir, &error)),
         }
@@ -312,7 +321,7 @@ fn handle_unfinished(dir: &Path, UnfinishedRun { reason, log }: UnfinishedRun) -
 /// Prints the result of one run, as text or as a JSON document.
 fn print_run(run: &FinishedRun, varies_by_seed: bool) {
     let results = &run.results;
-    let overall = &results.stats.overall;
+    let overall_stats = &results.stats.overall;
     output::print_verdict_line(run.case.seed, results.overall, &format_result(run, varies_by_seed));
     if is_verbose() {
         results.evidence().for_each(|(_, evidence)| print_evidence(evidence));
@@ -320,14 +329,14 @@ fn print_run(run: &FinishedRun, varies_by_seed: bool) {
     }
     let evidence: Vec<_> =
         results.evidence().map(|(checker, evidence)| json!({ "checker": checker, "evidence": evidence })).collect();
-    let (case, signatures) = (&run.case, Signature::all(&run.case, results));
+    let (case, signatures) = (&run.case, Signature::from_results(&run.case, results));
     let document = json!({
         "system": case.system.name, "workload": case.workload.name, "nemesis": case.nemesis, "seed": case.seed,
         "verdict": results.overall, "exit_code": results.overall.exit_code(),
         "signatures": signatures.iter().map(ToString::to_string).collect::<Vec<_>>(), "findings": evidence,
         "vacuous": results.vacuous, "stuck": results.stuck, "beyond": case.unclaimed_families(),
-        "operations": total_operations(overall),
-        "ok": overall.ok, "fail": overall.fail, "info": overall.info, "messages": results.messages,
+        "operations": total_operations(overall_stats),
+        "ok": overall_stats.ok, "fail": overall_stats.fail, "info": overall_stats.info, "messages": results.messages,
         "faults": results.effects.len(), "faults_hit": results.effects.iter().filter(|effect| effect.is_effective()).count(),
         "simulated_ms": u64::try_from(results.simulated.as_millis()).unwrap_or(u64::MAX), "digest": results.digest,
         "folder": run.dir,
@@ -338,8 +347,8 @@ fn print_run(run: &FinishedRun, varies_by_seed: bool) {
 /// Prints the log lines of the run's nodes.
 fn print_node_logs(run: &FinishedRun) {
     let text = std::fs::read_to_string(run.dir.join("log.txt")).unwrap_or_default();
-    for log::Line { at, host, text } in
-        log::lines(&text).filter(|line| run.case.nodes.iter().any(|node| node == line.host))
+    for log::LogLine { time: at, host, text } in
+        log::parse_lines(&text).filter(|line| run.case.nodes.iter().any(|node| node == line.host))
     {
         print_info(&format!("{:>9.3} s {host} {text}", at.as_secs_f64()));
     }
@@ -349,28 +358,28 @@ fn print_node_logs(run: &FinishedRun) {
 /// simulated`. If `varies_by_seed` is set, the text also names the workload and the nemesis.
 fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
     let results = &run.results;
-    let overall = &results.stats.overall;
-    let effective_faults = results.effects.iter().filter(|effect| effect.is_effective()).count();
-    let faults = match results.effects.len() {
+    let overall_stats = &results.stats.overall;
+    let effective_fault_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
+    let fault_summary = match results.effects.len() {
         0 => "no faults".to_owned(),
-        total => format!("{effective_faults} of {total} faults took effect"),
+        total => format!("{effective_fault_count} of {total} faults took effect"),
     };
-    let permille = overall.availability_permille.unwrap_or(0);
+    let availability_permille = overall_stats.availability_permille.unwrap_or(0);
     let mut lines = vec![format!(
-        "{} operations, {}.{}% succeeded, {faults}, {:.1} s simulated",
-        total_operations(overall),
-        permille / 10,
-        permille % 10,
+        "{} operations, {}.{}% succeeded, {fault_summary}, {:.1} s simulated",
+        total_operations(overall_stats),
+        availability_permille / 10,
+        availability_permille % 10,
         results.simulated.as_secs_f64(),
     )];
     lines.extend(
         varies_by_seed.then(|| format!("workload {}, nemesis {}", run.case.plan.workload, run.case.plan.nemesis)),
     );
-    lines.extend(run.load.iter().cloned());
+    lines.extend(run.load_description.iter().cloned());
     lines.extend(describe_seed_settings(&run.case));
     if let Some((checker, evidence)) = results.evidence().next() {
-        let key = if evidence.key.is_empty() { String::new() } else { format!(" on {}", evidence.key) };
-        lines.push(format!("the {checker} checker found an anomaly: {}{key}", evidence.anomaly));
+        let key_suffix = if evidence.key.is_empty() { String::new() } else { format!(" on {}", evidence.key) };
+        lines.push(format!("the {checker} checker found an anomaly: {}{key_suffix}", evidence.anomaly));
     }
     if let (Overall::Vacuous, Some(reason)) = (results.overall, &results.vacuous) {
         lines.push(if results.was_checked() {
@@ -379,8 +388,8 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
             format!("the history was not checked: {reason}")
         });
     }
-    for stuck in &results.stuck {
-        lines.push(stuck.to_string());
+    for stuck_node in &results.stuck {
+        lines.push(stuck_node.to_string());
     }
     if !results.stuck.is_empty() {
         lines.push(format!(
@@ -394,25 +403,25 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
 
 /// Describes the settings that were chosen by the seed and are not visible in the command line.
 fn describe_seed_settings(case: &Case) -> Vec<String> {
-    let mut description = Vec::new();
+    let mut lines = Vec::new();
     if !case.swarm.is_empty() {
         let members =
             case.swarm.iter().map(|member| format!("{} every {} s", member.nemesis, member.mean_interval_secs()));
-        description.push(format!("swarm: {}", members.collect::<Vec<_>>().join(", ")));
+        lines.push(format!("swarm: {}", members.collect::<Vec<_>>().join(", ")));
     }
     if !case.dead.is_empty() {
-        description.push(format!("{} stayed down after the workload ended", case.dead.join(", ")));
+        lines.push(format!("{} stayed down after the workload ended", case.dead.join(", ")));
     }
-    description.extend(case.describe_slow_disks().map(|disks| format!("slow disks for the entire run: {disks}")));
+    lines.extend(case.describe_slow_disks().map(|disks| format!("slow disks for the entire run: {disks}")));
     let unclaimed_faults = case.unclaimed_families();
     if !unclaimed_faults.is_empty() {
-        description.push(format!(
+        lines.push(format!(
             "faults that `{}` does not claim to tolerate: {}",
             case.system.name,
             unclaimed_faults.join(", ")
         ));
     }
-    description
+    lines
 }
 
 /// The maximum number of missed coverage targets to list.
@@ -420,23 +429,23 @@ const MAX_LISTED_TARGETS: usize = 12;
 
 /// Prints the combined fault coverage of the runs, and the missed targets if `require_coverage` is set. Returns `true`
 /// if coverage is required but incomplete.
-fn report_coverage(finished: &[FinishedRun], require_coverage: bool) -> bool {
+fn report_coverage(finished_runs: &[FinishedRun], require_coverage: bool) -> bool {
     let mut coverage = Coverage::default();
-    for run in finished {
-        coverage.add(&run.coverage);
+    for run in finished_runs {
+        coverage.merge(&run.coverage);
     }
     let lines = if require_coverage || is_verbose() { coverage.summary_lines() } else { Vec::new() };
     for (index, line) in lines.iter().enumerate() {
         print_info(&format!("{:<8}{line}", if index == 0 { "covered" } else { "" }));
     }
-    let missing = coverage.missing();
-    if !require_coverage || missing.is_empty() {
+    let missing_targets = coverage.uncovered_goals();
+    if !require_coverage || missing_targets.is_empty() {
         return false;
     }
-    let listed_targets = missing.iter().take(MAX_LISTED_TARGETS).cloned().collect::<Vec<_>>().join("; ");
-    let remainder = missing.len().saturating_sub(MAX_LISTED_TARGETS);
-    let remainder = if remainder > 0 { format!("; and {remainder} more") } else { String::new() };
-    print_info(&format!("missing {listed_targets}{remainder}"));
+    let listed_targets = missing_targets.iter().take(MAX_LISTED_TARGETS).cloned().collect::<Vec<_>>().join("; ");
+    let unlisted_targets = missing_targets.len().saturating_sub(MAX_LISTED_TARGETS);
+    let unlisted_targets = if unlisted_targets > 0 { format!("; and {unlisted_targets} more") } else { String::new() };
+    print_info(&format!("missing {listed_targets}{unlisted_targets}"));
     print_info(
         "inconclusive: --require-coverage was not met; run more seeds or choose faults that reach the missing targets",
     );

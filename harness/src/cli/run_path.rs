@@ -14,24 +14,24 @@ pub(super) const DEFAULT_RUNS_DIR: &str = "results/runs";
 pub(super) fn resolve(run_arg: Option<&Path>) -> Result<PathBuf, CliError> {
     let runs_dir = Path::new(DEFAULT_RUNS_DIR);
     let Some(run_arg) = run_arg else {
-        let latest = resolve_latest(&runs_dir.join("latest"));
+        let latest_run = resolve_latest(&runs_dir.join("latest"));
         let no_runs_error = || {
             CliError::usage(format!(
                 "no runs found in {DEFAULT_RUNS_DIR}; pass a run directory, or create a run with `netsplit run`"
             ))
         };
-        return if latest.exists() { Ok(latest) } else { Err(no_runs_error()) };
+        return if latest_run.exists() { Ok(latest_run) } else { Err(no_runs_error()) };
     };
     let path_in_runs_dir = runs_dir.join(run_arg);
     let is_name = !run_arg.exists() && run_arg.components().count() == 1 && path_in_runs_dir.exists();
     Ok(resolve_latest(if is_name { &path_in_runs_dir } else { run_arg }))
 }
 
-/// Like [`path`], but defaults to the shrunk version of the latest run if there is one.
+/// Like [`resolve`], but defaults to the shrunk version of the latest run if there is one.
 pub(super) fn resolve_preferring_shrunk(run_arg: Option<&Path>) -> Result<PathBuf, CliError> {
     let path = resolve(run_arg)?;
-    let shrunk = if run_arg.is_none() { find_shrunk(&path) } else { None };
-    Ok(shrunk.unwrap_or(path))
+    let shrunk_dir = if run_arg.is_none() { find_shrunk(&path) } else { None };
+    Ok(shrunk_dir.unwrap_or(path))
 }
 
 /// Returns the directory of the shrunk version of `latest`. A shrunk run that is older than `latest` is ignored,
@@ -46,8 +46,8 @@ fn find_shrunk(latest: &Path) -> Option<PathBuf> {
 
 /// Returns the directory for runs that are derived from this capsule: the parent of its run directory, or else
 /// [`DEFAULT_RUNS_DIR`].
-pub(super) fn derived_runs_dir(capsule: &Path) -> PathBuf {
-    let run_dir = capsule.parent().filter(|_| capsule.file_name().is_some_and(|name| name == "capsule.json"));
+pub(super) fn derived_runs_dir(capsule_path: &Path) -> PathBuf {
+    let run_dir = capsule_path.parent().filter(|_| capsule_path.file_name().is_some_and(|name| name == "capsule.json"));
     let parent_dir = run_dir.and_then(Path::parent).filter(|parent_dir| !parent_dir.as_os_str().is_empty());
     parent_dir.map_or_else(|| PathBuf::from(DEFAULT_RUNS_DIR), Path::to_owned)
 }
@@ -58,21 +58,21 @@ mod tests {
 
     #[test]
     fn uses_the_shrunk_run_unless_the_original_is_newer() {
-        let runs = tempfile::tempdir().unwrap();
-        let write = |name: &str| {
-            std::fs::create_dir_all(runs.path().join(name)).unwrap();
-            let file = runs.path().join(name).join("capsule.json");
+        let runs_dir = tempfile::tempdir().unwrap();
+        let write_capsule = |name: &str| {
+            std::fs::create_dir_all(runs_dir.path().join(name)).unwrap();
+            let file = runs_dir.path().join(name).join("capsule.json");
             std::fs::write(&file, "").unwrap();
             file
         };
-        let (original_capsule, latest) = (write("a"), runs.path().join("a"));
-        assert_eq!(find_shrunk(&latest), None);
-        write("a-shrunk");
-        assert_eq!(find_shrunk(&latest), Some(runs.path().join("a-shrunk")));
+        let (original_capsule, latest_run) = (write_capsule("a"), runs_dir.path().join("a"));
+        assert_eq!(find_shrunk(&latest_run), None);
+        write_capsule("a-shrunk");
+        assert_eq!(find_shrunk(&latest_run), Some(runs_dir.path().join("a-shrunk")));
         let future_time = std::time::SystemTime::UNIX_EPOCH + std::time::Duration::from_hours(1 << 20);
         let original_capsule = std::fs::File::options().write(true).open(original_capsule).unwrap();
         original_capsule.set_modified(future_time).unwrap();
-        assert_eq!(find_shrunk(&latest), None);
+        assert_eq!(find_shrunk(&latest_run), None);
     }
 
     #[test]

@@ -62,22 +62,22 @@ pub(super) struct Arguments {
 /// stops.
 pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let system = registry.system(&arguments.system).map_err(CliError::usage)?;
-    let redis = match (&arguments.redis, system.redis) {
+    let redis_addr = match (&arguments.redis, system.redis) {
         (Some(_), None) => {
             return Err(CliError::usage(format!("system `{}` does not use Redis; remove --redis", system.name)));
         }
         (Some(url), Some(_)) => Some(redis::resolve_url(url).map_err(CliError::usage)?),
         (None, _) => None,
     };
-    if let Some(data) = &arguments.data {
-        let create_dir_message = |error| {
-            format!("cannot create directory {}: {error}; choose another directory with --data", data.display())
+    if let Some(data_dir) = &arguments.data {
+        let create_dir_error_message = |error| {
+            format!("cannot create directory {}: {error}; choose another directory with --data", data_dir.display())
         };
-        std::fs::create_dir_all(data).map_err(|error| CliError::usage(create_dir_message(error)))?;
+        std::fs::create_dir_all(data_dir).map_err(|error| CliError::usage(create_dir_error_message(error)))?;
     }
     match &arguments.node {
-        None => cluster::run(arguments, system, redis),
-        Some(_) if system.redis.is_some() && redis.is_none() => Err(CliError::usage(format!(
+        None => cluster::run(arguments, system, redis_addr),
+        Some(_) if system.redis.is_some() && redis_addr.is_none() => Err(CliError::usage(format!(
             "all nodes of `{}` must use the same Redis server; specify it with --redis redis://HOST:PORT",
             system.name
         ))),
@@ -86,22 +86,22 @@ pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
         }
         Some(name) => {
             let layout = Layout::new(arguments.nodes, arguments.port).map_err(CliError::usage)?;
-            run_single_node(arguments, system, name, &layout.with_redis(redis))
+            run_single_node(arguments, system, name, &layout.with_redis(redis_addr))
         }
     }
 }
 
 /// Returns the data directory of one host. The path includes the system's name, so that two systems never share files.
-fn host_data_dir(data: &Path, system: &System, host: &str) -> PathBuf {
-    data.join(system.name).join(host)
+fn host_data_dir(data_dir: &Path, system: &System, host: &str) -> PathBuf {
+    data_dir.join(system.name).join(host)
 }
 
 /// Runs a single node in this process.
 fn run_single_node(arguments: &Arguments, system: &System, name: &str, layout: &Layout) -> Result<u8, CliError> {
-    let names = layout.names();
-    let Some(name) = names.iter().find(|candidate| candidate.as_ref() == name) else {
-        let last = &names[names.len() - 1];
-        return Err(CliError::usage(format!("unknown node `{name}`; the nodes are n1 to {last}")));
+    let node_names = layout.node_names();
+    let Some(name) = node_names.iter().find(|candidate| candidate.as_ref() == name) else {
+        let last_node = &node_names[node_names.len() - 1];
+        return Err(CliError::usage(format!("unknown node `{name}`; the nodes are n1 to {last_node}")));
     };
     log_to_standard_error(name);
     if !arguments.until_eof {
@@ -170,7 +170,7 @@ pub(super) fn guard(arguments: &GuardArguments) -> Result<u8, CliError> {
         Command::new(program).args(args).stdin(Stdio::null()).stdout(Stdio::null()).spawn().map_err(program_error)?;
     print_info(&child.id().to_string());
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
-    let stop_requested = runtime.block_on(async {
+    let was_stop_requested = runtime.block_on(async {
         let mut shutdown = std::pin::pin!(stop::wait_for_shutdown(true));
         while child.try_wait().map_err(program_error)?.is_none() {
             if tokio::time::timeout(stop::POLL_INTERVAL, &mut shutdown).await.is_ok() {
@@ -182,5 +182,5 @@ pub(super) fn guard(arguments: &GuardArguments) -> Result<u8, CliError> {
     // Ignore the error, because the program may have exited already.
     let _kill_result = child.kill();
     child.wait().map_err(program_error)?;
-    Ok(if stop_requested { 0 } else { super::EXIT_HARNESS_FAILURE })
+    Ok(if was_stop_requested { 0 } else { super::EXIT_HARNESS_FAILURE })
 }

@@ -20,23 +20,23 @@ pub(super) struct Arguments {
 pub(super) fn completions(arguments: &Arguments) -> Result<u8, CliError> {
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut Program::command(), "netsplit", &mut script);
-    print(&script).map_err(CliError::internal)
+    write_stdout(&script).map_err(CliError::internal)
 }
 
 /// Prints the manual page.
 pub(super) fn man() -> Result<u8, CliError> {
     let mut page = Vec::new();
     clap_mangen::Man::new(Program::command()).render(&mut page).map_err(CliError::internal)?;
-    print(&page).map_err(CliError::internal)
+    write_stdout(&page).map_err(CliError::internal)
 }
 
 /// Prints the JSON Schema of config files.
 pub(super) fn schema() -> Result<u8, CliError> {
-    print(include_bytes!("../../schema/netsplit.schema.json")).map_err(CliError::internal)
+    write_stdout(include_bytes!("../../schema/netsplit.schema.json")).map_err(CliError::internal)
 }
 
 /// Writes to standard output and returns exit code 0. A broken pipe is not an error.
-fn print(bytes: &[u8]) -> io::Result<u8> {
+fn write_stdout(bytes: &[u8]) -> io::Result<u8> {
     match io::stdout().lock().write_all(bytes) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error),
         _ => Ok(0),

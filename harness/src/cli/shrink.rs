@@ -3,16 +3,16 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use super::auto_shrink::{ShrunkRun, now};
 use super::output::{self, print_info};
-use super::replay::{ProgramConsent, compare, engine_mismatch_message, require_replayable, rerun};
-use super::smallest::{ShrunkRun, now};
+use super::replay::{ProgramConsent, engine_mismatch_message, require_replayable, rerun, verify_replay};
 use super::summary::print_summary;
-use super::{CliError, bar, cpu_count, interrupt, run_path};
+use super::{CliError, cpu_count, interrupt, progress_bar, run_path};
 use crate::capsule;
 use crate::real_duration;
 use crate::registry::Registry;
 use crate::rerun_command::Launcher;
-use crate::shrink::{Options, Shrunk, Size, limits, shrink_within, work};
+use crate::shrink::{Options, ShrinkResult, Size, search_limits, shrink_within, work};
 
 /// The default time budget for real programs.
 const REAL_PROGRAM_BUDGET: Duration = Duration::from_mins(5);
@@ -51,12 +51,12 @@ fn parse_budget(text: &str) -> Result<Duration, String> {
 pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     interrupt::install_handlers("stopping and saving the smallest run found so far");
     let path = capsule::capsule_path(&run_path::resolve_preferring_shrunk(arguments.run.as_deref())?);
-    let out = &arguments.out.clone().unwrap_or_else(|| run_path::derived_runs_dir(&path));
+    let out_dir = &arguments.out.clone().unwrap_or_else(|| run_path::derived_runs_dir(&path));
     arguments.consent.apply(&path, registry)?;
     require_replayable(&path, registry)?;
     let started_at = now();
     let (capsule, trial) = rerun(&path, registry)?;
-    match compare(&path, &capsule, &trial) {
+    match verify_replay(&path, &capsule, &trial) {
         Err(_) if capsule.has_different_engine_version() => print_info(&engine_mismatch_message(&capsule, &trial)),
         comparison => comparison?,
     }
@@ -67,35 +67,39 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, C
             path.display()
         )));
     };
-    super::create_output_dir(out)?;
+    super::create_output_dir(out_dir)?;
     let original_size = Size::from_plan(&trial.case);
-    let bar = bar::shrink_spinner();
-    let (budget, max_work) = limits(&trial.case, arguments.budget, REAL_PROGRAM_BUDGET, work::THOROUGH_LIMIT);
+    let bar = progress_bar::shrink_spinner();
+    let (budget, max_work) =
+        search_limits(&trial.case, arguments.budget, REAL_PROGRAM_BUDGET, work::THOROUGH_WORK_LIMIT);
     let options = Options {
         jobs: arguments.jobs.map_or_else(cpu_count, usize::from),
         budget: budget.saturating_sub(started_at.elapsed()),
         stop: &interrupt::stop_requested,
-        progress: &|size, runs| bar::show_shrink_progress(&bar, size, runs),
+        progress: &|size, runs| progress_bar::show_shrink_progress(&bar, size, runs),
     };
     let result = shrink_within(trial, &signature, &options, max_work);
     bar.finish_and_clear();
-    let shrunk = result.map_err(CliError::internal)?;
-    let dir = out.join(format!("{}-shrunk", capsule::run_dir_name(&shrunk.trial.case)));
-    shrunk.trial.write(&dir, capsule.redis_version.as_deref()).map_err(|error| super::write_error(&dir, &error))?;
-    super::update_index(out)?;
-    print_result(&original_size, &shrunk, &dir, budget);
-    let shrunk_run = ShrunkRun { original_size, shrunk, dir };
+    let shrink_result = result.map_err(CliError::internal)?;
+    let dir = out_dir.join(format!("{}-shrunk", capsule::run_dir_name(&shrink_result.trial.case)));
+    shrink_result
+        .trial
+        .write(&dir, capsule.redis_version.as_deref())
+        .map_err(|error| super::write_error(&dir, &error))?;
+    super::update_index(out_dir)?;
+    print_result(&original_size, &shrink_result, &dir, budget);
+    let shrunk_run = ShrunkRun { original_size, shrunk: shrink_result, dir };
     output::emit_json("shrink", &shrunk_run.to_json());
-    let ShrunkRun { shrunk, .. } = shrunk_run;
+    let ShrunkRun { shrunk: shrink_result, .. } = shrunk_run;
     // An interrupted search must not look like a completed search.
-    let is_complete = shrunk.is_minimal || !interrupt::stop_requested();
-    Ok(if is_complete { shrunk.trial.results.overall.exit_code() } else { interrupt::INTERRUPTED })
+    let is_complete = shrink_result.is_minimal || !interrupt::stop_requested();
+    Ok(if is_complete { shrink_result.trial.results.overall.exit_code() } else { interrupt::EXIT_INTERRUPTED })
 }
 
-fn print_result(before: &Size, shrunk: &Shrunk, dir: &Path, budget: Duration) {
-    let Shrunk { trial, signature, is_minimal, runs } = shrunk;
+fn print_result(original_size: &Size, shrink_result: &ShrinkResult, dir: &Path, budget: Duration) {
+    let ShrinkResult { trial, signature, is_minimal, runs } = shrink_result;
     print_info(&signature.to_string());
-    for line in size_table(before, &Size::from_plan(&trial.case)) {
+    for line in size_table(original_size, &Size::from_plan(&trial.case)) {
         print_info(&line);
     }
     print_info("");
@@ -119,18 +123,20 @@ fn print_result(before: &Size, shrunk: &Shrunk, dir: &Path, budget: Duration) {
 }
 
 /// Formats a table that compares the run's size before and after shrinking.
-fn size_table(before: &Size, after: &Size) -> Vec<String> {
+fn size_table(size_before: &Size, size_after: &Size) -> Vec<String> {
     let format_seconds = |length: Duration| format!("{} s", length.as_secs_f64());
     let rows = [
         ("", "before".to_owned(), "after".to_owned()),
-        ("faults", before.faults.to_string(), after.faults.to_string()),
-        ("operations", before.operations.to_string(), after.operations.to_string()),
-        ("setup", before.setup.to_string(), after.setup.to_string()),
-        ("final reads", before.final_reads.to_string(), after.final_reads.to_string()),
-        ("clients", before.clients.to_string(), after.clients.to_string()),
-        ("keys", before.keys.to_string(), after.keys.to_string()),
-        ("nodes", before.nodes.to_string(), after.nodes.to_string()),
-        ("duration", format_seconds(before.length), format_seconds(after.length)),
+        ("faults", size_before.faults.to_string(), size_after.faults.to_string()),
+        ("operations", size_before.operations.to_string(), size_after.operations.to_string()),
+        ("setup", size_before.setup.to_string(), size_after.setup.to_string()),
+        ("final reads", size_before.final_reads.to_string(), size_after.final_reads.to_string()),
+        ("clients", size_before.clients.to_string(), size_after.clients.to_string()),
+        ("keys", size_before.keys.to_string(), size_after.keys.to_string()),
+        ("nodes", size_before.nodes.to_string(), size_after.nodes.to_string()),
+        ("duration", format_seconds(size_before.length), format_seconds(size_after.length)),
     ];
-    rows.iter().map(|(label, before, after)| format!("  {label:<12}{before:>9}{after:>9}")).collect()
+    rows.iter()
+        .map(|(label, size_before, size_after)| format!("  {label:<12}{size_before:>9}{size_after:>9}"))
+        .collect()
 }

@@ -7,9 +7,9 @@ use std::path::Path;
 use netsplit_checker::Evidence;
 use serde_json::json;
 
+use super::auto_shrink::ShrunkRun;
 use super::output::{self, print_important, print_info};
 use super::run::FinishedRun;
-use super::smallest::ShrunkRun;
 use super::{print_evidence, print_steps, run_path};
 use crate::capsule;
 use crate::cluster::NO_REPLAY_REASON;
@@ -22,13 +22,13 @@ use crate::rerun_command::Launcher;
 /// The results of a batch, for printing the final summary.
 pub(super) struct Summary<'a> {
     /// The runs that finished.
-    pub(super) finished: &'a [FinishedRun],
+    pub(super) finished_runs: &'a [FinishedRun],
     /// The number of seeds that could not run.
-    pub(super) failures: usize,
+    pub(super) error_count: usize,
     /// The seeds that were skipped because of an interrupt.
     pub(super) skipped_seeds: &'a Range<u64>,
     /// The number of runs that were requested.
-    pub(super) total: u64,
+    pub(super) requested_runs: u64,
     /// The shrunk failures, most severe first.
     pub(super) shrunk_runs: &'a [ShrunkRun],
 }
@@ -39,16 +39,16 @@ impl Summary<'_> {
         self.print_counts();
         // Show the first run with the most severe verdict. `max_by_key` returns the last maximum, so iterate in
         // reverse.
-        let Some(worst_run) = self.finished.iter().rev().max_by_key(|run| run.results.overall) else { return };
+        let Some(worst_run) = self.finished_runs.iter().rev().max_by_key(|run| run.results.overall) else { return };
         for CheckerResult { checker, verdict } in &worst_run.results.verdicts {
             if let netsplit_checker::Verdict::Unknown(cause) = verdict {
                 print_info(&format!("the {checker} checker could not decide: {cause}"));
             }
         }
-        let (smallest, other_failures) = self.shrunk_runs.split_at(self.shrunk_runs.len().min(1));
-        let dir = smallest.first().map_or(&worst_run.dir, |smallest| &smallest.dir);
-        if let Some(smallest) = smallest.first() {
-            print_failure(smallest);
+        let (primary_failure, other_failures) = self.shrunk_runs.split_at(self.shrunk_runs.len().min(1));
+        let dir = primary_failure.first().map_or(&worst_run.dir, |primary_failure| &primary_failure.dir);
+        if let Some(primary_failure) = primary_failure.first() {
+            print_failure(primary_failure);
         } else if let Some(trial) = &worst_run.trial {
             print_important(&format!("seed {}:", worst_run.case.seed));
             print_summary(trial, trial.results.evidence().next().map(|(_, evidence)| evidence));
@@ -58,49 +58,57 @@ impl Summary<'_> {
         }
         print_info(&format!("report  {}", dir.join("report.html").display()));
         print_info(&format!("replay  {}", replay_command(&worst_run.case, dir)));
-        if let Some(smallest) = smallest.first() {
-            let original_run = self.finished.iter().find(|run| run.case.seed == smallest.shrunk.trial.case.seed);
+        if let Some(primary_failure) = primary_failure.first() {
+            let original_run =
+                self.finished_runs.iter().find(|run| run.case.seed == primary_failure.shrunk.trial.case.seed);
             if let Some(original_run) = original_run {
                 print_info(&format!("full    {} (before shrinking)", original_run.dir.join("report.html").display()));
             }
         }
-        for other in other_failures {
-            let (signature, report) = (&other.shrunk.signature, other.dir.join("report.html"));
-            print_info(&format!("also    {signature}: {}", report.display()));
+        for other_failure in other_failures {
+            let (signature, report_path) = (&other_failure.shrunk.signature, other_failure.dir.join("report.html"));
+            print_info(&format!("also    {signature}: {}", report_path.display()));
         }
         if worst_run.results.evidence().next().is_some() {
-            print_next_steps(worst_run, smallest.first());
+            print_next_steps(worst_run, primary_failure.first());
         }
     }
 
     fn print_counts(&self) {
-        let count = |overall| self.finished.iter().filter(|run| run.results.overall == overall).count();
+        let count_runs =
+            |target_verdict| self.finished_runs.iter().filter(|run| run.results.overall == target_verdict).count();
         let all_verdicts = [Overall::Invalid, Overall::Liveness, Overall::Unknown, Overall::Vacuous, Overall::Valid];
         // `Unknown` and `Vacuous` share a label, so they are counted together.
-        let by_label = all_verdicts.chunk_by(|a, b| a.label() == b.label());
-        let totals = by_label.map(|group| (group.iter().copied().map(count).sum::<usize>(), group[0].label()));
-        let mut counts: Vec<String> =
-            totals.filter(|(runs, _)| *runs > 0).map(|(runs, label)| format!("{runs} {label}")).collect();
+        let verdict_groups = all_verdicts.chunk_by(|a, b| a.label() == b.label());
+        let totals =
+            verdict_groups.map(|group| (group.iter().copied().map(count_runs).sum::<usize>(), group[0].label()));
+        let mut count_texts: Vec<String> = totals
+            .filter(|(run_count, _)| *run_count > 0)
+            .map(|(run_count, label)| format!("{run_count} {label}"))
+            .collect();
         let skipped_count = self.skipped_seeds.end - self.skipped_seeds.start;
-        counts.extend((self.failures > 0).then(|| format!("{} could not run", self.failures)));
-        counts.extend((skipped_count > 0).then(|| format!("{skipped_count} skipped")));
-        let verdicts: BTreeMap<&str, usize> =
-            all_verdicts.iter().map(|verdict| (verdict.as_str(), count(*verdict))).collect();
-        let shrunk: Vec<_> = self.shrunk_runs.iter().map(ShrunkRun::to_json).collect();
+        count_texts.extend((self.error_count > 0).then(|| format!("{} could not run", self.error_count)));
+        count_texts.extend((skipped_count > 0).then(|| format!("{skipped_count} skipped")));
+        let verdict_counts: BTreeMap<&str, usize> =
+            all_verdicts.iter().map(|verdict| (verdict.as_str(), count_runs(*verdict))).collect();
+        let shrunk_json: Vec<_> = self.shrunk_runs.iter().map(ShrunkRun::to_json).collect();
         let document = json!({
-            "runs": self.total, "verdicts": verdicts, "not_run": self.failures, "missing": skipped_count, "shrunk": shrunk,
+            "runs": self.requested_runs, "verdicts": verdict_counts, "not_run": self.error_count, "missing": skipped_count, "shrunk": shrunk_json,
         });
         output::emit_json("runs", &document);
         print_info("");
-        print_info(&format!("{}: {}", crate::report::count(self.total, "run"), counts.join(", ")));
+        print_info(&format!("{}: {}", crate::report::format_count(self.requested_runs, "run"), count_texts.join(", ")));
     }
 }
 
 /// Prints a shrunk failure with its symptom, cause and fix.
-fn print_failure(ShrunkRun { original_size: before, shrunk, .. }: &ShrunkRun) {
-    let after = crate::shrink::Size::from_plan(&shrunk.trial.case);
-    let change = after.describe_change_from(before).map(|change| format!(", shrunk {change}")).unwrap_or_default();
-    print_important(&format!("{}{change}:", shrunk.signature));
+fn print_failure(ShrunkRun { original_size: size_before, shrunk, .. }: &ShrunkRun) {
+    let size_after = crate::shrink::Size::from_plan(&shrunk.trial.case);
+    let size_change = size_after
+        .describe_change_from(size_before)
+        .map(|size_change| format!(", shrunk {size_change}"))
+        .unwrap_or_default();
+    print_important(&format!("{}{size_change}:", shrunk.signature));
     print_summary(&shrunk.trial, shrunk.trial.results.evidence_of(&shrunk.signature));
 }
 
@@ -127,23 +135,23 @@ fn replay_command(case: &Case, dir: &Path) -> String {
 }
 
 /// Suggests the commands to run next.
-fn print_next_steps(worst_run: &FinishedRun, smallest: Option<&ShrunkRun>) {
+fn print_next_steps(worst_run: &FinishedRun, shrunk_run: Option<&ShrunkRun>) {
     // Without an argument, these commands use the latest run or its shrunk version.
     let is_default_dir = worst_run.dir.parent() == Some(Path::new(run_path::DEFAULT_RUNS_DIR));
-    let is_latest = is_default_dir && capsule::point_latest(&worst_run.dir).is_ok();
-    let dir = smallest.map_or(&worst_run.dir, |smallest| &smallest.dir);
+    let is_latest = is_default_dir && capsule::update_latest_link(&worst_run.dir).is_ok();
+    let dir = shrunk_run.map_or(&worst_run.dir, |shrunk_run| &shrunk_run.dir);
     let run_arg = if is_latest { String::new() } else { format!(" {}", dir.display()) };
-    let caller = Launcher::current();
+    let launcher = Launcher::current();
     print_info(&format!(
         "next    {}  # print the report in the terminal",
-        caller.command(&format!("explain{run_arg}"))
+        launcher.command(&format!("explain{run_arg}"))
     ));
-    let shrink_hint = match smallest {
-        Some(smallest) if smallest.shrunk.is_minimal => return,
+    let shrink_hint = match shrunk_run {
+        Some(shrunk_run) if shrunk_run.shrunk.is_minimal => return,
         Some(_) => "continue shrinking",
         None => "reduce the run to a minimal example",
     };
     if !worst_run.case.is_nondeterministic() {
-        print_info(&format!("        {}   # {shrink_hint}", caller.command(&format!("shrink{run_arg}"))));
+        print_info(&format!("        {}   # {shrink_hint}", launcher.command(&format!("shrink{run_arg}"))));
     }
 }

@@ -47,10 +47,10 @@ fn wrap_help(help: &str, columns: usize) -> String {
 /// remains, or else the line's own indent plus four.
 fn hanging_indent(line: &str, columns: usize) -> usize {
     let line_indent = line.len() - line.trim_start().len();
-    let Some(gap) = line[line_indent..].find("  ") else { return line_indent };
-    let rest = &line[line_indent + gap..];
-    let column = line_indent + gap + rest.len() - rest.trim_start().len();
-    if column + MIN_DESCRIPTION_WIDTH <= columns { column } else { line_indent + 4 }
+    let Some(gap_offset) = line[line_indent..].find("  ") else { return line_indent };
+    let rest = &line[line_indent + gap_offset..];
+    let description_column = line_indent + gap_offset + rest.len() - rest.trim_start().len();
+    if description_column + MIN_DESCRIPTION_WIDTH <= columns { description_column } else { line_indent + 4 }
 }
 
 /// Formats the one-line error for the arguments that `command` rejected.
@@ -66,28 +66,28 @@ fn format_usage_error(error: &clap::Error, command: &Command, args: impl Iterato
         // clap would name every command here, hidden ones too.
         ErrorKind::MissingSubcommand => "missing command".to_owned(),
         ErrorKind::InvalidSubcommand => {
-            unknown_command(&context_value(ContextKind::InvalidSubcommand), current_command)
+            unknown_command_message(&context_value(ContextKind::InvalidSubcommand), current_command)
         }
         ErrorKind::UnknownArgument => {
-            unknown_argument(&context_value(ContextKind::InvalidArg), [current_command, command])
+            unknown_argument_message(&context_value(ContextKind::InvalidArg), [current_command, command])
         }
         _ => summarize_clap_error(&error.render().to_string()),
     };
     format!("{message}; see `{}{subcommand_path} --help`", command.get_name())
 }
 
-fn unknown_command(input: &str, parent: &Command) -> String {
-    let visible = parent.get_subcommands().filter(|command| !command.is_hide_set());
-    let spellings = visible.flat_map(|command| {
+fn unknown_command_message(input: &str, parent: &Command) -> String {
+    let visible_commands = parent.get_subcommands().filter(|command| !command.is_hide_set());
+    let spellings = visible_commands.flat_map(|command| {
         let name = command.get_name();
         command.get_all_aliases().chain([name]).map(move |spelling| (spelling, name))
     });
-    let suggestion = closest(input, spellings).map(|name| format!(" (did you mean `{name}`?)"));
+    let suggestion = closest_name(input, spellings).map(|name| format!(" (did you mean `{name}`?)"));
     format!("unknown command `{}`{}", input.escape_debug(), suggestion.unwrap_or_default())
 }
 
 /// Describes an argument that `commands` (the subcommand and the root command) do not accept.
-fn unknown_argument(input: &str, commands: [&Command; 2]) -> String {
+fn unknown_argument_message(input: &str, commands: [&Command; 2]) -> String {
     if !input.starts_with('-') {
         return format!("unexpected argument `{}`", input.escape_debug());
     }
@@ -97,14 +97,14 @@ fn unknown_argument(input: &str, commands: [&Command; 2]) -> String {
         aliases.into_iter().chain([name]).map(move |spelling| (spelling, name))
     });
     let suggestion =
-        closest(input.trim_start_matches('-'), spellings).map(|name| format!(" (did you mean `--{name}`?)"));
+        closest_name(input.trim_start_matches('-'), spellings).map(|name| format!(" (did you mean `--{name}`?)"));
     format!("unknown option `{}`{}", input.escape_debug(), suggestion.unwrap_or_default())
 }
 
 /// Returns the name that `input` abbreviates or misspells, given pairs of an accepted spelling and its preferred name.
 ///
 /// clap's own similarity measure also matches unrelated words, such as `compare` and `completions`.
-fn closest<'a>(input: &str, spellings: impl Iterator<Item = (&'a str, &'a str)>) -> Option<&'a str> {
+fn closest_name<'a>(input: &str, spellings: impl Iterator<Item = (&'a str, &'a str)>) -> Option<&'a str> {
     let length = input.chars().count();
     let max_edits = match length {
         ..=1 => 0,
@@ -112,8 +112,8 @@ fn closest<'a>(input: &str, spellings: impl Iterator<Item = (&'a str, &'a str)>)
         _ => 2,
     };
     let candidates = spellings.filter_map(|(spelling, name)| {
-        let edits = strsim::damerau_levenshtein(input, spelling);
-        (edits <= max_edits || (length >= 3 && spelling.starts_with(input))).then_some((edits, name))
+        let edit_distance = strsim::damerau_levenshtein(input, spelling);
+        (edit_distance <= max_edits || (length >= 3 && spelling.starts_with(input))).then_some((edit_distance, name))
     });
     candidates.min().map(|(_, name)| name)
 }
@@ -148,8 +148,8 @@ mod tests {
         let expected = "Usage: netsplit\n\n      --out <DIR>  Output directory. Each run gets its own\n                   subdirectory";
         assert_eq!(super::wrap_help(help, 60), expected);
         let help = Arguments::command().render_long_help().ansi().to_string();
-        let widest = super::wrap_help(&help, 80).lines().map(console::measure_text_width).max();
-        assert!(widest <= Some(80), "{widest:?}");
+        let max_line_width = super::wrap_help(&help, 80).lines().map(console::measure_text_width).max();
+        assert!(max_line_width <= Some(80), "{max_line_width:?}");
     }
 
     #[test]
@@ -174,7 +174,7 @@ mod tests {
         ] {
             assert_eq!(error_message(args), expected);
         }
-        let description = error_message("list system");
-        assert!(description.contains("systems, workloads") && !description.contains('\n'), "{description}");
+        let message = error_message("list system");
+        assert!(message.contains("systems, workloads") && !message.contains('\n'), "{message}");
     }
 }

@@ -20,11 +20,11 @@ pub(super) struct Arguments {
 pub(super) fn view(arguments: &Arguments) -> Result<u8, CliError> {
     let dir = &arguments.folder;
     if !dir.is_dir() {
-        let description = format!(
+        let message = format!(
             "{} is not a directory; pass a results directory, or create one with `netsplit run`",
             dir.display()
         );
-        return Err(CliError::usage(description));
+        return Err(CliError::usage(message));
     }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
     runtime.block_on(async {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 #[doc(hidden)]
 pub use crate::compat::in_serve_layout::*;
 use netsplit_systems::net::AddressBook;
-use netsplit_systems::node::{HTTP_PORT, PEER_PORT, REDIS, REDIS_PORT};
+use netsplit_systems::node::{HTTP_PORT, PEER_PORT, REDIS_HOST, REDIS_PORT};
 
 /// The offset from a node's client port to its peer port. With more nodes than this, the two port ranges would overlap.
 const PEER_PORT_OFFSET: u16 = 100;
@@ -45,30 +45,30 @@ pub enum LayoutError {
 /// The addresses of a cluster's hosts.
 #[derive(Clone, Debug)]
 pub struct Layout {
-    nodes: u16,
+    node_count: u16,
     first_port: u16,
-    redis: Option<SocketAddr>,
+    redis_addr: Option<SocketAddr>,
 }
 
 impl Layout {
-    /// Creates a layout of `nodes` nodes with consecutive client ports that start at `first_port`.
-    pub fn new(nodes: u16, first_port: u16) -> Result<Layout, LayoutError> {
-        if !(1..=MAX_NODES).contains(&nodes) {
-            return Err(LayoutError::Nodes(nodes));
+    /// Creates a layout of `node_count` nodes with consecutive client ports that start at `first_port`.
+    pub fn new(node_count: u16, first_port: u16) -> Result<Layout, LayoutError> {
+        if !(1..=MAX_NODES).contains(&node_count) {
+            return Err(LayoutError::Nodes(node_count));
         }
-        if first_port.checked_add(PEER_PORT_OFFSET + nodes).is_none() {
-            return Err(LayoutError::Ports { nodes, first_port });
+        if first_port.checked_add(PEER_PORT_OFFSET + node_count).is_none() {
+            return Err(LayoutError::Ports { nodes: node_count, first_port });
         }
-        Ok(Layout { nodes, first_port, redis: None })
+        Ok(Layout { node_count, first_port, redis_addr: None })
     }
 
     /// Creates a layout on ports that are currently free.
-    pub fn on_free_ports(nodes: u16) -> Result<Layout, LayoutError> {
-        let mut last_error = LayoutError::Nodes(nodes);
+    pub fn on_free_ports(node_count: u16) -> Result<Layout, LayoutError> {
+        let mut last_error = LayoutError::Nodes(node_count);
         for _ in 0..MAX_ATTEMPTS {
             let attempt = free_port()
                 .map_err(|error| LayoutError::Taken { port: 0, reason: error.to_string() })
-                .and_then(|port| Layout::new(nodes, port))
+                .and_then(|port| Layout::new(node_count, port))
                 .and_then(|layout| layout.check_ports_free().map(|()| layout));
             match attempt {
                 Ok(layout) => return Ok(layout),
@@ -81,21 +81,21 @@ impl Layout {
     /// Sets the address of the Redis server that the nodes use.
     #[must_use]
     pub fn with_redis(self, redis: Option<SocketAddr>) -> Layout {
-        Layout { redis, ..self }
+        Layout { redis_addr: redis, ..self }
     }
 
     /// Checks that every port can be bound. The error names the first port that is unavailable.
     pub fn check_ports_free(&self) -> Result<(), LayoutError> {
-        for port in self.names().iter().flat_map(|name| [self.client_addr(name), self.peer_addr(name)]) {
-            TcpListener::bind(port)
-                .map_err(|error| LayoutError::Taken { port: port.port(), reason: error.kind().to_string() })?;
+        for address in self.node_names().iter().flat_map(|name| [self.client_addr(name), self.peer_addr(name)]) {
+            TcpListener::bind(address)
+                .map_err(|error| LayoutError::Taken { port: address.port(), reason: error.kind().to_string() })?;
         }
         Ok(())
     }
 
     /// Returns the node names: `n1`, `n2` and so on.
-    pub fn names(&self) -> Vec<Arc<str>> {
-        (1..=self.nodes).map(|number| format!("n{number}").into()).collect()
+    pub fn node_names(&self) -> Vec<Arc<str>> {
+        (1..=self.node_count).map(|number| format!("n{number}").into()).collect()
     }
 
     /// Returns the client port of the first node.
@@ -105,27 +105,27 @@ impl Layout {
 
     /// Returns the address of the Redis server, if there is one.
     pub fn redis(&self) -> Option<SocketAddr> {
-        self.redis
+        self.redis_addr
     }
 
     /// Returns the address on which a node accepts client connections.
     pub fn client_addr(&self, node: &str) -> SocketAddr {
-        loopback(self.first_port + node_index(node))
+        loopback_addr(self.first_port + node_index(node))
     }
 
     fn peer_addr(&self, node: &str) -> SocketAddr {
-        loopback(self.first_port + PEER_PORT_OFFSET + node_index(node))
+        loopback_addr(self.first_port + PEER_PORT_OFFSET + node_index(node))
     }
 
     /// Returns the map from host names and ports to real addresses, which a node's network layer needs.
     pub fn address_book(&self) -> AddressBook {
-        let mut book = AddressBook::new();
-        for name in self.names() {
-            book.insert((name.clone(), HTTP_PORT), self.client_addr(&name));
-            book.insert((name.clone(), PEER_PORT), self.peer_addr(&name));
+        let mut address_book = AddressBook::new();
+        for name in self.node_names() {
+            address_book.insert((name.clone(), HTTP_PORT), self.client_addr(&name));
+            address_book.insert((name.clone(), PEER_PORT), self.peer_addr(&name));
         }
-        book.extend(self.redis.map(|redis| ((REDIS.into(), REDIS_PORT), redis)));
-        book
+        address_book.extend(self.redis_addr.map(|redis| ((REDIS_HOST.into(), REDIS_PORT), redis)));
+        address_book
     }
 }
 
@@ -134,13 +134,13 @@ fn node_index(node: &str) -> u16 {
     number - 1
 }
 
-fn loopback(port: u16) -> SocketAddr {
+fn loopback_addr(port: u16) -> SocketAddr {
     (Ipv4Addr::LOCALHOST, port).into()
 }
 
 /// Returns a loopback port that is currently unused.
 pub(crate) fn free_port() -> std::io::Result<u16> {
-    Ok(TcpListener::bind(loopback(0))?.local_addr()?.port())
+    Ok(TcpListener::bind(loopback_addr(0))?.local_addr()?.port())
 }
 
 #[cfg(test)]
@@ -150,8 +150,8 @@ mod tests {
     #[test]
     fn all_ports_are_distinct() {
         let layout = Layout::new(MAX_NODES, 8001).unwrap();
-        let ports: std::collections::BTreeSet<SocketAddr> = layout.address_book().into_values().collect();
-        assert_eq!(ports.len(), 2 * usize::from(MAX_NODES));
+        let addresses: std::collections::BTreeSet<SocketAddr> = layout.address_book().into_values().collect();
+        assert_eq!(addresses.len(), 2 * usize::from(MAX_NODES));
         assert_eq!(layout.client_addr("n3"), "127.0.0.1:8003".parse().unwrap());
     }
 

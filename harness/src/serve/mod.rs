@@ -4,7 +4,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`layout`] | Assigns an address to each host. |
-//! | [`folder`] | Uses a directory as a node's disk. |
+//! | [`directory`] | Uses a directory as a node's disk. |
 //! | [`node`] | Runs one node in this process. |
 //! | [`redis`] | Probes or configures the Redis server that a system uses. |
 //! | `requests` | Lists example requests to try on a cluster. |
@@ -12,8 +12,10 @@
 //! Each node runs in its own process, so that it can be killed like any real server. [`crate::cli`] starts the
 //! processes.
 
-pub mod folder;
+pub mod directory;
 pub mod layout;
 pub mod node;
 pub mod redis;
 pub(crate) mod requests;
+#[doc(hidden)]
+pub use crate::compat::in_serve::*;

@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use netsplit_systems::clock::Clock;
-use netsplit_systems::dice::labeled_rng;
-use netsplit_systems::disk::Disk;
+use netsplit_runtime::node::clock::Clock;
+use netsplit_runtime::node::disk::Disk;
+use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_systems::net::Net;
 use netsplit_systems::node::Node;
 use netsplit_systems::node::monitor::InvariantMonitor;
@@ -17,7 +17,7 @@ use netsplit_systems::system::System;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
-use super::folder::DirectoryDisk;
+use super::directory::DirectoryDisk;
 use super::layout::Layout;
 use super::requests;
 #[doc(hidden)]
@@ -48,7 +48,7 @@ pub enum NodeError {
 pub fn run(
     system: &System,
     name: &Arc<str>,
-    cluster: &Layout,
+    layout: &Layout,
     cookie: &str,
     dir: &Path,
     stop: impl Future<Output = ()>,
@@ -56,18 +56,18 @@ pub fn run(
     let disk = DirectoryDisk::open(dir).map_err(|source| NodeError::Folder { folder: dir.to_owned(), source })?;
     let node = Node {
         id: name.clone(),
-        peers: cluster.names().into_iter().filter(|peer| peer != name).collect(),
+        peers: layout.node_names().into_iter().filter(|peer| peer != name).collect(),
         cookie: cookie.into(),
-        rng: labeled_rng(entropy(), name),
+        rng: labeled_rng(random_seed(), name),
         disk: Disk::new(Arc::new(disk)),
         clock: Clock::from_time_source(unix_time),
-        net: Net::real(name.clone(), Arc::new(cluster.address_book()))
-            .with_page(&requests::landing_page(system, name, cluster)),
+        net: Net::real(name.clone(), Arc::new(layout.address_book()))
+            .with_index_page(&requests::landing_page(system, name, layout)),
         board: InvariantMonitor::default(),
     };
     let runtime = Builder::new_current_thread().enable_all().build().map_err(NodeError::Runtime)?;
-    let tasks = LocalSet::new();
-    let node_future = tasks.run_until(async {
+    let local_set = LocalSet::new();
+    let node_future = local_set.run_until(async {
         tokio::select! {
             biased;
             () = stop => Ok(()),
@@ -84,7 +84,7 @@ pub fn run(
 }
 
 /// Returns an unpredictable number. The standard library seeds `RandomState` from the operating system.
-fn entropy() -> u64 {
+fn random_seed() -> u64 {
     std::hash::RandomState::new().build_hasher().finish()
 }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 #[doc(hidden)]
 pub use crate::compat::in_serve_redis::*;
-use netsplit_systems::system::Fsync;
+use netsplit_systems::system::FsyncPolicy;
 use redis::{Client, ConnectionAddr, IntoConnectionInfo, RedisResult};
 
 /// The timeout for connecting to a Redis server and for each of its responses.
@@ -40,22 +40,24 @@ pub enum RedisSetupError {
 /// nodes do not support them.
 pub fn resolve_url(url: &str) -> Result<SocketAddr, RedisSetupError> {
     let url_error = |reason: &str| RedisSetupError::Url { url: url.to_owned(), reason: reason.to_owned() };
-    let info = url.into_connection_info().map_err(|error| url_error(&error.to_string()))?;
-    let settings = info.redis_settings();
+    let connection_info = url.into_connection_info().map_err(|error| url_error(&error.to_string()))?;
+    let settings = connection_info.redis_settings();
     if settings.password().is_some() || settings.username().is_some() {
         return Err(url_error("usernames and passwords are not supported"));
     }
     if settings.db() != 0 {
         return Err(url_error("only database 0 is supported"));
     }
-    let ConnectionAddr::Tcp(host, port) = info.addr() else { return Err(url_error("only plain TCP is supported")) };
+    let ConnectionAddr::Tcp(host, port) = connection_info.addr() else {
+        return Err(url_error("only plain TCP is supported"));
+    };
     let mut addresses = (host.as_str(), *port).to_socket_addrs().map_err(|error| url_error(&error.to_string()))?;
     addresses.next().ok_or_else(|| url_error("the host name does not resolve"))
 }
 
 /// Checks that the Redis server responds. Returns a warning if the server reports persistence settings that are weaker
 /// than `required_fsync`.
-pub fn probe(address: SocketAddr, required_fsync: Fsync) -> Result<Option<String>, RedisSetupError> {
+pub fn probe(address: SocketAddr, required_fsync: FsyncPolicy) -> Result<Option<String>, RedisSetupError> {
     let url = format!("redis://{address}");
     let query_config = || -> RedisResult<Option<BTreeMap<String, String>>> {
         let mut connection = Client::open(url.as_str())?.get_connection_with_timeout(PROBE_TIMEOUT)?;
@@ -69,25 +71,25 @@ pub fn probe(address: SocketAddr, required_fsync: Fsync) -> Result<Option<String
     let Some(settings) = response else { return Ok(None) };
     let has_setting = |name: &str, value: &str| settings.get(name).is_some_and(|actual| actual == value);
     let is_durable = match required_fsync {
-        Fsync::Always | Fsync::AlwaysLeavingOpen => {
+        FsyncPolicy::Always | FsyncPolicy::AlwaysLeavingOpen => {
             has_setting("appendonly", "yes") && has_setting("appendfsync", "always")
         }
-        Fsync::EverySecond => has_setting("appendonly", "yes") && !has_setting("appendfsync", "no"),
+        FsyncPolicy::EverySecond => has_setting("appendonly", "yes") && !has_setting("appendfsync", "no"),
     };
-    let setting = |name: &str| settings.get(name).cloned().unwrap_or_default();
-    let warning = || {
-        let (appendonly, fsync) = (setting("appendonly"), setting("appendfsync"));
+    let get_setting = |name: &str| settings.get(name).cloned().unwrap_or_default();
+    let format_warning = || {
+        let (appendonly, fsync) = (get_setting("appendonly"), get_setting("appendfsync"));
         format!(
             "the server uses appendonly {appendonly} and appendfsync {fsync}, so a crash may lose acknowledged writes; this \
              system expects appendonly yes and appendfsync {}",
             appendfsync_value(required_fsync)
         )
     };
-    Ok((!is_durable).then(warning))
+    Ok((!is_durable).then(format_warning))
 }
 
 /// Returns the command-line arguments for a private `redis-server` that stores its files in `dir`.
-pub fn server_args(port: u16, dir: &Path, fsync: Fsync) -> Vec<OsString> {
+pub fn server_args(port: u16, dir: &Path, fsync: FsyncPolicy) -> Vec<OsString> {
     let port = port.to_string();
     let mut arguments: Vec<OsString> =
         ["--port", &port, "--bind", "127.0.0.1", "--daemonize", "no"].map(Into::into).into();
@@ -98,10 +100,10 @@ pub fn server_args(port: u16, dir: &Path, fsync: Fsync) -> Vec<OsString> {
 }
 
 /// Returns the value of Redis's `appendfsync` setting for `fsync`.
-pub fn appendfsync_value(fsync: Fsync) -> &'static str {
+pub fn appendfsync_value(fsync: FsyncPolicy) -> &'static str {
     match fsync {
-        Fsync::Always | Fsync::AlwaysLeavingOpen => "always",
-        Fsync::EverySecond => "everysec",
+        FsyncPolicy::Always | FsyncPolicy::AlwaysLeavingOpen => "always",
+        FsyncPolicy::EverySecond => "everysec",
     }
 }
 

@@ -6,7 +6,7 @@ use super::layout::Layout;
 
 /// Returns `curl` commands that are meant to be run in order. The commands rotate through the nodes.
 pub(crate) fn example_requests(system: &System, layout: &Layout) -> Vec<String> {
-    let names = layout.names();
+    let names = layout.node_names();
     let mut urls = names.iter().map(|name| format!("http://{}", layout.client_addr(name))).cycle();
     let mut next_url = || urls.next().expect("a cluster has a node");
     let mut lines = Vec::new();

@@ -13,4 +13,5 @@ pub(crate) mod in_explore {
 /// Old names of items in `crate::prelude`.
 pub(crate) mod in_prelude {
     pub use crate::prelude::{ConsistencyGuarantee as Promise, to_history_value as shown};
+    pub use crate::prelude::{PlannedOp as Planned, RpcClient as Caller, WorkloadShape as Shape};
 }

@@ -24,7 +24,7 @@ use netsplit_workloads::Workload;
 pub use crate::compat::in_explore::*;
 use netsplit_core::capsule::{self, Capsule};
 use netsplit_core::judge::Overall;
-use netsplit_core::judge::hint::hint;
+use netsplit_core::judge::misconfiguration_hint::misconfiguration_hint;
 use netsplit_core::judge::signature::Signature;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::Config;
@@ -33,7 +33,7 @@ use netsplit_core::plan::seeds;
 use netsplit_core::registry::Registry;
 use netsplit_core::regressions::{self, RegressionStatus};
 use netsplit_core::rerun_command::Launcher;
-use netsplit_core::shrink::{Options, Size, limits, shrink_within, work};
+use netsplit_core::shrink::{Options, Size, search_limits, shrink_within, work};
 use netsplit_core::untrusted::escape_for_terminal;
 
 /// Creates a test of `system`. By default it runs seeds 0 to 9 with five nodes and ten clients, for 30 simulated
@@ -53,12 +53,12 @@ use netsplit_core::untrusted::escape_for_terminal;
 /// ```
 pub fn test(system: &'static System) -> Exploration {
     let registry = Registry::new(std::slice::from_ref(system));
-    let workload = registry.workload_for(system).map(|workload| workload.name.to_owned());
+    let workload = registry.first_supported_workload(system).map(|workload| workload.name.to_owned());
     Exploration {
         config: Config { system: system.name.into(), workload: workload.unwrap_or_default(), ..Config::default() },
         registry,
         seeds: 0..10,
-        budget: None,
+        shrink_budget: None,
         out_dir: target_dir().join("netsplit"),
         regressions_dir: crate_dir().join(regressions::DEFAULT_DIR),
     }
@@ -72,7 +72,8 @@ pub struct Exploration {
     config: Config,
     registry: Registry,
     seeds: Range<u64>,
-    budget: Option<Duration>,
+    /// The wall-clock time limit for shrinking, or `None` to use the default limit.
+    shrink_budget: Option<Duration>,
     out_dir: PathBuf,
     regressions_dir: PathBuf,
 }
@@ -110,8 +111,8 @@ impl Exploration {
     }
 
     /// Sets how long the clients send requests, in simulated time.
-    pub fn time_limit(mut self, length: Duration) -> Exploration {
-        self.config.time_limit = length;
+    pub fn time_limit(mut self, duration: Duration) -> Exploration {
+        self.config.time_limit = duration;
         self
     }
 
@@ -125,7 +126,7 @@ impl Exploration {
     ///
     /// By default, simulated systems have a deterministic work limit, and real programs get 30 seconds.
     pub fn budget(mut self, budget: Duration) -> Exploration {
-        self.budget = Some(budget);
+        self.shrink_budget = Some(budget);
         self
     }
 
@@ -161,8 +162,8 @@ impl Exploration {
     #[track_caller]
     pub fn explore(self) -> ExplorationResult {
         let env_var = |name: &str| std::env::var(name).ok();
-        if let Some(capsule) = env_var("NETSPLIT_REPLAY") {
-            return self.replay(&PathBuf::from(capsule));
+        if let Some(capsule_path) = env_var("NETSPLIT_REPLAY") {
+            return self.replay(&PathBuf::from(capsule_path));
         }
         let selected_seeds =
             seeds::from_env_values(self.seeds.clone(), env_var("NETSPLIT_SEED"), env_var("NETSPLIT_SEEDS"));
@@ -175,7 +176,7 @@ impl Exploration {
         }
         for seed in selected_seeds.unwrap_or_else(|error| panic!("{error}")) {
             let case = Case::generate(seed, &self.config, &self.registry).unwrap_or_else(|error| panic!("{error}"));
-            if result.record_run(run_case(case), |trial, signature| self.shrink_and_store(trial, signature)) {
+            if result.record_run(run_case(case), |trial, signature| self.shrink_and_save(trial, signature)) {
                 break;
             }
         }
@@ -192,19 +193,19 @@ impl Exploration {
         for file in
             files.iter().filter(|file| capsule::read_system_and_workload(file).as_ref() == Some(&system_and_workload))
         {
-            let fail = |error: &dyn fmt::Display| -> ! {
+            let panic_with_error = |error: &dyn fmt::Display| -> ! {
                 panic!("cannot run the regression test {}: {error}", file.display())
             };
-            let (capsule, case) = Capsule::read(file, &self.registry).unwrap_or_else(|error| fail(&error));
+            let (capsule, case) = Capsule::read(file, &self.registry).unwrap_or_else(|error| panic_with_error(&error));
             let result = regressions::replay_with_variations(&capsule, &case, core_count(), &|| ())
-                .unwrap_or_else(|error| fail(&error));
+                .unwrap_or_else(|error| panic_with_error(&error));
             let message = format!("{}: {}", file.display(), result.explain(file));
             match (result.kept, result.shown) {
                 (_, Some((_, trial))) => {
                     let signature = result.signature;
                     return Some(TestFailure {
                         regression_message: Some(message),
-                        ..self.store(trial, signature, None)
+                        ..self.save_failure(trial, signature, None)
                     });
                 }
                 (RegressionStatus::Same, None) => {}
@@ -228,36 +229,43 @@ impl Exploration {
             capsule.digest
         );
         let mut result = ExplorationResult::default();
-        result.record_run(trial, |trial, signature| self.store(trial, signature, None));
+        result.record_run(trial, |trial, signature| self.save_failure(trial, signature, None));
         result
     }
 
     /// Shrinks a failing run and saves it.
-    fn shrink_and_store(&self, trial: Trial, signature: Option<Signature>) -> TestFailure {
-        let Some(signature) = signature else { return self.store(trial, None, None) };
-        let hint = hint(&trial.recording.history);
-        let (budget, max_work) = limits(&trial.case, self.budget, Duration::from_secs(30), work::DEFAULT_LIMIT);
+    fn shrink_and_save(&self, trial: Trial, signature: Option<Signature>) -> TestFailure {
+        let Some(signature) = signature else { return self.save_failure(trial, None, None) };
+        let hint = misconfiguration_hint(&trial.recording.history);
+        let (budget, max_work) =
+            search_limits(&trial.case, self.shrink_budget, Duration::from_secs(30), work::DEFAULT_WORK_LIMIT);
         let options = Options { jobs: core_count(), budget, stop: &|| false, progress: &|_, _| () };
         let original_size = Size::from_plan(&trial.case);
         let failure = match shrink_within(trial.clone(), &signature, &options, max_work) {
-            Ok(shrunk) => self.store(shrunk.trial, Some(signature), Some((original_size, shrunk.is_minimal))),
+            Ok(shrunk) => self.save_failure(shrunk.trial, Some(signature), Some((original_size, shrunk.is_minimal))),
             // The failure is still real even though shrinking failed, so save the original run.
             Err(error) => {
-                TestFailure { shrink_error: Some(error.to_string()), ..self.store(trial, Some(signature), None) }
+                TestFailure { shrink_error: Some(error.to_string()), ..self.save_failure(trial, Some(signature), None) }
             }
         };
         TestFailure { hint, ..failure }
     }
 
-    fn store(&self, trial: Trial, signature: Option<Signature>, shrunk: Option<(Size, bool)>) -> TestFailure {
-        let suffix = if shrunk.is_some() { "-shrunk" } else { "" };
+    fn save_failure(
+        &self,
+        trial: Trial,
+        signature: Option<Signature>,
+        shrink_info: Option<(Size, bool)>,
+    ) -> TestFailure {
+        let suffix = if shrink_info.is_some() { "-shrunk" } else { "" };
         // Include the anomaly in the directory name, because several tests may find different anomalies with the same
         // seed.
-        let anomaly = signature.as_ref().map_or_else(String::new, |signature| format!("-{}", signature.anomaly));
-        let anomaly: String = anomaly.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
-        let dir = self.out_dir.join(format!("{}{anomaly}{suffix}", capsule::run_dir_name(&trial.case)));
-        let write_result =
-            std::fs::create_dir_all(&self.out_dir).and_then(|()| capsule::write(&dir, &trial.files(&dir, None, None)?));
+        let anomaly_suffix = signature.as_ref().map_or_else(String::new, |signature| format!("-{}", signature.anomaly));
+        let anomaly_suffix: String =
+            anomaly_suffix.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
+        let dir = self.out_dir.join(format!("{}{anomaly_suffix}{suffix}", capsule::run_dir_name(&trial.case)));
+        let write_result = std::fs::create_dir_all(&self.out_dir)
+            .and_then(|()| capsule::write_run_dir(&dir, &trial.files(&dir, None, None)?));
         write_result.unwrap_or_else(|error| panic!("cannot write {}: {error}", dir.display()));
         let signature = signature.unwrap_or_else(|| Signature {
             system: trial.case.system.name.into(),
@@ -268,11 +276,11 @@ impl Exploration {
             trial,
             signature,
             folder: dir,
-            shrunk,
+            shrink_info,
             shrink_error: None,
             hint: None,
             regression_message: None,
-            caller: Launcher::current_test(),
+            launcher: Launcher::current_test(),
         }
     }
 }
@@ -292,8 +300,8 @@ fn crate_dir() -> PathBuf {
 
 /// Returns Cargo's target directory, which is the nearest ancestor of the test executable that contains `CACHEDIR.TAG`.
 fn target_dir() -> PathBuf {
-    let program = std::env::current_exe().unwrap_or_default();
-    let tagged_dir = program.ancestors().find(|dir| dir.join("CACHEDIR.TAG").is_file());
+    let test_exe = std::env::current_exe().unwrap_or_default();
+    let tagged_dir = test_exe.ancestors().find(|dir| dir.join("CACHEDIR.TAG").is_file());
     tagged_dir.map_or_else(|| "target".into(), PathBuf::from)
 }
 
@@ -337,15 +345,15 @@ pub struct TestFailure {
     /// The directory that contains the report, the history and `capsule.json`.
     pub folder: PathBuf,
     /// The size of the plan before shrinking, and whether the result is minimal. `None` if the run was not shrunk.
-    shrunk: Option<(Size, bool)>,
+    shrink_info: Option<(Size, bool)>,
     /// A troubleshooting hint, if the test setup may be wrong.
     hint: Option<&'static str>,
     /// The error message, if shrinking failed.
     shrink_error: Option<String>,
     /// The regression test's message, if a regression test found the failure.
     regression_message: Option<String>,
-    /// The test that found the failure.
-    caller: Launcher,
+    /// The test that found the failure. It is used to build the commands that reproduce the failure.
+    launcher: Launcher,
 }
 
 impl TestFailure {
@@ -373,10 +381,10 @@ impl TestFailure {
             evidence.steps.iter().try_for_each(|step| writeln!(f, "    - {step}"))?;
         }
         self.trial.results.stuck.iter().try_for_each(|stuck| writeln!(f, "  {stuck}"))?;
-        if let Some((original_size, is_minimal)) = &self.shrunk {
-            let change = Size::from_plan(case).describe_change_from(original_size);
-            let change = change.as_deref().unwrap_or("no fault or operation was removed");
-            writeln!(f, "shrunk  {change} ({})", if *is_minimal { "minimal" } else { "stopped at the limit" })?;
+        if let Some((original_size, is_minimal)) = &self.shrink_info {
+            let size_change = Size::from_plan(case).describe_change_from(original_size);
+            let size_change = size_change.as_deref().unwrap_or("no fault or operation was removed");
+            writeln!(f, "shrunk  {size_change} ({})", if *is_minimal { "minimal" } else { "stopped at the limit" })?;
         }
         if let Some(hint) = self.hint {
             writeln!(f, "hint    {hint}")?;
@@ -386,9 +394,9 @@ impl TestFailure {
         }
         match &self.regression_message {
             Some(message) => writeln!(f, "source  regression test {message}")?,
-            None => writeln!(f, "seed    {}", self.caller.run_command("", &case.seed.to_string()))?,
+            None => writeln!(f, "seed    {}", self.launcher.run_command("", &case.seed.to_string()))?,
         }
-        writeln!(f, "replay  {}", self.caller.replay_command(&self.folder.join("capsule.json")))?;
+        writeln!(f, "replay  {}", self.launcher.replay_command(&self.folder.join("capsule.json")))?;
         write!(f, "report  {}", self.folder.join("report.html").display())
     }
 }

@@ -14,13 +14,13 @@ use netsplit::registry::Registry;
 use netsplit::report::Report;
 use netsplit::{cluster, simulate};
 use netsplit_checker::{Operation, Outcome};
-use netsplit_workloads::{Op, Planned};
+use netsplit_workloads::{Op, PlannedOp};
 use tempfile::TempDir;
 
 use crate::program::{netsplit, run_expecting_exit};
 use Request::{Read, Write};
 
-const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/elixir");
+const EXAMPLES_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/elixir");
 
 /// Copies an example to a temporary directory and compiles it as its documentation describes.
 fn build_example(example: &str) -> TempDir {
@@ -31,7 +31,7 @@ fn build_example(example: &str) -> TempDir {
         "mix compile"
     };
     let script = format!("cp -r \"$0/{example}/.\" . && {compile_command} && erlc \"$0/netsplit_bridge.erl\"");
-    let output = Command::new("sh").args(["-c", &script, EXAMPLES]).current_dir(&dir).output().expect("sh starts");
+    let output = Command::new("sh").args(["-c", &script, EXAMPLES_DIR]).current_dir(&dir).output().expect("sh starts");
     assert!(output.status.success(), "this needs `apt-get install elixir erlang-mnesia redis-server`: {output:?}");
     dir
 }
@@ -43,14 +43,15 @@ fn load_registry(dir: &TempDir, file: &str) -> Registry {
 }
 
 /// Runs the example config `<stage>.toml` with the fault schedule `schism.toml`, asserts that the run exits with
-/// `code`, and returns the Markdown report.
+/// `expected_exit_code`, and returns the Markdown report.
 #[track_caller]
-fn run_and_read_report(dir: &TempDir, stage: &str, code: i32) -> String {
-    let flags =
-        format!("run --cluster {stage}.toml --time-limit 8s --rate 10 --clients 5 --no-shrink --out runs --schedule");
+fn run_and_read_report(dir: &TempDir, config_name: &str, expected_exit_code: i32) -> String {
+    let flags = format!(
+        "run --cluster {config_name}.toml --time-limit 8s --rate 10 --clients 5 --no-shrink --out runs --schedule"
+    );
     run_expecting_exit(
-        code,
-        netsplit().args(flags.split(' ')).arg(format!("{EXAMPLES}/schedules/schism.toml")).current_dir(dir),
+        expected_exit_code,
+        netsplit().args(flags.split(' ')).arg(format!("{EXAMPLES_DIR}/schedules/schism.toml")).current_dir(dir),
     );
     std::fs::read_to_string(dir.path().join("runs/latest/report.md")).expect("a run has a report")
 }
@@ -59,13 +60,13 @@ fn run_and_read_report(dir: &TempDir, stage: &str, code: i32) -> String {
 fn partition_loses_pings_without_retries_and_the_report_decodes_them() {
     // The first ping leaves n1 as the partition starts, and the second ping is sent during the partition. Both are
     // retransmitted after the partition heals, but the receiving sockets are closed by then.
-    let (dir, ping) = (
+    let (dir, ping_scenario) = (
         build_example("ping_pong"),
         Scenario("schism.toml", &[(5980, "n1", Write("k1", 1)), (6300, "n1", Write("k1", 1))]),
     );
     let [buggy_trial, fixed_trial] =
         [("netsplit.toml", "ping-pong"), ("fixed.toml", "ping-pong-fixed")].map(|(file, system)| {
-            let case = ping.build_case(&load_registry(&dir, file), system, "counter");
+            let case = ping_scenario.build_case(&load_registry(&dir, file), system, "counter");
             let plan = Plan { finale: vec![Read("k1").as_op("counter")], quiet_ms: 5000, ..case.plan.clone() };
             Trial::run(case.with_plan(plan).expect("the plan is valid")).expect("the engine is available")
         });
@@ -134,7 +135,7 @@ impl Scenario {
     }
 
     fn build_case(&self, registry: &Registry, system: &str, workload: &str) -> Case {
-        let Scenario(faults, steps) = self;
+        let Scenario(faults, requests) = self;
         let config = Config {
             system: system.into(),
             workload: workload.into(),
@@ -143,18 +144,18 @@ impl Scenario {
             ..Config::default()
         };
         let base_case = Case::generate(0, &config, registry).expect("the config is valid");
-        let length_ms = steps.last().expect("the scenario has a step").0.max(10_000) + 2000;
-        let faults =
-            std::fs::read_to_string(Path::new(EXAMPLES).join("schedules").join(faults)).expect("the schedule exists");
+        let length_ms = requests.last().expect("the scenario has a step").0.max(10_000) + 2000;
+        let faults = std::fs::read_to_string(Path::new(EXAMPLES_DIR).join("schedules").join(faults))
+            .expect("the schedule exists");
         let faults = schedule::read(&faults, &base_case.cluster(), Duration::from_millis(length_ms))
             .expect("the schedule is valid");
         let to_script = |&(at_ms, node, request): &(u64, &str, Request)| {
-            vec![Planned { at_ms, node: node.into(), op: request.as_op(workload) }]
+            vec![PlannedOp { at_ms, node: node.into(), op: request.as_op(workload) }]
         };
         let plan = Plan {
             nemesis: MANUAL_NEMESIS.into(),
             schedule: faults.schedule,
-            scripts: steps.iter().map(to_script).collect(),
+            scripts: requests.iter().map(to_script).collect(),
             finale: Vec::new(),
             length_ms,
             quiet_ms: 100,
@@ -192,9 +193,9 @@ const WRITES_ON_BOTH_SIDES: Scenario = Scenario(
 
 #[test]
 fn both_partition_sides_accept_writes_unless_a_majority_is_required_and_mnesia_stays_split() {
-    let otp = build_example("otp");
-    let beam_outcomes =
-        ["mnesia.toml", "mnesia-majority.toml"].map(|file| WRITES_ON_BOTH_SIDES.run_on_beam(&otp, file, "registers"));
+    let otp_dir = build_example("otp");
+    let beam_outcomes = ["mnesia.toml", "mnesia-majority.toml"]
+        .map(|file| WRITES_ON_BOTH_SIDES.run_on_beam(&otp_dir, file, "registers"));
     let builtin_outcomes =
         ["tables", "tables-majority"].map(|system| WRITES_ON_BOTH_SIDES.run_builtin(system, "claim"));
     // The built-in systems simulate an operator who restarts n1 with the tables of the other nodes.
@@ -206,17 +207,23 @@ fn both_partition_sides_accept_writes_unless_a_majority_is_required_and_mnesia_s
 
 #[test]
 fn tables_match_mnesia_durability_only_with_sync_log() {
-    const STEPS: &[(u64, &str, Request)] = &[(7600, "n1", Write("key", 1)), (15_000, "n2", Read("key"))];
-    let (otp, crash, power_loss) =
-        (build_example("otp"), Scenario("crash-all.toml", STEPS), Scenario("power-loss.toml", STEPS));
+    const REQUESTS: &[(u64, &str, Request)] = &[(7600, "n1", Write("key", 1)), (15_000, "n2", Read("key"))];
+    let (otp_dir, crash_scenario, power_loss_scenario) =
+        (build_example("otp"), Scenario("crash-all.toml", REQUESTS), Scenario("power-loss.toml", REQUESTS));
     assert_eq!(
-        [power_loss.run_on_beam(&otp, "mnesia-sync-log.toml", "registers"), power_loss.run_builtin("tables", "claim")],
+        [
+            power_loss_scenario.run_on_beam(&otp_dir, "mnesia-sync-log.toml", "registers"),
+            power_loss_scenario.run_builtin("tables", "claim")
+        ],
         ["ok 1"; 2]
     );
-    assert_eq!(power_loss.run_builtin("tables-no-sync", "claim"), "ok -");
+    assert_eq!(power_loss_scenario.run_builtin("tables-no-sync", "claim"), "ok -");
     // Mnesia loses the write even in a process crash, because its log has not reached the operating system yet.
     assert_eq!(
-        [crash.run_on_beam(&otp, "mnesia.toml", "registers"), crash.run_builtin("tables-no-sync", "claim")],
+        [
+            crash_scenario.run_on_beam(&otp_dir, "mnesia.toml", "registers"),
+            crash_scenario.run_builtin("tables-no-sync", "claim")
+        ],
         ["ok -", "ok 1"]
     );
 }
@@ -264,22 +271,22 @@ fn groups_list_reachable_members_during_a_partition_and_all_members_after_it() {
 #[test]
 fn one_broken_link_hides_members_from_the_third_node_in_otp_but_not_in_groups() {
     let reads = (6000..11_000).step_by(50).map(|at_ms| (at_ms, "n3", Read("group")));
-    let steps: Vec<_> =
+    let requests: Vec<_> =
         [(5000, "n1", Write("group", 1)), (5100, "n2", Write("group", 2))].into_iter().chain(reads).collect();
     let (scenario, both_members_in_every_read) =
-        (Scenario("one-link.toml", steps.leak()), format!("ok ok{}", " 12".repeat(100)));
+        (Scenario("one-link.toml", requests.leak()), format!("ok ok{}", " 12".repeat(100)));
     assert_eq!(scenario.run_builtin("groups", "presence"), both_members_in_every_read);
-    let otp = build_example("otp");
-    let beam_outcomes = scenario.run_on_beam(&otp, "pg.toml", "set");
+    let otp_dir = build_example("otp");
+    let beam_outcomes = scenario.run_on_beam(&otp_dir, "pg.toml", "set");
     assert!(
         beam_outcomes.starts_with("ok ok 12")
             && beam_outcomes.split(' ').any(|outcome| ["-", "1", "2"].contains(&outcome)),
         "{beam_outcomes}"
     );
 
-    let file = otp.path().join("pg.toml");
+    let file = otp_dir.path().join("pg.toml");
     let text = std::fs::read_to_string(&file).expect("the example was copied");
     std::fs::write(file, text.replace("-noshell", "-noshell -kernel prevent_overlapping_partitions false"))
         .expect("the directory is writable");
-    assert_eq!(scenario.run_on_beam(&otp, "pg.toml", "set"), both_members_in_every_read);
+    assert_eq!(scenario.run_on_beam(&otp_dir, "pg.toml", "set"), both_members_in_every_read);
 }

@@ -47,23 +47,23 @@ fn clicking_an_operation_in_the_explanation_scrolls_the_timeline_to_it() {
     let operation_ids =
         "[...document.querySelectorAll('section[aria-labelledby=argument] a[data-op]')].map(a => a.dataset.op)";
     let operation_ids = browser.eval(operation_ids);
-    let (first, last) = (&operation_ids[0], &operation_ids[operation_ids.as_array().expect("a list").len() - 1]);
-    for (operation, other) in [(first, last), (last, first)] {
-        let (name, other) = (operation.as_str().expect("a name"), other.as_str().expect("a name"));
-        assert_ne!(name, other);
-        browser.click(&format!("section[aria-labelledby=argument] a[data-op='{name}']"));
-        assert!(is_in_view(&mut browser, &format!("#{name}-bar")), "{name} is not in view");
+    let (first_id, last_id) = (&operation_ids[0], &operation_ids[operation_ids.as_array().expect("a list").len() - 1]);
+    for (operation, other_id) in [(first_id, last_id), (last_id, first_id)] {
+        let (operation_id, other_id) = (operation.as_str().expect("a name"), other_id.as_str().expect("a name"));
+        assert_ne!(operation_id, other_id);
+        browser.click(&format!("section[aria-labelledby=argument] a[data-op='{operation_id}']"));
+        assert!(is_in_view(&mut browser, &format!("#{operation_id}-bar")), "{operation_id} is not in view");
         assert!(
-            browser.eval_bool(&format!("document.getElementById('{name}-bar').matches('.on')")),
+            browser.eval_bool(&format!("document.getElementById('{operation_id}-bar').matches('.on')")),
             "its bar is not marked"
         );
         assert!(
-            browser.eval_bool(&format!("document.getElementById('{name}').matches('tr.on')")),
+            browser.eval_bool(&format!("document.getElementById('{operation_id}').matches('tr.on')")),
             "its row is not marked"
         );
         assert!(
-            browser.eval_bool(&format!("!document.getElementById('{other}-bar').matches('.on')")),
-            "{other} is marked"
+            browser.eval_bool(&format!("!document.getElementById('{other_id}-bar').matches('.on')")),
+            "{other_id} is marked"
         );
         let description = browser.eval("document.getElementById('said').textContent");
         assert!(
@@ -83,9 +83,10 @@ fn reader_can_reorder_operations_and_step_through_events() {
     browser.click("summary > #steps");
     let contradiction_js = "document.querySelector('.against').textContent";
     let initial_contradiction = browser.eval(contradiction_js);
-    let count = browser.eval("document.querySelectorAll('.orders li[data-place]').length").as_u64().expect("a number");
+    let operation_count =
+        browser.eval("document.querySelectorAll('.orders li[data-place]').length").as_u64().expect("a number");
     // Move the read that no ordering can explain to the front, one position at a time.
-    for position in (2..=count).rev() {
+    for position in (2..=operation_count).rev() {
         browser.click(&format!(".orders li:nth-child({position}) button[aria-label^=Earlier]"));
     }
     assert_ne!(browser.eval(contradiction_js), initial_contradiction, "another order has another contradiction");
@@ -137,22 +138,22 @@ fn visible_column(browser: &mut Chromium, column_index: usize) -> Vec<String> {
 }
 
 #[test]
-fn the_comparison_sorts_and_filters() {
+fn comparison_page_sorts_and_filters_rows() {
     let mut browser = Chromium::start();
     let out_dir = tempfile::tempdir().unwrap();
     generate_matrix(out_dir.path());
     browser.open(&file_url(&out_dir.path().join("matrix.html")));
     browser.click("#table + details > summary");
-    let stale = "redis-stale-cache";
-    assert_eq!(visible_column(&mut browser, 0), ["redis", "redis", stale, stale]);
+    let stale_cache_system = "redis-stale-cache";
+    assert_eq!(visible_column(&mut browser, 0), ["redis", "redis", stale_cache_system, stale_cache_system]);
     browser.click("th:nth-child(1) button");
     browser.click("th:nth-child(1) button");
-    assert_eq!(visible_column(&mut browser, 0), [stale, stale, "redis", "redis"]);
+    assert_eq!(visible_column(&mut browser, 0), [stale_cache_system, stale_cache_system, "redis", "redis"]);
     assert_eq!(browser.eval("document.querySelector('th[aria-sort]').ariaSort"), "descending");
     browser.click("input[name=broken]");
     assert_eq!(
         visible_column(&mut browser, 0),
-        [stale],
+        [stale_cache_system],
         "it claims nothing under a partition, so it is not broken there"
     );
     assert!(browser.eval_bool("document.querySelectorAll('.dot.off').length >= 2"), "no dot went with its row");
@@ -161,7 +162,7 @@ fn the_comparison_sorts_and_filters() {
     assert_eq!(visible_column(&mut browser, 1), ["none", "none"]);
     assert_eq!(browser.eval("document.getElementById('count').textContent"), "2 of 4 rows are shown");
     browser.click("tbody tr:not([hidden]) a");
-    browser.wait_for("Page.loadEventFired");
+    browser.wait_for_event("Page.loadEventFired");
     assert!(browser.eval_bool("document.title.startsWith('invalid: redis-stale-cache')"), "the link leads elsewhere");
     assert_eq!(browser.console_errors, Vec::<String>::new());
 }
@@ -179,19 +180,19 @@ impl ViewServer {
         let mut process = command.spawn().expect("the program starts");
         let mut output = BufReader::new(process.stdout.take().expect("the output is piped"));
         // Create the guard now, so that a later panic also stops the server.
-        let mut view = ViewServer { process, address: String::new() };
+        let mut server = ViewServer { process, address: String::new() };
         let mut line = String::new();
         output.read_line(&mut line).expect("the server prints its address");
         let address = line.split_whitespace().find(|word| word.starts_with("http://")).expect("the line has a URL");
-        address.trim_end_matches('/').clone_into(&mut view.address);
-        view
+        address.trim_end_matches('/').clone_into(&mut server.address);
+        server
     }
 }
 
 impl Drop for ViewServer {
     fn drop(&mut self) {
-        let _gone = self.process.kill();
-        let _gone = self.process.wait();
+        let _ignored_result = self.process.kill();
+        let _ignored_result = self.process.wait();
     }
 }
 
@@ -201,8 +202,8 @@ fn index_sorts_filters_and_links_to_a_report_with_and_without_scripts() {
     let out_dir = tempfile::tempdir().unwrap();
     generate_matrix(out_dir.path());
     generate_report(&out_dir.path().join("runs"));
-    let view = ViewServer::start(out_dir.path());
-    browser.open(&format!("{}/", view.address));
+    let server = ViewServer::start(out_dir.path());
+    browser.open(&format!("{}/", server.address));
     let total_rows = visible_column(&mut browser, 0).len();
     assert!(total_rows >= 2);
     browser.click("th:nth-child(4) button");
@@ -212,15 +213,15 @@ fn index_sorts_filters_and_links_to_a_report_with_and_without_scripts() {
     assert_eq!(visible_column(&mut browser, 0).len(), total_rows);
     browser.type_text("input[name=search]", " and nothing else");
     assert!(visible_column(&mut browser, 0).is_empty());
-    browser.open(&format!("{}/?search=register&workload=register&seed=3", view.address));
+    browser.open(&format!("{}/?search=register&workload=register&seed=3", server.address));
     browser.click("tbody tr:not([hidden]) a");
-    browser.wait_for("Page.loadEventFired");
+    browser.wait_for_event("Page.loadEventFired");
     assert!(browser.eval_bool("document.querySelector('.tools') !== null"), "the report's script did not run");
     browser.set_scripts_disabled(true);
-    browser.open(&format!("{}/", view.address));
+    browser.open(&format!("{}/", server.address));
     browser.type_text("input[name=search]", "nowhere");
     browser.click("form button");
-    browser.wait_for("Page.loadEventFired");
+    browser.wait_for_event("Page.loadEventFired");
     assert!(visible_column(&mut browser, 0).is_empty(), "the form does nothing without scripts");
     assert_eq!(browser.console_errors, Vec::<String>::new());
     // The index also works when it is opened as a local file.

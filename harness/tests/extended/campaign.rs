@@ -1,13 +1,16 @@
-//! End-to-end tests of `netsplit zoo`, which runs the buggy variants, and `netsplit matrix`, which compares systems.
+//! End-to-end tests of `netsplit planted-bugs` (alias `zoo`), which runs the buggy variants, and `netsplit matrix`,
+//! which compares systems.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use crate::program;
 
-/// Runs netsplit with `--out` set to `out_dir`, asserts that it exits with `code`, and returns its output.
-fn run_netsplit(arguments: &[&str], out_dir: &Path, code: i32) -> String {
-    program::run_expecting_exit(code, program::netsplit().args(arguments).arg("--out").arg(out_dir)).combined_output()
+/// Runs netsplit with `--out` set to `out_dir`, asserts that it exits with `expected_exit_code`, and returns its
+/// output.
+fn run_netsplit(arguments: &[&str], out_dir: &Path, expected_exit_code: i32) -> String {
+    program::run_expecting_exit(expected_exit_code, program::netsplit().args(arguments).arg("--out").arg(out_dir))
+        .combined_output()
 }
 
 /// Returns the contents of every file under `dir`, keyed by relative path. Replay commands contain the path of the
@@ -50,7 +53,7 @@ fn matrix_output_is_identical_for_any_job_count() {
 }
 
 #[test]
-fn quick_zoo_finds_each_bug_without_false_positives() {
+fn quick_planted_bugs_finds_each_bug_without_false_positives() {
     let out_dir = tempfile::tempdir().unwrap();
     let bugs = "redis-stale-cache,redis-everysec,cache-fill-race";
     let output = run_netsplit(&["zoo", "--quick", "--seeds", "6", "--bugs", bugs], out_dir.path(), 0);

@@ -26,25 +26,26 @@ const CHROMIUM_FLAGS: [&str; 9] = [
 /// A headless browser with a single page. The browser is killed on drop.
 pub(crate) struct Chromium {
     process: Child,
-    input: ChildStdin,
+    /// The pipe that carries requests to the browser.
+    request_pipe: ChildStdin,
     messages: Receiver<Value>,
-    last_id: u64,
-    session: String,
+    last_request_id: u64,
+    session_id: String,
     /// The errors and uncaught exceptions that were logged to the page's console.
     pub(crate) console_errors: Vec<String>,
-    _profile: tempfile::TempDir,
+    _profile_dir: tempfile::TempDir,
 }
 
 impl Chromium {
     /// Starts the browser. Panics with an installation hint if Chromium is missing.
     pub(crate) fn start() -> Chromium {
         Command::new("chromium").arg("--version").output().expect("this test needs `apt-get install chromium`");
-        let profile = tempfile::tempdir().expect("the profile directory can be created");
+        let profile_dir = tempfile::tempdir().expect("the profile directory can be created");
         // Chromium expects the debugging pipe on file descriptors 3 and 4.
         let mut process = Command::new("sh")
             .args(["-c", "exec chromium \"$@\" 3<&0 4>&1 </dev/null >/dev/null", "sh"])
             .args(CHROMIUM_FLAGS)
-            .arg(format!("--user-data-dir={}", profile.path().display()))
+            .arg(format!("--user-data-dir={}", profile_dir.path().display()))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
@@ -53,7 +54,15 @@ impl Chromium {
         let input = process.stdin.take().expect("it is piped");
         let messages = spawn_message_reader(BufReader::new(process.stdout.take().expect("it is piped")));
         let (session, console_errors) = (String::new(), Vec::new());
-        let mut browser = Chromium { process, input, messages, last_id: 0, session, console_errors, _profile: profile };
+        let mut browser = Chromium {
+            process,
+            request_pipe: input,
+            messages,
+            last_request_id: 0,
+            session_id: session,
+            console_errors,
+            _profile_dir: profile_dir,
+        };
         browser.open_page();
         browser
     }
@@ -62,7 +71,7 @@ impl Chromium {
         let page = self.send_request("Target.createTarget", &json!({ "url": "about:blank" }));
         let attach_response =
             self.send_request("Target.attachToTarget", &json!({ "targetId": page["targetId"], "flatten": true }));
-        attach_response["sessionId"].as_str().expect("a session").clone_into(&mut self.session);
+        attach_response["sessionId"].as_str().expect("a session").clone_into(&mut self.session_id);
         for domain in ["Page", "Runtime", "Log"] {
             self.send_request(&format!("{domain}.enable"), &json!({}));
         }
@@ -75,7 +84,7 @@ impl Chromium {
     pub(crate) fn open(&mut self, url: &str) {
         let response = self.send_request("Page.navigate", &json!({ "url": url }));
         assert!(response.get("errorText").is_none(), "{url}: {response}");
-        self.wait_for("Page.loadEventFired");
+        self.wait_for_event("Page.loadEventFired");
     }
 
     /// Evaluates a JavaScript expression in the page and returns its value.
@@ -102,9 +111,9 @@ impl Chromium {
                 return [x, y, found.contains(hit) || hit.contains(found)]; }})()"
         ));
         assert_eq!(hit_test[2], true, "{selector} is hidden or covered: {hit_test}");
-        for kind in ["mousePressed", "mouseReleased"] {
+        for event_type in ["mousePressed", "mouseReleased"] {
             let mouse_event =
-                json!({ "type": kind, "x": hit_test[0], "y": hit_test[1], "button": "left", "clickCount": 1 });
+                json!({ "type": event_type, "x": hit_test[0], "y": hit_test[1], "button": "left", "clickCount": 1 });
             self.send_request("Input.dispatchMouseEvent", &mouse_event);
         }
     }
@@ -121,23 +130,23 @@ impl Chromium {
     }
 
     /// Blocks until `event` arrives. Events that arrived before the most recent response do not count.
-    pub(crate) fn wait_for(&mut self, event: &str) {
+    pub(crate) fn wait_for_event(&mut self, event: &str) {
         while self.recv_message()["method"] != event {}
     }
 
     /// Sends a CDP request and returns its result. Console errors that arrive in the meantime are recorded.
     pub(crate) fn send_request(&mut self, method: &str, params: &Value) -> Value {
-        self.last_id += 1;
-        let mut message = json!({ "id": self.last_id, "method": method, "params": params });
-        if !self.session.is_empty() {
-            message["sessionId"] = self.session.as_str().into();
+        self.last_request_id += 1;
+        let mut message = json!({ "id": self.last_request_id, "method": method, "params": params });
+        if !self.session_id.is_empty() {
+            message["sessionId"] = self.session_id.as_str().into();
         }
         let mut bytes = message.to_string().into_bytes();
         bytes.push(0);
-        self.input.write_all(&bytes).expect("the browser listens");
+        self.request_pipe.write_all(&bytes).expect("the browser listens");
         loop {
             let mut response = self.recv_message();
-            if response["id"] == self.last_id {
+            if response["id"] == self.last_request_id {
                 assert!(response.get("error").is_none(), "{method}: {response}");
                 return response["result"].take();
             }
@@ -162,8 +171,8 @@ impl Chromium {
 
 impl Drop for Chromium {
     fn drop(&mut self) {
-        let _gone = self.process.kill();
-        let _gone = self.process.wait();
+        let _ignored_result = self.process.kill();
+        let _ignored_result = self.process.wait();
     }
 }
 

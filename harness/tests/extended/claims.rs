@@ -35,9 +35,9 @@ fn every_claimed_guarantee_holds() {
         !tcp_only_systems.contains(&system.name) || !hidden_families.contains(family)
     };
     let systems = registry.systems().iter().filter(|system| is_selected(system.name));
-    let pairs: Vec<_> = systems.flat_map(claimed_families).filter(is_observable).collect();
-    assert!(pairs.len() >= if selected_systems().is_some() { 1 } else { 50 }, "only {} claims", pairs.len());
-    check_in_parallel(&pairs, |(system, family)| check_claim(system, family));
+    let claims: Vec<_> = systems.flat_map(claimed_families).filter(is_observable).collect();
+    assert!(claims.len() >= if selected_systems().is_some() { 1 } else { 50 }, "only {} claims", claims.len());
+    check_in_parallel(&claims, |(system, family)| check_claim(system, family));
 }
 
 /// The minimum seed budget for each bug. The rarest bug appears in about one of 50 runs. The search stops at the first
@@ -69,10 +69,10 @@ fn every_buggy_variant_is_caught_with_its_expected_anomaly() {
 /// run in which no fault had an effect proves nothing, so at least one run must be valid rather than vacuous.
 fn check_claim(system: &System, nemesis: &str) -> Result<(), String> {
     let registry = Registry::builtin();
-    let workloads = default_mix::workloads(&registry, system);
-    let seeds = seed_count().max(workloads.len() as u64);
+    let workloads = default_mix::rotated_workloads(&registry, system);
+    let run_count = seed_count().max(workloads.len() as u64);
     let mut valid_runs = 0;
-    for (seed, workload) in (0..seeds).zip(workloads.iter().cycle()) {
+    for (seed, workload) in (0..run_count).zip(workloads.iter().cycle()) {
         let results = run_and_check(&generate_case(system.name, workload.name, nemesis, seed));
         valid_runs += u64::from(results.overall == Overall::Valid);
         if !matches!(results.overall, Overall::Valid | Overall::Vacuous) {
@@ -80,7 +80,11 @@ fn check_claim(system: &System, nemesis: &str) -> Result<(), String> {
             return Err(format!("{}: {command}", results.overall.as_str()));
         }
     }
-    eprintln!("{} under {nemesis}: {valid_runs} runs valid, {} missed by every fault", system.name, seeds - valid_runs);
+    eprintln!(
+        "{} under {nemesis}: {valid_runs} runs valid, {} missed by every fault",
+        system.name,
+        run_count - valid_runs
+    );
     if valid_runs > 0 { Ok(()) } else { Err(format!("{} under {nemesis}: no fault hit anything", system.name)) }
 }
 
@@ -123,13 +127,13 @@ fn repro_command(system: &str, workload: &str, nemesis: &str, seed: &str) -> Str
 
 /// Calls `work` on every item, using one thread per core. Panics with all of the errors if any call fails.
 fn check_in_parallel<T: Sync>(items: &[T], work: impl Fn(&T) -> Result<(), String> + Sync) {
-    let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let run_shard = |core: usize| {
-        items.iter().skip(core).step_by(cores).filter_map(|item| work(item).err()).collect::<Vec<String>>()
+    let core_count = std::thread::available_parallelism().map_or(1, usize::from);
+    let run_shard = |shard_index: usize| {
+        items.iter().skip(shard_index).step_by(core_count).filter_map(|item| work(item).err()).collect::<Vec<String>>()
     };
     let errors: Vec<String> = std::thread::scope(|scope| {
         let run_shard = &run_shard;
-        let handles: Vec<_> = (0..cores).map(|core| scope.spawn(move || run_shard(core))).collect();
+        let handles: Vec<_> = (0..core_count).map(|shard_index| scope.spawn(move || run_shard(shard_index))).collect();
         handles.into_iter().flat_map(|run_shard| run_shard.join().expect("no work panics")).collect()
     });
     assert!(errors.is_empty(), "{}", errors.join("\n"));

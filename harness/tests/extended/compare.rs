@@ -19,21 +19,18 @@ fn read_csv(out_dir: &Path) -> BTreeMap<(String, String), String> {
 }
 
 /// Runs a command that `compare` printed, and returns its JSON output. The command must report a violation.
-fn run_printed_command(command: &str, directory: &Path) -> String {
-    let words = shlex::split(command).expect("the command is quoted correctly");
-    assert_eq!(words[0], "netsplit");
-    let no_shrink = (words[1] == "run").then_some("--no-shrink");
-    run_expecting_exit(
-        1,
-        netsplit().args(&words[1..]).args(no_shrink).args(["--format", "json"]).current_dir(directory),
-    )
-    .stdout
+fn run_printed_command(command: &str, dir: &Path) -> String {
+    let args = shlex::split(command).expect("the command is quoted correctly");
+    assert_eq!(args[0], "netsplit");
+    let no_shrink_flag = (args[1] == "run").then_some("--no-shrink");
+    run_expecting_exit(1, netsplit().args(&args[1..]).args(no_shrink_flag).args(["--format", "json"]).current_dir(dir))
+        .stdout
 }
 
 #[test]
 fn the_default_comparison_shows_the_textbook_trade_offs_in_80_columns() {
-    let directory = tempfile::tempdir().unwrap();
-    let output = run_expecting_exit(0, netsplit().arg("compare").current_dir(&directory));
+    let dir = tempfile::tempdir().unwrap();
+    let output = run_expecting_exit(0, netsplit().arg("compare").current_dir(&dir));
     assert!(output.stdout.lines().all(|line| line.chars().count() <= 80), "{}", output.stdout);
     assert!(output.stderr.contains("[4/4] Running crdt"), "{}", output.stderr);
 
@@ -45,29 +42,29 @@ fn the_default_comparison_shows_the_textbook_trade_offs_in_80_columns() {
         );
     }
 
-    let cells = read_csv(&directory.path().join("results/compare"));
-    let row =
+    let cells = read_csv(&dir.path().join("results/compare"));
+    let column_values =
         |column: &str| ["ping-pong", "redis", "quorum", "crdt"].map(|system| &*cells[&(system.into(), column.into())]);
-    assert_eq!(row("consistency"), ["eventual", "linearizable", "linearizable", "eventual"]);
-    assert_eq!(row("runs_valid"), row("runs"));
-    assert_eq!(row("writes_lost"), ["0"; 4]);
-    assert_eq!(row("reads_stale").map(|count| count != "0"), [true, false, false, true]);
-    assert_eq!(row("available_majority"), ["1.0000"; 4]);
-    assert_eq!(row("available_minority"), ["1.0000", "0.0000", "0.0000", "1.0000"]);
-    assert_eq!(row("downtime_ms").map(|ms| ms.parse::<u64>().unwrap() > 4500), [false, true, false, false]);
+    assert_eq!(column_values("consistency"), ["eventual", "linearizable", "linearizable", "eventual"]);
+    assert_eq!(column_values("runs_valid"), column_values("runs"));
+    assert_eq!(column_values("writes_lost"), ["0"; 4]);
+    assert_eq!(column_values("reads_stale").map(|count| count != "0"), [true, false, false, true]);
+    assert_eq!(column_values("available_majority"), ["1.0000"; 4]);
+    assert_eq!(column_values("available_minority"), ["1.0000", "0.0000", "0.0000", "1.0000"]);
+    assert_eq!(column_values("downtime_ms").map(|ms| ms.parse::<u64>().unwrap() > 4500), [false, true, false, false]);
 
     let commands: Vec<&str> = output.stdout.lines().filter(|line| line.starts_with("    netsplit ")).collect();
     assert_eq!(commands.len(), 2, "{}", output.stdout);
     for (command, anomaly) in commands.into_iter().zip(["below-lower-bound", "stale-read"]) {
-        assert!(run_printed_command(command, directory.path()).contains(anomaly), "{command}");
+        assert!(run_printed_command(command, dir.path()).contains(anomaly), "{command}");
     }
 }
 
 #[test]
 fn every_printed_command_shows_its_violation() {
-    let directory = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let arguments = ["compare", "redis-failover,quorum-weak", "ping-pong-volatile", "--format", "json"];
-    let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&directory)).stdout;
+    let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout;
     let documents: Vec<Value> = output.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let documents_of_kind =
         |kind: &str| documents.iter().filter(|document| document["kind"] == kind).collect::<Vec<_>>();
@@ -81,17 +78,17 @@ fn every_printed_command_shows_its_violation() {
     assert!(violations.len() >= 4, "{output}");
     for violation in violations {
         let [command, anomaly] = ["command", "anomaly"].map(|key| violation[key].as_str().unwrap());
-        assert!(run_printed_command(command, directory.path()).contains(&format!("/{anomaly}\"")), "{violation}");
+        assert!(run_printed_command(command, dir.path()).contains(&format!("/{anomaly}\"")), "{violation}");
     }
 }
 
 #[test]
 fn the_number_of_jobs_does_not_change_the_results() {
     let run_compare = |jobs: &str| {
-        let directory = tempfile::tempdir().unwrap();
-        run_expecting_exit(0, netsplit().args(["compare", "ping-pong", "--jobs", jobs]).current_dir(&directory));
+        let dir = tempfile::tempdir().unwrap();
+        run_expecting_exit(0, netsplit().args(["compare", "ping-pong", "--jobs", jobs]).current_dir(&dir));
         ["compare.html", "compare.csv"]
-            .map(|name| std::fs::read(directory.path().join("results/compare").join(name)).unwrap())
+            .map(|name| std::fs::read(dir.path().join("results/compare").join(name)).unwrap())
     };
     assert!(run_compare("1") == run_compare("3"));
 }
@@ -104,13 +101,16 @@ fn a_single_node_has_no_partition_sides() {
         netsplit().args(["compare", "ping-pong", "--nodes", "1", "--nemeses", "crash", "--out"]).arg(out_dir.path()),
     );
     let cells = read_csv(out_dir.path());
-    let cell = |column: &str| &*cells[&("ping-pong".into(), column.into())];
-    assert_eq!([cell("available_majority"), cell("available_minority"), cell("downtime_ms")], ["", "", "5000"]);
+    let cell_value = |column: &str| &*cells[&("ping-pong".into(), column.into())];
+    assert_eq!(
+        [cell_value("available_majority"), cell_value("available_minority"), cell_value("downtime_ms")],
+        ["", "", "5000"]
+    );
 }
 
 #[test]
 fn invalid_arguments_are_reported_before_anything_runs() {
-    let directory = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     for (arguments, expected) in [
         (&["redis", "rafft"][..], "`raft`"),
         (&["redis", "redis"], "listed twice"),
@@ -118,23 +118,23 @@ fn invalid_arguments_are_reported_before_anything_runs() {
         (&["--nemeses", "partiton"], "`partition`"),
         (&["--nodes", "0"], "nodes"),
     ] {
-        let output = run_to_completion(netsplit().arg("compare").args(arguments).current_dir(&directory));
+        let output = run_to_completion(netsplit().arg("compare").args(arguments).current_dir(&dir));
         assert!(output.code == 64 && output.stderr.contains(expected), "{arguments:?}: {}", output.combined_output());
     }
-    assert_eq!(std::fs::read_dir(&directory).unwrap().count(), 0);
+    assert_eq!(std::fs::read_dir(&dir).unwrap().count(), 0);
 }
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn a_config_file_is_compared_next_to_a_built_in_system() {
-    let directory = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let config = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/python-store/netsplit.toml");
     let arguments = ["compare", "ping-pong", config, "--nemeses", "partition", "--duration", "8s"];
-    let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&directory)).stdout;
-    let cells = read_csv(&directory.path().join("results/compare"));
-    let cell = |column: &str| &*cells[&("store".into(), column.into())];
-    assert!(cell("consistency") != "linearizable" && cell("reads_stale") != "0", "{output}");
-    assert_eq!(cell("nodes"), "3");
+    let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout;
+    let cells = read_csv(&dir.path().join("results/compare"));
+    let cell_value = |column: &str| &*cells[&("store".into(), column.into())];
+    assert!(cell_value("consistency") != "linearizable" && cell_value("reads_stale") != "0", "{output}");
+    assert_eq!(cell_value("nodes"), "3");
     let command = output.lines().find(|line| line.contains("netsplit run ")).expect("a violation has a command");
-    run_printed_command(command, directory.path());
+    run_printed_command(command, dir.path());
 }

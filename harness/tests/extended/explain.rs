@@ -1,13 +1,14 @@
-//! Reports of runs that take long to shrink.
+//! Tests the reports of runs that take a long time to shrink.
 
 use crate::program::{netsplit, run_expecting_exit};
 
 #[test]
 fn an_inconclusive_run_of_the_correct_implementation_is_not_called_a_violation() {
-    let directory = tempfile::tempdir().unwrap();
-    let run = "run supervisor-no-fsync --workload children --nemesis blackout --duration 12s --rate 40 --seed 1545";
-    run_expecting_exit(1, netsplit().args(run.split(' ')).arg("--out").arg(directory.path()));
-    let report = directory.path().join("supervisor-no-fsync-children-blackout-1545-shrunk/report.md");
+    let dir = tempfile::tempdir().unwrap();
+    let run_args =
+        "run supervisor-no-fsync --workload children --nemesis blackout --duration 12s --rate 40 --seed 1545";
+    run_expecting_exit(1, netsplit().args(run_args.split(' ')).arg("--out").arg(dir.path()));
+    let report = dir.path().join("supervisor-no-fsync-children-blackout-1545-shrunk/report.md");
     let report = std::fs::read_to_string(report).unwrap();
     assert!(report.contains("its run is inconclusive") && !report.contains("also cause a violation"), "{report}");
 }

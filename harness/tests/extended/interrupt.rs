@@ -16,7 +16,7 @@ use crate::program::{NETSPLIT_BINARY, netsplit};
 /// The first run must have all of its files. Later runs must have only the files that a batch keeps for a valid run.
 /// The index and the `latest` link are not counted.
 fn count_complete_runs(out_dir: &Path) -> usize {
-    let mut runs = 0;
+    let mut run_count = 0;
     for entry in fs::read_dir(out_dir).expect("the directory exists") {
         let entry = entry.expect("the directory is readable");
         let name = entry.file_name().to_string_lossy().into_owned();
@@ -27,47 +27,50 @@ fn count_complete_runs(out_dir: &Path) -> usize {
                 let should_exist = index < 3 || name.ends_with("-0");
                 assert_eq!(entry.path().join(file).exists(), should_exist, "{name}: {file}");
             }
-            runs += 1;
+            run_count += 1;
         }
     }
-    runs
+    run_count
 }
 
-fn send_sigint(batch: &Child) {
-    let kill = Command::new("kill").args(["-INT", &batch.id().to_string()]).status().expect("there is a kill");
-    assert!(kill.success());
+fn send_sigint(child: &Child) {
+    let kill_status = Command::new("kill").args(["-INT", &child.id().to_string()]).status().expect("there is a kill");
+    assert!(kill_status.success());
 }
 
 #[test]
 fn interrupt_keeps_completed_runs_and_lists_skipped_seeds() {
     let out_dir = tempfile::tempdir().expect("a temporary directory can be created");
-    let mut batch = netsplit()
+    let mut child = netsplit()
         .args(["run", "--seed", "0..100000", "--time-limit", "1s", "--nemesis", "none", "--jobs", "2", "--out"])
         .arg(out_dir.path())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
         .expect("the program starts");
-    let mut lines = BufReader::new(batch.stdout.take().expect("the output is piped")).lines();
+    let mut lines = BufReader::new(child.stdout.take().expect("the output is piped")).lines();
     // Wait for the header line and for one line from each of three runs.
     for _ in 0..4 {
         lines.next().expect("more seeds are run").expect("it is text");
     }
-    send_sigint(&batch);
+    send_sigint(&child);
     let remaining_lines: Vec<String> = lines.map(|line| line.expect("it is text")).collect();
-    let output = batch.wait_with_output().expect("it ends");
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert_eq!(output.status.code(), Some(130), "{said}");
-    let runs = count_complete_runs(out_dir.path());
-    assert!(runs >= 3 && said.contains(&format!("seeds {runs}..100000 were skipped")), "{runs} runs: {said}");
-    let skipped_message = format!("{} skipped", 100_000 - runs);
+    let output = child.wait_with_output().expect("it ends");
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert_eq!(output.status.code(), Some(130), "{stderr}");
+    let run_count = count_complete_runs(out_dir.path());
+    assert!(
+        run_count >= 3 && stderr.contains(&format!("seeds {run_count}..100000 were skipped")),
+        "{run_count} runs: {stderr}"
+    );
+    let skipped_message = format!("{} skipped", 100_000 - run_count);
     assert!(remaining_lines.iter().any(|line| line.contains(&skipped_message)), "{remaining_lines:?}");
 }
 
 #[test]
-fn interrupted_zoo_keeps_the_rows_of_completed_bugs() {
+fn interrupted_planted_bugs_keeps_the_rows_of_completed_bugs() {
     let out_dir = tempfile::tempdir().expect("a temporary directory can be created");
-    let mut zoo = netsplit()
+    let mut child = netsplit()
         .args(["zoo", "--quick", "--seeds", "2", "--out"])
         .arg(out_dir.path())
         .stdout(Stdio::piped())
@@ -76,18 +79,21 @@ fn interrupted_zoo_keeps_the_rows_of_completed_bugs() {
         .expect("the program starts");
     // Each bug is printed just before its row is written. Once the second bug is printed, the first bug's row must
     // exist.
-    let mut lines = BufReader::new(zoo.stdout.take().expect("the output is piped")).lines();
+    let mut lines = BufReader::new(child.stdout.take().expect("the output is piped")).lines();
     for _ in 0..2 {
         lines.next().expect("more bugs are looked for").expect("it is text");
     }
-    send_sigint(&zoo);
+    send_sigint(&child);
     lines.for_each(drop);
-    let output = zoo.wait_with_output().expect("it ends");
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert_eq!(output.status.code(), Some(130), "{said}");
+    let output = child.wait_with_output().expect("it ends");
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert_eq!(output.status.code(), Some(130), "{stderr}");
     let table = fs::read_to_string(out_dir.path().join("zoo.csv")).expect("there is a table");
-    let rows = table.lines().count() - 1;
-    assert!(rows >= 1 && said.contains(&format!("after {rows} of {} bugs", BUGS.len())), "{rows} rows: {said}");
+    let row_count = table.lines().count() - 1;
+    assert!(
+        row_count >= 1 && stderr.contains(&format!("after {row_count} of {} bugs", BUGS.len())),
+        "{row_count} rows: {stderr}"
+    );
 }
 
 #[test]
@@ -97,11 +103,11 @@ fn full_disk_stops_the_batch_without_partial_files() {
     // returns an error.
     let script =
         "trap '' XFSZ; ulimit -f 8; exec \"$0\" run --seed 0..1000 --time-limit 5s --nemesis none --out \"$1\"";
-    let mut batch = Command::new("sh");
-    let output = batch.args(["-c", script, NETSPLIT_BINARY]).arg(out_dir.path()).output().expect("there is a shell");
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert_eq!(output.status.code(), Some(70), "{said}");
-    assert!(said.contains("cannot write") && said.contains("--out"), "{said}");
+    let mut shell = Command::new("sh");
+    let output = shell.args(["-c", script, NETSPLIT_BINARY]).arg(out_dir.path()).output().expect("there is a shell");
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert_eq!(output.status.code(), Some(70), "{stderr}");
+    assert!(stderr.contains("cannot write") && stderr.contains("--out"), "{stderr}");
     assert!(String::from_utf8_lossy(&output.stdout).contains("skipped"), "{:?}", output.stdout.len());
     assert_eq!(count_complete_runs(out_dir.path()), 0);
 }

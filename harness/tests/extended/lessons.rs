@@ -53,11 +53,11 @@ fn lesson_matches_its_runs_after_moving_the_slider_and_making_a_choice() {
     let dir = tempfile::tempdir().unwrap();
     let out_dir = dir.path();
     run_expecting_exit(0, netsplit().args(["matrix", "--lessons", "--out"]).arg(out_dir));
-    let (original_run, sooner_run) =
+    let (original_run, earlier_failover_run) =
         (replay_lesson_run(out_dir, "failover"), replay_lesson_run(out_dir, "failover-sooner"));
     browser.open(&format!("file://{}", out_dir.join("index.html").display()));
     browser.click("ol.course li:nth-child(2) a");
-    browser.wait_for("Page.loadEventFired");
+    browser.wait_for_event("Page.loadEventFired");
 
     // Advance to the question, and answer it by clicking a node in the diagram.
     for _ in 0..4 {
@@ -73,25 +73,25 @@ fn lesson_matches_its_runs_after_moving_the_slider_and_making_a_choice() {
 
     // Clicking the middle of the slider jumps to some time within the run.
     browser.click("#player input[type=range]");
-    let time = browser.eval("parseFloat(document.querySelector('#player output').textContent)").as_f64().unwrap();
+    let time_secs = browser.eval("parseFloat(document.querySelector('#player output').textContent)").as_f64().unwrap();
     for node in ["n1", "n2", "n3"] {
         let expected =
-            stored_value(&original_run, node, Duration::from_secs_f64(time)).expect("every node has a lunch");
-        assert_eq!(displayed_value(&mut browser, node), expected, "{node} at {time} s");
+            stored_value(&original_run, node, Duration::from_secs_f64(time_secs)).expect("every node has a lunch");
+        assert_eq!(displayed_value(&mut browser, node), expected, "{node} at {time_secs} s");
     }
 
     // Each choice selects a different run with a different outcome.
-    let final_values = [last_read_value(&original_run), last_read_value(&sooner_run)];
+    let final_values = [last_read_value(&original_run), last_read_value(&earlier_failover_run)];
     assert_ne!(final_values[0], final_values[1]);
     for (run_index, expected_value) in final_values.iter().enumerate() {
         browser.click(&format!(".takes [data-take='{run_index}']"));
-        let mut steps = 0;
+        let mut step_count = 0;
         while browser
             .eval_bool("document.querySelector('#player input').value !== document.querySelector('#player input').max")
         {
             browser.click("#player .next");
-            steps += 1;
-            assert!(steps < 30, "the run does not end");
+            step_count += 1;
+            assert!(step_count < 30, "the run does not end");
         }
         assert_eq!(displayed_value(&mut browser, "Ann"), *expected_value, "run {run_index}");
     }

@@ -10,7 +10,7 @@ use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 const NODE_SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/programs/tests/extended/maelstrom/node.py");
 
 /// Returns the path of Python. Panics with an installation hint if Python is missing.
-fn python() -> &'static str {
+fn python_path() -> &'static str {
     let path = "/usr/bin/python3";
     assert!(Path::new(path).exists(), "this test needs `apt-get install python3`");
     path
@@ -23,7 +23,7 @@ fn lost_broadcast_replays_and_shrinks_to_one_partition_broadcast_and_read() {
     let mut command = netsplit();
     command.current_dir(dir.path()).args(["maelstrom", "test", "--verbose"]).args(flags).args([
         "--bin",
-        python(),
+        python_path(),
         "--",
     ]);
     let test_output = run_to_completion(command.args([NODE_SCRIPT, "broadcast", "wrong"]));
@@ -67,7 +67,7 @@ fn log_net_flags_print_sent_and_received_messages() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let flags = ["-w", "echo", "--node-count", "1", "--time-limit", "2", "--log-net-send", "--log-net-recv"];
     let mut command = netsplit();
-    command.current_dir(dir.path()).args(["maelstrom", "test"]).args(flags).args(["--bin", python(), "--"]);
+    command.current_dir(dir.path()).args(["maelstrom", "test"]).args(flags).args(["--bin", python_path(), "--"]);
     let output = run_to_completion(command.args([NODE_SCRIPT, "echo", "right"]));
     for expected_message in ["n0 receives {", "n0 sends {"] {
         assert!(output.stdout.contains(expected_message), "{}", output.combined_output());
@@ -79,12 +79,12 @@ fn no_shrink_keeps_only_the_original_run_and_duration_sets_the_time_limit() {
     let directory = tempfile::tempdir().unwrap();
     let flags = ["-w", "echo", "--node-count", "1", "--duration", "2", "--no-shrink"];
     let mut command = netsplit();
-    command.current_dir(directory.path()).args(["maelstrom", "test"]).args(flags).args(["--bin", python(), "--"]);
+    command.current_dir(directory.path()).args(["maelstrom", "test"]).args(flags).args(["--bin", python_path(), "--"]);
     let output = run_to_completion(command.args([NODE_SCRIPT, "echo", "wrong"]));
     assert_eq!(output.code, 1, "{}", output.combined_output());
-    let runs = directory.path().join("results/runs");
-    let names: Vec<_> = fs::read_dir(&runs).unwrap().map(|entry| entry.unwrap().file_name()).collect();
+    let runs_dir = directory.path().join("results/runs");
+    let names: Vec<_> = fs::read_dir(&runs_dir).unwrap().map(|entry| entry.unwrap().file_name()).collect();
     assert!(names.iter().all(|name| !name.to_string_lossy().ends_with("-shrunk")), "{names:?}");
-    let report = fs::read_to_string(runs.join("latest/report.md")).unwrap();
+    let report = fs::read_to_string(runs_dir.join("latest/report.md")).unwrap();
     assert!(report.contains("--time-limit 2 "), "{report}");
 }

@@ -2,7 +2,6 @@
 //!
 //! A test fails if a program that it needs is missing. See `harness/CONTRIBUTING.md`.
 
-mod accepted;
 mod beam;
 mod browser;
 mod campaign;
@@ -15,7 +14,7 @@ mod compare;
 mod explain;
 mod interrupt;
 mod invariants;
-mod kept_bug;
+mod known_issues;
 mod lessons;
 mod maelstrom;
 #[path = "../support/markdown.rs"]
@@ -23,7 +22,6 @@ mod maelstrom;
 mod markdown;
 mod matrix;
 mod nightly;
-mod nights;
 mod own_server;
 mod platforms;
 #[path = "../support/program.rs"]
@@ -31,12 +29,14 @@ mod program;
 mod published;
 mod real_programs;
 mod redis;
+mod regression_tests;
 mod riak;
 #[path = "../support/schema.rs"]
 mod schema;
 mod scripts;
 mod serve;
 mod shrink;
+mod successive_campaigns;
 mod tutorials;
 
 use cases::generate_builtin_case;

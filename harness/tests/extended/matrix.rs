@@ -7,62 +7,62 @@ use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 const SMALL_MATRIX_ARGS: [&str; 7] =
     ["matrix", "--quick", "--seeds=1", "--systems=redis-stale-cache,redis", "--nemeses=none", "--jobs=2", "--out"];
 
-/// Runs a small matrix into `out`, and returns the exit code and the output.
-fn run_matrix(out: &Path, flags: &[&str]) -> (i32, String) {
-    let result = run_to_completion(netsplit().args(SMALL_MATRIX_ARGS).arg(out).args(flags));
+/// Runs a small matrix into `out_dir`, and returns the exit code and the output.
+fn run_matrix(out_dir: &Path, flags: &[&str]) -> (i32, String) {
+    let result = run_to_completion(netsplit().args(SMALL_MATRIX_ARGS).arg(out_dir).args(flags));
     (result.code, result.combined_output())
 }
 
 #[test]
 fn check_accepts_generated_files_and_rejects_modified_files() {
     let dir = tempfile::tempdir().unwrap();
-    let out = dir.path();
-    assert_eq!(run_matrix(out, &["--check"]).0, 64, "nothing is there to be checked");
-    assert_eq!(run_matrix(out, &[]).0, 0);
+    let out_dir = dir.path();
+    assert_eq!(run_matrix(out_dir, &["--check"]).0, 64, "nothing is there to be checked");
+    assert_eq!(run_matrix(out_dir, &[]).0, 0);
     assert_eq!(
-        run_matrix(out, &["--check"]),
-        (0, format!("{}: up to date (checked 2 of 2 rows and 1 counterexample)\n", out.display()))
+        run_matrix(out_dir, &["--check"]),
+        (0, format!("{}: up to date (checked 2 of 2 rows and 1 counterexample)\n", out_dir.display()))
     );
-    let counterexample = "gallery/redis-stale-cache-stale-read";
-    for (file, from, to) in [
+    let counterexample_dir = "gallery/redis-stale-cache-stale-read";
+    for (file, old_text, new_text) in [
         ("matrix.csv", "linearizable", "sequential"),
         ("matrix.md", "redis-stale-cache", "redis"),
         ("matrix.html", "redis-stale-cache", "redis"),
         ("matrix.html", "Confirmed for", "Rumored for"),
         ("index.html", "stale-read", "fresh-read"),
         ("gallery/README.md", "1 of 1", "1 of 2"),
-        (&format!("{counterexample}/report.html"), "stale", "fresh"),
-        (&format!("{counterexample}/history.csv"), "ok", "info"),
+        (&format!("{counterexample_dir}/report.html"), "stale", "fresh"),
+        (&format!("{counterexample_dir}/history.csv"), "ok", "info"),
     ] {
-        let path = out.join(file);
+        let path = out_dir.join(file);
         let text = std::fs::read_to_string(&path).unwrap();
-        assert!(text.contains(from), "{file} has no `{from}`");
-        std::fs::write(&path, text.replace(from, to)).unwrap();
-        let (code, stdout) = run_matrix(out, &["--check"]);
+        assert!(text.contains(old_text), "{file} has no `{old_text}`");
+        std::fs::write(&path, text.replace(old_text, new_text)).unwrap();
+        let (code, stdout) = run_matrix(out_dir, &["--check"]);
         assert!(code == 1 && stdout.contains(file) && stdout.contains("Regenerate it"), "{file}: {code}, {stdout}");
         std::fs::write(&path, text).unwrap();
     }
-    std::fs::write(out.join(counterexample).join("report.html"), "in other words").unwrap();
-    assert_eq!(run_matrix(out, &["--retell"]).0, 0);
-    assert_eq!(run_matrix(out, &["--check"]).0, 0, "the gallery is rendered again as it was");
+    std::fs::write(out_dir.join(counterexample_dir).join("report.html"), "in other words").unwrap();
+    assert_eq!(run_matrix(out_dir, &["--retell"]).0, 0);
+    assert_eq!(run_matrix(out_dir, &["--check"]).0, 0, "the gallery is rendered again as it was");
     // Without flags that select systems or nemeses, the check uses the scope recorded in matrix.md.
-    run_expecting_exit(0, netsplit().args(["matrix", "--check", "--out"]).arg(out));
-    let (code, stdout) = run_matrix(out, &["--check", "--systems=quorum"]);
+    run_expecting_exit(0, netsplit().args(["matrix", "--check", "--out"]).arg(out_dir));
+    let (code, stdout) = run_matrix(out_dir, &["--check", "--systems=quorum"]);
     assert!(code == 1 && stdout.contains("quorum under none is missing"), "{stdout}");
 }
 
 #[test]
 fn check_rejects_a_modified_lesson() {
     let dir = tempfile::tempdir().unwrap();
-    let out = dir.path();
-    assert_eq!(run_matrix(out, &[]).0, 0);
-    run_expecting_exit(0, netsplit().args(["matrix", "--lessons", "--out"]).arg(out));
-    assert_eq!(run_matrix(out, &["--check"]).0, 0);
-    let page = out.join("lessons/raft.html");
-    let text = std::fs::read_to_string(&page).unwrap();
-    std::fs::write(&page, text.replace("soup", "salad")).unwrap();
-    let (code, stdout) = run_matrix(out, &["--check"]);
+    let out_dir = dir.path();
+    assert_eq!(run_matrix(out_dir, &[]).0, 0);
+    run_expecting_exit(0, netsplit().args(["matrix", "--lessons", "--out"]).arg(out_dir));
+    assert_eq!(run_matrix(out_dir, &["--check"]).0, 0);
+    let lesson_path = out_dir.join("lessons/raft.html");
+    let text = std::fs::read_to_string(&lesson_path).unwrap();
+    std::fs::write(&lesson_path, text.replace("soup", "salad")).unwrap();
+    let (code, stdout) = run_matrix(out_dir, &["--check"]);
     assert!(code == 1 && stdout.replace('\\', "/").contains("lessons/raft.html: out of date"), "{code}, {stdout}");
-    assert_eq!(run_matrix(out, &["--render-only"]).0, 0);
-    assert_eq!(std::fs::read_to_string(&page).unwrap(), text);
+    assert_eq!(run_matrix(out_dir, &["--render-only"]).0, 0);
+    assert_eq!(std::fs::read_to_string(&lesson_path).unwrap(), text);
 }

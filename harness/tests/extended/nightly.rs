@@ -46,9 +46,10 @@ fn assert_results_match_schema(dir: &Path) {
     assert_eq!(validation_errors(&results, &schema).len(), 2, "the schema rejects invalid documents");
 }
 
-/// Runs netsplit in the directory `work_dir`, asserts that the exit code is `code`, and returns the output.
-fn run_netsplit(work_dir: &Path, arguments: &[&str], code: i32) -> String {
-    run_expecting_exit(code, netsplit_command(work_dir).args(arguments)).combined_output()
+/// Runs netsplit in the directory `work_dir`, asserts that the exit code is `expected_exit_code`, and returns the
+/// output.
+fn run_netsplit(work_dir: &Path, arguments: &[&str], expected_exit_code: i32) -> String {
+    run_expecting_exit(expected_exit_code, netsplit_command(work_dir).args(arguments)).combined_output()
 }
 
 /// Returns a netsplit command that runs in the directory `work_dir`, with CI environment variables removed.
@@ -62,8 +63,8 @@ fn netsplit_command(work_dir: &Path) -> Command {
     command
 }
 
-fn run_campaign(work_dir: &Path, arguments: &[&str], code: i32) -> String {
-    run_netsplit(work_dir, &[&["campaign"], arguments, SMALL_CAMPAIGN_ARGS].concat(), code)
+fn run_campaign(work_dir: &Path, arguments: &[&str], expected_exit_code: i32) -> String {
+    run_netsplit(work_dir, &[&["campaign"], arguments, SMALL_CAMPAIGN_ARGS].concat(), expected_exit_code)
 }
 
 fn read_outcome(campaign_dir: &Path) -> Outcome {
@@ -99,18 +100,22 @@ fn campaign_reports_hangs_aborts_and_out_of_memory_runs_and_continues() {
     let output = run_campaign(work_dir.path(), &[&scenario_args[..], &limit_args].concat(), 70);
     assert_results_match_schema(&work_dir.path().join("c"));
     let outcome = read_outcome(&work_dir.path().join("c"));
-    let kinds: Vec<(&str, &str, u64)> = outcome
+    let unfinished_runs: Vec<(&str, &str, u64)> = outcome
         .unfinished
         .iter()
         .map(|unfinished| (unfinished.first.cell.system.as_str(), unfinished.kind.as_str(), unfinished.runs))
         .collect();
     assert_eq!(
-        kinds,
+        unfinished_runs,
         [("planted-abort", "abort", 1), ("planted-hang", "hang", 1), ("planted-hog", "out-of-memory", 1)]
     );
-    let abort = &outcome.unfinished[0];
-    assert!(abort.why.contains("n2 has had enough"), "{}", abort.why);
-    assert!(abort.command.contains("run planted-abort ") && abort.command.ends_with("--seed 0"), "{}", abort.command);
+    let aborted_run = &outcome.unfinished[0];
+    assert!(aborted_run.why.contains("n2 has had enough"), "{}", aborted_run.why);
+    assert!(
+        aborted_run.command.contains("run planted-abort ") && aborted_run.command.ends_with("--seed 0"),
+        "{}",
+        aborted_run.command
+    );
     assert_eq!((outcome.tally_for_system("redis").valid, outcome.tally_for_system("redis").runs()), (1, 1));
     let signatures: Vec<String> = outcome.findings.iter().map(|finding| finding.signature.to_string()).collect();
     assert_eq!(signatures, ["planted-panic/no-panic/panic"]);
@@ -130,11 +135,14 @@ fn merged_shards_are_byte_identical_to_an_unsharded_campaign() {
         arguments[out_index] = &dir;
         let output = run_to_completion(netsplit_command(sharded_dir.path()).args(arguments)).combined_output();
         assert!(output.contains(&format!("verdict  invalid, shard {shard}")), "{output}");
-        let read =
+        let read_shard_file =
             |name: &str| fs::read_to_string(sharded_dir.path().join(&dir).join(name)).expect(WRITTEN_BY_CAMPAIGN);
-        assert!(read("results.json").contains(shard));
-        assert!(read("summary.md").starts_with(&format!("# netsplit campaign `campaign`: invalid, shard {shard}")));
-        assert!(read("junit.xml").contains(&format!("name=\"shard {shard}\"")));
+        assert!(read_shard_file("results.json").contains(shard));
+        assert!(
+            read_shard_file("summary.md")
+                .starts_with(&format!("# netsplit campaign `campaign`: invalid, shard {shard}"))
+        );
+        assert!(read_shard_file("junit.xml").contains(&format!("name=\"shard {shard}\"")));
     }
     run_netsplit(sharded_dir.path(), &["merge", "shard-2", "shard-1", "--out", "c"], 1);
     let (unsharded_files, merged_files) =
@@ -157,7 +165,7 @@ fn merged_shards_are_byte_identical_to_an_unsharded_campaign() {
     assert!(output.contains("was given twice"), "{output}");
     // Shards from an older version can be merged. Shards from a newer version are rejected, because that version may
     // generate different plans.
-    for (version, code) in [("0.1.0", 1), ("99.0.0", 64)] {
+    for (version, expected_exit_code) in [("0.1.0", 1), ("99.0.0", 64)] {
         for shard in ["shard-1", "shard-2"] {
             let path = sharded_dir.path().join(shard).join("campaign.json");
             let mut spec: serde_json::Value =
@@ -165,8 +173,9 @@ fn merged_shards_are_byte_identical_to_an_unsharded_campaign() {
             spec["netsplit"] = version.into();
             fs::write(&path, spec.to_string()).expect("the file is writable");
         }
-        let output = run_netsplit(sharded_dir.path(), &["merge", "shard-1", "shard-2", "--out", "old"], code);
-        assert!(code == 1 || output.contains("netsplit 99.0.0 started this campaign"), "{output}");
+        let output =
+            run_netsplit(sharded_dir.path(), &["merge", "shard-1", "shard-2", "--out", "old"], expected_exit_code);
+        assert!(expected_exit_code == 1 || output.contains("netsplit 99.0.0 started this campaign"), "{output}");
     }
 }
 
@@ -179,8 +188,8 @@ fn resumed_campaign_writes_identical_files() {
     let campaign_dir = work_dir.path().join("c");
     let original_files = read_all_files(&campaign_dir);
     // Simulate a power loss by truncating the file in the middle of a line.
-    let runs = fs::read(campaign_dir.join("runs.jsonl")).unwrap();
-    fs::write(campaign_dir.join("runs.jsonl"), &runs[..runs.len() * 2 / 3]).unwrap();
+    let journal_bytes = fs::read(campaign_dir.join("runs.jsonl")).unwrap();
+    fs::write(campaign_dir.join("runs.jsonl"), &journal_bytes[..journal_bytes.len() * 2 / 3]).unwrap();
     fs::remove_file(campaign_dir.join("results.json")).unwrap();
     let output = run_campaign(work_dir.path(), &scenario_args, 64);
     assert!(output.contains("add --resume to continue"), "{output}");
@@ -198,8 +207,12 @@ fn repeating_runs_in_a_second_process_detects_real_clock_use() {
         ["--systems", "planted-real-clock", "--workloads", "register", "--nemeses", "none", "--seeds", "0..60"];
     let output = run_campaign(work_dir.path(), &scenario_args, 70);
     assert!(output.contains("were not deterministic (first: planted-real-clock/register/none"), "{output}");
-    let repeats = read_outcome(&work_dir.path().join("c")).again;
-    assert_eq!((repeats.runs, repeats.differing), (3, 3), "canary runs are not repeated, and every repeat differs");
+    let repeat_stats = read_outcome(&work_dir.path().join("c")).again;
+    assert_eq!(
+        (repeat_stats.runs, repeat_stats.differing),
+        (3, 3),
+        "canary runs are not repeated, and every repeat differs"
+    );
 }
 
 #[test]
@@ -248,15 +261,15 @@ fn finding_keeps_a_single_issue_even_if_the_issue_is_renamed() {
     let scenario_args =
         ["--systems", "redis-stale-cache", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
     run_campaign(work_dir.path(), &scenario_args, 1);
-    let (gh, path) = (work_dir.path().join("bin/gh"), std::env::var("PATH").unwrap());
+    let (gh_path, search_path) = (work_dir.path().join("bin/gh"), std::env::var("PATH").unwrap());
     fs::create_dir(work_dir.path().join("bin")).unwrap();
-    fs::write(&gh, FAKE_GH_SCRIPT).unwrap();
-    fs::set_permissions(&gh, fs::Permissions::from_mode(0o755)).unwrap();
+    fs::write(&gh_path, FAKE_GH_SCRIPT).unwrap();
+    fs::set_permissions(&gh_path, fs::Permissions::from_mode(0o755)).unwrap();
     let sync_issues = |body_search_results: &str, title_search_results: &str| {
         fs::write(work_dir.path().join("by-text.json"), body_search_results).unwrap();
         fs::write(work_dir.path().join("by-title.json"), title_search_results).unwrap();
         let mut command = netsplit_command(work_dir.path());
-        command.env("PATH", format!("{}:{path}", work_dir.path().join("bin").display()));
+        command.env("PATH", format!("{}:{search_path}", work_dir.path().join("bin").display()));
         run_expecting_exit(1, command.args(["merge", "c", "--out", "m", "--issues"])).combined_output()
     };
     assert!(sync_issues("[]", "[]").contains("issue    opened: netsplit: redis-stale-cache/"));
@@ -279,15 +292,15 @@ fn finding_keeps_a_single_issue_even_if_the_issue_is_renamed() {
     assert!(sync_issues("[]", &issue_json("netsplit: another", "")).contains("opened:"));
     // The next campaign no longer finds the bug, so netsplit closes the issue.
     let results = fs::read_to_string(work_dir.path().join("m/results.json")).expect(WRITTEN_BY_CAMPAIGN);
-    let (capsule, fixed_system) = (
+    let (capsule_path, fixed_system) = (
         format!(
             "m/{}/capsule.json",
             read_outcome(&work_dir.path().join("m")).findings[0].folder.clone().expect(WRITTEN_BY_CAMPAIGN)
         ),
         "redis",
     );
-    let capsule_json = fs::read_to_string(work_dir.path().join(&capsule)).expect(WRITTEN_BY_CAMPAIGN);
-    fs::write(work_dir.path().join(&capsule), capsule_json.replace("\"redis-stale-cache\"", "\"redis\"")).unwrap();
+    let capsule_json = fs::read_to_string(work_dir.path().join(&capsule_path)).expect(WRITTEN_BY_CAMPAIGN);
+    fs::write(work_dir.path().join(&capsule_path), capsule_json.replace("\"redis-stale-cache\"", "\"redis\"")).unwrap();
     fs::write(work_dir.path().join("m/results.json"), results.replace("\"redis-stale-cache\"", "\"redis\"")).unwrap();
     let title = "netsplit: redis/linearizable/stale-read under no fault";
     run_campaign(
@@ -301,12 +314,12 @@ fn finding_keeps_a_single_issue_even_if_the_issue_is_renamed() {
         issue_json("ours", &format!("Finding {finding_id}.")).replace("{\"", "{\"number\":7,\""),
     )
     .unwrap();
-    let close_issues = |path: &str, code: i32| {
+    let close_issues = |search_path: &str, expected_exit_code: i32| {
         let mut command = netsplit_command(work_dir.path());
-        command.env("PATH", path).args(["merge", "c", "--out", "again", "--since", "m", "--issues"]);
-        run_expecting_exit(code, &mut command).combined_output()
+        command.env("PATH", search_path).args(["merge", "c", "--out", "again", "--since", "m", "--issues"]);
+        run_expecting_exit(expected_exit_code, &mut command).combined_output()
     };
-    let output = close_issues(&format!("{}:{path}", work_dir.path().join("bin").display()), 0);
+    let output = close_issues(&format!("{}:{search_path}", work_dir.path().join("bin").display()), 0);
     assert!(
         output.contains("fixed    1: redis/linearizable/stale-read") && output.contains("issue    closed: "),
         "{output}"
@@ -332,8 +345,11 @@ fn regression_test_with_a_changed_trace_passes_but_an_unrunnable_test_fails() {
     write_regression("same.json", &capsule);
     write_regression("changed.json", &capsule.replace(&digest, &"0".repeat(64)));
     let required_operation = r#"{ "node": "n1", "op": { "f": "read", "key": "nobody's" }, "answered": true }"#;
-    let bug = format!("\"bug\": {{ \"operations\": [{required_operation}] }}, \"plan\": {{");
-    write_regression("unreached.json", &capsule.replace(&digest, &"0".repeat(64)).replacen("\"plan\": {", &bug, 1));
+    let bug_json = format!("\"bug\": {{ \"operations\": [{required_operation}] }}, \"plan\": {{");
+    write_regression(
+        "unreached.json",
+        &capsule.replace(&digest, &"0".repeat(64)).replacen("\"plan\": {", &bug_json, 1),
+    );
     let scenario_args = ["--systems", "redis", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
     let output = run_campaign(work_dir.path(), &scenario_args, 0);
     assert!(output.contains("warning  regression test unreached.json") && output.contains("was not sent"), "{output}");

@@ -28,7 +28,7 @@ use crate::program::{netsplit, run_expecting_exit};
 struct Project(TempDir);
 
 /// The output and the history of a run.
-struct Run {
+struct RunOutput {
     output: String,
     events: Vec<Json>,
 }
@@ -50,7 +50,7 @@ impl Project {
 
     /// Creates a project with two nodes that run `store.py` in the given mode. `extra_config` is added to the top level
     /// of the config file, and `request_config` is added to both the read and the write request.
-    fn store_server(mode: &str, extra_config: &str, request_config: &str) -> Project {
+    fn with_store_server(mode: &str, extra_config: &str, request_config: &str) -> Project {
         Project::new(&format!(
             "nodes = 2\nstart = '1s'\ncommand = '/usr/bin/python3 -I -S store.py {{name}} {{n1}} {mode}'\n{extra_config}
             [registers.write]\nput = '/{{key}}/{{value}}'\n{request_config}\n[registers.read]\nget = '/{{key}}'\n{request_config}"
@@ -107,17 +107,17 @@ impl Project {
         self.netsplit(&format!("run --cluster netsplit.toml --out runs {size_args} {fault_args} {extra_args}"))
     }
 
-    /// Performs a run and asserts that the exit code is `code`.
+    /// Performs a run and asserts that the exit code is `expected_exit_code`.
     #[track_caller]
-    fn run(&self, code: i32) -> Run {
-        self.run_with(code, "")
+    fn run(&self, expected_exit_code: i32) -> RunOutput {
+        self.run_with_args(expected_exit_code, "")
     }
 
     #[track_caller]
-    fn run_with(&self, code: i32, extra_args: &str) -> Run {
-        let output = run_expecting_exit(code, &mut self.run_command(extra_args)).combined_output();
+    fn run_with_args(&self, expected_exit_code: i32, extra_args: &str) -> RunOutput {
+        let output = run_expecting_exit(expected_exit_code, &mut self.run_command(extra_args)).combined_output();
         let events = self.read("runs/latest/history.jsonl").lines().map(serde_json::from_str).collect::<Result<_, _>>();
-        Run { output, events: events.expect("a history is JSON") }
+        RunOutput { output, events: events.expect("a history is JSON") }
     }
 
     fn read(&self, name: &str) -> String {
@@ -125,26 +125,27 @@ impl Project {
     }
 }
 
-impl Run {
+impl RunOutput {
     #[track_caller]
-    fn assert_output_contains(&self, text: &str) -> &Run {
+    fn assert_output_contains(&self, text: &str) -> &RunOutput {
         // The run summary wraps long lines, so also search the unwrapped text.
-        let unwrapped = self.output.replace("\n          ", " ");
-        assert!(self.output.contains(text) || unwrapped.contains(text), "`{text}` is not in:\n{}", self.output);
+        let unwrapped_output = self.output.replace("\n          ", " ");
+        assert!(self.output.contains(text) || unwrapped_output.contains(text), "`{text}` is not in:\n{}", self.output);
         self
     }
 
-    fn events(&self, kind: &str, f: &str) -> impl Iterator<Item = &Json> {
-        self.events.iter().filter(move |event| event["type"] == kind && event["f"] == f)
+    /// Returns the history events with the given type (such as `ok`) and function (such as `read`).
+    fn events(&self, kind: &str, function: &str) -> impl Iterator<Item = &Json> {
+        self.events.iter().filter(move |event| event["type"] == kind && event["f"] == function)
     }
 
-    fn count(&self, kind: &str, f: &str) -> usize {
-        self.events(kind, f).count()
+    fn count_events(&self, kind: &str, function: &str) -> usize {
+        self.events(kind, function).count()
     }
 
     /// Returns the sorted, distinct nodes of the events with the given type and function.
-    fn nodes(&self, kind: &str, f: &str) -> Vec<&str> {
-        let mut nodes: Vec<&str> = self.events(kind, f).filter_map(|event| event["node"].as_str()).collect();
+    fn nodes_of_events(&self, kind: &str, function: &str) -> Vec<&str> {
+        let mut nodes: Vec<&str> = self.events(kind, function).filter_map(|event| event["node"].as_str()).collect();
         nodes.sort_unstable();
         nodes.dedup();
         nodes

@@ -8,7 +8,7 @@ use crate::program::run_expecting_exit;
 fn a_container_that_forbids_ptrace_is_recognized() {
     /// A Python script that runs a command under a seccomp filter. The filter makes ptrace (system call 101) fail with
     /// the errno given as the first argument.
-    const WITHOUT_PTRACE: &str = r#"
+    const DENY_PTRACE_SCRIPT: &str = r#"
 import ctypes, os, struct, sys
 rules = [(0x20, 0, 0, 0), (0x15, 0, 1, 101), (0x06, 0, 0, 0x50000 | int(sys.argv[1])), (0x06, 0, 0, 0x7FFF0000)]
 code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *rule) for rule in rules))
@@ -18,12 +18,14 @@ assert prctl(PR_SET_SECCOMP, 2, struct.pack("HP", len(rules), ctypes.addressof(c
 os.execv(sys.argv[2], sys.argv[2:])
 "#;
     let directory = tempfile::tempdir().unwrap();
-    let config = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/python-store/netsplit.toml");
+    let config_path = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/python-store/netsplit.toml");
     // Container runtimes deny a system call with either EPERM (1) or ENOSYS (38).
-    for (errno, code, arguments) in [("1", 0, &["doctor"][..]), ("38", 70, &["run", "--cluster", config])] {
+    for (errno, expected_exit_code, arguments) in
+        [("1", 0, &["doctor"][..]), ("38", 70, &["run", "--cluster", config_path])]
+    {
         let mut command = std::process::Command::new("/usr/bin/python3");
-        command.args(["-c", WITHOUT_PTRACE, errno, crate::program::NETSPLIT_BINARY]).args(arguments);
-        let output = run_expecting_exit(code, command.current_dir(directory.path())).combined_output();
+        command.args(["-c", DENY_PTRACE_SCRIPT, errno, crate::program::NETSPLIT_BINARY]).args(arguments);
+        let output = run_expecting_exit(expected_exit_code, command.current_dir(directory.path())).combined_output();
         assert!(output.contains("needs ptrace") && output.contains("--real-time"), "{output}");
     }
 }

@@ -17,9 +17,9 @@ use netsplit::registry::Registry;
 use netsplit::simulate;
 use netsplit_checker::{History, Outcome, Value};
 use netsplit_nemesis::{CutKind, Fault, Step};
-use netsplit_systems::dice::labeled_rng;
-use netsplit_systems::node::REDIS;
-use netsplit_workloads::{Op, Planned, Script};
+use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_systems::node::REDIS_HOST;
+use netsplit_workloads::{Op, PlannedOp, Script};
 use rand::Rng;
 
 use crate::generate_builtin_case;
@@ -37,22 +37,28 @@ pub(crate) const MAJORITY_SIDE: (&[&str], u64) = (&["n3", "n4", "n5"], 600);
 /// The acknowledged writes that a system is expected to lose.
 #[derive(Clone, Copy)]
 enum ExpectedLoss {
+    /// The system loses no acknowledged writes.
     Nothing,
     /// The system loses exactly the writes that `nodes` acknowledged during the partition. These must be more than
-    /// `permille` thousandths of all acknowledged writes.
-    Side {
-        nodes: &'static [&'static str],
-        permille: usize,
-    },
+    /// `min_loss_permille` thousandths of all acknowledged writes.
+    PartitionSide { nodes: &'static [&'static str], min_loss_permille: usize },
 }
 
 /// Each row holds a system, the published result for a comparable system, and the expected loss. Systems that are not
 /// registered are skipped.
 const PUBLISHED_RESULTS: &[(&str, &str, ExpectedLoss)] = &[
     ("redis", "Postgres, one node: 0", ExpectedLoss::Nothing),
-    ("redis-failover", "Redis Sentinel 2.6.13: 56 %", ExpectedLoss::Side { nodes: MINORITY_SIDE.0, permille: 100 }),
+    (
+        "redis-failover",
+        "Redis Sentinel 2.6.13: 56 %",
+        ExpectedLoss::PartitionSide { nodes: MINORITY_SIDE.0, min_loss_permille: 100 },
+    ),
     ("redis-wait", "fewer than without", ExpectedLoss::Nothing),
-    ("redis-wait-longest", "Redis with WAIT: 45 %", ExpectedLoss::Side { nodes: MAJORITY_SIDE.0, permille: 200 }),
+    (
+        "redis-wait-longest",
+        "Redis with WAIT: 45 %",
+        ExpectedLoss::PartitionSide { nodes: MAJORITY_SIDE.0, min_loss_permille: 200 },
+    ),
     ("quorum", "MongoDB majority: 0.02 %", ExpectedLoss::Nothing),
     ("raft", "MongoDB majority: 0.02 %", ExpectedLoss::Nothing),
     ("crdt", "Riak, CRDT set: 0", ExpectedLoss::Nothing),
@@ -72,13 +78,13 @@ fn reproduces_the_published_data_loss_patterns() {
         for seed in SEEDS {
             let stats = WriteStats::from_history(&run_with_partition(system, seed));
             let lost_count = stats.lost_writes().count();
-            let permille = lost_count * 1000 / stats.acknowledged.len();
+            let loss_permille = lost_count * 1000 / stats.acknowledged_writes.len();
             println!(
                 "{system:20} {published_result:28} {seed:>4} {:>7} {:>12} {lost_count:>5} {:>5}.{} %",
                 stats.attempt_count,
-                stats.acknowledged.len(),
-                permille / 10,
-                permille % 10
+                stats.acknowledged_writes.len(),
+                loss_permille / 10,
+                loss_permille % 10
             );
             stats.assert_loss(*expected_loss, &format!("{system}, seed {seed}"));
         }
@@ -90,13 +96,15 @@ pub(crate) struct AcknowledgedWrite {
     pub(crate) node: String,
     pub(crate) start_ms: u128,
     pub(crate) end_ms: u128,
+    /// Whether the final read returned the link.
     pub(crate) survived: bool,
 }
 
 /// The attempted and acknowledged writes in a history.
 pub(crate) struct WriteStats {
     attempt_count: usize,
-    pub(crate) acknowledged: BTreeMap<String, AcknowledgedWrite>,
+    /// The acknowledged writes, indexed by URL.
+    pub(crate) acknowledged_writes: BTreeMap<String, AcknowledgedWrite>,
 }
 
 impl WriteStats {
@@ -106,50 +114,53 @@ impl WriteStats {
             Outcome::Ok(value) if operation.f() == "read" => value.as_list(),
             _ => None,
         });
-        let survivors = last_read.expect("a node responds after the heal");
+        let surviving_urls = last_read.expect("a node responds after the heal");
         let acknowledged = operations.iter().filter(|operation| operation.f() == "add").filter_map(|operation| {
-            let (Outcome::Ok(url), Some(end)) = (operation.outcome(), operation.completion) else { return None };
+            let (Outcome::Ok(url), Some(completion)) = (operation.outcome(), operation.completion) else { return None };
             let acknowledged = AcknowledgedWrite {
                 node: operation.invocation.node.as_ref()?.to_string(),
                 start_ms: operation.invocation.time.as_millis(),
-                end_ms: end.time.as_millis(),
-                survived: survivors.contains(url),
+                end_ms: completion.time.as_millis(),
+                survived: surviving_urls.contains(url),
             };
             Some((url_string(url), acknowledged))
         });
         let attempt_count = operations.iter().filter(|operation| operation.f() == "add").count();
-        WriteStats { attempt_count, acknowledged: acknowledged.collect() }
+        WriteStats { attempt_count, acknowledged_writes: acknowledged.collect() }
     }
 
     pub(crate) fn lost_writes(&self) -> impl Iterator<Item = (&String, &AcknowledgedWrite)> {
-        self.acknowledged.iter().filter(|(_, write)| !write.survived)
+        self.acknowledged_writes.iter().filter(|(_, write)| !write.survived)
     }
 
     fn assert_loss(&self, expected_loss: ExpectedLoss, context: &str) {
-        let third_of_acknowledged = self.acknowledged.len() / 3;
+        let third_of_acknowledged = self.acknowledged_writes.len() / 3;
         assert!(
             self.attempt_count > 300 && third_of_acknowledged > 50,
             "{context}: too little was acknowledged to lose any of it"
         );
-        let ExpectedLoss::Side { nodes, permille } = expected_loss else {
+        let ExpectedLoss::PartitionSide { nodes, min_loss_permille } = expected_loss else {
             return assert_eq!(self.lost_writes().count(), 0, "{context}: acknowledged writes are gone");
         };
-        assert!(self.lost_writes().count() * 1000 > self.acknowledged.len() * permille, "{context}: too few are gone");
-        for (url, write) in &self.acknowledged {
-            let AcknowledgedWrite { node, start_ms: began_ms, end_ms: ended_ms, survived } = write;
-            let on_side = nodes.contains(&node.as_str());
-            let during_partition =
-                *began_ms >= u128::from(PARTITION_START_MS) && *ended_ms < u128::from(PARTITION_END_MS);
+        assert!(
+            self.lost_writes().count() * 1000 > self.acknowledged_writes.len() * min_loss_permille,
+            "{context}: too few are gone"
+        );
+        for (url, write) in &self.acknowledged_writes {
+            let AcknowledgedWrite { node, start_ms: write_start_ms, end_ms: write_end_ms, survived } = write;
+            let is_on_losing_side = nodes.contains(&node.as_str());
+            let is_during_partition =
+                *write_start_ms >= u128::from(PARTITION_START_MS) && *write_end_ms < u128::from(PARTITION_END_MS);
             assert!(
-                !(on_side && during_partition && *survived),
+                !(is_on_losing_side && is_during_partition && *survived),
                 "{context}: {url}, acknowledged by {node} during the partition, is still there"
             );
             // Writes may also be lost if they were in flight when the partition began, or if a primary executed them
             // before it learned of the heal.
-            let near_partition =
-                *ended_ms + 50 > u128::from(PARTITION_START_MS) && *began_ms < u128::from(PARTITION_END_MS + 3000);
-            let may_be_lost = near_partition && (on_side || !during_partition);
-            assert!(*survived || may_be_lost, "{context}: {url}, acknowledged by {node} at {ended_ms} ms, is gone");
+            let is_near_partition = *write_end_ms + 50 > u128::from(PARTITION_START_MS)
+                && *write_start_ms < u128::from(PARTITION_END_MS + 3000);
+            let may_be_lost = is_near_partition && (is_on_losing_side || !is_during_partition);
+            assert!(*survived || may_be_lost, "{context}: {url}, acknowledged by {node} at {write_end_ms} ms, is gone");
         }
     }
 }
@@ -207,7 +218,7 @@ pub(crate) fn run_scripts(
 fn client_script(seed: u64, node: &str, interval_ms: u64) -> Script {
     let mut rng = labeled_rng(seed, node);
     (0..RUN_DURATION_MS / interval_ms)
-        .map(|number| Planned {
+        .map(|number| PlannedOp {
             at_ms: number * interval_ms + rng.random_range(0..interval_ms / 4),
             node: node.into(),
             op: Op::new("add", [format!("https://example.com/{node}/{number}")]),
@@ -219,6 +230,6 @@ fn client_script(seed: u64, node: &str, interval_ms: u64) -> Script {
 fn partition_fault(case: &Case) -> Fault {
     let mut sides =
         [MINORITY_SIDE.0, MAJORITY_SIDE.0].map(|nodes| nodes.iter().map(|&node| node.to_owned()).collect::<Vec<_>>());
-    sides[1].extend(case.cluster().hosts().into_iter().filter(|host| host == REDIS));
+    sides[1].extend(case.cluster().hosts().into_iter().filter(|host| host == REDIS_HOST));
     Fault::Cut { kind: CutKind::Drop, sides: sides.into() }
 }

@@ -4,7 +4,7 @@
 
 use std::path::Path;
 
-use netsplit::cluster::ready_made::BUILT_IN_CLUSTERS;
+use netsplit::cluster::built_in::BUILT_IN_CLUSTERS;
 
 use crate::program::{self, CommandOutput};
 
@@ -13,13 +13,14 @@ fn example_config_path(name: &str) -> String {
     format!("{}/examples/{name}/netsplit.toml", env!("CARGO_MANIFEST_DIR"))
 }
 
-/// A command of netsplit in its folder, away from the capsules that this package keeps.
-fn run_or_skip(arguments: &str, out: &Path) -> CommandOutput {
+/// Runs netsplit in the output directory `out_dir`, so that it does not pick up this package's regression capsules.
+/// Panics if a program is missing or cannot be traced.
+fn run_netsplit_in_dir(arguments: &str, out_dir: &Path) -> CommandOutput {
     let result = program::run_to_completion(
-        program::netsplit().args(arguments.split(' ')).arg("--out").arg(out).current_dir(out),
+        program::netsplit().args(arguments.split(' ')).arg("--out").arg(out_dir).current_dir(out_dir),
     );
-    let problems = ["needs ptrace", "is not installed", "needs native x86-64 Linux"];
-    assert!(!problems.iter().any(|problem| result.stderr.contains(problem)), "{}", result.stderr);
+    let setup_error_messages = ["needs ptrace", "is not installed", "needs native x86-64 Linux"];
+    assert!(!setup_error_messages.iter().any(|problem| result.stderr.contains(problem)), "{}", result.stderr);
     println!("{arguments}\n{}", result.combined_output());
     result
 }
@@ -33,16 +34,16 @@ fn require_server(system: &str) {
     }
 }
 
-/// Runs a built-in server and returns the exit code, or `None` if the test must be skipped.
+/// Runs a built-in server and returns netsplit's exit code. Panics if the server is not installed.
 fn run_builtin_server(system: &str, arguments: &str) -> i32 {
     require_server(system);
-    let out = tempfile::tempdir().expect("a temporary directory can be created");
-    run_or_skip(&format!("run --system {system} --time-limit 8s --no-shrink {arguments}"), out.path()).code
+    let out_dir = tempfile::tempdir().expect("a temporary directory can be created");
+    run_netsplit_in_dir(&format!("run --system {system} --time-limit 8s --no-shrink {arguments}"), out_dir.path()).code
 }
 
 #[track_caller]
-fn assert_exit_code(system: &str, arguments: &str, expected: i32) {
-    assert_eq!(run_builtin_server(system, arguments), expected, "{system}");
+fn assert_exit_code(system: &str, arguments: &str, expected_exit_code: i32) {
+    assert_eq!(run_builtin_server(system, arguments), expected_exit_code, "{system}");
 }
 
 #[test]
@@ -57,10 +58,10 @@ const ISOLATE_MASTER_SCHEDULE: &str = "[[fault]]\nat = '14s'\nfor = '7s'\nisolat
 #[test]
 fn redis_loses_acknowledged_writes_at_a_failover() {
     let dir = tempfile::tempdir().unwrap();
-    let schedule = dir.path().join("schedule.toml");
-    std::fs::write(&schedule, ISOLATE_MASTER_SCHEDULE).unwrap();
-    assert_exit_code("redis-sentinel", &format!("--schedule {} --seed 0..2", schedule.display()), 1);
-    assert_exit_code("redis-cluster", &format!("--schedule {} --seed 0", schedule.display()), 1);
+    let schedule_path = dir.path().join("schedule.toml");
+    std::fs::write(&schedule_path, ISOLATE_MASTER_SCHEDULE).unwrap();
+    assert_exit_code("redis-sentinel", &format!("--schedule {} --seed 0..2", schedule_path.display()), 1);
+    assert_exit_code("redis-cluster", &format!("--schedule {} --seed 0", schedule_path.display()), 1);
 }
 
 const POWER_LOSS_SCHEDULE: &str =
@@ -82,11 +83,11 @@ inbox = next(line for line in wire.makefile("rb") if line.startswith(b"PUB")).sp
 wire.send(2 * (b'MSG %s 1 9\r\n{"seq":1}\r\n' % inbox))
 client.wait()
 "#;
-    let client = concat!(env!("CARGO_MANIFEST_DIR"), "/programs/src/cluster/ready_made/nats.py");
+    let client_path = concat!(env!("CARGO_MANIFEST_DIR"), "/programs/src/cluster/built_in/nats.py");
     let stdout = program::run_to_completion(std::process::Command::new("/usr/bin/python3").args([
         "-c",
         fake_server_script,
-        client,
+        client_path,
     ]))
     .stdout;
     assert_eq!(stdout.lines().map(|line| line.contains("\"ok\"")).collect::<Vec<_>>(), [true, false], "{stdout}");
@@ -94,12 +95,12 @@ client.wait()
 
 #[test]
 fn report_tries_the_fixed_variant_of_a_built_in_server() {
-    let out = tempfile::tempdir().unwrap();
+    let out_dir = tempfile::tempdir().unwrap();
     let fault = "[[fault]]\nat = '3800ms'\nfor = '100ms'\npower-loss = 'n1'\ntorn_permille = 0\n";
-    std::fs::write(out.path().join("faults.toml"), fault).unwrap();
+    std::fs::write(out_dir.path().join("faults.toml"), fault).unwrap();
     let arguments = "run --system redis-server-everysec --schedule faults.toml --time-limit 1s --rate 20 --no-shrink";
-    let result = run_or_skip(arguments, out.path());
-    let report = std::fs::read_to_string(out.path().join("latest/report.md")).unwrap();
+    let result = run_netsplit_in_dir(arguments, out_dir.path());
+    let report = std::fs::read_to_string(out_dir.path().join("latest/report.md")).unwrap();
     assert!(
         result.code == 1
             && report.contains("The variant redis-server has this fix and passes with the same operations and faults"),
@@ -110,14 +111,14 @@ fn report_tries_the_fixed_variant_of_a_built_in_server() {
 #[test]
 fn nats_loses_acknowledged_writes_on_power_loss_and_the_capsule_includes_the_client() {
     require_server("nats");
-    let (out, replay_dir) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    std::fs::write(out.path().join("faults.toml"), POWER_LOSS_SCHEDULE).unwrap();
+    let (out_dir, replay_dir) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    std::fs::write(out_dir.path().join("faults.toml"), POWER_LOSS_SCHEDULE).unwrap();
     let arguments = "run --system nats --schedule faults.toml --time-limit 4s --date 2026-12-24 --no-shrink";
-    let result = run_or_skip(arguments, out.path());
+    let result = run_netsplit_in_dir(arguments, out_dir.path());
     assert_eq!(result.code, 1);
-    let capsule = out.path().join("latest/capsule.json");
+    let capsule_path = out_dir.path().join("latest/capsule.json");
     let replay_result =
-        program::run_to_completion(program::netsplit().arg("replay").arg(capsule).current_dir(replay_dir.path()));
+        program::run_to_completion(program::netsplit().arg("replay").arg(capsule_path).current_dir(replay_dir.path()));
     assert_eq!(replay_result.code, 1, "{}", replay_result.combined_output());
 }
 
@@ -140,23 +141,23 @@ fn postgres_provides_the_configured_isolation_level() {
 
 #[test]
 fn program_that_exchanges_json_can_act_as_a_client() {
-    let out = tempfile::tempdir().unwrap();
+    let out_dir = tempfile::tempdir().unwrap();
     let arguments =
         format!("run --cluster {} --nemesis pause --seed 0..2 --time-limit 5s", example_config_path("memcached"));
-    let result = run_or_skip(&arguments, out.path());
+    let result = run_netsplit_in_dir(&arguments, out_dir.path());
     assert_eq!(result.code, 0);
     assert!(result.combined_output().contains("2 runs: 2 valid"));
 }
 
 #[test]
 fn campaign_finds_and_shrinks_a_bug_in_a_custom_server() {
-    let out = tempfile::tempdir().unwrap();
+    let out_dir = tempfile::tempdir().unwrap();
     let size_args = "--seeds 0..1 --time-limit 3s --canary-runs 1 --candidates 2";
     let arguments =
         format!("campaign --cluster {} --nemeses partition {size_args}", example_config_path("python-store"));
-    let result = run_or_skip(&arguments, out.path());
+    let result = run_netsplit_in_dir(&arguments, out_dir.path());
     assert_eq!(result.code, 1);
-    let finding_dir = std::fs::read_dir(out.path().join("findings")).unwrap().next().unwrap().unwrap().path();
+    let finding_dir = std::fs::read_dir(out_dir.path().join("findings")).unwrap().next().unwrap().unwrap().path();
     let replay_result =
         program::run_to_completion(program::netsplit().arg("replay").arg(finding_dir.join("capsule.json")));
     assert_eq!(replay_result.code, 1, "{}", replay_result.combined_output());
@@ -166,20 +167,21 @@ fn campaign_finds_and_shrinks_a_bug_in_a_custom_server() {
 fn real_time_run_injects_faults_and_does_not_offer_replay() {
     let dir = tempfile::tempdir().unwrap();
     let config_path = example_config_path("python-store");
-    let faults = dir.path().join("schedule.toml");
-    std::fs::write(&faults, "[[fault]]\nat = '3500ms'\nfor = '1s'\nisolate = ['n1']\nkind = 'drop'\n").unwrap();
-    let arguments = format!("run --cluster {config_path} --real-time --time-limit 2s --schedule {}", faults.display());
-    let result = run_or_skip(&arguments, dir.path());
+    let schedule_path = dir.path().join("schedule.toml");
+    std::fs::write(&schedule_path, "[[fault]]\nat = '3500ms'\nfor = '1s'\nisolate = ['n1']\nkind = 'drop'\n").unwrap();
+    let arguments =
+        format!("run --cluster {config_path} --real-time --time-limit 2s --schedule {}", schedule_path.display());
+    let result = run_netsplit_in_dir(&arguments, dir.path());
     let output = result.combined_output();
     assert!(
         output.contains("1 of 1 faults took effect")
             && output.contains("replay  not available: a real-time run cannot be replayed"),
         "{output}"
     );
-    let capsule = dir.path().join("latest");
-    let report = std::fs::read_to_string(capsule.join("report.html")).unwrap();
+    let run_dir = dir.path().join("latest");
+    let report = std::fs::read_to_string(run_dir.join("report.html")).unwrap();
     assert!(report.contains("cannot be replayed") && !report.contains("netsplit replay"));
-    let shrink_result = program::run_to_completion(program::netsplit().arg("shrink").arg(&capsule));
+    let shrink_result = program::run_to_completion(program::netsplit().arg("shrink").arg(&run_dir));
     assert!(
         shrink_result.code != 0 && shrink_result.stderr.contains("cannot be replayed or shrunk"),
         "{}",

@@ -8,9 +8,9 @@
 //! node on each side holds the value. The partition therefore loses all writes that were acknowledged by the side whose
 //! last write was earlier.
 
-use netsplit_systems::dice::labeled_rng;
-use netsplit_systems::shortener::code;
-use netsplit_workloads::{Op, Planned, Script};
+use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_systems::shortener::short_code;
+use netsplit_workloads::{Op, PlannedOp, Script};
 use rand::Rng;
 
 use crate::published::{
@@ -22,13 +22,13 @@ use crate::published::{
 /// random node from `nodes`.
 fn add_script(seed: u64, nodes: &[&str], client_index: usize, (interval_ms, duration_ms): (u64, u64)) -> Script {
     let mut rng = labeled_rng(seed, &format!("adder {client_index}"));
-    let key = code("https://example.com/set/0?");
-    let plan_add = |index: u64| Planned {
+    let key = short_code("https://example.com/set/0?");
+    let planned_add_at = |index: u64| PlannedOp {
         at_ms: index * interval_ms + client_index as u64 * interval_ms / 2,
         node: nodes[rng.random_range(0..nodes.len())].into(),
         op: Op::on(&key, "add", &[&format!("{client_index}{index:03}")]),
     };
-    (0..duration_ms / interval_ms).map(plan_add).collect()
+    (0..duration_ms / interval_ms).map(planned_add_at).collect()
 }
 
 #[test]
@@ -38,7 +38,7 @@ fn unlocked_read_modify_write_loses_most_updates_without_faults() {
         let count_losses = |clients: usize| {
             let scripts = (0..clients).map(|client| add_script(seed, &all_nodes, client, (10, 2000))).collect();
             let stats = WriteStats::from_history(&run_scripts("quorum-lww", "set-rmw", seed, scripts, false));
-            (stats.lost_writes().count(), stats.acknowledged.len())
+            (stats.lost_writes().count(), stats.acknowledged_writes.len())
         };
         let (lost_count, acknowledged_count) = count_losses(5);
         println!("seed {seed}: {lost_count} of {acknowledged_count} lost by five clients at once");
@@ -64,19 +64,21 @@ fn per_side_locks_do_not_stop_one_side_from_overwriting_the_other() {
             add.start_ms >= u128::from(PARTITION_START_MS) && add.end_ms + 500 < u128::from(PARTITION_END_MS)
         };
         let [minority_counts, majority_counts] = sides.map(|nodes| {
-            let side_writes = stats.acknowledged.values().filter(|add| nodes.contains(&add.node.as_str()));
+            let side_writes = stats.acknowledged_writes.values().filter(|add| nodes.contains(&add.node.as_str()));
             let (surviving_writes, lost_writes): (Vec<_>, Vec<_>) =
                 side_writes.filter(is_during_partition).partition(|add| add.survived);
             (surviving_writes.len(), lost_writes.len())
         });
-        let (lost_count, acknowledged_count) = (stats.lost_writes().count(), stats.acknowledged.len());
+        let (lost_count, acknowledged_count) = (stats.lost_writes().count(), stats.acknowledged_writes.len());
         println!(
             "seed {seed}: {lost_count} of {acknowledged_count} lost; during the partition survived and gone on each side {minority_counts:?} {majority_counts:?}"
         );
-        let is_overwritten =
-            |loser: (usize, usize), winner: (usize, usize)| loser.0 == 0 && loser.1 > 40 && winner.1 == 0;
+        let is_side_overwritten = |losing_counts: (usize, usize), winning_counts: (usize, usize)| {
+            losing_counts.0 == 0 && losing_counts.1 > 40 && winning_counts.1 == 0
+        };
         assert!(
-            is_overwritten(minority_counts, majority_counts) || is_overwritten(majority_counts, minority_counts),
+            is_side_overwritten(minority_counts, majority_counts)
+                || is_side_overwritten(majority_counts, minority_counts),
             "seed {seed}: {minority_counts:?} {majority_counts:?}"
         );
         assert!(lost_count * 5 > acknowledged_count, "seed {seed}: only {lost_count} of {acknowledged_count} are lost");

@@ -21,28 +21,29 @@ const POWER_LOSS_SCRIPTS: [&str; 2] = ["valkey/unsynced.sh", "nats/emptied.py"];
 
 /// The result of running a script against the mocks.
 #[derive(Debug)]
-struct Outcome {
-    code: i32,
+struct ScriptOutcome {
+    exit_code: i32,
     stderr: String,
     /// The log of calls to the mocks, with one line per call.
-    calls: String,
+    call_log: String,
+    /// Whether the script left its file system image mounted.
     is_mounted: bool,
     has_temporary_files: bool,
 }
 
-impl Outcome {
+impl ScriptOutcome {
     fn count_calls(&self, prefix: &str) -> usize {
-        self.calls.lines().filter(|call| call.starts_with(prefix)).count()
+        self.call_log.lines().filter(|call| call.starts_with(prefix)).count()
     }
 
-    fn is_clean(&self) -> bool {
+    fn has_cleaned_up(&self) -> bool {
         !self.is_mounted && !self.has_temporary_files
     }
 }
 
 /// Runs a script with one of the faults that `scripts/mock.sh` defines. Panics if the script leaves a server running or
 /// shuts down a directory that is not a mount point.
-fn run_script(script: &str, arguments: &[&str], fault: &str) -> Outcome {
+fn run_script(script: &str, arguments: &[&str], fault: &str) -> ScriptOutcome {
     let harness_dir = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mocks_dir = harness_dir.join("tests/extended/scripts");
     let directory = tempfile::tempdir().expect("a temporary directory can be created");
@@ -73,10 +74,10 @@ fn run_script(script: &str, arguments: &[&str], fault: &str) -> Outcome {
         .env("MOCK_FAULT", fault);
     let result = run_to_completion(&mut command);
 
-    let outcome = Outcome {
-        code: result.code,
+    let outcome = ScriptOutcome {
+        exit_code: result.code,
         stderr: result.stderr,
-        calls: fs::read_to_string(temp_path("calls")).unwrap_or_default(),
+        call_log: fs::read_to_string(temp_path("calls")).unwrap_or_default(),
         is_mounted: temp_path("mounted").exists(),
         has_temporary_files: fs::read_dir(temp_path("tmp")).expect("the directory exists").next().is_some(),
     };
@@ -92,7 +93,7 @@ fn a_successful_script_shuts_down_its_image_once_and_cleans_up() {
     for script in POWER_LOSS_SCRIPTS {
         let outcome = run_script(script, &["xfs"], "none");
         assert!(
-            outcome.code == 0 && outcome.count_calls("xfs_io") == 1 && outcome.is_clean(),
+            outcome.exit_code == 0 && outcome.count_calls("xfs_io") == 1 && outcome.has_cleaned_up(),
             "{script}: {outcome:#?}"
         );
     }
@@ -103,8 +104,8 @@ fn a_bad_argument_stops_a_script_before_it_does_anything() {
     for script in POWER_LOSS_SCRIPTS {
         for arguments in [&[][..], &["xsf"], &["xfs; true"], &["xfs", "extra"]] {
             let outcome = run_script(script, arguments, "none");
-            assert!(outcome.code != 0 && outcome.stderr.contains("usage: "), "{script}: {outcome:#?}");
-            assert!(outcome.calls.is_empty() && outcome.is_clean(), "{script}: {outcome:#?}");
+            assert!(outcome.exit_code != 0 && outcome.stderr.contains("usage: "), "{script}: {outcome:#?}");
+            assert!(outcome.call_log.is_empty() && outcome.has_cleaned_up(), "{script}: {outcome:#?}");
         }
     }
 }
@@ -114,12 +115,12 @@ fn a_failed_step_prevents_the_shutdown_and_leaves_nothing_behind() {
     for (script, arguments) in POWER_LOSS_SCRIPTS.into_iter().zip([&["ext4"][..], &["ext4", "sync"]]) {
         for fault in ["truncate", "mkfs.ext4", "mount", "silent-mount", "sync", "lost-mount"] {
             let outcome = run_script(script, arguments, fault);
-            let has_stopped = outcome.code != 0 && outcome.count_calls("xfs_io") == 0;
-            assert!(has_stopped && outcome.is_clean(), "{script} with {fault}: {outcome:#?}");
+            let failed_before_shutdown = outcome.exit_code != 0 && outcome.count_calls("xfs_io") == 0;
+            assert!(failed_before_shutdown && outcome.has_cleaned_up(), "{script} with {fault}: {outcome:#?}");
         }
         let outcome = run_script(script, arguments, "terminated");
         assert!(
-            outcome.code != 0 && outcome.count_calls("xfs_io") == 0 && outcome.is_clean(),
+            outcome.exit_code != 0 && outcome.count_calls("xfs_io") == 0 && outcome.has_cleaned_up(),
             "{script}: {outcome:#?}"
         );
     }
@@ -129,25 +130,25 @@ fn a_failed_step_prevents_the_shutdown_and_leaves_nothing_behind() {
 fn a_directory_that_cannot_be_unmounted_is_not_deleted() {
     for script in POWER_LOSS_SCRIPTS {
         let outcome = run_script(script, &["xfs"], "umount");
-        assert!(outcome.code != 0 && outcome.has_temporary_files, "{script}: {outcome:#?}");
+        assert!(outcome.exit_code != 0 && outcome.has_temporary_files, "{script}: {outcome:#?}");
     }
 }
 
 #[test]
 fn a_server_that_already_uses_the_port_is_left_alone() {
     let outcome = run_script("valkey/unsynced.sh", &["xfs"], "foreign-server");
-    assert!(outcome.code != 0 && outcome.is_clean(), "{outcome:#?}");
+    assert!(outcome.exit_code != 0 && outcome.has_cleaned_up(), "{outcome:#?}");
     assert_eq!(outcome.count_calls("valkey-cli"), outcome.count_calls("valkey-cli -p 7101 INFO"), "{outcome:#?}");
 }
 
 #[test]
 fn firewall_rules_change_only_in_a_new_network_namespace() {
     let outcome = run_script("valkey/stale.sh", &[], "none");
-    assert!(outcome.code == 0 && outcome.count_calls("iptables") == 4 && outcome.is_clean(), "{outcome:#?}");
+    assert!(outcome.exit_code == 0 && outcome.count_calls("iptables") == 4 && outcome.has_cleaned_up(), "{outcome:#?}");
     for fault in ["unshare", "ip", "host-network"] {
         let outcome = run_script("valkey/stale.sh", &[], fault);
         assert!(
-            outcome.code != 0 && outcome.count_calls("iptables") == 0 && outcome.is_clean(),
+            outcome.exit_code != 0 && outcome.count_calls("iptables") == 0 && outcome.has_cleaned_up(),
             "{fault}: {outcome:#?}"
         );
     }
@@ -157,12 +158,12 @@ fn firewall_rules_change_only_in_a_new_network_namespace() {
 fn sql_scripts_work_only_in_a_schema_that_they_created() {
     for script in ["postgresql/gist.sh", "postgresql/summarized.sh"] {
         let outcome = run_script(script, &[], "none");
-        let schema = outcome.calls.lines().next().and_then(|call| call.strip_prefix("psql -q -c CREATE SCHEMA "));
+        let schema = outcome.call_log.lines().next().and_then(|call| call.strip_prefix("psql -q -c CREATE SCHEMA "));
         let schema = schema.expect("the first call creates the schema");
-        assert!(outcome.calls.contains(&format!("search_path={schema}\n")), "{outcome:#?}");
-        assert!(outcome.calls.contains(&format!("DROP SCHEMA {schema} CASCADE")), "{outcome:#?}");
+        assert!(outcome.call_log.contains(&format!("search_path={schema}\n")), "{outcome:#?}");
+        assert!(outcome.call_log.contains(&format!("DROP SCHEMA {schema} CASCADE")), "{outcome:#?}");
 
         let outcome = run_script(script, &[], "psql");
-        assert!(outcome.code != 0 && outcome.count_calls("psql") == 1, "{outcome:#?}");
+        assert!(outcome.exit_code != 0 && outcome.count_calls("psql") == 1, "{outcome:#?}");
     }
 }

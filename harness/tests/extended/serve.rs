@@ -42,8 +42,8 @@ impl ServedCluster {
         self.host_fields(node)[1].trim_start_matches("http://").to_owned()
     }
 
-    fn request(&self, node: &str, method: &str, path: &str, form: &str) -> Option<HttpResponse> {
-        send_request(&self.address(node), method, path, form)
+    fn request(&self, node: &str, method: &str, path: &str, form_body: &str) -> Option<HttpResponse> {
+        send_request(&self.address(node), method, path, form_body)
     }
 
     /// Kills a node with SIGKILL and returns the printed command that restarts it.
@@ -79,21 +79,23 @@ fn parse_pid(line: &str) -> Option<String> {
 /// A parsed HTTP response.
 #[derive(Debug)]
 struct HttpResponse {
+    /// The HTTP status code.
     status: u16,
+    /// The status line and headers, in lowercase.
     head: String,
     body: String,
 }
 
 /// Sends an HTTP request on a new connection. Returns `None` if there is no valid response.
-fn send_request(address: &str, method: &str, path: &str, form: &str) -> Option<HttpResponse> {
+fn send_request(address: &str, method: &str, path: &str, form_body: &str) -> Option<HttpResponse> {
     let mut stream = TcpStream::connect(address).ok()?;
     stream.set_read_timeout(Some(Duration::from_secs(5))).expect("it is no zero");
-    let length = form.len();
+    let length = form_body.len();
     let head = format!("{method} {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\nContent-Length: {length}");
-    write!(stream, "{head}\r\nContent-Type: application/x-www-form-urlencoded\r\n\r\n{form}").ok()?;
-    let mut text = String::new();
-    stream.read_to_string(&mut text).ok()?;
-    let (head, body) = text.split_once("\r\n\r\n")?;
+    write!(stream, "{head}\r\nContent-Type: application/x-www-form-urlencoded\r\n\r\n{form_body}").ok()?;
+    let mut raw_response = String::new();
+    stream.read_to_string(&mut raw_response).ok()?;
+    let (head, body) = raw_response.split_once("\r\n\r\n")?;
     Some(HttpResponse { status: head.get(9..12)?.parse().ok()?, head: head.to_lowercase(), body: body.to_owned() })
 }
 
@@ -123,8 +125,8 @@ const GOLDEN_CODES: [(&str, &str); 4] = [
 /// Asserts that the URLs get their published short codes at one node, and that the codes resolve at another node.
 fn assert_golden_codes(cluster: &ServedCluster) {
     for (url, code) in GOLDEN_CODES {
-        let form = format!("url={url}");
-        let create_response = retry_until_status(201, || cluster.request("n1", "POST", "/", &form));
+        let form_body = format!("url={url}");
+        let create_response = retry_until_status(201, || cluster.request("n1", "POST", "/", &form_body));
         assert_eq!(create_response.body, code);
         let location_header = format!("location: http://{}/{}", cluster.address("n1"), code.to_lowercase());
         assert!(create_response.head.contains(&location_header), "{}", create_response.head);
@@ -175,10 +177,10 @@ fn printed_curl_commands_work_verbatim() {
     {
         let cluster = ServedCluster::start(&[system, "--port", "0"]);
         retry_until_status(404, || cluster.request("n1", "GET", "/no-link", ""));
-        let lines: Vec<&String> =
+        let curl_commands: Vec<&String> =
             cluster.startup_lines.iter().filter(|line| line.trim_start().starts_with("curl ")).collect();
-        let actual_statuses: Vec<u16> = lines.iter().map(|line| run_curl(line)).collect();
-        assert_eq!(actual_statuses, expected_statuses, "{lines:#?}");
+        let actual_statuses: Vec<u16> = curl_commands.iter().map(|line| run_curl(line)).collect();
+        assert_eq!(actual_statuses, expected_statuses, "{curl_commands:#?}");
         cluster.stop();
     }
 }
@@ -189,21 +191,21 @@ fn is_alive(pid: &str) -> bool {
 }
 
 /// Runs a `curl -i` command line and returns the HTTP status code.
-fn run_curl(line: &str) -> u16 {
-    let output = Command::new("sh").args(["-c", line]).output().expect("there is a shell");
+fn run_curl(command_line: &str) -> u16 {
+    let output = Command::new("sh").args(["-c", command_line]).output().expect("there is a shell");
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    text.get(9..12).and_then(|status| status.parse().ok()).unwrap_or_else(|| panic!("{line} gave {text:?}"))
+    text.get(9..12).and_then(|status| status.parse().ok()).unwrap_or_else(|| panic!("{command_line} gave {text:?}"))
 }
 
 #[test]
-fn a_killed_server_leaves_nothing_behind() {
+fn killed_server_leaves_no_child_processes() {
     let mut cluster = ServedCluster::start(&["crdt", "--port", "0"]);
     let pids: Vec<String> = cluster.startup_lines.iter().filter_map(|line| parse_pid(line)).collect();
     cluster.process.kill().expect("it is a child");
     cluster.process.wait().expect("it ends");
     wait_for(|| pids.iter().all(|pid| !is_alive(pid)).then_some(()));
-    let data = cluster.host_fields("data")[1].to_owned();
-    std::fs::remove_dir_all(data).expect("a killed process cannot remove its directory");
+    let data_dir = cluster.host_fields("data")[1].to_owned();
+    std::fs::remove_dir_all(data_dir).expect("a killed process cannot remove its directory");
 }
 
 #[test]
@@ -232,9 +234,9 @@ mod redis {
 
     #[test]
     fn redis_backed_cluster_survives_a_node_restart_and_persists_its_data_directory() {
-        redis_server::version().unwrap_or_else(|error| panic!("{error}"));
-        let data = tempfile::tempdir().expect("a temporary directory can be created");
-        let data_dir = data.path().to_str().expect("it is text");
+        redis_server::installed_version().unwrap_or_else(|error| panic!("{error}"));
+        let temp_dir = tempfile::tempdir().expect("a temporary directory can be created");
+        let data_dir = temp_dir.path().to_str().expect("it is text");
         let mut cluster = ServedCluster::start(&["redis-cache", "--port", "0", "--data", data_dir]);
         assert_golden_codes(&cluster);
         kill_and_rejoin(&mut cluster);
@@ -248,12 +250,12 @@ mod redis {
 
     #[test]
     fn external_redis_is_neither_started_nor_stopped() {
-        redis_server::version().unwrap_or_else(|error| panic!("{error}"));
+        redis_server::installed_version().unwrap_or_else(|error| panic!("{error}"));
         let first_cluster = ServedCluster::start(&["redis", "--nodes", "1", "--port", "0"]);
-        let url = first_cluster.host_fields("redis")[1].to_owned();
+        let redis_url = first_cluster.host_fields("redis")[1].to_owned();
         let create_response =
             retry_until_status(201, || first_cluster.request("n1", "POST", "/", "url=https://example.com"));
-        let second_cluster = ServedCluster::start(&["redis", "--nodes", "2", "--port", "0", "--redis", &url]);
+        let second_cluster = ServedCluster::start(&["redis", "--nodes", "2", "--port", "0", "--redis", &redis_url]);
         let redirect =
             retry_until_status(302, || second_cluster.request("n2", "GET", &format!("/{}", create_response.body), ""));
         assert_eq!(redirect.body, "https://example.com");

@@ -10,7 +10,7 @@ use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
-use netsplit_core::shrink::{Options, Shrunk, Size, limits, shrink, shrink_within, work};
+use netsplit_core::shrink::{Options, ShrinkResult, Size, search_limits, shrink, shrink_within, work};
 
 /// Returns the run and anomaly signature of the first seed that has an anomaly. Panics if none of the first 20 seeds
 /// has an anomaly.
@@ -31,7 +31,7 @@ fn find_failing_run(system: &str, workload: &str, nemesis: &str) -> (Trial, Sign
     first_failure.expect("the buggy variant should fail within a few seeds")
 }
 
-fn shrink_trial(trial: &Trial, signature: &Signature, jobs: usize, budget: Duration) -> Shrunk {
+fn shrink_trial(trial: &Trial, signature: &Signature, jobs: usize, budget: Duration) -> ShrinkResult {
     let options = Options { jobs, budget, stop: &|| false, progress: &|_, _| () };
     shrink(trial.clone(), signature, &options).expect("the simulation should run")
 }
@@ -62,51 +62,54 @@ fn plans_with_one_item_removed(case: &Case) -> Vec<Plan> {
 /// are 1-minimal.
 fn shrink_and_verify(system: &str, workload: &str, nemesis: &str) -> Case {
     let (trial, signature) = find_failing_run(system, workload, nemesis);
-    let sequential = shrink_trial(&trial, &signature, 1, LONG_BUDGET);
-    let parallel = shrink_trial(&trial, &signature, 2, LONG_BUDGET);
-    assert!(sequential.trial.case.plan == parallel.trial.case.plan, "one job and two give different plans");
-    assert!(sequential.is_minimal);
-    assert!(sequential.trial.signatures().contains(&signature), "{signature} is gone");
-    for plan in plans_with_one_item_removed(&sequential.trial.case) {
-        let case = sequential.trial.case.with_plan(plan).expect("the smaller plan is valid");
+    let sequential_result = shrink_trial(&trial, &signature, 1, LONG_BUDGET);
+    let parallel_result = shrink_trial(&trial, &signature, 2, LONG_BUDGET);
+    assert!(
+        sequential_result.trial.case.plan == parallel_result.trial.case.plan,
+        "one job and two give different plans"
+    );
+    assert!(sequential_result.is_minimal);
+    assert!(sequential_result.trial.signatures().contains(&signature), "{signature} is gone");
+    for plan in plans_with_one_item_removed(&sequential_result.trial.case) {
+        let case = sequential_result.trial.case.with_plan(plan).expect("the smaller plan is valid");
         let signatures = Trial::run(case).expect("the simulation should run").signatures();
         assert!(!signatures.contains(&signature), "the plan is not 1-minimal");
     }
-    sequential.trial.case
+    sequential_result.trial.case
 }
 
 #[test]
 fn a_stale_read_is_shrunk_to_a_few_operations() {
-    let plan = shrink_and_verify("redis-stale-cache", "register", "partition,crash");
-    let size = Size::from_plan(&plan);
+    let shrunk_case = shrink_and_verify("redis-stale-cache", "register", "partition,crash");
+    let size = Size::from_plan(&shrunk_case);
     assert!(size.faults == 0 && size.operations <= 4 && size.final_reads == 0, "{size:?}");
-    assert!(size.clients == 1 && size.keys == 1 && size.nodes == 1 && plan.length_ms <= 2000, "{size:?}");
+    assert!(size.clients == 1 && size.keys == 1 && size.nodes == 1 && shrunk_case.length_ms <= 2000, "{size:?}");
 }
 
 #[test]
 fn a_lost_write_is_shrunk_to_one_write_one_power_loss_and_one_read() {
-    let plan = shrink_and_verify("redis-everysec", "set", "power-loss");
-    let size = Size::from_plan(&plan);
+    let shrunk_case = shrink_and_verify("redis-everysec", "set", "power-loss");
+    let size = Size::from_plan(&shrunk_case);
     assert!(size.faults == 1 && size.operations == 1 && size.final_reads == 1, "{size:?}");
-    let read_args = &plan.finale[0].args;
-    assert_eq!(read_args, &plan.scripts[0][0].op.args, "the read should look for the written value");
+    let read_args = &shrunk_case.finale[0].args;
+    assert_eq!(read_args, &shrunk_case.scripts[0][0].op.args, "the read should look for the written value");
 }
 
 #[test]
 fn a_fractured_read_is_shrunk_to_one_swap_and_the_snapshots_around_it() {
-    let plan = shrink_and_verify("two-phase-commit-early-release", "swap", "none");
-    let size = Size::from_plan(&plan);
+    let shrunk_case = shrink_and_verify("two-phase-commit-early-release", "swap", "none");
+    let size = Size::from_plan(&shrunk_case);
     assert!(size.faults == 0 && size.operations <= 4 && size.setup <= 4 && size.keys == 1, "{size:?}");
-    let created_links: BTreeSet<_> = plan.setup.iter().map(|op| op.arg(0)).collect();
-    assert_eq!(created_links.len(), plan.setup.len(), "every link is created once");
+    let created_links: BTreeSet<_> = shrunk_case.setup.iter().map(|op| op.arg(0)).collect();
+    assert_eq!(created_links.len(), shrunk_case.setup.len(), "every link is created once");
 }
 
 #[test]
 fn a_zero_budget_leaves_the_run_unchanged_and_not_minimal() {
     let (trial, signature) = find_failing_run("redis-stale-cache", "register", "none");
-    let shrunk = shrink_trial(&trial, &signature, 2, Duration::ZERO);
-    assert!(!shrunk.is_minimal && shrunk.runs == 0);
-    assert!(shrunk.trial.case.plan == trial.case.plan);
+    let shrink_result = shrink_trial(&trial, &signature, 2, Duration::ZERO);
+    assert!(!shrink_result.is_minimal && shrink_result.runs == 0);
+    assert!(shrink_result.trial.case.plan == trial.case.plan);
 }
 
 #[test]
@@ -114,23 +117,30 @@ fn a_work_limit_gives_the_same_result_with_any_number_of_jobs() {
     let (trial, signature) = find_failing_run("redis-everysec", "set", "power-loss");
     let shrink_with_limit = |jobs, max_work| {
         let options = Options { jobs, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
-        let shrunk = shrink_within(trial.clone(), &signature, &options, max_work).expect("the simulation should run");
-        (shrunk.is_minimal, shrunk.runs, shrunk.trial.results.experiments, shrunk.trial.case.plan)
+        let shrink_result =
+            shrink_within(trial.clone(), &signature, &options, max_work).expect("the simulation should run");
+        (
+            shrink_result.is_minimal,
+            shrink_result.runs,
+            shrink_result.trial.results.experiments,
+            shrink_result.trial.case.plan,
+        )
     };
-    for (max_work, is_minimal) in [(work::run_cost(&trial) / 2, false), (work::DEFAULT_LIMIT, true)] {
-        let sequential = shrink_with_limit(1, max_work);
-        assert_eq!(sequential.0, is_minimal);
-        assert!(sequential == shrink_with_limit(5, max_work), "the results differ with a limit of {max_work}");
+    for (max_work, is_minimal) in [(work::run_cost(&trial) / 2, false), (work::DEFAULT_WORK_LIMIT, true)] {
+        let sequential_result = shrink_with_limit(1, max_work);
+        assert_eq!(sequential_result.0, is_minimal);
+        assert!(sequential_result == shrink_with_limit(5, max_work), "the results differ with a limit of {max_work}");
     }
 }
 
 #[test]
 fn simulated_systems_have_a_wall_clock_limit_only_on_request() {
     let case = Case::generate(0, &Config::default(), &Registry::builtin()).expect("the config is valid");
-    assert_eq!(limits(&case, None, Duration::ZERO, 7), (Duration::MAX, 7));
-    assert_eq!(limits(&case, Some(LONG_BUDGET), Duration::ZERO, 7), (LONG_BUDGET, u64::MAX));
-    let before = Size { faults: 32, operations: 900, ..Size::from_plan(&case) };
-    let describe_change = |faults, operations| Size { faults, operations, ..before }.describe_change_from(&before);
+    assert_eq!(search_limits(&case, None, Duration::ZERO, 7), (Duration::MAX, 7));
+    assert_eq!(search_limits(&case, Some(LONG_BUDGET), Duration::ZERO, 7), (LONG_BUDGET, u64::MAX));
+    let original_size = Size { faults: 32, operations: 900, ..Size::from_plan(&case) };
+    let describe_change =
+        |faults, operations| Size { faults, operations, ..original_size }.describe_change_from(&original_size);
     assert_eq!(describe_change(32, 900), None);
     assert_eq!(describe_change(32, 1).as_deref(), Some("from 900 operations to 1 operation"));
     assert!(describe_change(32, 0).is_some_and(|text| text.ends_with("to 0 operations besides setup and final reads")));
@@ -141,10 +151,10 @@ fn simulated_systems_have_a_wall_clock_limit_only_on_request() {
 fn shrinking_leaves_a_correct_system_enough_time_to_converge() {
     let (trial, signature) = find_failing_run("registry-unresolved", "names", "partition");
     let case = shrink_trial(&trial, &signature, 2, LONG_BUDGET).trial.case;
-    let correct = Plan { system: "registry".into(), ..case.plan.clone() };
-    let correct =
-        Case::from_plan(correct, &Registry::builtin()).expect("the correct implementation supports the same workload");
-    let false_positives = Trial::run(correct).expect("the simulation should run").signatures();
+    let correct_variant = Plan { system: "registry".into(), ..case.plan.clone() };
+    let correct_variant = Case::from_plan(correct_variant, &Registry::builtin())
+        .expect("the correct implementation supports the same workload");
+    let false_positives = Trial::run(correct_variant).expect("the simulation should run").signatures();
     assert!(
         false_positives.is_empty(),
         "{false_positives:?} in the correct implementation under {:?}",
@@ -167,15 +177,16 @@ fn a_lost_write_is_not_shrunk_to_a_late_read() {
     let signature = trial.signatures().remove(0);
     assert_eq!(signature.anomaly, "lost");
     let options = Options { jobs: 2, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
-    let shrunk = shrink_within(trial, &signature, &options, work::DEFAULT_LIMIT).expect("the simulation should run");
-    let case = shrunk.trial.case;
+    let shrink_result =
+        shrink_within(trial, &signature, &options, work::DEFAULT_WORK_LIMIT).expect("the simulation should run");
+    let case = shrink_result.trial.case;
     assert!(
         Size::from_plan(&case).operations <= 4 && Size::from_plan(&case).final_reads > 0,
         "{:?}",
         Size::from_plan(&case)
     );
-    let correct = case.on_variant("supervisor").expect("the correct implementation supports the same workload");
-    assert_eq!(Trial::run(correct).expect("the simulation should run").signatures(), []);
+    let correct_case = case.on_variant("supervisor").expect("the correct implementation supports the same workload");
+    assert_eq!(Trial::run(correct_case).expect("the simulation should run").signatures(), []);
 }
 
 #[test]
@@ -187,11 +198,11 @@ fn pinning_the_times_and_hosts_of_message_triggered_faults_preserves_the_run() {
         ..Config::default()
     };
     let case = Case::generate(1, &config, &Registry::builtin()).expect("the config is valid");
-    let original = Trial::run(case.clone()).expect("the simulation should run").recording;
-    let schedule: Vec<Step> = case.schedule.iter().map(|step| original.resolve_step(step)).collect();
+    let original_recording = Trial::run(case.clone()).expect("the simulation should run").recording;
+    let schedule: Vec<Step> = case.schedule.iter().map(|step| original_recording.resolve_step(step)).collect();
     assert!(schedule.iter().any(|step| !step.fault.targets().is_empty()), "{schedule:?}");
     assert!(schedule.iter().flat_map(|step| step.fault.targets()).all(|target| !target.is_message_endpoint()));
-    let pinned = case.with_plan(Plan { schedule, ..case.plan.clone() }).expect("the plan is valid");
-    let pinned = Trial::run(pinned).expect("the simulation should run").recording;
-    assert!(pinned.record == original.record, "the network messages differ");
+    let pinned_run = case.with_plan(Plan { schedule, ..case.plan.clone() }).expect("the plan is valid");
+    let pinned_run = Trial::run(pinned_run).expect("the simulation should run").recording;
+    assert!(pinned_run.record == original_recording.record, "the network messages differ");
 }

@@ -27,7 +27,7 @@ use crate::program::{CommandOutput, NETSPLIT_BINARY, run_to_completion};
 struct Shell {
     /// The temporary directory that contains the working directory and netsplit's state directory.
     root: TempDir,
-    directory: PathBuf,
+    working_dir: PathBuf,
 }
 
 impl Shell {
@@ -35,19 +35,19 @@ impl Shell {
         let root = tempfile::tempdir().expect("a temporary directory can be created");
         let directory = root.path().join("tutorial");
         fs::create_dir(&directory).expect("the directory is writable");
-        Shell { root, directory }
+        Shell { root, working_dir: directory }
     }
 
     fn run(&mut self, script: &str) -> CommandOutput {
         let inherited_path = env::var_os("PATH").unwrap_or_default();
-        let path =
+        let search_path =
             Path::new(NETSPLIT_BINARY).parent().map(PathBuf::from).into_iter().chain(env::split_paths(&inherited_path));
-        let last_directory = self.root.path().join("last-directory");
+        let saved_cwd_file = self.root.path().join("last-directory");
         let mut command = Command::new("sh");
-        command.args(["-ec", &format!("trap 'pwd >\"$0\"' EXIT\n{script}")]).arg(&last_directory);
-        command.env("PATH", env::join_paths(path).expect("the PATH is valid")).env("NETSPLIT_SRC", repo_root());
-        let output = run_to_completion(command.env("XDG_STATE_HOME", self.root.path()).current_dir(&self.directory));
-        self.directory = fs::read_to_string(last_directory).expect("the shell saved its directory").trim_end().into();
+        command.args(["-ec", &format!("trap 'pwd >\"$0\"' EXIT\n{script}")]).arg(&saved_cwd_file);
+        command.env("PATH", env::join_paths(search_path).expect("the PATH is valid")).env("NETSPLIT_SRC", repo_root());
+        let output = run_to_completion(command.env("XDG_STATE_HOME", self.root.path()).current_dir(&self.working_dir));
+        self.working_dir = fs::read_to_string(saved_cwd_file).expect("the shell saved its directory").trim_end().into();
         output
     }
 }
@@ -58,8 +58,8 @@ fn apply_diff(text: &str, diff: &str) -> Option<String> {
         let lines = diff.lines().filter(|line| !line.starts_with(sign));
         lines.flat_map(|line| [line.get(1..).unwrap_or_default(), "\n"]).collect()
     };
-    let (old, new) = (strip_lines_with('+'), strip_lines_with('-'));
-    (text.matches(&old).count() == 1).then(|| text.replace(&old, &new))
+    let (old_lines, new_lines) = (strip_lines_with('+'), strip_lines_with('-'));
+    (text.matches(&old_lines).count() == 1).then(|| text.replace(&old_lines, &new_lines))
 }
 
 /// Returns the first part of `excerpt` that is not in `output`. Differences in spacing and line wrapping are ignored.
@@ -75,23 +75,23 @@ fn run_tutorial(page: &str) {
     for block in Page::read(&manual_directory().join(page)).blocks {
         let location = format!("{page}:{}", block.line);
         match block.directive.split_once(": ").unwrap_or((&block.directive, "")) {
-            ("file", name) => fs::write(shell.directory.join(name), &block.code).expect(&location),
+            ("file", name) => fs::write(shell.working_dir.join(name), &block.code).expect(&location),
             ("edit", name) => {
-                let file = shell.directory.join(name);
-                let edited = apply_diff(&fs::read_to_string(&file).expect(&location), &block.code);
-                fs::write(file, edited.unwrap_or_else(|| panic!("{location}: the diff does not apply")))
+                let file = shell.working_dir.join(name);
+                let edited_text = apply_diff(&fs::read_to_string(&file).expect(&location), &block.code);
+                fs::write(file, edited_text.unwrap_or_else(|| panic!("{location}: the diff does not apply")))
                     .expect(&location);
             }
             ("output", "") => {
-                let missing = find_missing_output(&output, &block.code);
-                assert!(missing.is_none(), "{location}: {missing:?} is not in the output:\n{output}");
+                let missing_output = find_missing_output(&output, &block.code);
+                assert!(missing_output.is_none(), "{location}: {missing_output:?} is not in the output:\n{output}");
             }
             ("" | "exit", code) if block.language == "sh" => {
-                let expected = if code.is_empty() { 0 } else { code.parse().expect(&location) };
+                let expected_exit_code = if code.is_empty() { 0 } else { code.parse().expect(&location) };
                 let result = shell.run(&block.code);
                 output = result.combined_output();
                 executed_count += 1;
-                assert_eq!(result.code, expected, "{location}: wrong exit code\n{}\n{output}", block.code);
+                assert_eq!(result.code, expected_exit_code, "{location}: wrong exit code\n{}\n{output}", block.code);
             }
             ("" | "not run", _) => {}
             _ => panic!("{location}: unknown directive `{}`", block.directive),
@@ -104,8 +104,9 @@ fn run_tutorial(page: &str) {
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[track_caller]
 fn run_tutorial_requiring(programs: &[&str], page: &str) {
-    let path = env::var_os("PATH").unwrap_or_default();
-    let is_installed = |program: &str| env::split_paths(&path).any(|directory| directory.join(program).is_file());
+    let search_path = env::var_os("PATH").unwrap_or_default();
+    let is_installed =
+        |program: &str| env::split_paths(&search_path).any(|directory| directory.join(program).is_file());
     for program in programs {
         assert!(is_installed(program), "{page} needs `{program}`; install it with `.ci/install`");
     }
@@ -148,9 +149,9 @@ fn the_elixir_tutorial_works() {
 
 #[test]
 fn every_tutorial_has_a_test() {
-    let mut untested = manual_pages();
-    untested.retain(|page| page.starts_with("tutorial-") && !include_str!("tutorials.rs").contains(page));
-    assert!(untested.is_empty(), "add a test for {untested:?}");
+    let mut untested_pages = manual_pages();
+    untested_pages.retain(|page| page.starts_with("tutorial-") && !include_str!("tutorials.rs").contains(page));
+    assert!(untested_pages.is_empty(), "add a test for {untested_pages:?}");
 }
 
 #[test]

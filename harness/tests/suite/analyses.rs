@@ -35,9 +35,13 @@ fn every_capsule_loads_and_requires_permission_to_run_programs() {
     let capsules: Vec<PathBuf> = dirs.iter().flat_map(|dir| files_with_extension(dir, "json")).collect();
     assert!(capsules.len() >= 5);
     for capsule in capsules {
-        let mut replay = netsplit();
-        replay.arg("replay").arg(&capsule).current_dir(repo_root()).env("XDG_STATE_HOME", empty_state_dir.path());
-        let output = run_expecting_exit(70, &mut replay).combined_output();
+        let mut replay_command = netsplit();
+        replay_command
+            .arg("replay")
+            .arg(&capsule)
+            .current_dir(repo_root())
+            .env("XDG_STATE_HOME", empty_state_dir.path());
+        let output = run_expecting_exit(70, &mut replay_command).combined_output();
         assert!(output.contains("add --run-programs"), "{output}");
     }
 }

@@ -8,34 +8,34 @@ use netsplit::capsule::resolve_latest;
 
 use crate::program::{netsplit, run_expecting_exit};
 
-/// Runs `command`, asserts that it exits with `code`, and returns its standard error.
-fn stderr_of(command: &mut Command, code: i32) -> String {
-    run_expecting_exit(code, command).stderr
+/// Runs `command`, asserts that it exits with `expected_exit_code`, and returns its standard error.
+fn run_and_get_stderr(command: &mut Command, expected_exit_code: i32) -> String {
+    run_expecting_exit(expected_exit_code, command).stderr
 }
 
 #[test]
 fn unknown_name_suggests_the_closest_match_and_the_list_command() {
-    let stderr = stderr_of(netsplit().args(["run", "--system", "redsi"]), 64);
+    let stderr = run_and_get_stderr(netsplit().args(["run", "--system", "redsi"]), 64);
     assert!(stderr.contains("did you mean `redis`?") && stderr.contains("run `netsplit list systems`"), "{stderr}");
     assert!(!stderr.contains("redis-everysec"), "only the nearest is named: {stderr}");
-    let stderr = stderr_of(netsplit().args(["run", "--nemesis", "partition,crsh"]), 64);
+    let stderr = run_and_get_stderr(netsplit().args(["run", "--nemesis", "partition,crsh"]), 64);
     assert!(stderr.contains("did you mean `crash`?"), "{stderr}");
 }
 
 #[test]
 fn rejects_inapplicable_options_and_invalid_names() {
-    let stderr = stderr_of(netsplit().args(["run", "--system", "raft", "--redis", "server"]), 64);
+    let stderr = run_and_get_stderr(netsplit().args(["run", "--system", "raft", "--redis", "server"]), 64);
     assert!(stderr.contains("`raft` does not use Redis"), "{stderr}");
     for name in ["fn", "netsplit"] {
         let dir = tempfile::tempdir().expect("a temporary directory can be created");
-        let stderr = stderr_of(netsplit().current_dir(dir.path()).args(["new", name]), 64);
+        let stderr = run_and_get_stderr(netsplit().current_dir(dir.path()).args(["new", name]), 64);
         assert!(stderr.contains("is a reserved name in Rust"), "{stderr}");
         assert!(!dir.path().join(name).exists());
     }
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
-    let history = dir.path().join("h.edn");
-    fs::write(&history, "").expect("the directory is writable");
-    let stderr = stderr_of(netsplit().arg("check").arg(&history).args(["--model", "set-ful"]), 64);
+    let history_path = dir.path().join("h.edn");
+    fs::write(&history_path, "").expect("the directory is writable");
+    let stderr = run_and_get_stderr(netsplit().arg("check").arg(&history_path).args(["--model", "set-ful"]), 64);
     assert!(
         stderr.contains("did you mean `set-full`?") && stderr.contains("`netsplit list models` to see all"),
         "{stderr}"
@@ -45,10 +45,10 @@ fn rejects_inapplicable_options_and_invalid_names() {
 
 #[test]
 fn rejects_out_of_range_run_parameters() {
-    assert!(stderr_of(netsplit().args(["run", "--nodes", "0"]), 64).contains("number of nodes"));
-    assert!(stderr_of(netsplit().args(["run", "--clients", "99999999"]), 64).contains("number of clients"));
-    assert!(stderr_of(netsplit().args(["run", "--time-limit", "9999days"]), 64).contains("the duration"));
-    assert!(stderr_of(netsplit().args(["run", "--seed", "5..5"]), 64).contains("is empty"));
+    assert!(run_and_get_stderr(netsplit().args(["run", "--nodes", "0"]), 64).contains("number of nodes"));
+    assert!(run_and_get_stderr(netsplit().args(["run", "--clients", "99999999"]), 64).contains("number of clients"));
+    assert!(run_and_get_stderr(netsplit().args(["run", "--time-limit", "9999days"]), 64).contains("the duration"));
+    assert!(run_and_get_stderr(netsplit().args(["run", "--seed", "5..5"]), 64).contains("is empty"));
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn rejects_a_foreign_truncated_or_incompatible_capsule_in_one_line() {
     let replay_error = |content: &[u8]| {
         let path = dir.path().join("bad.json");
         fs::write(&path, content).expect("the directory is writable");
-        let stderr = stderr_of(netsplit().arg("replay").arg(&path), 64);
+        let stderr = run_and_get_stderr(netsplit().arg("replay").arg(&path), 64);
         assert_eq!(stderr.lines().count(), 1, "{stderr}");
         assert!(stderr.contains("bad.json"), "{stderr}");
         stderr
@@ -84,8 +84,8 @@ fn rejects_a_foreign_truncated_or_incompatible_capsule_in_one_line() {
         replay_error(valid_capsule.replace("\"system\": \"redis\"", "\"system\": \"rediz\"").as_bytes())
             .contains("rediz")
     );
-    let deeply_nested = format!("{}1{}", "[".repeat(100_000), "]".repeat(100_000));
-    assert!(replay_error(deeply_nested.as_bytes()).contains("line 1"));
+    let deeply_nested_json = format!("{}1{}", "[".repeat(100_000), "]".repeat(100_000));
+    assert!(replay_error(deeply_nested_json.as_bytes()).contains("line 1"));
 }
 
 #[test]
@@ -93,20 +93,22 @@ fn diverging_replay_is_a_harness_error_that_reports_the_first_difference() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let arguments = ["run", "--time-limit", "2s", "--nemesis", "none", "--out"];
     run_expecting_exit(0, netsplit().args(arguments).arg(dir.path()));
-    let capsule = resolve_latest(&dir.path().join("latest/capsule.json"));
-    let valid_capsule = fs::read_to_string(&capsule).expect("a capsule was written");
+    let capsule_path = resolve_latest(&dir.path().join("latest/capsule.json"));
+    let valid_capsule = fs::read_to_string(&capsule_path).expect("a capsule was written");
     // A higher link latency makes the same client script produce a different run.
     let modified_capsule = valid_capsule.replace("\"ms\": 15", "\"ms\": 20");
     assert_ne!(modified_capsule, valid_capsule, "the capsule holds a link to change");
-    fs::write(&capsule, modified_capsule).expect("the directory is writable");
-    let stderr = stderr_of(netsplit().arg("replay").arg(&capsule), 70);
+    fs::write(&capsule_path, modified_capsule).expect("the directory is writable");
+    let stderr = run_and_get_stderr(netsplit().arg("replay").arg(&capsule_path), 70);
     assert!(stderr.contains("differs from the recorded run"), "{stderr}");
     let rerecorded_path = dir.path().join("kept.json");
-    run_expecting_exit(0, netsplit().arg("replay").arg(&capsule).arg("--keep").arg(&rerecorded_path));
+    run_expecting_exit(0, netsplit().arg("replay").arg(&capsule_path).arg("--keep").arg(&rerecorded_path));
     let stdout = run_expecting_exit(0, netsplit().arg("replay").arg(&rerecorded_path)).stdout;
     assert!(stdout.contains("identical to the recorded run"), "{stdout}");
-    let stderr =
-        stderr_of(netsplit().arg("replay").arg(&capsule).arg("--keep").arg(rerecorded_path.join("under/a/file")), 64);
+    let stderr = run_and_get_stderr(
+        netsplit().arg("replay").arg(&capsule_path).arg("--keep").arg(rerecorded_path.join("under/a/file")),
+        64,
+    );
     assert!(stderr.contains("choose another path with --keep"), "{stderr}");
 }
 
@@ -115,13 +117,13 @@ fn error_names_the_unwritable_directory() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let file = dir.path().join("file");
     fs::write(&file, "in the way").expect("the directory is writable");
-    let stderr = stderr_of(netsplit().args(["run", "--time-limit", "1s", "--out"]).arg(&file), 64);
+    let stderr = run_and_get_stderr(netsplit().args(["run", "--time-limit", "1s", "--out"]).arg(&file), 64);
     assert!(stderr.contains("cannot create directory") && stderr.contains("another directory with --out"), "{stderr}");
     if cfg!(target_os = "linux") {
-        let stderr = stderr_of(netsplit().args(["run", "--time-limit", "1s", "--out", "/proc"]), 64);
+        let stderr = run_and_get_stderr(netsplit().args(["run", "--time-limit", "1s", "--out", "/proc"]), 64);
         assert!(stderr.contains("cannot write to directory /proc") && stderr.lines().count() == 1, "{stderr}");
     }
-    let stderr = stderr_of(netsplit().args(["serve", "raft", "--port", "0", "--data"]).arg(&file), 64);
+    let stderr = run_and_get_stderr(netsplit().args(["serve", "raft", "--port", "0", "--data"]).arg(&file), 64);
     assert!(stderr.contains("cannot create directory") && stderr.contains("another directory with --data"), "{stderr}");
     assert_eq!(fs::read_to_string(&file).expect("it is still there"), "in the way");
 }
@@ -146,7 +148,7 @@ fn accepts_a_run_directory_and_rejects_paths_without_a_capsule() {
     let stdout = run_expecting_exit(1, &mut netsplit_in_dir(&["check", "runs/latest", "--model", "register"])).stdout;
     assert!(stdout.contains("invalid: violates register"), "{stdout}");
     for command in ["replay", "shrink", "explain"] {
-        let stderr = stderr_of(&mut netsplit_in_dir(&[command, "runs"]), 64);
+        let stderr = run_and_get_stderr(&mut netsplit_in_dir(&[command, "runs"]), 64);
         assert!(
             stderr.replace('\\', "/").contains(&format!(
                 "runs/capsule.json: {}; pass a run directory",
@@ -154,7 +156,7 @@ fn accepts_a_run_directory_and_rejects_paths_without_a_capsule() {
             )),
             "{stderr}"
         );
-        let stderr = stderr_of(&mut netsplit_in_dir(&[command, "runs/latest/history.jsonl"]), 64);
+        let stderr = run_and_get_stderr(&mut netsplit_in_dir(&[command, "runs/latest/history.jsonl"]), 64);
         assert!(stderr.contains("not a netsplit capsule"), "{stderr}");
     }
 }
@@ -169,7 +171,7 @@ fn usage_errors_are_one_line_with_a_hint() {
         (&["list", "system"], "[possible values: systems, workloads, nemeses, models]"),
         (&["--format", "json"], "missing command"),
     ] {
-        let stderr = stderr_of(netsplit().args(arguments), 64);
+        let stderr = run_and_get_stderr(netsplit().args(arguments), 64);
         assert!(
             stderr.starts_with("netsplit: ") && stderr.lines().count() == 1 && stderr.contains(expected_message),
             "{stderr}"
@@ -183,7 +185,7 @@ fn fails_if_stdout_cannot_be_written() {
     for arguments in [&["plan"][..], &["list"], &["run", "--nemesis", "none", "--time-limit", "1s"]] {
         let dir = tempfile::tempdir().expect("a temporary directory can be created");
         let dev_full = fs::OpenOptions::new().write(true).open("/dev/full").expect("Linux has it");
-        let stderr = stderr_of(netsplit().args(arguments).current_dir(dir.path()).stdout(dev_full), 70);
+        let stderr = run_and_get_stderr(netsplit().args(arguments).current_dir(dir.path()).stdout(dev_full), 70);
         assert!(stderr.contains("cannot write to standard output"), "{stderr}");
     }
 }

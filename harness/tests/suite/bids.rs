@@ -7,7 +7,7 @@ use std::time::Duration;
 use netsplit::judge::{Overall, check_run};
 use netsplit::plan::Config;
 use netsplit::simulate;
-use netsplit_checker::auction;
+use netsplit_checker::objects::auction;
 
 use crate::generate_builtin_case;
 
@@ -30,14 +30,14 @@ fn winner_counts(system: &str) -> Vec<usize> {
 #[test]
 fn partitioned_servers_announce_two_winners_only_without_consensus() {
     for (system, expected_max_winners) in [("redis", 1), ("raft", 1), ("crdt", 2)] {
-        let winners = winner_counts(system);
-        let multi_winner_items = winners.iter().filter(|count| **count > 1).count();
-        println!("{system:8} {} items, {multi_winner_items} of them with several winners", winners.len());
-        assert!(winners.len() > 20, "{system}: only {} items were sold", winners.len());
+        let winners_per_item = winner_counts(system);
+        let multi_winner_item_count = winners_per_item.iter().filter(|count| **count > 1).count();
+        println!("{system:8} {} items, {multi_winner_item_count} of them with several winners", winners_per_item.len());
+        assert!(winners_per_item.len() > 20, "{system}: only {} items were sold", winners_per_item.len());
         assert!(
-            winners.iter().max() >= Some(&expected_max_winners)
-                && (multi_winner_items > 0) == (expected_max_winners > 1),
-            "{system}: {winners:?}"
+            winners_per_item.iter().max() >= Some(&expected_max_winners)
+                && (multi_winner_item_count > 0) == (expected_max_winners > 1),
+            "{system}: {winners_per_item:?}"
         );
     }
 }

@@ -31,22 +31,28 @@ fn run_command(command: &mut Command) -> (i32, String) {
 #[test]
 fn exit_codes_distinguish_valid_invalid_vacuous_and_usage_error() {
     let dir = tempfile::tempdir().expect("a temp directory");
-    let history_reading = |value: &str| WRITE_THEN_READ.replace("READ", value);
+    let history_with_read_value = |value: &str| WRITE_THEN_READ.replace("READ", value);
     let register_args = ["--model", "register"];
     for engine in ["own", "general", "porcupine", "both"] {
-        let (code, output) =
-            check_history(dir.path(), history_reading("1").as_bytes(), &["--model", "register", "--engine", engine]);
+        let (code, output) = check_history(
+            dir.path(),
+            history_with_read_value("1").as_bytes(),
+            &["--model", "register", "--engine", engine],
+        );
         assert_eq!((code, output.trim()), (0, "valid: register (2 operations by 2 processes)"), "{engine}");
-        let (code, output) =
-            check_history(dir.path(), history_reading("2").as_bytes(), &["--model", "register", "--engine", engine]);
+        let (code, output) = check_history(
+            dir.path(),
+            history_with_read_value("2").as_bytes(),
+            &["--model", "register", "--engine", engine],
+        );
         assert!(
             code == 1 && output.contains("invalid: violates register") && output.contains("#2"),
             "{engine}: {output}"
         );
     }
-    let writes: String = history_reading("1").split_inclusive('\n').take(2).collect();
-    assert_eq!(check_history(dir.path(), writes.as_bytes(), &register_args).0, 2);
-    let (code, output) = check_history(dir.path(), history_reading("1").as_bytes(), &["--model", "registr"]);
+    let write_only_history: String = history_with_read_value("1").split_inclusive('\n').take(2).collect();
+    assert_eq!(check_history(dir.path(), write_only_history.as_bytes(), &register_args).0, 2);
+    let (code, output) = check_history(dir.path(), history_with_read_value("1").as_bytes(), &["--model", "registr"]);
     assert!(code == 64 && output.contains("did you mean `register`?"), "{output}");
 }
 
@@ -79,8 +85,9 @@ fn finds_the_history_in_a_store_directory_and_infers_the_model_from_the_workload
     let dir = tempfile::tempdir().expect("a temp directory");
     let run_dir = dir.path().join("store/lin-kv/20260302T101112.000Z");
     fs::create_dir_all(&run_dir).expect("the directory is created");
-    let tuples = WRITE_THEN_READ.replace(":value 1", ":value [7 1]").replace("nil", "[7 nil]").replace("READ", "[7 1]");
-    fs::write(run_dir.join("history.edn"), tuples).expect("the file is written");
+    let tuple_history =
+        WRITE_THEN_READ.replace(":value 1", ":value [7 1]").replace("nil", "[7 nil]").replace("READ", "[7 1]");
+    fs::write(run_dir.join("history.edn"), tuple_history).expect("the file is written");
     fs::write(run_dir.join("results.edn"), "{:valid? true}").expect("the file is written");
     for input_path in [run_dir.clone(), run_dir.join("history.edn")] {
         let (code, output) = run_command(netsplit().arg("check").arg(input_path));
@@ -94,9 +101,10 @@ fn finds_the_history_in_a_store_directory_and_infers_the_model_from_the_workload
     assert!(code == 64 && output.contains("check the history.edn in the same directory"), "{output}");
     #[cfg(unix)]
     {
-        let store = dir.path().join("store");
-        std::os::unix::fs::symlink("lin-kv/20260302T101112.000Z", store.join("latest")).expect("a link can be made");
-        let (code, output) = run_command(netsplit().arg("check").arg(store));
+        let store_dir = dir.path().join("store");
+        std::os::unix::fs::symlink("lin-kv/20260302T101112.000Z", store_dir.join("latest"))
+            .expect("a link can be made");
+        let (code, output) = run_command(netsplit().arg("check").arg(store_dir));
         assert!(code == 0 && output.contains("indicates the `lin-kv` workload"), "{output}");
     }
 }
@@ -126,22 +134,23 @@ fn infers_the_model_from_operations_and_suggests_alternatives_to_a_wrong_model()
 fn history_in_a_run_directory_uses_the_original_checkers() {
     let dir = tempfile::tempdir().expect("a temp directory");
     let out_dir = dir.path().join("runs");
-    for (system, seed, code) in [("ping-pong", "0", 0), ("redis-stale-cache", "0", 1)] {
+    for (system, seed, expected_exit_code) in [("ping-pong", "0", 0), ("redis-stale-cache", "0", 1)] {
         let run_args = ["run", "--system", system, "--seed", seed, "--time-limit", "10s", "--no-shrink", "--out"];
-        assert_eq!(run_command(netsplit().args(run_args).arg(&out_dir)).0, code, "{system}");
+        assert_eq!(run_command(netsplit().args(run_args).arg(&out_dir)).0, expected_exit_code, "{system}");
         let (check_code, output) = run_command(netsplit().arg("check").arg(out_dir.join("latest")));
         assert!(
-            check_code == code && output.contains(&format!("checkers of the original run (system `{system}`")),
+            check_code == expected_exit_code
+                && output.contains(&format!("checkers of the original run (system `{system}`")),
             "{output}"
         );
     }
     // Outside its run directory, a history does not identify its original checkers. The model matters: for example, a
     // counter with stale reads is not linearizable.
-    let (copy_path, history) =
+    let (copy_path, history_path) =
         (dir.path().join("history.jsonl"), resolve_latest(&out_dir.join("latest/history.jsonl")));
-    fs::copy(history, &copy_path).expect("the run wrote a history");
-    let (code, output) = run_command(netsplit().arg("check").arg(copy_path));
-    assert!(code == 1 && !output.contains("checkers of the original run"), "{output}");
+    fs::copy(history_path, &copy_path).expect("the run wrote a history");
+    let (expected_exit_code, output) = run_command(netsplit().arg("check").arg(copy_path));
+    assert!(expected_exit_code == 1 && !output.contains("checkers of the original run"), "{output}");
 }
 
 #[test]
@@ -156,10 +165,12 @@ fn reads_a_history_from_stdin() {
 }
 
 #[test]
-fn ladder_splits_key_value_tuples_by_key() {
+fn strongest_model_search_splits_key_value_tuples_by_key() {
     let dir = tempfile::tempdir().expect("a temp directory");
-    let tuples = WRITE_THEN_READ.replace(":value 1", ":value [7 1]").replace("nil", "[7 nil]");
-    let run_check = |read: &str| check_history(dir.path(), tuples.replace("READ", read).as_bytes(), &["--ladder"]);
+    let tuple_history = WRITE_THEN_READ.replace(":value 1", ":value [7 1]").replace("nil", "[7 nil]");
+    let run_check = |read_value: &str| {
+        check_history(dir.path(), tuple_history.replace("READ", read_value).as_bytes(), &["--ladder"])
+    };
     let (code, output) = run_check("[7 1]");
     assert!(
         code == 0 && output.contains("strongest model that holds: linearizable") && output.contains("independent"),
@@ -169,10 +180,11 @@ fn ladder_splits_key_value_tuples_by_key() {
 }
 
 #[test]
-fn the_ladder_shows_the_strongest_model_proven() {
+fn reports_the_strongest_model_that_holds() {
     let dir = tempfile::tempdir().expect("a temp directory");
-    let run_check =
-        |read: &str| check_history(dir.path(), WRITE_THEN_READ.replace("READ", read).as_bytes(), &["--ladder"]);
+    let run_check = |read_value: &str| {
+        check_history(dir.path(), WRITE_THEN_READ.replace("READ", read_value).as_bytes(), &["--ladder"])
+    };
     let (code, output) = run_check("1");
     assert!(code == 0 && output.contains("strongest model that holds: linearizable"), "{output}");
     let (code, output) = run_check("nil");
@@ -205,11 +217,16 @@ fn checks_transactions_at_the_requested_isolation_level() {
 fn reports_only_proven_isolation_levels_as_holding() {
     let dir = tempfile::tempdir().expect("a temp directory");
     // This is a lost update: both transactions read the initial value and then overwrite it.
-    let update = |process: u8, kind: &str, value: u8| {
+    let update_event = |process: u8, kind: &str, value: u8| {
         format!("{{:process {process} :type {kind} :f :txn :value [[:r :x nil] [:w :x {value}]]}}\n")
     };
-    let lost_update_history =
-        [update(0, ":invoke", 1), update(1, ":invoke", 2), update(0, ":ok", 1), update(1, ":ok", 2)].concat();
+    let lost_update_history = [
+        update_event(0, ":invoke", 1),
+        update_event(1, ":invoke", 2),
+        update_event(0, ":ok", 1),
+        update_event(1, ":ok", 2),
+    ]
+    .concat();
     let (code, output) = check_history(dir.path(), lost_update_history.as_bytes(), &["--model", "rw-register"]);
     let satisfied_levels =
         output.lines().find_map(|line| line.split_once("still holds: ")).map(|(_, levels)| levels.to_owned());
@@ -224,15 +241,15 @@ fn reports_only_proven_isolation_levels_as_holding() {
 #[test]
 fn rejects_malformed_files_with_a_one_line_error_naming_the_file() {
     let dir = tempfile::tempdir().expect("a temp directory");
-    let deeply_nested = "[".repeat(200_000);
-    let files: [&[u8]; 5] = [
+    let deeply_nested_edn = "[".repeat(200_000);
+    let malformed_contents: [&[u8]; 5] = [
         b"",
         b"\xff\xfe\x00\x01",
         b"{:process 0 :type",
-        deeply_nested.as_bytes(),
+        deeply_nested_edn.as_bytes(),
         b"{:process 0 :type :ok :f :read :value 1}",
     ];
-    for content in files {
+    for content in malformed_contents {
         let (code, output) = check_history(dir.path(), content, &["--model", "register"]);
         assert!(code == 64 && output.contains("history.edn") && output.lines().count() == 1, "{code}: {output}");
     }
@@ -250,10 +267,11 @@ fn rejects_malformed_files_with_a_one_line_error_naming_the_file() {
 fn checks_each_manifest_row_and_rejects_paths_outside_its_directory() {
     let dir = tempfile::tempdir().expect("a temp directory");
     fs::write(dir.path().join("a.edn"), WRITE_THEN_READ.replace("READ", "2")).expect("the file is written");
-    let manifest = dir.path().join("manifest.csv");
+    let manifest_path = dir.path().join("manifest.csv");
     let run_check = |rows: &str| {
-        fs::write(&manifest, format!("file,model,init,format,expected,levels\n{rows}")).expect("the file is written");
-        run_command(netsplit().args(["check", "--manifest"]).arg(&manifest))
+        fs::write(&manifest_path, format!("file,model,init,format,expected,levels\n{rows}"))
+            .expect("the file is written");
+        run_command(netsplit().args(["check", "--manifest"]).arg(&manifest_path))
     };
     let (code, output) =
         run_check("a.edn,register,nil,edn,invalid,\na.edn,ticket-office,,edn,ok,\na.edn,register,nil,edn,unknown,\n");
@@ -262,8 +280,8 @@ fn checks_each_manifest_row_and_rejects_paths_outside_its_directory() {
     assert!(code == 1 && output.contains("DISAGREE"), "{output}");
     let spreadsheet_export =
         "\u{feff}My histories;;;;;\n\nFile;Model;Init;Format;Expected;Levels\na.edn;Register;nil;EDN;Invalid;\n;;;;;\n";
-    fs::write(&manifest, spreadsheet_export).expect("the file is written");
-    let (code, output) = run_command(netsplit().args(["check", "--manifest"]).arg(&manifest));
+    fs::write(&manifest_path, spreadsheet_export).expect("the file is written");
+    let (code, output) = run_command(netsplit().args(["check", "--manifest"]).arg(&manifest_path));
     assert!(code == 0 && output.contains("1 histories: 1 agree"), "{output}");
     let (code, output) = run_check("../a.edn,register,nil,edn,ok,\n");
     assert!(code == 64 && output.contains("outside the manifest's directory"), "{output}");
@@ -279,8 +297,8 @@ fn checks_each_manifest_row_and_rejects_paths_outside_its_directory() {
     assert!(code == 64 && output.contains("row 1: "), "{output}");
     let (code, output) = run_command(netsplit().args(["check", "--manifest"]).arg(dir.path()));
     assert!(code == 64 && output.contains("expected a manifest file"), "{output}");
-    fs::write(&manifest, "{}").expect("the file is written");
-    let (code, output) = run_command(netsplit().args(["check", "--manifest"]).arg(&manifest));
+    fs::write(&manifest_path, "{}").expect("the file is written");
+    let (code, output) = run_command(netsplit().args(["check", "--manifest"]).arg(&manifest_path));
     assert!(code == 64 && output.contains("no `file` column"), "{output}");
 }
 
@@ -299,7 +317,7 @@ fn format_without_timestamps_is_not_checked_against_real_time_levels() {
 }
 
 #[test]
-fn contested_row_is_reported_but_not_scored() {
+fn manifest_row_with_unknown_verdict_is_reported_but_not_scored() {
     let dir = tempfile::tempdir().expect("a temp directory");
     let lines = [
         (":invoke", "[[:w :x 1]]"),
@@ -311,12 +329,13 @@ fn contested_row_is_reported_but_not_scored() {
     ];
     let lines = lines.map(|(kind, value)| format!("{{:process 0 :type {kind} :f :txn :value {value}}}\n"));
     fs::write(dir.path().join("a.edn"), lines.concat()).expect("the file is written");
-    let manifest = dir.path().join("manifest.csv");
-    let run_check = |expected: &str, level: &str| {
-        let levels = format!(r#""{{""serializable"":""{level}""}}""#);
-        let rows = format!("file,model,init,format,expected,levels\na.edn,rw-register,,edn,{expected},{levels}\n");
-        fs::write(&manifest, rows).expect("the file is written");
-        run_command(netsplit().args(["check", "--manifest"]).arg(&manifest))
+    let manifest_path = dir.path().join("manifest.csv");
+    let run_check = |expected_verdict: &str, expected_level_verdict: &str| {
+        let levels = format!(r#""{{""serializable"":""{expected_level_verdict}""}}""#);
+        let rows =
+            format!("file,model,init,format,expected,levels\na.edn,rw-register,,edn,{expected_verdict},{levels}\n");
+        fs::write(&manifest_path, rows).expect("the file is written");
+        run_command(netsplit().args(["check", "--manifest"]).arg(&manifest_path))
     };
     assert_eq!(run_check("invalid", "invalid").0, 0);
     assert_eq!(run_check("invalid", "ok").0, 1);

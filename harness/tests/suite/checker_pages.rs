@@ -41,7 +41,7 @@ fn every_workload_is_documented() {
 
 #[test]
 fn every_model_and_isolation_level_is_documented() {
-    for name in judge::names().chain(judge::levels("list-append")) {
+    for name in judge::model_names().chain(judge::isolation_levels("list-append")) {
         assert!(include_str!("../../docs/models.md").contains(&format!("`{name}`")), "models.md lacks `{name}`");
     }
 }
@@ -61,10 +61,11 @@ fn the_example_histories_satisfy_and_violate_the_stated_models() {
     assert!(!examples.is_empty());
     for (history, following_text) in examples {
         fs::write(&path, history).expect("the directory is writable");
-        let claims = following_text.trim_start().lines().next().unwrap_or_default();
-        assert!(claims.contains('`'), "no model is listed after:\n{history}");
-        let (satisfied, violated) = claims.split_once("Violates:").unwrap_or((claims, ""));
-        for (models, exit_code) in [(satisfied, 0), (violated, 1)] {
+        let model_list_line = following_text.trim_start().lines().next().unwrap_or_default();
+        assert!(model_list_line.contains('`'), "no model is listed after:\n{history}");
+        let (satisfied_models, violated_models) =
+            model_list_line.split_once("Violates:").unwrap_or((model_list_line, ""));
+        for (models, exit_code) in [(satisfied_models, 0), (violated_models, 1)] {
             for model in models.split('`').skip(1).step_by(2) {
                 let output = run_to_completion(netsplit().arg("check").arg(&path).args(["--model", model]));
                 assert_eq!(output.code, exit_code, "{model}:\n{history}{}", output.combined_output());

@@ -10,16 +10,16 @@ use std::time::{Duration, SystemTime};
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::{Request, Response};
-use netsplit_systems::clock::Clock;
-use netsplit_systems::dice::labeled_rng;
-use netsplit_systems::disk::SimulatedDisk;
-use netsplit_systems::http::Client;
+use netsplit_runtime::net::http::Client;
+use netsplit_runtime::node::clock::Clock;
+use netsplit_runtime::node::disk::SimulatedDisk;
+use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_systems::net::Net;
 use netsplit_systems::net::conditions::LinkConditions;
 use netsplit_systems::net::message_log::Recorder;
 use netsplit_systems::node::monitor::InvariantMonitor;
-use netsplit_systems::node::{Node, NodeError, REDIS};
-use netsplit_systems::redis::Embedded;
+use netsplit_systems::node::{Node, NodeError, REDIS_HOST};
+use netsplit_systems::redis::EmbeddedRedis;
 use netsplit_systems::redis::host;
 use netsplit_systems::system::System;
 use turmoil::Sim;
@@ -57,20 +57,20 @@ pub(crate) fn run_scenario<T: 'static>(
     run_scenario_with_cookies(system, |_| "cookie", scenario)
 }
 
-/// Like [`run_scenario`], but calls `cookie` with each node's name to get the node's cluster cookie.
+/// Like [`run_scenario`], but calls `cookie_for_node` with each node's name to get the node's cluster cookie.
 pub(crate) fn run_scenario_with_cookies<T: 'static>(
     system: &'static System,
-    cookie: fn(&str) -> &'static str,
+    cookie_for_node: fn(&str) -> &'static str,
     scenario: impl AsyncFnOnce(&mut TestCluster) -> T + 'static,
 ) -> T {
     let mut sim = build_simulation();
-    let link_conditions = LinkConditions::perfect(1);
-    let mut disks = BTreeMap::from([(REDIS.to_owned(), SimulatedDisk::default())]);
-    start_redis(&mut sim, system, &link_conditions, &disks[REDIS]);
+    let link_conditions = LinkConditions::without_faults(1);
+    let mut disks = BTreeMap::from([(REDIS_HOST.to_owned(), SimulatedDisk::default())]);
+    start_redis(&mut sim, system, &link_conditions, &disks[REDIS_HOST]);
     let monitor = InvariantMonitor::default();
     for name in NODES {
         let disk = disks.entry(name.to_owned()).or_default();
-        start_node(&mut sim, system, (name, cookie(name)), disk, &link_conditions, &monitor);
+        start_node(&mut sim, system, (name, cookie_for_node(name)), disk, &link_conditions, &monitor);
     }
     let (pending_actions, result) = (Rc::new(RefCell::new(Vec::new())), Rc::new(RefCell::new(None)));
     let client =
@@ -108,10 +108,10 @@ fn build_simulation() -> Sim<'static> {
 
 fn start_redis(sim: &mut Sim<'_>, system: &System, link_conditions: &LinkConditions, disk: &SimulatedDisk) {
     let Some(fsync) = system.redis else { return };
-    let (net, disk) = (Net::simulated(REDIS.into(), Recorder::default(), link_conditions.clone()), disk.clone());
-    sim.host(REDIS, move || {
+    let (net, disk) = (Net::simulated(REDIS_HOST.into(), Recorder::default(), link_conditions.clone()), disk.clone());
+    sim.host(REDIS_HOST, move || {
         let (net, disk) = (net.clone(), disk.clone());
-        async move { host::serve(net, Embedded::load(disk.disk())?, fsync).await }
+        async move { host::serve(net, EmbeddedRedis::load(disk.disk())?, fsync).await }
     });
 }
 
@@ -170,12 +170,12 @@ impl TestCluster {
     }
 
     /// Creates a short link for `url`.
-    pub(crate) async fn create(&mut self, node: &str, url: &str) -> HttpResponse {
+    pub(crate) async fn create_link(&mut self, node: &str, url: &str) -> HttpResponse {
         self.request(node, "POST", "/", &[], &format!("url={url}")).await
     }
 
     /// Requests the short link `code`. The redirect is returned, not followed.
-    pub(crate) async fn follow(&mut self, node: &str, code: &str) -> HttpResponse {
+    pub(crate) async fn lookup_link(&mut self, node: &str, code: &str) -> HttpResponse {
         self.request(node, "GET", &format!("/{code}"), &[], "").await
     }
 

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use netsplit::cluster::ready_made::BUILT_IN_CLUSTERS;
+use netsplit::cluster::built_in::BUILT_IN_CLUSTERS;
 
 use crate::program::{netsplit, run_expecting_exit};
 
@@ -13,36 +13,36 @@ fn run_netsplit(directory: &Path, exit_code: i32, arguments: &str) -> String {
 
 #[test]
 fn aliases_and_plus_signs_give_the_same_run_directory_and_capsule() {
-    let [with_canonical_names, with_aliases] = ["partition,crash,skew", "partition+kill+clock-skew"].map(|nemesis| {
+    let [canonical_run, aliased_run] = ["partition,crash,skew", "partition+kill+clock-skew"].map(|nemesis| {
         let directory = tempfile::tempdir().expect("a temporary directory can be created");
         let run = format!("run raft --workload register --nodes 3 --duration 5s --out out --nemesis {nemesis}");
         run_netsplit(directory.path(), 0, &run);
         let entries = fs::read_dir(directory.path().join("out")).expect("the run was saved").flatten();
-        let mut runs = entries.filter(|entry| entry.file_name() != "latest" && entry.path().is_dir());
-        let run = runs.next().expect("the run has a directory");
+        let mut run_dirs = entries.filter(|entry| entry.file_name() != "latest" && entry.path().is_dir());
+        let run = run_dirs.next().expect("the run has a directory");
         // The capsule contains the plan and the digest.
         (run.file_name(), fs::read_to_string(run.path().join("capsule.json")).expect("the run has a capsule"))
     });
-    assert_eq!(with_canonical_names, with_aliases);
+    assert_eq!(canonical_run, aliased_run);
 }
 
 #[test]
 fn a_misspelled_name_is_reported_with_its_file_and_line() {
     let directory = tempfile::tempdir().expect("a temporary directory can be created");
-    let finding = "[[finding]]\nunder = ['crsh']\nsignature = 'a/b/c'\nreason = 'r'\nuntil = 2027-03-01";
-    for (command, text, expected) in [
+    let known_issue_toml = "[[finding]]\nunder = ['crsh']\nsignature = 'a/b/c'\nreason = 'r'\nuntil = 2027-03-01";
+    for (command, file_contents, expected_suggestion) in [
         ("plan --config", "command = 'a'\ntimeout = '5s'", "request_timeout"),
         ("plan --schedule", "[[fault]]\nkil = 'n1'\nat = '1s'\nfor = '1s'", "crash"),
         ("campaign", "name = 'a'\nsedes = '1'", "seeds"),
         ("campaign", "name = 'a'\nnemeses = ['partition+crsh']", "crash"),
         ("campaign", "name = 'a'\nsystems = ['rfat']", "raft"),
         ("campaign", "name = 'a'\nworkloads = ['regster']", "register"),
-        ("campaign --accepted", finding, "crash"),
+        ("campaign --accepted", known_issue_toml, "crash"),
     ] {
-        fs::write(directory.path().join("a.toml"), text).expect("the directory is writable");
+        fs::write(directory.path().join("a.toml"), file_contents).expect("the directory is writable");
         let error = run_netsplit(directory.path(), 64, &format!("{command} a.toml"));
         assert!(error.contains("a.toml") && error.contains(" line 2: "), "{error}");
-        assert!(error.contains(&format!("(did you mean `{expected}`?)")), "{error}");
+        assert!(error.contains(&format!("(did you mean `{expected_suggestion}`?)")), "{error}");
     }
 }
 
@@ -69,7 +69,7 @@ fn a_missing_server_prints_its_install_command() {
 fn the_manual_lists_every_built_in_server_with_its_install_command() {
     let page = include_str!("../../docs/servers.md");
     for server in BUILT_IN_CLUSTERS {
-        let install = server.server.install.split(" (").next().unwrap_or_default();
-        assert!(page.contains(&format!("| `{}` |", server.name)) && page.contains(install), "{}", server.name);
+        let install_command = server.server.install.split(" (").next().unwrap_or_default();
+        assert!(page.contains(&format!("| `{}` |", server.name)) && page.contains(install_command), "{}", server.name);
     }
 }

@@ -12,10 +12,10 @@ use crate::program::{netsplit, run_expecting_exit};
 use crate::schema::validation_errors;
 
 const SCHEMA: &str = include_str!("../../schema/netsplit.schema.json");
-const REFERENCE: &str = include_str!("../../docs/config.md");
+const CONFIG_REFERENCE: &str = include_str!("../../docs/config.md");
 
 /// The base config that each example from the reference is merged into.
-const BASE: &str = "command = 'a'\nregisters = { read.redis = 'GET {key}', write.redis = 'SET {key} {value}' }";
+const BASE_CONFIG: &str = "command = 'a'\nregisters = { read.redis = 'GET {key}', write.redis = 'SET {key} {value}' }";
 
 /// Complete versions of the tables that have required keys. These tables let an example show one key and omit the rest.
 const TABLES_WITH_REQUIRED_KEYS: &str = "
@@ -38,7 +38,7 @@ fn to_json(toml: toml::Value) -> Value {
     }
 }
 
-fn parse(text: &str) -> toml::Table {
+fn parse_toml(text: &str) -> toml::Table {
     text.parse().unwrap_or_else(|error| panic!("{text}\n{error}"))
 }
 
@@ -52,11 +52,12 @@ fn load_config(config: &toml::Table) -> Result<ProgramCluster, String> {
 /// user-chosen name.
 fn schema_keys(schema: &Value) -> BTreeMap<String, &Value> {
     let mut keys = BTreeMap::new();
-    let mut tables = vec![(String::new(), schema), ("REQUEST.".to_owned(), &schema["$defs"]["request"])];
-    while let Some((prefix, table)) = tables.pop() {
+    let mut pending_tables = vec![(String::new(), schema), ("REQUEST.".to_owned(), &schema["$defs"]["request"])];
+    while let Some((prefix, table)) = pending_tables.pop() {
         for (name, rule) in table["properties"].as_object().into_iter().flatten() {
             let path = format!("{prefix}{name}");
-            tables.extend([(format!("{path}."), rule), (format!("{path}.NAME."), &rule["additionalProperties"])]);
+            pending_tables
+                .extend([(format!("{path}."), rule), (format!("{path}.NAME."), &rule["additionalProperties"])]);
             keys.insert(path, rule);
         }
     }
@@ -65,7 +66,7 @@ fn schema_keys(schema: &Value) -> BTreeMap<String, &Value> {
 
 /// Deserializes a config with the invalid `value` at `path`, and returns the names that serde lists as expected.
 /// Returns an empty set if serde reports a different error.
-fn expected_by_serde(path: &str, value: Value) -> BTreeSet<String> {
+fn names_expected_by_serde(path: &str, value: Value) -> BTreeSet<String> {
     // An object probes for the keys of a table. Any other value probes for the variants of an enum.
     let prefix = if value.is_object() { "unknown field `?`, expected" } else { "unknown variant `?`, expected" };
     let path = path.replace("REQUEST", "leader");
@@ -79,20 +80,20 @@ fn expected_by_serde(path: &str, value: Value) -> BTreeSet<String> {
 fn parser_keys() -> BTreeSet<String> {
     // The top-level login keys are not struct fields, so serde does not list them. Read the top-level keys from the
     // parser's error message as well.
-    let error = load_config(&parse("'?' = 1")).expect_err("the key is unknown");
+    let error = load_config(&parse_toml("'?' = 1")).expect_err("the key is unknown");
     let top_level_keys: Vec<&str> =
         error.split_once("valid keys: ").expect("the keys are listed").1.split(", ").collect();
-    let fields = |path: &str| expected_by_serde(path, json!({ "?": 1 }));
-    let request_keys = fields("REQUEST");
-    let mut keys: BTreeSet<String> = fields("").into_iter().filter(|key| key != "file").collect();
+    let field_names_at = |path: &str| names_expected_by_serde(path, json!({ "?": 1 }));
+    let request_keys = field_names_at("REQUEST");
+    let mut keys: BTreeSet<String> = field_names_at("").into_iter().filter(|key| key != "file").collect();
     keys.extend(request_keys.iter().map(|key| format!("REQUEST.{key}")));
     let mut pending_paths: Vec<String> = top_level_keys.into_iter().map(str::to_owned).collect();
     while let Some(path) = pending_paths.pop() {
-        let tables = [path.clone(), format!("{path}.NAME")].map(|table| (fields(&table), table));
-        if let Some((inner, table)) = tables.into_iter().find(|(inner, _)| !inner.is_empty())
-            && inner != request_keys
+        let tables = [path.clone(), format!("{path}.NAME")].map(|table| (field_names_at(&table), table));
+        if let Some((inner_keys, table)) = tables.into_iter().find(|(inner_keys, _)| !inner_keys.is_empty())
+            && inner_keys != request_keys
         {
-            pending_paths.extend(inner.iter().map(|key| format!("{table}.{key}")));
+            pending_paths.extend(inner_keys.iter().map(|key| format!("{table}.{key}")));
         }
         keys.insert(path);
     }
@@ -101,8 +102,8 @@ fn parser_keys() -> BTreeSet<String> {
 
 /// Returns the text of each entry in the config reference, indexed by config key.
 fn reference_entries() -> BTreeMap<&'static str, &'static str> {
-    let entry = |text: &'static str| text.split("\n## ").next()?.split_once("`\n\n");
-    REFERENCE.split("\n### `").skip(1).map(|text| entry(text).expect("the heading is a key")).collect()
+    let parse_entry = |text: &'static str| text.split("\n## ").next()?.split_once("`\n\n");
+    CONFIG_REFERENCE.split("\n### `").skip(1).map(|text| parse_entry(text).expect("the heading is a key")).collect()
 }
 
 fn toml_examples(page: &str) -> impl Iterator<Item = &str> {
@@ -130,13 +131,15 @@ fn the_reference_has_exactly_the_keys_of_the_parser() {
 fn the_schema_has_exactly_the_enum_values_of_the_parser() {
     let schema = schema();
     for (path, rule) in schema_keys(&schema) {
-        let (rule, probe) = if rule["type"] == "array" { (&rule["items"], json!(["?"])) } else { (rule, json!("?")) };
+        let (rule, invalid_value) =
+            if rule["type"] == "array" { (&rule["items"], json!(["?"])) } else { (rule, json!("?")) };
         let values: BTreeSet<String> = serde_json::from_value(rule["enum"].clone()).unwrap_or_default();
         if path == "tolerates" {
             assert!(NEMESES.iter().flat_map(|nemesis| nemesis.families).all(|family| values.contains(*family)));
-            load_config(&parse(&format!("{BASE}\ntolerates = {}", rule["enum"]))).expect("every family is valid");
+            load_config(&parse_toml(&format!("{BASE_CONFIG}\ntolerates = {}", rule["enum"])))
+                .expect("every family is valid");
         } else {
-            assert_eq!(values, expected_by_serde(&path, probe), "{path}");
+            assert_eq!(values, names_expected_by_serde(&path, invalid_value), "{path}");
         }
     }
 }
@@ -155,17 +158,18 @@ fn every_key_has_a_description_a_default_and_an_example() {
 
 #[test]
 fn the_documented_defaults_are_the_defaults_of_the_parser() {
-    let config = load_config(&parse(&format!("{BASE}\nservices.x.command = 'a'\nmaelstrom.workload = 'echo'")));
+    let config =
+        load_config(&parse_toml(&format!("{BASE_CONFIG}\nservices.x.command = 'a'\nmaelstrom.workload = 'echo'")));
     let config = config.expect("the config is valid");
-    let mut actual = json!(config);
+    let mut parsed_defaults = json!(config);
     // The serialized config uses the legacy key names that capsules store, and omits the default request timeout.
-    actual["services"] = json!({ "NAME": actual["also"]["x"] });
-    actual["startup_timeout"] = actual["start"].clone();
-    actual["settle_time"] = actual["quiet"].clone();
-    actual["request_timeout"] = format!("{:?}", config.deadline).into();
+    parsed_defaults["services"] = json!({ "NAME": parsed_defaults["also"]["x"] });
+    parsed_defaults["startup_timeout"] = parsed_defaults["start"].clone();
+    parsed_defaults["settle_time"] = parsed_defaults["quiet"].clone();
+    parsed_defaults["request_timeout"] = format!("{:?}", config.deadline).into();
     let (schema, entries, mut compared_count) = (schema(), reference_entries(), 0);
     for (path, rule) in schema_keys(&schema) {
-        let value = actual.pointer(&format!("/{}", path.replace('.', "/"))).filter(|value| !value.is_object());
+        let value = parsed_defaults.pointer(&format!("/{}", path.replace('.', "/"))).filter(|value| !value.is_object());
         if let (Some(value), Some(default)) = (value, rule.get("default")) {
             assert_eq!(value, default, "{path}");
             assert!(entries[path.as_str()].contains(&format!("Default: `{default}`")), "{path}");
@@ -178,7 +182,7 @@ fn the_documented_defaults_are_the_defaults_of_the_parser() {
 #[test]
 fn every_example_in_the_manual_parses_and_matches_the_schema() {
     let pages = [
-        REFERENCE,
+        CONFIG_REFERENCE,
         include_str!("../../docs/requests.md"),
         include_str!("../../docs/custom-clients.md"),
         include_str!("../../docs/isolation.md"),
@@ -186,12 +190,12 @@ fn every_example_in_the_manual_parses_and_matches_the_schema() {
     ];
     let schema = schema();
     for example in pages.into_iter().flat_map(toml_examples) {
-        let (mut config, example_config) = (parse(BASE), parse(example));
+        let (mut config, example_config) = (parse_toml(BASE_CONFIG), parse_toml(example));
         if example_config.contains_key("command") && example_config.contains_key("client") {
             config.clear();
         }
         config.extend(
-            parse(TABLES_WITH_REQUIRED_KEYS).into_iter().filter(|(table, _)| example_config.contains_key(table)),
+            parse_toml(TABLES_WITH_REQUIRED_KEYS).into_iter().filter(|(table, _)| example_config.contains_key(table)),
         );
         for (key, value) in example_config {
             match (config.get_mut(&key), value) {
@@ -215,7 +219,7 @@ fn every_config_in_the_repository_matches_the_schema() {
     let (schema, root) = (schema(), Path::new(env!("CARGO_MANIFEST_DIR")));
     for directory in ["examples", "programs/src/cluster/ready_made", "../results/analyses"] {
         let files = toml_files(&root.join(directory)).into_iter();
-        let files = files.map(|path| (parse(&fs::read_to_string(&path).expect("the file is readable")), path));
+        let files = files.map(|path| (parse_toml(&fs::read_to_string(&path).expect("the file is readable")), path));
         let configs: Vec<_> = files.filter(|(table, _)| table.contains_key("command")).collect();
         assert!(!configs.is_empty(), "{directory} has no config files");
         for (config, path) in configs {
@@ -225,9 +229,11 @@ fn every_config_in_the_repository_matches_the_schema() {
 }
 
 #[test]
-fn the_schema_rejects_mistakes_at_every_level() {
-    for mistake in ["timeout = '5s'", "nodes = 0", "environment.A = 1", "also.db.nodes = 1", "monotonic.a.gte = '/'"] {
-        let config = to_json(parse(&format!("{BASE}\n{mistake}")).into());
-        assert!(!validation_errors(&config, &schema()).is_empty(), "{mistake}");
+fn schema_rejects_invalid_settings_at_every_nesting_level() {
+    for invalid_setting in
+        ["timeout = '5s'", "nodes = 0", "environment.A = 1", "also.db.nodes = 1", "monotonic.a.gte = '/'"]
+    {
+        let config = to_json(parse_toml(&format!("{BASE_CONFIG}\n{invalid_setting}")).into());
+        assert!(!validation_errors(&config, &schema()).is_empty(), "{invalid_setting}");
     }
 }

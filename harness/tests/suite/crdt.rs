@@ -39,13 +39,14 @@ fn replicas_converge_and_keep_acknowledged_writes_under_partitions_crashes_and_p
 
 #[test]
 fn overwriting_instead_of_merging_loses_counts_and_updates_without_faults() {
-    for (workload, anomalies) in [
+    for (workload, expected_anomalies) in [
         ("counter", ["below-lower-bound", "inexact-final-read"]),
         ("retarget", ["divergence", "divergence"]),
         ("siblings", ["lost", "lost"]),
     ] {
         let results = run_and_check(&generate_case("crdt-lossy", workload, "none", 0));
-        let is_detected = results.evidence().any(|(_, evidence)| anomalies.contains(&evidence.anomaly.as_str()));
+        let is_detected =
+            results.evidence().any(|(_, evidence)| expected_anomalies.contains(&evidence.anomaly.as_str()));
         assert!(is_detected, "{workload}: {:?}", results.overall);
     }
 }

@@ -23,7 +23,7 @@ fn every_system_matches_its_recorded_digest() {
     let registry = Registry::builtin();
     let mut actual_digests = String::new();
     for system in SYSTEMS {
-        let workload = registry.workload_for(system).expect("every system serves a workload");
+        let workload = registry.first_supported_workload(system).expect("every system serves a workload");
         let config = Config {
             system: system.name.into(),
             workload: workload.name.into(),

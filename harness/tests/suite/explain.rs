@@ -20,15 +20,15 @@ fn run_explain(arguments: &[&str], run_path: &Path) -> String {
 fn run_directory_and_standalone_capsule_give_the_same_explanation() {
     let out_dir = tempfile::tempdir().unwrap();
     let run_dir = create_failing_run(out_dir.path());
-    let from_dir = run_explain(&["--width", "90"], &run_dir);
-    for expected in
+    let run_dir_explanation = run_explain(&["--width", "90"], &run_dir);
+    for expected_text in
         ["invalid", "Explanation", "no valid order exists", "The variant redis has this fix", "netsplit replay"]
     {
-        assert!(from_dir.contains(expected), "`{expected}` is missing in:\n{from_dir}");
+        assert!(run_dir_explanation.contains(expected_text), "`{expected_text}` is missing in:\n{run_dir_explanation}");
     }
     let standalone_capsule = out_dir.path().join("capsule.json");
     std::fs::copy(run_dir.join("capsule.json"), &standalone_capsule).unwrap();
-    let from_capsule = run_explain(&["--width", "90"], &standalone_capsule);
+    let capsule_explanation = run_explain(&["--width", "90"], &standalone_capsule);
     // Ignore the capsule's path, and the message diagram, because a run directory does not store the messages.
     let comparable_lines = |text: &str| -> Vec<String> {
         let relevant_lines = text.lines().filter(|line| !line.contains("capsule.json") && !line.trim().is_empty());
@@ -41,7 +41,7 @@ fn run_directory_and_standalone_capsule_give_the_same_explanation() {
             _ => lines,
         }
     };
-    assert_eq!(comparable_lines(&from_dir), comparable_lines(&from_capsule));
+    assert_eq!(comparable_lines(&run_dir_explanation), comparable_lines(&capsule_explanation));
 }
 
 #[test]

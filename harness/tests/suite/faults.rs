@@ -26,7 +26,7 @@ pub(crate) fn run_with_faults(faults: Vec<Fault>) -> (Results, Recording) {
     (judge::check_run(&case, &recording), recording)
 }
 
-pub(crate) fn hosts(names: &[&str]) -> Vec<Target> {
+pub(crate) fn host_targets(names: &[&str]) -> Vec<Target> {
     names.iter().map(|name| Target::Host((*name).to_owned())).collect()
 }
 
@@ -38,13 +38,13 @@ fn to_strings(names: &[&str]) -> Vec<String> {
 /// `to_ms`.
 fn success_percent(recording: &Recording, node: &str, from_ms: u64, to_ms: u64) -> usize {
     let window = Duration::from_millis(from_ms)..Duration::from_millis(to_ms);
-    let (mut invoked_count, mut ok_count, mut pending) = (0, 0, Vec::new());
+    let (mut invoked_count, mut ok_count, mut pending_processes) = (0, 0, Vec::new());
     for event in recording.history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
         if event.kind == Kind::Invoke && window.contains(&event.time) && event.node.as_deref() == Some(node) {
             invoked_count += 1;
-            pending.push(&event.process);
-        } else if let Some(index) = pending.iter().position(|process| *process == &event.process) {
-            pending.swap_remove(index);
+            pending_processes.push(&event.process);
+        } else if let Some(index) = pending_processes.iter().position(|process| *process == &event.process) {
+            pending_processes.swap_remove(index);
             ok_count += usize::from(event.kind == Kind::Ok);
         }
     }
@@ -57,12 +57,15 @@ fn success_percent(recording: &Recording, node: &str, from_ms: u64, to_ms: u64) 
 fn assert_takes_effect_and_heals(fault: Fault, effect_name: &str) {
     let description = fault.to_string();
     let (results, recording) = run_with_faults(vec![fault]);
-    let hits = results.effects[0].hits.get(effect_name).copied().unwrap_or(0);
-    assert!(hits > 0, "{description}: no {effect_name}, but {:?}", results.effects[0].hits);
+    let effect_count = results.effects[0].hits.get(effect_name).copied().unwrap_or(0);
+    assert!(effect_count > 0, "{description}: no {effect_name}, but {:?}", results.effects[0].hits);
     assert_eq!(results.stuck, [], "{description}");
     for node in ["n1", "n2", "n3", "n4", "n5"] {
-        let percent = success_percent(&recording, node, 6500, 10_000);
-        assert!(percent > 90, "{description}: {node} serves {percent}% of requests after the heal");
+        let success_rate_percent = success_percent(&recording, node, 6500, 10_000);
+        assert!(
+            success_rate_percent > 90,
+            "{description}: {node} serves {success_rate_percent}% of requests after the heal"
+        );
     }
 }
 
@@ -76,7 +79,7 @@ fn every_partition_type_blocks_messages_until_healed() {
             Fault::CutLinks { kind, links: vec![("n1".into(), "redis".into())] },
             "messages blocked",
         );
-        assert_takes_effect_and_heals(Fault::Isolate { kind, hosts: hosts(&["redis"]) }, "messages blocked");
+        assert_takes_effect_and_heals(Fault::Isolate { kind, hosts: host_targets(&["redis"]) }, "messages blocked");
         let sides = vec![to_strings(&["n1", "n2"]), to_strings(&["n3", "n4", "n5", "redis", "clients"])];
         assert_takes_effect_and_heals(Fault::Cut { kind, sides }, "messages blocked");
     }
@@ -103,9 +106,9 @@ fn one_way_partition_drops_messages_in_one_direction() {
 #[test]
 fn stopped_processes_refuse_connections_and_recover() {
     for names in [&["n1"][..], &["n1", "n2", "n3"], &["n1", "n2", "n3", "n4", "n5"], &["redis"]] {
-        assert_takes_effect_and_heals(Fault::Crash { hosts: hosts(names) }, "connections refused");
+        assert_takes_effect_and_heals(Fault::Crash { hosts: host_targets(names) }, "connections refused");
         assert_takes_effect_and_heals(
-            Fault::PowerLoss { hosts: hosts(names), torn_permille: 500 },
+            Fault::PowerLoss { hosts: host_targets(names), torn_permille: 500 },
             "connections refused",
         );
     }
@@ -117,7 +120,7 @@ fn crashing_an_idle_process_counts_as_effective() {
     let case = generate_builtin_case(3, &config);
     let mut plan = case.plan.clone();
     plan.scripts.iter_mut().for_each(Vec::clear);
-    let fault = Fault::Crash { hosts: hosts(&["n1"]) };
+    let fault = Fault::Crash { hosts: host_targets(&["n1"]) };
     plan.schedule = vec![Step { id: 0, at_ms: 2000, lasts_ms: 500, mid_sync: false, fault }];
     let case = case.with_plan(plan).expect("the plan is sound");
     let results = judge::check_run(&case, &simulate::run(&case).expect("embedded Redis needs nothing"));
@@ -127,30 +130,33 @@ fn crashing_an_idle_process_counts_as_effective() {
 #[test]
 fn paused_process_queues_messages_and_resumes() {
     for name in ["n1", "redis"] {
-        assert_takes_effect_and_heals(Fault::Pause { hosts: hosts(&[name]) }, "messages kept waiting");
-        let (_, recording) = run_with_faults(vec![Fault::Pause { hosts: hosts(&[name]) }]);
+        assert_takes_effect_and_heals(Fault::Pause { hosts: host_targets(&[name]) }, "messages kept waiting");
+        let (_, recording) = run_with_faults(vec![Fault::Pause { hosts: host_targets(&[name]) }]);
         assert_eq!(success_percent(&recording, "n1", 2100, 3800), 0, "{name} is paused");
     }
 }
 
 #[test]
 fn amnesia_discards_synced_data() {
-    let (results, _) = run_with_faults(vec![Fault::Amnesia { hosts: hosts(&["redis"]) }]);
+    let (results, _) = run_with_faults(vec![Fault::Amnesia { hosts: host_targets(&["redis"]) }]);
     assert!(results.effects[0].hits["bytes lost"] > 1000);
     assert_eq!(results.overall, judge::Overall::Invalid, "Redis guarantees nothing without its disk");
 }
 
 #[test]
 fn clock_skew_affects_operations() {
-    for clock in [Skew::Jump(-5000), Skew::Drift(1000), Skew::Strobe(200, 100)] {
-        assert_takes_effect_and_heals(Fault::Skew { hosts: hosts(&["n1"]), clock }, "operations under a wrong clock");
+    for skew in [Skew::Jump(-5000), Skew::Drift(1000), Skew::Strobe(200, 100)] {
+        assert_takes_effect_and_heals(
+            Fault::Skew { hosts: host_targets(&["n1"]), clock: skew },
+            "operations under a wrong clock",
+        );
     }
 }
 
 #[test]
 fn slow_links_delay_messages_until_healed() {
     for delay in [Delay::Constant(300), Delay::Uniform(200, 400), Delay::Exponential(300)] {
-        let fault = Fault::Slow { hosts: hosts(&["redis"]), delay };
+        let fault = Fault::Slow { hosts: host_targets(&["redis"]), delay };
         assert_takes_effect_and_heals(fault.clone(), "messages delayed");
         let (results, _) = run_with_faults(vec![fault]);
         let slow_p50 = results.stats.windows[0].overall.latency.as_ref().map(|latency| latency.p50);
@@ -161,7 +167,7 @@ fn slow_links_delay_messages_until_healed() {
 
 #[test]
 fn throttled_links_queue_messages_until_healed() {
-    let fault = Fault::Throttle { hosts: hosts(&["redis"]), bytes_per_s: 500 };
+    let fault = Fault::Throttle { hosts: host_targets(&["redis"]), bytes_per_s: 500 };
     assert_takes_effect_and_heals(fault.clone(), "messages queued");
     let (results, _) = run_with_faults(vec![fault]);
     let throttled_p50 = results.stats.windows[0].overall.latency.as_ref().map(|latency| latency.p50);
@@ -172,7 +178,7 @@ fn throttled_links_queue_messages_until_healed() {
 #[test]
 fn lost_and_corrupted_segments_are_counted_but_faults_hidden_by_tcp_are_not() {
     let network_fault =
-        |message_fault| Fault::Weather { hosts: hosts(&["redis"]), mishap: message_fault, permille: 200 };
+        |message_fault| Fault::Weather { hosts: host_targets(&["redis"]), mishap: message_fault, permille: 200 };
     assert_takes_effect_and_heals(network_fault(MessageFault::Loss), "messages lost");
     assert_takes_effect_and_heals(network_fault(MessageFault::Corruption), "messages damaged");
     for message_fault in [MessageFault::Duplication, MessageFault::Reordering] {
@@ -190,7 +196,7 @@ fn disk_faults_take_effect_and_redis_exits_instead_of_serving_from_memory() {
         (DiskFaultKind::Slow(200), "slow syncs"),
         (DiskFaultKind::SyncLies, "syncs that did nothing"),
     ] {
-        let fault = Fault::Disk { hosts: hosts(&["redis"]), trouble: disk_fault };
+        let fault = Fault::Disk { hosts: host_targets(&["redis"]), trouble: disk_fault };
         assert_takes_effect_and_heals(fault.clone(), effect_name);
         let (results, recording) = run_with_faults(vec![fault]);
         let should_exit = matches!(disk_fault, DiskFaultKind::Full | DiskFaultKind::SyncFails);
@@ -201,10 +207,10 @@ fn disk_faults_take_effect_and_redis_exits_instead_of_serving_from_memory() {
 
 #[test]
 fn disk_that_ignores_fsync_loses_data_on_power_loss() {
-    let ignored_fsync = Fault::Disk { hosts: hosts(&["redis"]), trouble: DiskFaultKind::SyncLies };
+    let ignored_fsync = Fault::Disk { hosts: host_targets(&["redis"]), trouble: DiskFaultKind::SyncLies };
     let config = Config { nemesis: "none".into(), time_limit: Duration::from_secs(10), ..Config::default() };
     let mut case = generate_builtin_case(3, &config);
-    let power_loss = Fault::PowerLoss { hosts: hosts(&["redis"]), torn_permille: 0 };
+    let power_loss = Fault::PowerLoss { hosts: host_targets(&["redis"]), torn_permille: 0 };
     case.plan.schedule = vec![
         Step { id: 0, at_ms: 2000, lasts_ms: 3000, mid_sync: false, fault: ignored_fsync },
         Step { id: 1, at_ms: 4000, lasts_ms: 500, mid_sync: false, fault: power_loss },
@@ -225,7 +231,7 @@ fn run_with_mid_sync_power_loss(system: &str, workload: &str) -> (Results, Recor
         ..Config::default()
     };
     let mut case = generate_builtin_case(3, &config);
-    let fault = Fault::PowerLoss { hosts: hosts(&["n2"]), torn_permille: 0 };
+    let fault = Fault::PowerLoss { hosts: host_targets(&["n2"]), torn_permille: 0 };
     case.plan.schedule = vec![Step { id: 0, at_ms: 2000, lasts_ms: 3000, mid_sync: true, fault }];
     let recording = simulate::run(&case).expect("embedded Redis needs nothing");
     (judge::check_run(&case, &recording), recording)
@@ -238,8 +244,8 @@ fn mid_sync_fault_interrupts_a_sync_or_starts_halfway_and_ends_on_schedule() {
     assert_eq!(effect.hits["syncs interrupted"], 1);
     assert!((2001..3500).contains(&effect.window_ms.0) && effect.window_ms.1 == 5000, "{effect:?}");
     let nemesis_events = recording.history.events.iter().filter(|event| matches!(event.process, Actor::Other(_)));
-    let times: Vec<u128> = nemesis_events.map(|event| event.time.as_millis()).collect();
-    assert_eq!(times, [u128::from(effect.window_ms.0), 5000]);
+    let event_times_ms: Vec<u128> = nemesis_events.map(|event| event.time.as_millis()).collect();
+    assert_eq!(event_times_ms, [u128::from(effect.window_ms.0), 5000]);
     let nemesis_log_lines: Vec<&str> = recording.log.lines().filter(|line| line.contains("nemesis: ")).collect();
     assert!(nemesis_log_lines[1].trim_start().starts_with("5.000s"), "{nemesis_log_lines:?}");
     assert!(success_percent(&recording, "n2", 6500, 10_000) > 90);
@@ -253,20 +259,23 @@ fn mid_sync_fault_interrupts_a_sync_or_starts_halfway_and_ends_on_schedule() {
 fn messages_sent_before_a_power_loss_are_still_delivered() {
     let config = Config { nemesis: "none".into(), time_limit: Duration::from_secs(10), ..Config::default() };
     let mut case = generate_builtin_case(3, &config);
-    let step = |id: u32| {
-        let fault = Fault::PowerLoss { hosts: hosts(&["redis"]), torn_permille: 0 };
+    let power_loss_step = |id: u32| {
+        let fault = Fault::PowerLoss { hosts: host_targets(&["redis"]), torn_permille: 0 };
         Step { id, at_ms: 1000 + 800 * u64::from(id), lasts_ms: 100, mid_sync: false, fault }
     };
-    case.plan.schedule = (0..10).map(step).collect();
-    let record = simulate::run(&case).expect("embedded Redis needs nothing").record;
-    let redis_index = record.hosts.iter().position(|host| &**host == "redis").expect("the node received a request");
-    let is_down = |time_ns: u64| {
-        let is_active = |step: &Step| (step.at_ms * 1_000_000..step.ends_ms() * 1_000_000).contains(&time_ns);
+    case.plan.schedule = (0..10).map(power_loss_step).collect();
+    let message_record = simulate::run(&case).expect("embedded Redis needs nothing").record;
+    let redis_index =
+        message_record.hosts.iter().position(|host| &**host == "redis").expect("the node received a request");
+    let is_redis_down_at = |time_ns: u64| {
+        let is_active = |power_loss_step: &Step| {
+            (power_loss_step.at_ms * 1_000_000..power_loss_step.ends_ms() * 1_000_000).contains(&time_ns)
+        };
         case.schedule.iter().any(is_active)
     };
-    let sent_by_redis = record.messages.iter().filter(|message| usize::from(message.from) == redis_index);
+    let redis_messages = message_record.messages.iter().filter(|message| usize::from(message.from) == redis_index);
     let events_while_down: Vec<MessageEvent> =
-        sent_by_redis.filter(|message| is_down(message.time_ns)).map(|message| message.what).collect();
+        redis_messages.filter(|message| is_redis_down_at(message.time_ns)).map(|message| message.what).collect();
     assert!(
         events_while_down.contains(&MessageEvent::Deliver) && !events_while_down.contains(&MessageEvent::Send),
         "{events_while_down:?}"
@@ -277,11 +286,17 @@ fn messages_sent_before_a_power_loss_are_still_delivered() {
 fn overlapping_partitions_heal_when_the_last_partition_ends() {
     let config = Config { nemesis: "none".into(), time_limit: Duration::from_secs(10), ..Config::default() };
     let mut case = generate_builtin_case(3, &config);
-    let isolate_redis = |kind| Fault::Isolate { kind, hosts: hosts(&["redis"]) };
+    let isolate_redis = |kind| Fault::Isolate { kind, hosts: host_targets(&["redis"]) };
     case.plan.schedule = vec![
         Step { id: 0, at_ms: 1000, lasts_ms: 3000, mid_sync: false, fault: isolate_redis(CutKind::Drop) },
         Step { id: 1, at_ms: 2000, lasts_ms: 4000, mid_sync: false, fault: isolate_redis(CutKind::Stall) },
-        Step { id: 2, at_ms: 5000, lasts_ms: 2000, mid_sync: false, fault: Fault::Crash { hosts: hosts(&["redis"]) } },
+        Step {
+            id: 2,
+            at_ms: 5000,
+            lasts_ms: 2000,
+            mid_sync: false,
+            fault: Fault::Crash { hosts: host_targets(&["redis"]) },
+        },
     ];
     let recording = simulate::run(&case).expect("embedded Redis needs nothing");
     assert_eq!(success_percent(&recording, "n1", 1100, 3900), 0, "dropped");
@@ -301,7 +316,7 @@ fn fault_targeting_the_leader_has_no_effect_in_a_leaderless_system() {
 fn system_declares_a_leader_exactly_when_it_has_a_leader() {
     let registry = Registry::builtin();
     for system in registry.systems() {
-        let workload = registry.workload_for(system).expect("every system serves a workload").name;
+        let workload = registry.first_supported_workload(system).expect("every system serves a workload").name;
         let config = Config {
             system: system.name.into(),
             workload: workload.into(),
@@ -327,7 +342,7 @@ pub(crate) fn generate_case_with(seed: u64, nemesis: &str, configure: impl Fn(&m
 }
 
 #[test]
-fn swarm_uses_only_tolerated_faults_unless_beyond_is_set() {
+fn swarm_uses_untolerated_faults_only_on_request() {
     let mut untolerated_count = 0;
     for seed in 0..100 {
         let default_case = generate_case_with(seed, "swarm", |_| ());
@@ -344,14 +359,14 @@ fn swarm_uses_only_tolerated_faults_unless_beyond_is_set() {
 fn swarm_is_deterministic_and_has_no_false_positives() {
     for seed in 0..3 {
         let case = generate_case_with(seed, "swarm", |_| ());
-        let run = || simulate::run(&case).expect("embedded Redis needs nothing");
-        let (first, second) = (run(), run());
+        let run_case = || simulate::run(&case).expect("embedded Redis needs nothing");
+        let (first_run, second_run) = (run_case(), run_case());
         assert_eq!(
-            netsplit::capsule::digest::compute(&first),
-            netsplit::capsule::digest::compute(&second),
+            netsplit::capsule::digest::compute(&first_run),
+            netsplit::capsule::digest::compute(&second_run),
             "seed {seed}"
         );
-        let results = judge::check_run(&case, &first);
+        let results = judge::check_run(&case, &first_run);
         assert_eq!(results.stuck, [], "seed {seed}");
         assert!(results.evidence().next().is_none(), "netsplit run --nemesis swarm --time-limit 10s --seed {seed}");
     }
@@ -366,17 +381,17 @@ fn run_and_count_elections(nemesis: &str) -> (Results, usize) {
     let recording = simulate::run(&case).expect("the system does not use Redis");
     let results = judge::check_run(&case, &recording);
     assert_eq!((results.overall, results.stuck.as_slice()), (judge::Overall::Valid, [].as_slice()), "{nemesis}");
-    let effective_faults = results.effects.iter().filter(|effect| effect.is_effective()).count();
+    let effective_fault_count = results.effects.iter().filter(|effect| effect.is_effective()).count();
     assert!(
-        10 * effective_faults >= 8 * results.effects.len(),
-        "{nemesis}: {effective_faults} of {} faults hit",
+        10 * effective_fault_count >= 8 * results.effects.len(),
+        "{nemesis}: {effective_fault_count} of {} faults hit",
         results.effects.len()
     );
     (results, recording.log.matches(" is leader in term ").count())
 }
 
 #[test]
-fn depose_forces_many_elections_blackouts_interrupt_syncs_and_all_nodes_recover() {
+fn depose_nemesis_forces_elections_and_blackout_nemesis_interrupts_syncs() {
     let ((_, baseline_elections), (_, depose_elections)) =
         (run_and_count_elections("partition"), run_and_count_elections("depose"));
     assert!(
@@ -384,7 +399,7 @@ fn depose_forces_many_elections_blackouts_interrupt_syncs_and_all_nodes_recover(
         "{depose_elections} leaders, and {baseline_elections} under the default partitions"
     );
     let (results, _) = run_and_count_elections("blackout,busy-disks");
-    let interrupted_a_sync = |effect: &&judge::Effect| effect.hits.contains_key("syncs interrupted");
-    let interrupted_count = results.effects.iter().filter(interrupted_a_sync).count();
+    let has_interrupted_sync = |effect: &&judge::Effect| effect.hits.contains_key("syncs interrupted");
+    let interrupted_count = results.effects.iter().filter(has_interrupted_sync).count();
     assert!(2 * interrupted_count > results.effects.len(), "{interrupted_count} of {}", results.effects.len());
 }

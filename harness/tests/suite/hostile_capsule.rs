@@ -12,7 +12,7 @@ fn valid_capsule() -> String {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let base_args = ["run", "--workload", "claim", "--nemesis", "partition,crash"];
     let arguments = ["--time-limit", "2s", "--seed", "2", "--out", "runs"];
-    let _valid_or_vacuous = run_to_completion(netsplit().args(base_args).args(arguments).current_dir(dir.path()));
+    let _output = run_to_completion(netsplit().args(base_args).args(arguments).current_dir(dir.path()));
     fs::read_to_string(resolve_latest(&dir.path().join("runs/latest/capsule.json"))).expect("a capsule was written")
 }
 
@@ -30,7 +30,7 @@ fn rejection_message(command: &str, content: &[u8]) -> String {
 
 /// Returns a copy of the capsule `capsule_json` in which the value at the JSON pointer `pointer` is replaced with
 /// `value`.
-fn with_value(capsule_json: &str, pointer: &str, value: serde_json::Value) -> Vec<u8> {
+fn replace_json_value(capsule_json: &str, pointer: &str, value: serde_json::Value) -> Vec<u8> {
     let mut capsule: serde_json::Value = serde_json::from_str(capsule_json).expect("it is JSON");
     *capsule.pointer_mut(pointer).unwrap_or_else(|| panic!("no {pointer}")) = value;
     serde_json::to_vec(&capsule).expect("it has a JSON form")
@@ -68,7 +68,7 @@ fn rejects_out_of_range_sizes_and_times() {
         ),
     ];
     for (pointer, value, expected_message) in cases {
-        let stderr = rejection_message("replay", &with_value(&capsule_json, pointer, value));
+        let stderr = rejection_message("replay", &replace_json_value(&capsule_json, pointer, value));
         assert!(stderr.contains(expected_message), "{pointer}: {stderr}");
     }
 }
@@ -83,7 +83,8 @@ fn rejects_a_run_with_too_many_ticks() {
 
 #[test]
 fn rejects_a_request_timeout_that_allows_too_many_ticks() {
-    let stderr = rejection_message("replay", &with_value(&valid_capsule(), "/plan/deadline_ms", 3_600_000.into()));
+    let stderr =
+        rejection_message("replay", &replace_json_value(&valid_capsule(), "/plan/deadline_ms", 3_600_000.into()));
     assert!(stderr.contains("ticks"), "{stderr}");
 }
 
@@ -91,15 +92,18 @@ fn rejects_a_request_timeout_that_allows_too_many_ticks() {
 fn many_timed_out_final_reads_are_reported_as_a_recovery_failure() {
     use serde_json::json;
     let mut capsule: serde_json::Value = serde_json::from_str(&valid_capsule()).expect("it is JSON");
-    let reads = vec![capsule["plan"]["finale"][0].clone(); 1200];
-    capsule["plan"]["finale"] = json!(reads);
+    let final_reads = vec![capsule["plan"]["finale"][0].clone(); 1200];
+    capsule["plan"]["finale"] = json!(final_reads);
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
     // No response can arrive within 1 ms, and each read is attempted at least once.
     capsule["plan"]["deadline_ms"] = json!(1);
     fs::write(dir.path().join("long.json"), capsule.to_string()).expect("the directory is writable");
     let stdout = run_expecting_exit(3, netsplit().args(["explain", "long.json"]).current_dir(dir.path())).stdout;
-    let text = stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(text.contains("5 nodes failed to recover") && !text.contains("panicked"), "{stdout}");
+    let normalized_stdout = stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(
+        normalized_stdout.contains("5 nodes failed to recover") && !normalized_stdout.contains("panicked"),
+        "{stdout}"
+    );
 }
 
 #[test]
@@ -121,7 +125,7 @@ fn rejects_path_traversal_invalid_names_and_terminal_escapes() {
     ];
     for (pointer, value, expected_message) in cases {
         for command in ["replay", "shrink"] {
-            let stderr = rejection_message(command, &with_value(&capsule_json, pointer, value.clone()));
+            let stderr = rejection_message(command, &replace_json_value(&capsule_json, pointer, value.clone()));
             assert!(stderr.contains(expected_message), "{pointer}: {stderr}");
         }
     }
@@ -143,9 +147,9 @@ fn rejects_a_fifo_without_blocking() {
     let root = dir.path();
     fs::create_dir_all(root.join("runs/strange")).expect("the directory is writable");
     fs::write(root.join("runs/strange/capsule.json"), valid_capsule()).expect("the directory is writable");
-    for pipe in ["runs/strange/results.json", "campaign.json", "pipe"] {
+    for fifo_path in ["runs/strange/results.json", "campaign.json", "pipe"] {
         let mkfifo_status =
-            std::process::Command::new("mkfifo").arg(root.join(pipe)).status().expect("every Unix has it");
+            std::process::Command::new("mkfifo").arg(root.join(fifo_path)).status().expect("every Unix has it");
         assert!(mkfifo_status.success());
     }
     for arguments in [["replay", "pipe"], ["explain", "runs/strange"], ["merge", "."]] {
@@ -154,6 +158,6 @@ fn rejects_a_fifo_without_blocking() {
     }
     let arguments = ["run", "--time-limit", "1s", "--nemesis", "none", "--out", "runs"];
     run_expecting_exit(0, netsplit().args(arguments).current_dir(root));
-    let index = fs::read_to_string(root.join("runs/index.html")).expect("the index was written");
-    assert!(index.contains("strange: results.json: it is no file"), "{index}");
+    let index_html = fs::read_to_string(root.join("runs/index.html")).expect("the index was written");
+    assert!(index_html.contains("strange: results.json: it is no file"), "{index_html}");
 }

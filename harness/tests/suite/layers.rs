@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Maps each top-level module in `src` to the other top-level modules that it imports.
-type Imports = BTreeMap<String, BTreeSet<String>>;
+type ImportGraph = BTreeMap<String, BTreeSet<String>>;
 
 fn list_files_recursively(dir: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(dir).expect("the source is here").map(|entry| entry.expect("it can be read").path());
@@ -14,8 +14,8 @@ fn list_files_recursively(dir: &Path) -> Vec<PathBuf> {
 
 /// Returns the names that follow `crate::` in a source file, ignoring comments and tests.
 fn imported_modules(source: &str) -> BTreeSet<String> {
-    let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
-    let lines = code.lines().filter(|line| !line.trim_start().starts_with("//"));
+    let non_test_code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+    let lines = non_test_code.lines().filter(|line| !line.trim_start().starts_with("//"));
     let import_paths = lines.flat_map(|line| line.split("crate::").skip(1).collect::<Vec<&str>>());
     let leading_identifier =
         |text: &str| text.chars().take_while(|c| c.is_ascii_alphanumeric() || *c == '_').collect::<String>();
@@ -23,9 +23,9 @@ fn imported_modules(source: &str) -> BTreeSet<String> {
 }
 
 /// Returns the imports of the crate in `directory`, which is relative to `harness/`.
-fn import_graph(directory: &str) -> Imports {
+fn import_graph(directory: &str) -> ImportGraph {
     let src_dir = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join("src");
-    let mut imports = Imports::new();
+    let mut imports = ImportGraph::new();
     for path in list_files_recursively(&src_dir)
         .into_iter()
         .filter(|path| path.extension().is_some_and(|extension| extension == "rs"))
@@ -34,7 +34,8 @@ fn import_graph(directory: &str) -> Imports {
             path.strip_prefix(&src_dir).expect("it is below").to_string_lossy().replace(".rs", "").replace('\\', "/");
         let is_test = relative_path.split('/').any(|part| part == "tests");
         let top_module = relative_path.split('/').next().expect("a path has a part").to_owned();
-        if !is_test && !["lib", "main"].contains(&top_module.as_str()) {
+        // `compat` holds only aliases, which the modules that it names re-export.
+        if !is_test && !["lib", "main", "compat"].contains(&top_module.as_str()) {
             let text = fs::read_to_string(&path).expect("source is text");
             imports.entry(top_module).or_default().extend(imported_modules(&text));
         }
@@ -46,7 +47,7 @@ fn import_graph(directory: &str) -> Imports {
 }
 
 /// Returns the netsplit crates that the crate in `directory` depends on outside its tests, without their common prefix.
-fn dependencies(directory: &str) -> BTreeSet<String> {
+fn netsplit_dependencies(directory: &str) -> BTreeSet<String> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join("Cargo.toml");
     let manifest = fs::read_to_string(path).expect("the crate has a manifest");
     let manifest: toml::Table = manifest.parse().expect("the manifest is valid TOML");
@@ -56,7 +57,7 @@ fn dependencies(directory: &str) -> BTreeSet<String> {
 
 #[test]
 fn each_crate_depends_only_on_the_layers_below_it() {
-    const FOUNDATION: [&str; 5] = ["checker", "runtime", "nemesis", "workloads", "processes"];
+    const FOUNDATION_CRATES: [&str; 5] = ["checker", "runtime", "nemesis", "workloads", "processes"];
     let layers: [(&str, &[&str]); 8] = [
         ("../nemesis", &[]),
         ("../workloads", &[]),
@@ -67,27 +68,39 @@ fn each_crate_depends_only_on_the_layers_below_it() {
         ("campaign", &["core", "programs", "report"]),
         ("compare", &["core", "programs", "report", "campaign", "systems"]),
     ];
-    for (directory, allowed) in layers {
-        let dependencies = dependencies(directory);
+    for (directory, allowed_dependencies) in layers {
+        let dependencies = netsplit_dependencies(directory);
         assert!(dependencies.contains("runtime"), "{directory}: {dependencies:?}");
         for name in dependencies.iter().map(String::as_str) {
-            assert!(FOUNDATION.contains(&name) || allowed.contains(&name), "`{directory}` must not depend on `{name}`");
+            assert!(
+                FOUNDATION_CRATES.contains(&name) || allowed_dependencies.contains(&name),
+                "`{directory}` must not depend on `{name}`"
+            );
         }
     }
 }
 
 #[test]
 fn module_imports_have_no_cycles() {
-    let (facade, core) = (import_graph("."), import_graph("core"));
-    assert!(facade["cli"].contains("plan") && core["plan"].contains("deployment"), "{facade:?} {core:?}");
-    for mut remaining in [facade, core, import_graph("programs"), import_graph("compare"), import_graph("testing")] {
+    let (facade_imports, core_imports) = (import_graph("."), import_graph("core"));
+    assert!(
+        facade_imports["cli"].contains("plan") && core_imports["plan"].contains("deployment"),
+        "{facade_imports:?} {core_imports:?}"
+    );
+    for mut remaining_modules in
+        [facade_imports, core_imports, import_graph("programs"), import_graph("compare"), import_graph("testing")]
+    {
         // Repeatedly remove the modules that import no remaining module. If none can be removed, there is a cycle.
-        while !remaining.is_empty() {
-            let is_leaf = |imported: &BTreeSet<String>| !imported.iter().any(|name| remaining.contains_key(name));
-            let leaves: Vec<String> =
-                remaining.iter().filter(|(_, imported)| is_leaf(imported)).map(|(module, _)| module.clone()).collect();
-            assert!(!leaves.is_empty(), "these import one another in a circle: {remaining:?}");
-            remaining.retain(|module, _| !leaves.contains(module));
+        while !remaining_modules.is_empty() {
+            let is_leaf =
+                |imported: &BTreeSet<String>| !imported.iter().any(|name| remaining_modules.contains_key(name));
+            let leaves: Vec<String> = remaining_modules
+                .iter()
+                .filter(|(_, imported)| is_leaf(imported))
+                .map(|(module, _)| module.clone())
+                .collect();
+            assert!(!leaves.is_empty(), "these import one another in a circle: {remaining_modules:?}");
+            remaining_modules.retain(|module, _| !leaves.contains(module));
         }
     }
 }
@@ -95,16 +108,19 @@ fn module_imports_have_no_cycles() {
 #[test]
 fn generic_code_does_not_import_the_maelstrom_module() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let allowed = [root.join("src/cli"), root.join("src/compat.rs"), root.join("core/src/cluster")];
+    let exempt_paths = [root.join("src/cli"), root.join("src/compat.rs"), root.join("core/src/cluster")];
     for directory in ["src", "core/src", "report/src", "testing/src", "campaign/src", "compare/src"] {
         for path in list_files_recursively(&root.join(directory)) {
-            let is_exempt = allowed.iter().any(|allowed| path.starts_with(allowed));
+            let is_exempt = exempt_paths.iter().any(|exempt_paths| path.starts_with(exempt_paths));
             let is_test = path.strip_prefix(root).is_ok_and(|path| path.iter().any(|part| part == "tests"));
             if !is_exempt && !is_test && path.extension().is_some_and(|extension| extension == "rs") {
                 let source = fs::read_to_string(&path).expect("source is text");
-                let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+                let non_test_code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
                 let path = path.display();
-                assert!(!code.contains("::maelstrom"), "{path} imports `maelstrom`; use a `Deployment` method instead");
+                assert!(
+                    !non_test_code.contains("::maelstrom"),
+                    "{path} imports `maelstrom`; use a `Deployment` method instead"
+                );
             }
         }
     }

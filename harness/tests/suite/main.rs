@@ -8,6 +8,7 @@ mod bids;
 #[path = "../support/cases.rs"]
 mod cases;
 mod check;
+mod check_determinism;
 mod checker_pages;
 mod cluster;
 mod command_line;
@@ -29,20 +30,19 @@ mod manual_commands;
 mod manual_links;
 #[path = "../support/markdown.rs"]
 mod markdown;
-mod meta;
-mod names_and_mail;
 mod output;
-mod own_sockets;
 mod panics;
 mod ping_pong;
 mod platforms;
 #[path = "../support/program.rs"]
 mod program;
 mod recovery;
+mod registry_and_mailbox;
 mod schedule;
 #[path = "../support/schema.rs"]
 mod schema;
 mod shell;
 mod system_docs;
+mod turmoil_sockets;
 
 use cases::generate_builtin_case;

@@ -18,12 +18,12 @@ const COMMAND_PREFIXES: [&[&str]; 4] = [
 fn extract_commands(script: &str) -> Vec<Vec<String>> {
     let is_separator = |word: &String| ["&&", "||", "|", ";", "&"].contains(&word.as_str());
     let is_redirection = |word: &&String| word.trim_start_matches(['1', '2']).starts_with(['<', '>']);
-    let is_prefix =
+    let is_shell_prefix =
         |word: &&String| word.contains('=') || ["$", "do", "time", "/usr/bin/time"].contains(&word.as_str());
     let mut commands = Vec::new();
     for line in script.replace("\\\n", " ").replace("; ", " ; ").lines() {
         for words in shlex::split(line).unwrap_or_default().split(is_separator) {
-            let words = words.iter().skip_while(is_prefix).take_while(|word| !is_redirection(word));
+            let words = words.iter().skip_while(is_shell_prefix).take_while(|word| !is_redirection(word));
             let words: Vec<&str> = words.map(String::as_str).collect();
             let arguments = COMMAND_PREFIXES.iter().find_map(|program| words.strip_prefix(*program));
             commands.extend(arguments.map(|arguments| arguments.iter().map(|&word| word.to_owned()).collect()));
@@ -36,8 +36,8 @@ fn extract_commands(script: &str) -> Vec<Vec<String>> {
 fn parse_error(arguments: &[String]) -> Option<String> {
     let directory = tempfile::tempdir().expect("a temporary directory can be created");
     let options = arguments.iter().take_while(|word| *word != "--");
-    let help = arguments.first().is_none_or(|command| command != "help").then_some("--help");
-    let output = run_to_completion(netsplit().args(options).args(help).current_dir(&directory));
+    let help_flag = arguments.first().is_none_or(|command| command != "help").then_some("--help");
+    let output = run_to_completion(netsplit().args(options).args(help_flag).current_dir(&directory));
     // Ignore errors about shell variables, because their values are not known here.
     let rejects_variable = arguments.iter().any(|word| word.contains('$') && output.stderr.contains(word));
     (output.code != 0 && !rejects_variable).then_some(output.stderr)
@@ -65,7 +65,7 @@ fn the_parser_accepts_every_documented_command() {
 }
 
 #[test]
-fn commands_are_found_and_mistakes_are_rejected() {
+fn extracts_commands_and_rejects_invalid_arguments() {
     let script =
         "A=1 netsplit plan > a.toml && netsplit run \\\n  --seed 3 # comment\ncargo run -- list | head\nls netsplit\n";
     assert_eq!(extract_commands(script), [&["plan"][..], &["run", "--seed", "3"], &["list"]]);

@@ -11,11 +11,12 @@ use crate::markdown::{Page, handwritten_pages, is_markdown, manual_directory, ma
 fn link_targets(prose: &str) -> Vec<String> {
     let text: String =
         prose.split("\n\n").flat_map(|paragraph| paragraph.split('`').step_by(2).chain(["\n"])).collect();
-    let inline = text.split("](").skip(1).filter_map(|rest| rest.split([')', ' ']).next());
-    let definitions = text.lines().filter_map(|line| line.strip_prefix('[')?.split_once("]: ")?.1.split(' ').next());
-    let html = [" href=\"", " src=\""].into_iter().flat_map(|attribute| text.split(attribute).skip(1));
-    let html = html.filter_map(|rest| rest.split('"').next());
-    inline.chain(definitions).chain(html).map(str::to_owned).collect()
+    let inline_targets = text.split("](").skip(1).filter_map(|rest| rest.split([')', ' ']).next());
+    let definition_targets =
+        text.lines().filter_map(|line| line.strip_prefix('[')?.split_once("]: ")?.1.split(' ').next());
+    let html_targets = [" href=\"", " src=\""].into_iter().flat_map(|attribute| text.split(attribute).skip(1));
+    let html_targets = html_targets.filter_map(|rest| rest.split('"').next());
+    inline_targets.chain(definition_targets).chain(html_targets).map(str::to_owned).collect()
 }
 
 /// Returns the anchors that GitHub generates for the headings in `prose`, and the explicit HTML anchors.
@@ -29,10 +30,10 @@ fn anchors(prose: &str) -> BTreeSet<String> {
         text.extend(parts.filter_map(|rest| Some(rest.split_once(')')?.1)));
         let mut slug = text.trim().to_lowercase().replace(' ', "-");
         slug.retain(|letter| letter.is_alphanumeric() || "-_".contains(letter));
-        let (mut anchor, mut duplicates) = (slug.clone(), 0);
+        let (mut anchor, mut duplicate_count) = (slug.clone(), 0);
         while !anchors.insert(anchor) {
-            duplicates += 1;
-            anchor = format!("{slug}-{duplicates}");
+            duplicate_count += 1;
+            anchor = format!("{slug}-{duplicate_count}");
         }
     }
     anchors
@@ -88,8 +89,10 @@ fn every_page_that_a_source_file_mentions_exists() {
     for file in source_files() {
         let Ok(text) = fs::read_to_string(&file) else { continue };
         let references = manual_references(&text).into_iter();
-        let missing = references.filter(|(page, anchor)| !target_exists(&manual_directory().join(page), anchor));
-        broken_references.extend(missing.map(|(page, anchor)| format!("{}: {page} {anchor}", relative_path(&file))));
+        let missing_targets =
+            references.filter(|(page, anchor)| !target_exists(&manual_directory().join(page), anchor));
+        broken_references
+            .extend(missing_targets.map(|(page, anchor)| format!("{}: {page} {anchor}", relative_path(&file))));
     }
     assert!(broken_references.is_empty(), "references to missing pages or anchors:\n{}", broken_references.join("\n"));
 }
@@ -100,8 +103,8 @@ fn links_anchors_and_references_are_recognized() {
         link_targets("[`a`](a.md#b), `[c](code)`, <img src=\"d.svg\">\n\n[e]: e.md\n"),
         ["a.md#b", "e.md", "d.svg"]
     );
-    let actual = anchors("# A `b_c`, [d](e.md)\n## Usage\n### Usage\n#hashtag\n");
-    assert_eq!(Vec::from_iter(actual), ["a-b_c-d", "usage", "usage-1"]);
+    let actual_anchors = anchors("# A `b_c`, [d](e.md)\n## Usage\n### Usage\n#hashtag\n");
+    assert_eq!(Vec::from_iter(actual_anchors), ["a-b_c-d", "usage", "usage-1"]);
     let text = "See harness/docs/config.md#port. Not docs/NAME.md or https://example.com/docs/other.md.";
     assert_eq!(manual_references(text), [("config.md", "port")]);
 }

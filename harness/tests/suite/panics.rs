@@ -12,12 +12,12 @@ fn node_panic_is_a_finding_and_the_batch_continues() {
     let arguments = ["run", "--system", "planted-panic", "--nemesis", "none", "--time-limit", "4s", "--seed", "0..3"];
     let stdout = run_expecting_exit(1, netsplit().args(arguments).arg("--out").arg(dir.path())).stdout;
     assert!(stdout.contains("3 runs: 3 invalid") && stdout.contains("an invariant of n2 is broken"), "{stdout}");
-    let read = |name: &str| {
+    let read_run_file = |name: &str| {
         fs::read_to_string(resolve_latest(&dir.path().join("latest")).join(name)).expect("the run has its files")
     };
-    assert!(read("results.json").contains("planted.rs"), "the evidence names the place");
+    assert!(read_run_file("results.json").contains("planted.rs"), "the evidence names the place");
     assert!(
-        read("log.txt").contains("stack backtrace") || read("log.txt").contains("planted.rs"),
+        read_run_file("log.txt").contains("stack backtrace") || read_run_file("log.txt").contains("planted.rs"),
         "the log has the rest"
     );
     let stdout = run_expecting_exit(1, netsplit().arg("replay").arg(dir.path().join("latest/capsule.json"))).stdout;

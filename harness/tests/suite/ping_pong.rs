@@ -9,7 +9,7 @@ use netsplit::plan::case::Case;
 use netsplit::simulate::{self, Recording};
 use netsplit_checker::{Actor, Kind, Value};
 use netsplit_nemesis::{CutKind, Fault, Step, Target};
-use netsplit_workloads::{Op, Planned};
+use netsplit_workloads::{Op, PlannedOp};
 
 use crate::cluster::run_scenario_with_cookies;
 use crate::generate_builtin_case;
@@ -53,7 +53,7 @@ impl Scenario {
     }
 
     fn add_request(&mut self, at_ms: u64, node: &str, op: Op) {
-        self.case.plan.scripts[0].push(Planned { at_ms, node: node.into(), op });
+        self.case.plan.scripts[0].push(PlannedOp { at_ms, node: node.into(), op });
     }
 
     fn with_fault(mut self, at_ms: u64, until_ms: u64, fault: Fault) -> Scenario {
@@ -79,10 +79,10 @@ impl Scenario {
         recording
     }
 
-    /// Runs the scenario and returns the results of the successful `f` operations, in order.
-    fn run_for_responses(&self, f: &str) -> Vec<Value> {
+    /// Runs the scenario and returns the results of the successful operations named `op_name`, in order.
+    fn run_for_responses(&self, op_name: &str) -> Vec<Value> {
         let responses = self.simulate().history.events.into_iter().filter(|event| {
-            matches!(event.process, Actor::Process(_)) && event.kind == Kind::Ok && event.f.as_ref() == f
+            matches!(event.process, Actor::Process(_)) && event.kind == Kind::Ok && event.f.as_ref() == op_name
         });
         responses.map(|event| event.value).collect()
     }
@@ -97,20 +97,20 @@ impl Scenario {
 const ALL_NODES: &[&str] = &["n1", "n2", "n3"];
 
 #[test]
-fn p1_every_consumer_counts_the_pings_of_all_nodes() {
+fn exercise_1_every_consumer_counts_the_pings_of_all_nodes() {
     assert_eq!(Scenario::new("ping-pong").ping(1000, ALL_NODES).read_totals(1500).run_for_totals(), [[3, 3, 3]]);
 }
 
 #[test]
-fn p2_producer_collects_the_count_of_every_consumer() {
+fn exercise_2_producer_collects_the_count_of_every_consumer() {
     let mut scenario = Scenario::new("ping-pong").ping(1000, ALL_NODES);
     scenario.add_request(1500, "n2", Op::new::<&str>("counts", []));
-    let count_of_three = |node: &&str| (Value::text(*node), Value::from(3));
-    assert_eq!(scenario.run_for_responses("counts"), [Value::map(ALL_NODES.iter().map(count_of_three))]);
+    let expected_entry = |node: &&str| (Value::text(*node), Value::from(3));
+    assert_eq!(scenario.run_for_responses("counts"), [Value::map(ALL_NODES.iter().map(expected_entry))]);
 }
 
 #[test]
-fn p2_only_a_crashed_consumer_has_no_count() {
+fn exercise_2_only_a_crashed_consumer_has_no_count() {
     let mut scenario = Scenario::new("ping-pong").ping(1000, ALL_NODES).crash(1500, 3000, "n3");
     scenario.add_request(2000, "n2", Op::new::<&str>("counts", []));
     let counts = BTreeMap::from([("n1", Value::from(3)), ("n2", Value::from(3)), ("n3", Value::Nil)]);
@@ -121,20 +121,20 @@ fn p2_only_a_crashed_consumer_has_no_count() {
 }
 
 #[test]
-fn p3_restarted_consumer_recovers_its_counts_from_the_producers() {
+fn exercise_3_restarted_consumer_recovers_its_counts_from_the_producers() {
     let scenario = Scenario::new("ping-pong").ping(1000, &["n1"]).ping(1100, &["n1"]).read_totals(1500);
     assert_eq!(scenario.crash(2000, 2500, "n3").read_totals(3500).run_for_totals(), [[2, 2, 2], [2, 2, 2]]);
 }
 
-/// Returns exercise P4 up to the point where the partition heals: one ping each at n1 and n2, a partition between them,
-/// and one more ping each.
+/// Returns the scenario of exercise 4 up to the point where the partition heals: one ping each at n1 and n2, a
+/// partition between them, and one more ping each.
 fn partition_scenario(system: &str) -> Scenario {
     let scenario = Scenario::new(system).ping(1000, &["n1", "n2"]).read_totals(1500);
     scenario.partition(2000, 6000).ping(3000, &["n1", "n2"]).read_totals(4500)
 }
 
 #[test]
-fn p4_counts_are_not_relayed_and_producers_resend_them_after_the_heal() {
+fn exercise_4_counts_are_not_relayed_and_producers_resend_them_after_the_heal() {
     for system in ["ping-pong", "ping-pong-durable"] {
         assert_eq!(
             partition_scenario(system).read_totals(7500).run_for_totals(),
@@ -202,15 +202,15 @@ fn monitor_is_notified_when_a_node_goes_down_and_comes_back_up() {
 #[test]
 fn node_with_a_different_cookie_is_rejected_and_counts_only_its_own_pings() {
     let system = netsplit::registry::Registry::builtin().system("ping-pong").expect("it is registered");
-    let cookie = |node: &str| if node == "n3" { "another" } else { "cookie" };
-    let totals = run_scenario_with_cookies(system, cookie, async |scene| {
+    let cookie_for_node = |node: &str| if node == "n3" { "another" } else { "cookie" };
+    let totals = run_scenario_with_cookies(system, cookie_for_node, async |cluster| {
         for node in ALL_NODES {
-            assert_eq!(scene.request(node, "POST", "/ping", &[], "").await.status, 200);
+            assert_eq!(cluster.request(node, "POST", "/ping", &[], "").await.status, 200);
         }
-        scene.sleep_ms(1000).await;
+        cluster.sleep_ms(1000).await;
         let mut totals = Vec::new();
         for node in ALL_NODES {
-            totals.push(scene.request(node, "GET", "/total", &[], "").await.body);
+            totals.push(cluster.request(node, "GET", "/total", &[], "").await.body);
         }
         totals
     });

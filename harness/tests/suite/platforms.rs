@@ -30,9 +30,9 @@ fn commands_find_the_latest_run_without_a_symbolic_link() {
     let assert_succeeds =
         |arguments: &[&str]| run_expecting_exit(0, netsplit().args(arguments).current_dir(directory.path()));
     assert_succeeds(&["run", "--nemesis", "none", "--time-limit", "1s"]);
-    let latest = directory.path().join("results/runs/latest");
-    fs::remove_file(&latest).unwrap();
-    fs::write(&latest, "redis-register-none-0").unwrap();
+    let latest_path = directory.path().join("results/runs/latest");
+    fs::remove_file(&latest_path).unwrap();
+    fs::write(&latest_path, "redis-register-none-0").unwrap();
     assert_succeeds(&["replay"]);
     assert_succeeds(&["replay", "latest"]);
     assert_succeeds(&["replay", "results/runs/latest/capsule.json"]);

@@ -18,22 +18,26 @@ fn json_field(json: &str, pointer: &str) -> serde_json::Value {
 #[test]
 fn running_a_printed_plan_as_a_schedule_reproduces_the_run() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
-    let file = dir.path().join("faults.toml");
+    let schedule_path = dir.path().join("faults.toml");
     let common_args = ["--workload", "register", "--seed", "3", "--time-limit", "10s"];
     let nemesis_args = [&["--nemesis", "partition,crash,power-loss,uneven-disks"], &common_args[..]].concat();
-    fs::write(&file, run_for_stdout(&[&["plan"], &nemesis_args[..]].concat())).expect("the directory is writable");
-    let plan = run_for_stdout(&[&["plan", "--json"], &nemesis_args[..]].concat());
+    fs::write(&schedule_path, run_for_stdout(&[&["plan"], &nemesis_args[..]].concat()))
+        .expect("the directory is writable");
+    let plan_json = run_for_stdout(&[&["plan", "--json"], &nemesis_args[..]].concat());
     let path = |path: &Path| path.to_str().expect("the path is text").to_owned();
-    let (out, file) = (path(dir.path()), path(&file));
-    run_expecting_exit(0, netsplit().args(["run", "--schedule", &file, "--out", &out]).args(common_args));
-    run_expecting_exit(0, netsplit().args(["run", "--out", &out]).args(nemesis_args));
+    let (out_dir, schedule_path) = (path(dir.path()), path(&schedule_path));
+    run_expecting_exit(0, netsplit().args(["run", "--schedule", &schedule_path, "--out", &out_dir]).args(common_args));
+    run_expecting_exit(0, netsplit().args(["run", "--out", &out_dir]).args(nemesis_args));
     let read_capsule = |nemesis: &str| {
         let run_dir = dir.path().join(format!("redis-register-{nemesis}-3"));
         fs::read_to_string(run_dir.join("capsule.json")).expect("it was written")
     };
     let schedule_capsule = read_capsule("schedule");
-    for part in ["schedule", "scripts", "syncs_ms"] {
-        assert_eq!(json_field(&plan, &format!("/{part}")), json_field(&schedule_capsule, &format!("/plan/{part}")));
+    for field_name in ["schedule", "scripts", "syncs_ms"] {
+        assert_eq!(
+            json_field(&plan_json, &format!("/{field_name}")),
+            json_field(&schedule_capsule, &format!("/plan/{field_name}"))
+        );
     }
     assert_eq!(
         json_field(&schedule_capsule, "/digest"),
@@ -44,9 +48,10 @@ fn running_a_printed_plan_as_a_schedule_reproduces_the_run() {
 #[test]
 fn unknown_host_error_shows_the_file_line_and_valid_hosts() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
-    let file = dir.path().join("faults.toml");
-    fs::write(&file, "[[fault]]\nat = \"1s\"\nfor = \"1s\"\ncrash = \"n7\"\n").expect("the directory is writable");
-    let stderr = run_expecting_exit(64, netsplit().args(["run", "--schedule"]).arg(&file)).stderr;
+    let schedule_path = dir.path().join("faults.toml");
+    fs::write(&schedule_path, "[[fault]]\nat = \"1s\"\nfor = \"1s\"\ncrash = \"n7\"\n")
+        .expect("the directory is writable");
+    let stderr = run_expecting_exit(64, netsplit().args(["run", "--schedule"]).arg(&schedule_path)).stderr;
     assert!(
         stderr.contains("faults.toml: line 4: unknown host `n7`; valid hosts: n1, n2, n3, n4, n5, redis"),
         "{stderr}"

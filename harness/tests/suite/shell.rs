@@ -16,19 +16,19 @@ fn completions_and_man_page_cover_every_command() {
     let commands: Vec<&str> =
         command_list.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next()).collect();
     assert!(commands.len() >= 21 && commands.contains(&"planted-bugs"), "{help}");
-    let scripts = ["bash", "zsh", "fish"].map(|shell| (shell, run_for_stdout(&["completions", shell])));
+    let completion_scripts = ["bash", "zsh", "fish"].map(|shell| (shell, run_for_stdout(&["completions", shell])));
     // The roff format escapes hyphens.
-    let man = run_for_stdout(&["man"]).replace("\\-", "-");
+    let man_page = run_for_stdout(&["man"]).replace("\\-", "-");
     for command in commands {
-        for (shell, script) in &scripts {
+        for (shell, script) in &completion_scripts {
             assert!(script.contains(command), "{command} in {shell}");
         }
-        assert!(man.contains(&format!("netsplit-{command}(1)")), "{command} in the man page");
+        assert!(man_page.contains(&format!("netsplit-{command}(1)")), "{command} in the man page");
     }
 }
 
 #[test]
-fn the_doctor_runs_a_plan_in_two_processes() {
+fn doctor_checks_determinism_and_reports_the_platform() {
     let output = run_for_stdout(&["doctor"]);
     assert!(output.contains("two runs of one seed produced the same") && output.contains("redis-server"), "{output}");
     let platform = netsplit_processes::Platform::current();
@@ -38,15 +38,18 @@ fn the_doctor_runs_a_plan_in_two_processes() {
 
 #[test]
 fn list_shows_every_system_with_its_guarantees() {
-    let rows = run_for_stdout(&["list", "systems"]);
+    let system_list = run_for_stdout(&["list", "systems"]);
     for system in netsplit::registry::SYSTEMS {
-        assert!(rows.contains(&format!("  {} ", system.name)), "{}", system.name);
+        assert!(system_list.contains(&format!("  {} ", system.name)), "{}", system.name);
     }
-    assert!(!rows.contains("\n      gives up     "), "the list should omit details");
+    assert!(!system_list.contains("\n      gives up     "), "the list should omit details");
     let output = format!("\n{}", run_for_stdout(&["list", "systems", "raft", "redis-everysec"]));
-    let raft = output.split("\n  raft ").nth(1).and_then(|rest| rest.split("\n\n").next()).expect("raft is listed");
-    for part in ["guarantees   linearizable under the standard faults", "gives up ", "supports ", "source ", "Ongaro"] {
-        assert!(raft.contains(part), "{part} of {raft}");
+    let raft_details =
+        output.split("\n  raft ").nth(1).and_then(|rest| rest.split("\n\n").next()).expect("raft is listed");
+    for expected_text in
+        ["guarantees   linearizable under the standard faults", "gives up ", "supports ", "source ", "Ongaro"]
+    {
+        assert!(raft_details.contains(expected_text), "{expected_text} of {raft_details}");
     }
     assert!(
         output.contains("violates     linearizable under the standard faults; anomalies: lost, stale-read"),
@@ -65,11 +68,12 @@ fn new_creates_a_crate_with_the_given_netsplit_source_and_never_overwrites() {
     let read_file = |path: &str| std::fs::read_to_string(dir.path().join(path)).expect(path);
     let manifest = read_file("my-store/Cargo.toml").parse::<toml::Table>().expect("the manifest is valid TOML");
     assert_eq!(manifest["package"]["name"].as_str(), Some("my-store"));
-    let dependency = manifest["dependencies"]["netsplit"]["path"].as_str().expect("the dependency has a path");
-    assert_eq!(Path::new(dependency).canonicalize().ok(), Path::new(harness_dir).canonicalize().ok());
+    let netsplit_path = manifest["dependencies"]["netsplit"]["path"].as_str().expect("the dependency has a path");
+    assert_eq!(Path::new(netsplit_path).canonicalize().ok(), Path::new(harness_dir).canonicalize().ok());
     assert_eq!(manifest["dependencies"]["netsplit"]["optional"].as_bool(), Some(true));
-    let testing = manifest["dependencies"]["netsplit-testing"]["path"].as_str().expect("the dependency has a path");
-    assert_eq!(Path::new(testing), Path::new(dependency).join("testing"));
+    let testing_crate_path =
+        manifest["dependencies"]["netsplit-testing"]["path"].as_str().expect("the dependency has a path");
+    assert_eq!(Path::new(testing_crate_path), Path::new(netsplit_path).join("testing"));
     assert!(read_file("my-store/tests/register.rs").contains("use my_store::{REGISTER, WORKLOAD};"));
     assert_eq!(read_file("my-store/src/lib.rs"), include_str!("../../template/lib.rs"));
     let workflow = read_file("my-store/.github/workflows/netsplit.yml");

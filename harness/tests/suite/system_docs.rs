@@ -19,12 +19,12 @@ fn the_manual_lists_and_counts_every_simulated_system() {
     let registry = Registry::builtin();
     let (mut correct_systems, mut buggy_systems) = (BTreeSet::new(), BTreeSet::new());
     for system in registry.systems().iter().chain(registry.buggy_variants()) {
-        let (names, page, file) = if system.claims.iter().any(|claim| claim.weakened) {
+        let (names, page, page_file_name) = if system.claims.iter().any(|claim| claim.weakened) {
             (&mut buggy_systems, VARIANTS_PAGE, "buggy-variants.md")
         } else {
             (&mut correct_systems, SYSTEMS_PAGE, "systems.md")
         };
-        assert!(find_row(page, system.name).is_some(), "add a row for `{}` to docs/{file}", system.name);
+        assert!(find_row(page, system.name).is_some(), "add a row for `{}` to docs/{page_file_name}", system.name);
         names.insert(system.name);
     }
     for (page, count_phrase) in [

@@ -61,16 +61,16 @@ pub(crate) fn manual_directory() -> PathBuf {
 
 /// Returns every file in the repository except build output and generated results.
 pub(crate) fn source_files() -> Vec<PathBuf> {
-    let mut pending = list_dir(repo_root());
-    pending.retain(|path| GENERATED_PATHS.iter().all(|generated| !path.ends_with(generated)));
-    pending.extend(HANDWRITTEN_RESULTS.map(|path| repo_root().join(path)));
+    let mut pending_paths = list_dir(repo_root());
+    pending_paths.retain(|path| GENERATED_PATHS.iter().all(|generated| !path.ends_with(generated)));
+    pending_paths.extend(HANDWRITTEN_RESULTS.map(|path| repo_root().join(path)));
     let mut files = Vec::new();
-    while let Some(path) = pending.pop() {
-        let is_output = ["target", "_build", "results"].iter().any(|name| path.ends_with(name));
+    while let Some(path) = pending_paths.pop() {
+        let is_output_dir = ["target", "_build", "results"].iter().any(|name| path.ends_with(name));
         if path.is_file() {
             files.push(path);
-        } else if !is_output && !path.is_symlink() && !path.join("CACHEDIR.TAG").exists() {
-            pending.extend(list_dir(&path));
+        } else if !is_output_dir && !path.is_symlink() && !path.join("CACHEDIR.TAG").exists() {
+            pending_paths.extend(list_dir(&path));
         }
     }
     files.sort();

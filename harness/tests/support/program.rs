@@ -12,6 +12,7 @@ pub(crate) fn netsplit() -> Command {
 
 /// The exit code and the output of a finished command.
 pub(crate) struct CommandOutput {
+    /// The exit code.
     pub(crate) code: i32,
     pub(crate) stdout: String,
     pub(crate) stderr: String,
@@ -36,11 +37,11 @@ pub(crate) fn run_to_completion(command: &mut Command) -> CommandOutput {
     CommandOutput { code, stdout, stderr }
 }
 
-/// Runs a command to completion and asserts that its exit code is `code`.
+/// Runs a command to completion and asserts that its exit code is `expected_code`.
 #[track_caller]
-pub(crate) fn run_expecting_exit(code: i32, command: &mut Command) -> CommandOutput {
+pub(crate) fn run_expecting_exit(expected_code: i32, command: &mut Command) -> CommandOutput {
     let result = run_to_completion(command);
     let CommandOutput { stdout, stderr, .. } = &result;
-    assert_eq!(result.code, code, "the exit code of {command:?}\nstdout: {stdout}\nstderr: {stderr}");
+    assert_eq!(result.code, expected_code, "the exit code of {command:?}\nstdout: {stdout}\nstderr: {stderr}");
     result
 }

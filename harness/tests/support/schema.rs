@@ -10,8 +10,8 @@ pub(crate) fn validation_errors(value: &Value, schema: &Value) -> Vec<String> {
     errors
 }
 
-/// Validates `value` against the subschema `subschema` and appends any violations to `errors`. `value_path` is the JSON
-/// path of `value`.
+/// Validates `value` against `subschema` and appends any violations to `errors`. `value_path` is the JSON path of
+/// `value`.
 fn validate(value: &Value, subschema: &Value, root_schema: &Value, value_path: &str, errors: &mut Vec<String>) {
     for (keyword, constraint) in subschema.as_object().expect("a schema is an object") {
         let is_valid = match keyword.as_str() {

@@ -19,22 +19,22 @@ pub struct Machine {
     /// The gate that pauses and resumes the host's process.
     pub pause_gate: PauseGate,
     /// The thread scheduling controls, for a multithreaded program.
-    pub threads: Threads,
+    pub threads: ThreadControl,
 }
 
 /// Controls the thread scheduling of a real program. The scheduler reads this state between simulation steps. Clones
 /// share the same state.
 #[derive(Clone, Debug, Default)]
-pub struct Threads(Rc<Cell<Option<u32>>>, Rc<Cell<u64>>);
+pub struct ThreadControl(Rc<Cell<Option<u32>>>, Rc<Cell<u64>>);
 
-impl Threads {
+impl ThreadControl {
     /// Sets the seed for the thread order, or restores the default order if `seed` is `None`.
-    pub fn set_order(&self, seed: Option<u32>) {
+    pub fn set_order_seed(&self, seed: Option<u32>) {
         self.0.set(seed);
     }
 
     /// Returns the seed for the thread order, or `None` for the default order.
-    pub fn current_order(&self) -> Option<u32> {
+    pub fn order_seed(&self) -> Option<u32> {
         self.0.get()
     }
 
@@ -69,10 +69,10 @@ pub trait Machines {
     fn flip_bit(&mut self, host: &str, at_permille: u16, bit: u8) -> bool {
         self.machine(host).is_some_and(|machine| machine.disk.flip_bit(at_permille, bit))
     }
-    /// Called when a partition that dropped messages between `a` and `b` heals. Connections that crossed the partition
-    /// are broken, and both hosts detect that now.
-    fn reconnected(&mut self, _a: &str, _b: &str) {}
-    /// Called when the bandwidth limit from one host to another is lifted. Queued messages are sent now, and take
-    /// `delay` longer than usual.
+    /// Called when a partition that dropped messages between the two hosts heals. Connections that crossed the
+    /// partition are broken, and both hosts detect that now.
+    fn reconnected(&mut self, _host_a: &str, _host_b: &str) {}
+    /// Called when the bandwidth limit from one host to another is lifted. Queued messages are sent now, with `_delay`
+    /// of extra latency.
     fn widened(&mut self, _from: &str, _to: &str, _delay: Duration) {}
 }

@@ -18,9 +18,11 @@ use crate::class::FaultClass;
 use crate::{Cluster, Fault, Step, Target};
 pub use impact::{FaultImpact, FaultImpacts};
 use links::Links;
-pub use machines::{Machine, Machines, Threads};
-use state::{ActiveFault, State};
+pub use machines::{Machine, Machines, ThreadControl};
+use state::{ActiveFault, FaultState};
 
+#[doc(hidden)]
+pub use crate::compat::in_inject::*;
 #[doc(hidden)]
 pub use crate::compat::inject_aliases::*;
 
@@ -29,20 +31,20 @@ pub struct Injector<M> {
     machines: M,
     cluster: Cluster,
     links: Links,
-    state: State,
+    state: FaultState,
     impacts: FaultImpacts,
 }
 
 impl<M: Machines> Injector<M> {
-    /// Creates an injector with no active faults. `latencies` holds the plan's base latency for each link, in
+    /// Creates an injector with no active faults. `base_latencies_ms` holds the plan's base latency for each link, in
     /// milliseconds. The effects of faults are recorded in `impacts`.
     pub fn new(
         cluster: Cluster,
-        latencies: BTreeMap<(String, String), u64>,
+        base_latencies_ms: BTreeMap<(String, String), u64>,
         machines: M,
         impacts: FaultImpacts,
     ) -> Injector<M> {
-        Injector { machines, cluster, links: Links::new(latencies), state: State::default(), impacts }
+        Injector { machines, cluster, links: Links::new(base_latencies_ms), state: FaultState::default(), impacts }
     }
 
     /// Returns `true` if the trigger of a `mid_sync` step is met: either a target host is in the middle of a sync, or
@@ -69,13 +71,14 @@ impl<M: Machines> Injector<M> {
 
     /// Resolves the targets of `step` and records that it began at `now_ms`. Returns the names of the target hosts.
     pub fn resolve_targets(&mut self, step: &Step, now_ms: u64) -> Vec<String> {
-        let mut message = None;
+        let mut message_endpoints = None;
         if step.fault.targets().iter().any(Target::is_message_endpoint) {
             let traffic = self.machines.link_conditions().traffic();
-            message = traffic.least_targeted_message();
+            message_endpoints = traffic.least_targeted_message();
             traffic.mark_targeted();
         }
-        let hosts = step.fault.resolve_targets_with_message(self.machines.leader().as_deref(), message.as_ref());
+        let hosts =
+            step.fault.resolve_targets_with_message(self.machines.leader().as_deref(), message_endpoints.as_ref());
         self.impacts.record_start(step.id, now_ms, hosts.clone());
         hosts
     }
@@ -93,60 +96,60 @@ impl<M: Machines> Injector<M> {
     /// Activates `step`. Call this after [`Injector::resolve_targets`], either once or at the start of every pulse.
     pub fn begin(&mut self, sim: &mut Sim<'_>, step: &Step) {
         let hosts = self.impacts.get(step.id).hosts;
-        let was_down = self.state.down_hosts();
+        let previously_down_hosts = self.state.down_hosts();
         let fault = ActiveFault::new(step, hosts, sim.elapsed(), self.machines.link_conditions());
         self.state.faults.insert(step.id, fault);
-        self.stop_processes(sim, step, &was_down);
+        self.stop_processes(sim, step, &previously_down_hosts);
         self.apply_state(sim, step.id);
     }
 
     /// Heals `step`. Effects that another active fault also causes remain in place.
     pub fn heal(&mut self, sim: &mut Sim<'_>, step: &Step) {
-        let was_down = self.state.down_hosts();
+        let previously_down_hosts = self.state.down_hosts();
         let active_fault = self.state.faults.get(&step.id).cloned();
         let Some(active_fault) = active_fault else { return };
         self.record_impact(&active_fault);
         self.state.faults.remove(&step.id);
         self.apply_state_for(sim, &active_fault);
-        self.restart(sim, &was_down);
+        self.restart_recovered_hosts(sim, &previously_down_hosts);
     }
 
-    /// Records that the process on `host` exited on its own. The process stays down until [`Injector::revive`] is
-    /// called.
+    /// Records that the process on `host` exited on its own. The process stays down until [`Injector::restart_exited`]
+    /// is called.
     pub fn mark_exited(&mut self, sim: &mut Sim<'_>, host: &str) {
-        let was_down = self.state.down_hosts();
-        self.state.exited.insert(host.to_owned());
-        if !was_down.contains(host) {
+        let previously_down_hosts = self.state.down_hosts();
+        self.state.exited_hosts.insert(host.to_owned());
+        if !previously_down_hosts.contains(host) {
             self.kill(sim, host, false);
         }
     }
 
     /// Shuts down the machine `host` permanently.
     pub fn kill_permanently(&mut self, sim: &mut Sim<'_>, host: &str) {
-        let was_down = self.state.down_hosts();
-        self.state.dead.insert(host.to_owned());
-        if !was_down.contains(host) {
+        let previously_down_hosts = self.state.down_hosts();
+        self.state.dead_hosts.insert(host.to_owned());
+        if !previously_down_hosts.contains(host) {
             self.kill(sim, host, true);
         }
     }
 
     /// Restarts a process that exited on its own, unless an active fault keeps it down.
-    pub fn revive(&mut self, sim: &mut Sim<'_>, host: &str) {
-        let was_down = self.state.down_hosts();
-        self.state.exited.remove(host);
-        self.restart(sim, &was_down);
+    pub fn restart_exited(&mut self, sim: &mut Sim<'_>, host: &str) {
+        let previously_down_hosts = self.state.down_hosts();
+        self.state.exited_hosts.remove(host);
+        self.restart_recovered_hosts(sim, &previously_down_hosts);
     }
 
     /// Stops the processes that `step` targets, and applies any data loss or corruption to their disks.
-    fn stop_processes(&mut self, sim: &mut Sim<'_>, step: &Step, was_down: &BTreeSet<String>) {
+    fn stop_processes(&mut self, sim: &mut Sim<'_>, step: &Step, previously_down_hosts: &BTreeSet<String>) {
         if !step.fault.stops_processes() {
             return;
         }
-        let is_silent = step.fault.class() == FaultClass::PowerOff;
+        let is_power_off = step.fault.class() == FaultClass::PowerOff;
         for host in self.impacts.get(step.id).hosts {
             self.impacts.add_count(step.id, "syncs interrupted", u64::from(self.is_syncing(&host)));
-            if !was_down.contains(&host) {
-                self.kill(sim, &host, is_silent);
+            if !previously_down_hosts.contains(&host) {
+                self.kill(sim, &host, is_power_off);
             }
             match step.fault {
                 Fault::PowerLoss { torn_permille, .. } => {
@@ -158,8 +161,8 @@ impl<M: Machines> Injector<M> {
                     self.impacts.add_count(step.id, "bytes lost", lost_bytes);
                 }
                 Fault::FlipBit { at_permille, bit, .. } => {
-                    let flipped = self.machines.flip_bit(&host, at_permille, bit);
-                    self.impacts.add_count(step.id, "bits flipped", u64::from(flipped));
+                    let is_flipped = self.machines.flip_bit(&host, at_permille, bit);
+                    self.impacts.add_count(step.id, "bits flipped", u64::from(is_flipped));
                 }
                 // These faults do not change the disk's contents.
                 Fault::Crash { .. }
@@ -185,21 +188,21 @@ impl<M: Machines> Injector<M> {
         let peers: Vec<String> = self.cluster.hosts_with_clients().into_iter().filter(|peer| peer != host).collect();
         if silently {
             for peer in &peers {
-                self.links.silence(sim, host, peer);
+                self.links.suppress_delivery(sim, host, peer);
             }
         }
         sim.crash(host);
         self.machines.crashed(host);
         if silently {
             for peer in &peers {
-                self.links.unsilence(sim, host, peer);
+                self.links.restore_delivery(sim, host, peer);
             }
         }
     }
 
-    /// Restarts the processes in `was_down` that no longer have a reason to be down.
-    fn restart(&mut self, sim: &mut Sim<'_>, was_down: &BTreeSet<String>) {
-        for host in was_down.difference(&self.state.down_hosts()) {
+    /// Restarts the processes in `previously_down_hosts` that no longer have a reason to be down.
+    fn restart_recovered_hosts(&mut self, sim: &mut Sim<'_>, previously_down_hosts: &BTreeSet<String>) {
+        for host in previously_down_hosts.difference(&self.state.down_hosts()) {
             // A process that exited on its own left its pause gate closed.
             if let Some(machine) = self.machines.machine(host)
                 && !self.state.is_paused(host)
@@ -210,22 +213,22 @@ impl<M: Machines> Injector<M> {
         }
     }
 
-    /// Applies the current state to everything that the fault `id` touches.
-    fn apply_state(&mut self, sim: &Sim<'_>, id: u32) {
-        if let Some(active_fault) = self.state.faults.get(&id).cloned() {
+    /// Applies the current state to everything that the fault `step_id` touches.
+    fn apply_state(&mut self, sim: &Sim<'_>, step_id: u32) {
+        if let Some(active_fault) = self.state.faults.get(&step_id).cloned() {
             self.apply_state_for(sim, &active_fault);
         }
     }
 
     fn apply_state_for(&mut self, sim: &Sim<'_>, active_fault: &ActiveFault) {
         let all_hosts = self.cluster.hosts_with_clients();
-        for (a, b) in active_fault.affected_links(&all_hosts) {
-            if self.links.apply_state(sim, &self.state, &a, &b) {
-                self.machines.reconnected(&a, &b);
+        for (host_a, host_b) in active_fault.affected_links(&all_hosts) {
+            if self.links.apply_state(sim, &self.state, &host_a, &host_b) {
+                self.machines.reconnected(&host_a, &host_b);
             }
-            for (from, to) in [(&a, &b), (&b, &a)] {
-                let (passage, delay) = self.state.passage(from, to);
-                self.machines.link_conditions().set_link_state(from, to, passage, delay);
+            for (from, to) in [(&host_a, &host_b), (&host_b, &host_a)] {
+                let (delivery_state, delay) = self.state.packet_delivery(from, to);
+                self.machines.link_conditions().set_link_state(from, to, delivery_state, delay);
                 if active_fault.fault.affects_messages() {
                     let conditions = self.state.conditions(from, to);
                     self.machines.link_conditions().set(from, to, conditions);
@@ -240,7 +243,7 @@ impl<M: Machines> Injector<M> {
             match active_fault.fault {
                 Fault::Pause { .. } if self.state.is_paused(host) => machine.pause_gate.pause(),
                 Fault::Pause { .. } => machine.pause_gate.resume(),
-                Fault::Interleave { .. } => machine.threads.set_order(self.state.thread_order(host)),
+                Fault::Interleave { .. } => machine.threads.set_order_seed(self.state.thread_order_seed(host)),
                 Fault::Skew { .. } => self.state.set_clock(host, &machine.clock, sim.elapsed()),
                 Fault::Disk { .. } => machine.disk.set_fault(self.state.disk_faults(host)),
                 // Link faults were applied above. Faults that stop processes act only once, when they begin.
@@ -262,19 +265,19 @@ impl<M: Machines> Injector<M> {
 
     /// Records the effects that the fault had while it was active.
     fn record_impact(&mut self, fault: &ActiveFault) {
-        let hits = fault.affected_message_count(self.machines.link_conditions());
+        let affected_count = fault.affected_message_count(self.machines.link_conditions());
         if let Some(label) = impact::message_fault_label(&fault.fault) {
-            self.impacts.add_count(fault.id, label, hits);
+            self.impacts.add_count(fault.id, label, affected_count);
         }
         if let Fault::Interleave { .. } = fault.fault {
             let machines = fault.hosts.iter().filter_map(|host| self.machines.machine(host));
-            let stalls = machines.map(|machine| machine.threads.take_stalls()).sum();
-            self.impacts.add_count(fault.id, "threads held up", stalls);
+            let stall_count = machines.map(|machine| machine.threads.take_stalls()).sum();
+            self.impacts.add_count(fault.id, "threads held up", stall_count);
         }
         if let Fault::Disk { trouble, .. } = fault.fault {
             let affected_machines = fault.hosts.iter().filter_map(|host| self.machines.machine(host));
-            let hits = affected_machines.map(|machine| machine.disk.take_faulted_op_count()).sum();
-            self.impacts.add_count(fault.id, impact::disk_fault_label(trouble), hits);
+            let affected_count = affected_machines.map(|machine| machine.disk.take_faulted_op_count()).sum();
+            self.impacts.add_count(fault.id, impact::disk_fault_label(trouble), affected_count);
         }
     }
 }

@@ -6,18 +6,18 @@ use std::time::Duration;
 use netsplit_runtime::net::conditions::{Conditions, LinkConditions};
 use netsplit_runtime::net::packets::Passage;
 use netsplit_runtime::node::clock::Clock;
-use netsplit_runtime::node::dice::labeled_rng;
 use netsplit_runtime::node::disk::DiskFault;
+use netsplit_runtime::node::rng::labeled_rng;
 use rand::Rng;
 
 use crate::class::FaultClass;
 use crate::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew, Step};
 
 /// How a link treats messages in the forward and backward directions. `None` means that messages pass.
-pub(super) type Flow = [Option<CutKind>; 2];
+pub(super) type PartitionState = [Option<CutKind>; 2];
 
 /// The cap on an exponential delay, as a multiple of its mean.
-const MAX_MEAN_MULTIPLE: u64 = 8;
+const MAX_DELAY_MEAN_MULTIPLE: u64 = 8;
 
 /// The resolution of an exponential delay, which is always a whole number of eighths of its mean.
 const STEPS_PER_MEAN: u64 = 8;
@@ -25,6 +25,7 @@ const STEPS_PER_MEAN: u64 = 8;
 /// A fault that is currently active.
 #[derive(Clone, Debug)]
 pub(super) struct ActiveFault {
+    /// The ID of the schedule step that started this fault.
     pub(super) id: u32,
     pub(super) fault: Fault,
     /// The resolved target hosts. Empty for partitions that are defined by sides or links.
@@ -33,26 +34,26 @@ pub(super) struct ActiveFault {
     /// The extra latency that this fault currently adds, in milliseconds.
     delay_ms: u64,
     /// The number of messages on the fault's links that this type of fault had already affected when it started.
-    earlier_hits: u64,
+    initial_affected_count: u64,
 }
 
 /// The active faults, and the hosts that are down for other reasons.
 #[derive(Debug, Default)]
-pub(super) struct State {
+pub(super) struct FaultState {
     pub(super) faults: BTreeMap<u32, ActiveFault>,
     /// The hosts whose process exited on its own.
-    pub(super) exited: BTreeSet<String>,
+    pub(super) exited_hosts: BTreeSet<String>,
     /// The hosts that are permanently down.
-    pub(super) dead: BTreeSet<String>,
+    pub(super) dead_hosts: BTreeSet<String>,
 }
 
-impl State {
+impl FaultState {
     /// Returns the hosts whose process must not be running.
     pub(super) fn down_hosts(&self) -> BTreeSet<String> {
         let stopping_faults = self.faults.values().filter(|fault| fault.fault.stops_processes());
         stopping_faults
             .flat_map(|fault| fault.hosts.iter().cloned())
-            .chain(self.exited.union(&self.dead).cloned())
+            .chain(self.exited_hosts.union(&self.dead_hosts).cloned())
             .collect()
     }
 
@@ -61,7 +62,7 @@ impl State {
     }
 
     /// Returns the seed for the host's thread order, or `None` for the default order.
-    pub(super) fn thread_order(&self, host: &str) -> Option<u32> {
+    pub(super) fn thread_order_seed(&self, host: &str) -> Option<u32> {
         let order =
             |fault: &ActiveFault| if let Fault::Interleave { order, .. } = fault.fault { Some(order) } else { None };
         self.faults_on(host).filter_map(order).last()
@@ -69,31 +70,31 @@ impl State {
 
     /// Returns how the link treats messages in each direction. A dropping partition takes precedence over a stalling
     /// partition.
-    pub(super) fn flow(&self, a: &str, b: &str) -> Flow {
-        [(a, b), (b, a)].map(|(from, to)| {
+    pub(super) fn partition_state(&self, host_a: &str, host_b: &str) -> PartitionState {
+        [(host_a, host_b), (host_b, host_a)].map(|(from, to)| {
             let partitions = self.faults.values().filter(|fault| fault.fault.blocks(&fault.hosts, from, to));
             partitions.filter_map(|fault| fault.fault.partition_kind()).max_by_key(|kind| *kind == CutKind::Drop)
         })
     }
 
     /// Returns the total extra latency that active faults add to the link.
-    pub(super) fn delay_ms(&self, a: &str, b: &str) -> u64 {
+    pub(super) fn delay_ms(&self, host_a: &str, host_b: &str) -> u64 {
         self.faults
             .values()
-            .filter(|fault| fault.hosts.iter().any(|host| host == a || host == b))
+            .filter(|fault| fault.hosts.iter().any(|host| host == host_a || host == host_b))
             .map(|active_fault| active_fault.delay_ms)
             .sum()
     }
 
     /// Returns the partition state and extra latency in one direction for the packets of real programs, which do not go
     /// through turmoil.
-    pub(super) fn passage(&self, from: &str, to: &str) -> (Passage, Duration) {
-        let passage = match self.flow(from, to)[0] {
+    pub(super) fn packet_delivery(&self, from: &str, to: &str) -> (Passage, Duration) {
+        let delivery_state = match self.partition_state(from, to)[0] {
             None => Passage::Free,
             Some(CutKind::Stall) => Passage::Held,
             Some(CutKind::Drop) => Passage::Cut,
         };
-        (passage, Duration::from_millis(self.delay_ms(from, to)))
+        (delivery_state, Duration::from_millis(self.delay_ms(from, to)))
     }
 
     /// Returns the combined message faults on a link. If several faults have the same type, the highest rate applies.
@@ -105,19 +106,19 @@ impl State {
 
     /// Returns the combined disk faults of `host`.
     pub(super) fn disk_faults(&self, host: &str) -> DiskFault {
-        let mut combined = DiskFault::default();
+        let mut combined_fault = DiskFault::default();
         for fault in self.faults_on(host) {
             let Fault::Disk { trouble, .. } = fault.fault else { continue };
             match trouble {
-                DiskFaultKind::Full => combined.full = true,
-                DiskFaultKind::SyncFails => combined.sync_fails = true,
-                DiskFaultKind::SyncLies => combined.sync_lies = true,
+                DiskFaultKind::Full => combined_fault.full = true,
+                DiskFaultKind::SyncFails => combined_fault.sync_fails = true,
+                DiskFaultKind::SyncLies => combined_fault.sync_lies = true,
                 DiskFaultKind::Slow(ms) => {
-                    combined.sync_delay = combined.sync_delay.max(Duration::from_millis(ms));
+                    combined_fault.sync_delay = combined_fault.sync_delay.max(Duration::from_millis(ms));
                 }
             }
         }
-        combined
+        combined_fault
     }
 
     /// Sets the host's clock to the sum of its active skews, including the drift accumulated since each skew began.
@@ -136,7 +137,7 @@ impl State {
                 }
             }
         }
-        clock.drift(drift_ppm, now);
+        clock.set_drift(drift_ppm, now);
     }
 
     /// Returns the active faults that target `host`.
@@ -146,7 +147,7 @@ impl State {
 }
 
 impl ActiveFault {
-    pub(super) fn new(step: &Step, hosts: Vec<String>, now: Duration, links: &LinkConditions) -> ActiveFault {
+    pub(super) fn new(step: &Step, hosts: Vec<String>, now: Duration, link_conditions: &LinkConditions) -> ActiveFault {
         let delay_ms = match step.fault {
             Fault::Slow { delay, .. } => sample_delay_ms(delay, step.id, now),
             Fault::Cut { .. }
@@ -165,38 +166,49 @@ impl ActiveFault {
             | Fault::Disk { .. }
             | Fault::FlipBit { .. } => 0,
         };
-        let mut fault =
-            ActiveFault { id: step.id, fault: step.fault.clone(), hosts, started_at: now, delay_ms, earlier_hits: 0 };
-        fault.earlier_hits = fault.affected_message_count(links);
+        let mut fault = ActiveFault {
+            id: step.id,
+            fault: step.fault.clone(),
+            hosts,
+            started_at: now,
+            delay_ms,
+            initial_affected_count: 0,
+        };
+        fault.initial_affected_count = fault.affected_message_count(link_conditions);
         fault
     }
 
     /// Returns the pairs of hosts whose link this fault affects.
     pub(super) fn affected_links(&self, all_hosts: &[String]) -> Vec<(String, String)> {
         let affects_all_host_links = self.fault.class().degrades_links();
-        let touches = |a: &String, b: &String| {
-            self.fault.blocks(&self.hosts, a, b)
-                || self.fault.blocks(&self.hosts, b, a)
-                || (affects_all_host_links && (self.hosts.contains(a) || self.hosts.contains(b)))
+        let affects_link = |host_a: &String, host_b: &String| {
+            self.fault.blocks(&self.hosts, host_a, host_b)
+                || self.fault.blocks(&self.hosts, host_b, host_a)
+                || (affects_all_host_links && (self.hosts.contains(host_a) || self.hosts.contains(host_b)))
         };
         let mut pairs = Vec::new();
-        for (index, a) in all_hosts.iter().enumerate() {
-            pairs.extend(all_hosts[index + 1..].iter().filter(|b| touches(a, b)).map(|b| (a.clone(), b.clone())));
+        for (index, host_a) in all_hosts.iter().enumerate() {
+            pairs.extend(
+                all_hosts[index + 1..]
+                    .iter()
+                    .filter(|host_b| affects_link(host_a, host_b))
+                    .map(|host_b| (host_a.clone(), host_b.clone())),
+            );
         }
         pairs
     }
 
     /// Returns the number of messages on the fault's links that have been affected since the fault began.
-    pub(super) fn affected_message_count(&self, links: &LinkConditions) -> u64 {
+    pub(super) fn affected_message_count(&self, link_conditions: &LinkConditions) -> u64 {
         if !self.fault.affects_messages() {
             return 0;
         }
-        let total: u64 = links
+        let total_affected_count: u64 = link_conditions
             .links()
             .into_iter()
             .filter(|(from, to)| self.hosts.contains(from) || self.hosts.contains(to))
             .map(|(from, to)| {
-                let counts = links.fault_counts(&from, &to);
+                let counts = link_conditions.fault_counts(&from, &to);
                 match self.fault {
                     Fault::Weather { mishap: MessageFault::Loss, .. } => counts.lost,
                     Fault::Weather { mishap: MessageFault::Duplication, .. } => counts.doubled,
@@ -222,7 +234,7 @@ impl ActiveFault {
                 }
             })
             .sum();
-        total - self.earlier_hits
+        total_affected_count - self.initial_affected_count
     }
 }
 
@@ -245,17 +257,17 @@ fn conditions_for(fault: &Fault) -> Conditions {
 }
 
 /// Samples a delay. The RNG is seeded only from the step ID and the time, so other faults cannot change the result.
-fn sample_delay_ms(delay: Delay, id: u32, now: Duration) -> u64 {
-    let mut rng = labeled_rng(u64::from(id), &format!("delay at {} ms", now.as_millis()));
+fn sample_delay_ms(delay: Delay, step_id: u32, now: Duration) -> u64 {
+    let mut rng = labeled_rng(u64::from(step_id), &format!("delay at {} ms", now.as_millis()));
     match delay {
         Delay::Constant(ms) => ms,
-        Delay::Uniform(min, max) => rng.random_range(min..=max.max(min)),
-        Delay::Exponential(mean) => {
+        Delay::Uniform(min_ms, max_ms) => rng.random_range(min_ms..=max_ms.max(min_ms)),
+        Delay::Exponential(mean_ms) => {
             // Sample with repeated integer trials, because a floating-point logarithm can differ in its last bit
             // between machines.
             let should_continue = |_: &u64| rng.random_range(0..=STEPS_PER_MEAN) != 0;
-            let eighths = (0..STEPS_PER_MEAN * MAX_MEAN_MULTIPLE).take_while(should_continue).count() as u64;
-            mean * eighths / STEPS_PER_MEAN
+            let step_count = (0..STEPS_PER_MEAN * MAX_DELAY_MEAN_MULTIPLE).take_while(should_continue).count() as u64;
+            mean_ms * step_count / STEPS_PER_MEAN
         }
     }
 }

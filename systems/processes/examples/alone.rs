@@ -18,7 +18,7 @@ fn main() -> Result<(), Error> {
         std::process::exit(2);
     };
     let dir = tempfile::tempdir().expect("the temporary directory is created");
-    let start = Instant::now();
+    let started_at = Instant::now();
     let mut network = Network::new(Engine::new(seed, dir.path(), Bounds::default())?, seed);
     let node = network.add_node("n1", [10, 0, 0, 1])?;
     network.engine.start(node, &Program::new(program).args(arguments))?;
@@ -29,6 +29,6 @@ fn main() -> Result<(), Error> {
         }
     }
     print!("{}", std::fs::read_to_string(network.engine.node_dir(node).join("log")).unwrap_or_default());
-    eprintln!("{:?} simulated in {:.2?}", network.engine.now(), start.elapsed());
+    eprintln!("{:?} simulated in {:.2?}", network.engine.now(), started_at.elapsed());
     Ok(())
 }

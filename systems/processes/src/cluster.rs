@@ -17,7 +17,7 @@ pub enum Cluster {
 }
 
 /// Defines methods that forward to either kind of cluster.
-macro_rules! both {
+macro_rules! forward_to_both_clusters {
     ($($name:ident($this:ty $(, $argument:ident: $kind:ty)*) $(-> $result:ty)?;)*) => {
         $(
             #[doc = concat!("See [`Engine::", stringify!($name), "`].")]
@@ -48,7 +48,7 @@ macro_rules! engine_only {
 }
 
 impl Cluster {
-    both! {
+    forward_to_both_clusters! {
         add_node(&mut Cluster, machine: Machine) -> Result<NodeId, Error>;
         start(&mut Cluster, node: NodeId, program: &Program) -> Result<(), Error>;
         run(&mut Cluster) -> Result<Vec<Event>, Error>;

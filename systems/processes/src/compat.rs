@@ -2,6 +2,7 @@
 
 /// Old names of items in `crate`.
 pub(crate) mod in_root {
+    pub use crate::run_pinned_to_cpu as kept_to_processor;
     pub use crate::{DiskFault as Trouble, NetworkEvent as Happening, listen_address as listening};
 }
 

@@ -52,7 +52,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// Returns a `map_err` function that wraps a host error from the operation `operation`.
+    /// Returns a function for `map_err` that wraps a host error and names the failed `operation`.
     pub(crate) fn system<E: Into<io::Error>>(operation: &'static str) -> impl FnOnce(E) -> Error {
         move |error| Error::System { what: operation, error: error.into() }
     }

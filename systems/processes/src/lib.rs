@@ -41,7 +41,7 @@ mod tests;
 
 #[doc(hidden)]
 pub use crate::compat::in_root::*;
-pub use affinity::kept_to_processor;
+pub use affinity::run_pinned_to_cpu;
 pub use cluster::Cluster;
 pub use error::Error;
 pub use event::{End, Event, Refusal, Timeouts};

@@ -36,6 +36,7 @@ pub struct Program {
     pub(crate) arguments: Vec<OsString>,
     pub(crate) environment: Vec<(OsString, OsString)>,
     pub(crate) has_piped_stdio: bool,
+    /// The host directory to mount at [`PROJECT_DIRECTORY`], if any.
     pub(crate) project: Option<PathBuf>,
     pub(crate) shared_directories: Vec<PathBuf>,
 }
@@ -59,9 +60,11 @@ impl Program {
 
     /// Applies `transform` to each argument and environment value. Values that are not valid UTF-8 are left unchanged.
     pub(crate) fn map_strings(mut self, transform: impl Fn(&str) -> String) -> Program {
-        let apply = |text: &OsString| text.to_str().map_or_else(|| text.clone(), |text| transform(text).into());
-        self.arguments = self.arguments.iter().map(apply).collect();
-        self.environment = self.environment.iter().map(|(name, value)| (name.clone(), apply(value))).collect();
+        let transform_value =
+            |text: &OsString| text.to_str().map_or_else(|| text.clone(), |text| transform(text).into());
+        self.arguments = self.arguments.iter().map(transform_value).collect();
+        self.environment =
+            self.environment.iter().map(|(name, value)| (name.clone(), transform_value(value))).collect();
         self
     }
 
@@ -81,7 +84,7 @@ impl Program {
     #[must_use]
     pub fn env(mut self, name: impl Into<OsString>, value: impl Into<OsString>) -> Program {
         let name = name.into();
-        self.environment.retain(|(existing, _)| *existing != name);
+        self.environment.retain(|(existing_name, _)| *existing_name != name);
         self.environment.push((name, value.into()));
         self
     }
@@ -108,7 +111,7 @@ impl Program {
     /// Returns the location of the program on the host, for error messages.
     pub(crate) fn host_path(&self) -> PathBuf {
         match (&self.project, self.path.strip_prefix(PROJECT_DIRECTORY)) {
-            (Some(project), Ok(relative)) => project.join(relative),
+            (Some(project), Ok(relative_path)) => project.join(relative_path),
             _ => self.path.clone(),
         }
     }

@@ -22,8 +22,8 @@ inventory::collect!(Catalog);
 impl Catalog {
     /// Returns the catalog of `netsplit-systems`, or an empty catalog if the program does not link that crate.
     pub fn linked() -> &'static Catalog {
-        const EMPTY: &Catalog = &Catalog { systems: &[], buggy_variants: &[], unlisted: &[], bugs: &[] };
-        inventory::iter::<Catalog>.into_iter().next().unwrap_or(EMPTY)
+        const EMPTY_CATALOG: &Catalog = &Catalog { systems: &[], buggy_variants: &[], unlisted: &[], bugs: &[] };
+        inventory::iter::<Catalog>.into_iter().next().unwrap_or(EMPTY_CATALOG)
     }
 }
 
@@ -42,7 +42,7 @@ pub struct DeliberateBug {
 
 impl DeliberateBug {
     /// Returns the bug of the built-in variant with this name, or `None` for any other system.
-    pub fn for_system(system: &str) -> Option<&'static DeliberateBug> {
-        Catalog::linked().bugs.iter().find(|bug| bug.system == system)
+    pub fn for_system(system_name: &str) -> Option<&'static DeliberateBug> {
+        Catalog::linked().bugs.iter().find(|bug| bug.system == system_name)
     }
 }

@@ -10,7 +10,7 @@ use crate::node::journal::JournalError;
 use crate::node::monitor::{InvariantMonitor, Violation};
 
 pub use crate::net::{call, conditions as weather, http, json, message_log as wire, peers, rpc};
-pub use crate::node::{clock, dice, disk, journal, monitor, pause as gate};
+pub use crate::node::{clock, disk, journal, monitor, pause as gate, rng as dice};
 pub use crate::redis::host as redis_host;
 pub use crate::system::description as story;
 
@@ -84,7 +84,7 @@ impl LinkConditions {
     #[doc(hidden)]
     #[deprecated(since = "0.2.0", note = "renamed to `perfect`")]
     pub fn fair(seed: u64) -> LinkConditions {
-        LinkConditions::perfect(seed)
+        LinkConditions::without_faults(seed)
     }
 
     /// The earlier name of [`LinkConditions::fault_counts`].
@@ -152,12 +152,13 @@ pub(crate) mod in_net_peers {
 
 /// Old names of items in `crate::node::dice`.
 pub(crate) mod in_node_dice {
-    pub use crate::node::dice::labeled_rng as dice;
+    pub use crate::node::rng::labeled_rng as dice;
 }
 
 /// Old names of items in `crate::node::disk`.
 pub(crate) mod in_node_disk {
     pub use crate::node::disk::DiskFault as Trouble;
+    pub use crate::node::disk::StorageBackend as Medium;
 }
 
 /// Old names of items in `crate::node::journal`.
@@ -173,15 +174,20 @@ pub(crate) mod in_node_monitor_states {
 /// Old names of items in `crate::redis`.
 pub(crate) mod in_redis {
     pub use crate::redis::CommandOutput as Answer;
+    pub use crate::redis::EmbeddedRedis as Embedded;
 }
 
 /// Old names of items in `crate::redis::aof`.
 pub(crate) mod in_redis_aof {
     pub use crate::redis::aof::CorruptLogError as BadLog;
+    pub use crate::redis::aof::{
+        ReplayOutcome as Replayed, TornTransactionPolicy as TornTransaction, replay_with_policy as replay_with,
+    };
 }
 
 /// Old names of items in `crate::system::description`.
 pub(crate) mod in_system_description {
+    pub use crate::system::description::{ANY_CYCLE_ANOMALY as CYCLE, FailureMode as Failure};
     pub use crate::system::description::{
         DUPLICATE_EXECUTION_ANOMALIES as DONE_TWICE, LOST_WRITE_ANOMALIES as LOST_WRITES,
         STALE_READ_ANOMALIES as OLD_READS, SystemDescription as Story, TORN_TRANSACTION_ANOMALIES as TORN,
@@ -197,6 +203,11 @@ impl crate::net::conditions::Conditions {
 }
 
 impl crate::net::conditions::LinkConditions {
+    #[doc(hidden)]
+    pub fn perfect(seed: u64) -> crate::net::conditions::LinkConditions {
+        Self::without_faults(seed)
+    }
+
     #[doc(hidden)]
     pub fn set_passage(&self, from: &str, to: &str, state: crate::net::packets::Passage, delay: std::time::Duration) {
         self.set_link_state(from, to, state, delay);
@@ -227,6 +238,17 @@ impl crate::net::message_log::MessageEvent {
 
 impl crate::net::Net {
     #[doc(hidden)]
+    pub async fn datagrams(&self, port: u16) -> std::io::Result<crate::net::datagram::DatagramSocket> {
+        self.bind_datagram_socket(port).await
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_page(self, page: &str) -> crate::net::Net {
+        self.with_index_page(page)
+    }
+
+    #[doc(hidden)]
     pub fn passage(&self, from: &str, to: &str) -> crate::net::packets::Passage {
         self.link_state(from, to)
     }
@@ -242,7 +264,7 @@ impl crate::net::Net {
     }
 }
 
-impl crate::net::traffic::Traffic {
+impl crate::net::traffic::TrafficTracker {
     #[doc(hidden)]
     pub fn seldom_hit(&self) -> Option<(String, String)> {
         self.least_targeted_message()
@@ -261,6 +283,16 @@ impl crate::net::traffic::Traffic {
 
 impl crate::node::clock::Clock {
     #[doc(hidden)]
+    pub fn ahead_ms(&self) -> i64 {
+        self.skew_ms()
+    }
+
+    #[doc(hidden)]
+    pub fn drift(&self, ppm: i64, now: std::time::Duration) {
+        self.set_drift(ppm, now)
+    }
+
+    #[doc(hidden)]
     pub fn reading(time_source: fn() -> std::time::Duration) -> crate::node::clock::Clock {
         Self::from_time_source(time_source)
     }
@@ -273,7 +305,7 @@ impl crate::node::clock::Clock {
 
 impl crate::node::disk::Disk {
     #[doc(hidden)]
-    pub fn on(medium: std::sync::Arc<dyn crate::node::disk::Medium>) -> crate::node::disk::Disk {
+    pub fn on(medium: std::sync::Arc<dyn crate::node::disk::StorageBackend>) -> crate::node::disk::Disk {
         Self::new(medium)
     }
 }
@@ -401,14 +433,22 @@ impl crate::node::pause::PauseGate {
     }
 }
 
-impl crate::redis::Embedded {
+impl crate::redis::EmbeddedRedis {
+    #[doc(hidden)]
+    pub fn load_with(
+        disk: crate::node::disk::Disk,
+        torn_policy: crate::redis::aof::TornTransactionPolicy,
+    ) -> Result<crate::redis::EmbeddedRedis, crate::node::NodeError> {
+        Self::load_with_policy(disk, torn_policy)
+    }
+
     #[doc(hidden)]
     #[must_use]
     pub fn shown_on(
         self,
         monitor: &crate::node::monitor::InvariantMonitor,
         host: &std::sync::Arc<str>,
-    ) -> crate::redis::Embedded {
+    ) -> crate::redis::EmbeddedRedis {
         self.with_monitor(monitor, host)
     }
 }
@@ -430,16 +470,16 @@ impl crate::system::Offer {
     pub const WHOLE_SHORTENER: &'static [crate::system::Offer] = Self::ALL_SHORTENER_FEATURES;
 }
 
-impl crate::system::Fsync {
+impl crate::system::FsyncPolicy {
     #[doc(hidden)]
-    pub fn torn(self) -> crate::redis::aof::TornTransaction {
+    pub fn torn(self) -> crate::redis::aof::TornTransactionPolicy {
         self.torn_transaction_policy()
     }
 }
 
 impl crate::system::description::SystemDescription {
     #[doc(hidden)]
-    pub fn explains(&self, anomaly: &str) -> Option<&'static crate::system::description::Failure> {
+    pub fn explains(&self, anomaly: &str) -> Option<&'static crate::system::description::FailureMode> {
         self.best_explanation(anomaly)
     }
 
@@ -447,7 +487,67 @@ impl crate::system::description::SystemDescription {
     pub fn explaining<'a>(
         &self,
         anomaly: &'a str,
-    ) -> impl Iterator<Item = &'static crate::system::description::Failure> + use<'a> {
+    ) -> impl Iterator<Item = &'static crate::system::description::FailureMode> + use<'a> {
         self.explanations(anomaly)
+    }
+}
+
+/// Old names of items in `crate::clients::leader`.
+pub(crate) mod in_clients_leader {
+    pub use crate::clients::leader::run_job as act;
+}
+
+/// Old names of items in `crate::clients::map_reduce`.
+pub(crate) mod in_clients_map_reduce {
+    pub use crate::clients::map_reduce::job_result as result;
+}
+
+/// Old names of items in `crate::net::datagram`.
+pub(crate) mod in_net_datagram {
+    pub use crate::net::datagram::DatagramSocket as Datagrams;
+}
+
+/// Old names of items in `crate::net::rpc`.
+pub(crate) mod in_net_rpc {
+    pub use crate::net::rpc::RpcClient as Caller;
+}
+
+/// Old names of items in `crate::net::traffic`.
+pub(crate) mod in_net_traffic {
+    pub use crate::net::traffic::TrafficTracker as Traffic;
+}
+
+/// Old names of items in `crate::node`.
+pub(crate) mod in_node {
+    pub use crate::node::{REDIS_HOST as REDIS, rng as dice};
+}
+
+/// Old names of items in `crate::node::clock`.
+pub(crate) mod in_node_clock {
+    pub use crate::node::clock::START_TIME as START;
+}
+
+impl<'c> crate::clients::shortener::LinkClient<'c> {
+    #[doc(hidden)]
+    pub async fn redirects(
+        &mut self,
+        node: &std::sync::Arc<str>,
+        code: &str,
+    ) -> Result<u64, crate::net::call::CallError> {
+        self.redirect_count(node, code).await
+    }
+}
+
+impl crate::net::http::Client {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn on_port(self, port: u16) -> crate::net::http::Client {
+        self.with_port(port)
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn fork(&self) -> crate::net::http::Client {
+        self.clone_without_connections()
     }
 }

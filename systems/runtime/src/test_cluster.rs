@@ -13,17 +13,21 @@ use crate::net::Net;
 use crate::net::conditions::LinkConditions;
 use crate::net::message_log::Recorder;
 use crate::node::clock::Clock;
-use crate::node::dice::labeled_rng;
 use crate::node::disk::SimulatedDisk;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::pause::PauseGate;
+use crate::node::rng::labeled_rng;
 use crate::node::{Node, NodeError, NodeFuture};
 
 /// A cluster whose nodes all run the same code.
 pub struct Cluster {
+    /// The turmoil simulation that runs the nodes.
     pub sim: Sim<'static>,
+    /// The fault conditions on the links between hosts.
     pub links: LinkConditions,
-    pub gates: BTreeMap<String, PauseGate>,
+    /// The pause gate of each node, keyed by node name.
+    pub pause_gates: BTreeMap<String, PauseGate>,
+    /// The disk of each node, keyed by node name.
     pub disks: BTreeMap<String, SimulatedDisk>,
 }
 
@@ -36,14 +40,14 @@ pub fn standalone_node(name: &str, disk: &SimulatedDisk) -> Node {
         rng: labeled_rng(1, name),
         disk: disk.disk(),
         clock: Clock::default(),
-        net: Net::simulated(name.into(), Recorder::default(), LinkConditions::perfect(1)),
+        net: Net::simulated(name.into(), Recorder::default(), LinkConditions::without_faults(1)),
         board: InvariantMonitor::default(),
     }
 }
 
 impl Cluster {
-    /// Starts a cluster with the nodes `n1` to `n<size>`.
-    pub fn start(size: usize, start: impl Fn(Node) -> NodeFuture + Clone + 'static) -> Cluster {
+    /// Starts a cluster with the nodes `n1` to `n<node_count>`.
+    pub fn start_node(node_count: usize, start: impl Fn(Node) -> NodeFuture + Clone + 'static) -> Cluster {
         let sim = turmoil::Builder::new()
             .epoch(SystemTime::UNIX_EPOCH)
             .rng_seed(1)
@@ -53,14 +57,14 @@ impl Cluster {
             .simulation_duration(Duration::from_mins(10))
             .tcp_capacity(4096)
             .build();
-        let (links, monitor) = (LinkConditions::perfect(1), InvariantMonitor::default());
-        let mut cluster = Cluster { sim, links, gates: BTreeMap::new(), disks: BTreeMap::new() };
-        let names: Vec<Arc<str>> = (1..=size).map(|n| format!("n{n}").into()).collect();
-        for name in &names {
+        let (links, monitor) = (LinkConditions::without_faults(1), InvariantMonitor::default());
+        let mut cluster = Cluster { sim, links, pause_gates: BTreeMap::new(), disks: BTreeMap::new() };
+        let node_names: Vec<Arc<str>> = (1..=node_count).map(|n| format!("n{n}").into()).collect();
+        for name in &node_names {
             let (gate, disk) = (PauseGate::default(), SimulatedDisk::default());
             let node = Node {
                 id: name.clone(),
-                peers: names.iter().filter(|peer| *peer != name).cloned().collect(),
+                peers: node_names.iter().filter(|peer| *peer != name).cloned().collect(),
                 cookie: "cookie".into(),
                 rng: labeled_rng(1, name),
                 disk: disk.disk(),
@@ -68,10 +72,10 @@ impl Cluster {
                 net: Net::simulated(name.clone(), Recorder::default(), cluster.links.clone()),
                 board: monitor.clone(),
             };
-            cluster.gates.insert(name.to_string(), gate.clone());
+            cluster.pause_gates.insert(name.to_string(), gate.clone());
             cluster.disks.insert(name.to_string(), disk);
             let start = start.clone();
-            cluster.sim.host(name.as_ref(), move || gate.clone().guard(start(node.clone())));
+            cluster.sim.host(name.as_ref(), move || gate.clone().run_gated(start(node.clone())));
         }
         cluster
     }
@@ -89,10 +93,11 @@ impl Cluster {
         mut after_step: impl FnMut(&mut Cluster, u64),
     ) -> T {
         let result = Rc::new(RefCell::new(None));
-        let name = format!("client-{}", self.sim.elapsed().as_millis());
-        let client_future = client(Net::simulated(name.as_str().into(), Recorder::default(), self.links.clone()));
+        let client_name = format!("client-{}", self.sim.elapsed().as_millis());
+        let client_future =
+            client(Net::simulated(client_name.as_str().into(), Recorder::default(), self.links.clone()));
         let result_slot = result.clone();
-        self.sim.client(name, async move {
+        self.sim.client(client_name, async move {
             *result_slot.borrow_mut() = Some(client_future.await);
             Ok::<_, NodeError>(())
         });

@@ -7,11 +7,11 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use axum::routing::{get, post};
 
-use super::Presence;
+use super::GroupService;
 use crate::net::json;
 
 /// Builds a node's HTTP router.
-pub(super) fn router<P: Presence>(groups: P) -> Router {
+pub(super) fn router<P: GroupService>(groups: P) -> Router {
     Router::new()
         .route("/groups/{group}", get(members::<P>))
         .route("/groups/{group}/{member}", post(join::<P>).delete(leave::<P>))
@@ -19,16 +19,16 @@ pub(super) fn router<P: Presence>(groups: P) -> Router {
         .with_state(groups)
 }
 
-async fn join<P: Presence>(State(groups): State<P>, Path((group, member)): Path<(String, String)>) -> Response {
+async fn join<P: GroupService>(State(groups): State<P>, Path((group, member)): Path<(String, String)>) -> Response {
     groups.join(&group, member);
     json::response(&true)
 }
 
 /// Removes the member, and responds with whether the member was present on this node.
-async fn leave<P: Presence>(State(groups): State<P>, Path((group, member)): Path<(String, String)>) -> Response {
+async fn leave<P: GroupService>(State(groups): State<P>, Path((group, member)): Path<(String, String)>) -> Response {
     json::response(&groups.leave(&group, &member))
 }
 
-async fn members<P: Presence>(State(groups): State<P>, Path(group): Path<String>) -> Response {
+async fn members<P: GroupService>(State(groups): State<P>, Path(group): Path<String>) -> Response {
     json::response(&groups.members(&group))
 }

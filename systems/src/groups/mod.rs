@@ -30,8 +30,8 @@ use crate::net::http;
 use crate::net::peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
-use crate::system::description::{Failure, SystemDescription};
-use crate::system::{Claim, Level, MINIMUM, Offer, System};
+use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 
 /// The correct implementation. All nodes eventually agree on the set of live members.
 pub const GROUPS: System = System {
@@ -42,7 +42,7 @@ pub const GROUPS: System = System {
     offers: &[Offer::Groups],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: false }],
+    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "Each node broadcasts its local members whenever they change or a peer comes up. The other nodes \
                     list those members only while the same incarnation of that node keeps sending heartbeats.",
@@ -56,11 +56,11 @@ pub const GROUPS_NO_MONITOR: System = System {
     name: "groups-no-monitor",
     about: "`groups` without node monitoring: members of a crashed node are never removed",
     gives_up: "accurate membership after a node crashes",
-    claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: true }],
+    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true }],
     story: SystemDescription {
         mechanism: "Each node broadcasts its local members. The other nodes keep listing those members even after \
                     that node restarts.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: &["dead-member", "divergence"],
             steps: &[
                 "A member joins on one node, and all other nodes learn about the member.",
@@ -78,7 +78,7 @@ pub const GROUPS_NO_MONITOR: System = System {
 };
 
 /// The group operations that a node provides to its clients.
-pub(crate) trait Presence: Clone + Send + Sync + 'static {
+pub(crate) trait GroupService: Clone + Send + Sync + 'static {
     /// Adds a member to `group` on this node.
     fn join(&self, group: &str, member: String);
     /// Removes a member that joined on this node. Returns `false` if the member is not on this node.
@@ -105,7 +105,7 @@ impl Groups {
     }
 }
 
-impl Presence for Groups {
+impl GroupService for Groups {
     fn join(&self, group: &str, member: String) {
         self.roster.update_local(|local_members| local_members.entry(group.to_owned()).or_default().insert(member));
         self.log_local_members(group);
@@ -128,10 +128,10 @@ impl Presence for Groups {
     }
 }
 
-fn start(node: Node, monitor: DeadNodePolicy) -> NodeFuture {
+fn start(node: Node, dead_node_policy: DeadNodePolicy) -> NodeFuture {
     Box::pin(async move {
         let state_log = StateLog::new(&node.id, &node.board);
-        let groups = Groups { roster: Roster::start(&node, monitor).await?, state_log };
+        let groups = Groups { roster: Roster::start(&node, dead_node_policy).await?, state_log };
         let roster = groups.roster.clone();
         let handler = move |from: Arc<str>, message: RosterRequest<LocalMembers>| {
             let reply = roster.handle_request(from, message);

@@ -12,14 +12,17 @@ use crate::net::json;
 
 /// Builds a node's HTTP router.
 pub(super) fn router(dispatcher: JobDispatcher) -> Router {
-    Router::new().route("/act", post(act)).fallback(|| async { (StatusCode::NOT_FOUND, "oops") }).with_state(dispatcher)
+    Router::new()
+        .route("/act", post(run_job))
+        .fallback(|| async { (StatusCode::NOT_FOUND, "oops") })
+        .with_state(dispatcher)
 }
 
 /// Runs the job once. Every failure is reported as having no effect, because a number that no client receives is not
 /// observable.
-async fn act(State(dispatcher): State<JobDispatcher>) -> Response {
+async fn run_job(State(dispatcher): State<JobDispatcher>) -> Response {
     match dispatcher.run_on_leader().await {
-        Ok(act) => json::response(&act),
+        Ok(job_run) => json::response(&job_run),
         Err(reason) => Unavailable::NoEffect(reason).into_response(),
     }
 }

@@ -20,19 +20,19 @@
 //! | `supervisor` | Acquires and renews the lease, and runs the job while the lease is valid |
 //! | `job` | Allocates numbers |
 //! | [`api`], [`client`] | The HTTP API and its client |
-//! | [`weakened`] | Buggy variants |
+//! | [`buggy`] | Buggy variants |
 
 #[doc(hidden)]
 pub mod api;
+pub mod buggy;
 mod job;
 mod quorum;
 mod supervisor;
 mod voter;
-pub mod weakened;
 
 #[doc(hidden)]
 pub use netsplit_runtime::clients::leader as client;
-pub use netsplit_runtime::clients::leader::Act;
+pub use netsplit_runtime::clients::leader::JobRun;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -41,14 +41,16 @@ use futures::future::try_join;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
+#[doc(hidden)]
+pub use crate::compat::in_leader::*;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::clock::Clock;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::system::description::SystemDescription;
-use crate::system::{Claim, Level, MINIMUM, Offer, System};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 use job::JobDispatcher;
-use quorum::Quorum;
+use quorum::QuorumClient;
 use supervisor::Supervisor;
 use voter::{Checkpoint, Voter};
 
@@ -61,7 +63,7 @@ pub const LEADER: System = System {
     offers: &[Offer::Job],
     redis: None,
     leads: true,
-    claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: false }],
+    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "A node becomes leader when a majority grants it a lease. Each lease has a fencing token that is \
                     higher than all earlier tokens. The leader reads the job's last number from a majority and writes \
@@ -82,12 +84,12 @@ struct SafetyRules {
     /// The kind of clock that measures leases.
     clock_kind: ClockKind,
     /// Whether a voter remembers its promised token after a restart.
-    persists_promises: bool,
+    persists_promised_token: bool,
 }
 
 /// The rules of the correct implementation, with every safety mechanism enabled.
 const CORRECT_RULES: SafetyRules =
-    SafetyRules { enforces_fencing: true, clock_kind: ClockKind::Monotonic, persists_promises: true };
+    SafetyRules { enforces_fencing: true, clock_kind: ClockKind::Monotonic, persists_promised_token: true };
 
 /// The kind of clock that measures leases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,7 +110,7 @@ enum LeaseClock {
 impl LeaseClock {
     fn now(&self) -> Duration {
         match self {
-            LeaseClock::Monotonic(started) => started.elapsed(),
+            LeaseClock::Monotonic(start_time) => start_time.elapsed(),
             LeaseClock::WallClock(clock) => clock.now(),
         }
     }
@@ -134,16 +136,21 @@ enum Request {
 /// The response to a [`Request`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Reply {
+    /// The voter granted, renewed or released the lease.
     Granted,
+    /// The checkpoint that the voter has stored.
     Loaded(Checkpoint),
+    /// The voter stored the checkpoint.
     Stored,
     /// The request was rejected, because another node holds the lease or the request's token is older than `promised`.
     Refused {
+        /// The highest token that the voter has promised.
         promised: u64,
     },
     /// The voter's disk failed.
     Failed,
-    Acted(Act),
+    /// The leader ran the job, with this result.
+    Acted(JobRun),
     /// The job returned no number, for the given reason.
     NotActed(String),
 }
@@ -158,7 +165,7 @@ fn start(node: Node, rules: SafetyRules) -> NodeFuture {
         let voter = Voter::open(&node.disk, lease_clock.clone(), rules)?;
         node.board.check_recovered(&node.id, quorum::PROMISED_TOKEN_LABEL, |_| Some((voter.promised_token(), 0)));
         node.board.check_recovered(&node.id, quorum::CHECKPOINT_LABEL, |_| Some(voter.stored_checkpoint()));
-        let quorum = Quorum::new(&node, Peers::new(&node), voter.clone());
+        let quorum = QuorumClient::new(&node, Peers::new(&node), voter.clone());
         let (dispatcher, job_channels) = JobDispatcher::new(quorum.clone());
         spawn(Supervisor::new(&node, quorum, lease_clock).supervise(job_channels));
         let handler_dispatcher = dispatcher.clone();

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use super::voter::{Checkpoint, Voter};
-use super::{Act, Reply, Request};
+use super::{JobRun, Reply, Request};
 use crate::net::peers::{Peers, request_all};
 use crate::node::Node;
 use crate::node::monitor::InvariantMonitor;
@@ -34,27 +34,35 @@ pub(super) enum QuorumError {
 
 /// A client for the set of all voters. Clones share the same state.
 #[derive(Clone, Debug)]
-pub(super) struct Quorum {
+pub(super) struct QuorumClient {
     pub(super) node_id: Arc<str>,
     voter_ids: Vec<Arc<str>>,
-    pub(super) majority: usize,
+    pub(super) majority_size: usize,
     peers: Peers<Request, Reply>,
-    pub(super) voter: Voter,
+    pub(super) local_voter: Voter,
     /// The highest promised token that a remote voter has reported in a rejection.
     highest_remote_token: Arc<AtomicU64>,
     monitor: InvariantMonitor,
 }
 
-impl Quorum {
-    pub(super) fn new(node: &Node, peers: Peers<Request, Reply>, voter: Voter) -> Quorum {
+impl QuorumClient {
+    pub(super) fn new(node: &Node, peers: Peers<Request, Reply>, voter: Voter) -> QuorumClient {
         let (voter_ids, majority) = (node.all_nodes(), node.majority());
         let (node_id, monitor) = (node.id.clone(), node.board.clone());
-        Quorum { node_id, voter_ids, majority, peers, voter, highest_remote_token: Arc::default(), monitor }
+        QuorumClient {
+            node_id,
+            voter_ids,
+            majority_size: majority,
+            peers,
+            local_voter: voter,
+            highest_remote_token: Arc::default(),
+            monitor,
+        }
     }
 
     /// Returns the highest token that this node has seen.
     pub(super) fn highest_token(&self) -> u64 {
-        self.voter.promised_token().max(self.highest_remote_token.load(Ordering::Relaxed))
+        self.local_voter.promised_token().max(self.highest_remote_token.load(Ordering::Relaxed))
     }
 
     /// Sends `request` to all voters and waits for a majority to accept it, even if other voters reject it. Returns the
@@ -64,58 +72,59 @@ impl Quorum {
             let (quorum, request) = (self.clone(), request.clone());
             async move { quorum.send_to_voter(&voter, request).await }
         });
-        let (mut ack_count, mut latest, mut error) = (0, Checkpoint::default(), QuorumError::TooFewResponses);
-        while ack_count < self.majority {
+        let (mut ack_count, mut latest_checkpoint, mut error) =
+            (0, Checkpoint::default(), QuorumError::TooFewResponses);
+        while ack_count < self.majority_size {
             match replies.recv().await {
                 Some(Reply::Granted | Reply::Stored) => ack_count += 1,
                 Some(Reply::Loaded(checkpoint)) => {
                     ack_count += 1;
-                    latest = latest.max(checkpoint);
+                    latest_checkpoint = latest_checkpoint.max(checkpoint);
                 }
                 Some(Reply::Refused { .. }) => error = QuorumError::Refused,
                 Some(Reply::Failed | Reply::Acted(_) | Reply::NotActed(_)) => {}
                 None => return Err(error),
             }
         }
-        Ok(latest)
+        Ok(latest_checkpoint)
     }
 
     /// Sends `request` to one voter. Returns `None` if the voter does not respond in time.
-    async fn send_to_voter(&self, voter: &Arc<str>, request: Request) -> Option<Reply> {
-        if *voter == self.node_id {
-            let reply = self.voter.handle_request(voter, &request).await;
-            self.report_to_monitor(voter, &request, &reply);
+    async fn send_to_voter(&self, voter_id: &Arc<str>, request: Request) -> Option<Reply> {
+        if *voter_id == self.node_id {
+            let reply = self.local_voter.handle_request(voter_id, &request).await;
+            self.report_to_monitor(voter_id, &request, &reply);
             return Some(reply);
         }
-        let reply = self.peers.request(voter, request.clone(), VOTER_TIMEOUT).await.ok()?;
+        let reply = self.peers.request(voter_id, request.clone(), VOTER_TIMEOUT).await.ok()?;
         if let Reply::Refused { promised } = reply {
             self.highest_remote_token.fetch_max(promised, Ordering::Relaxed);
         }
-        self.report_to_monitor(voter, &request, &reply);
+        self.report_to_monitor(voter_id, &request, &reply);
         Some(reply)
     }
 
     /// Reports a voter's reply to the invariant monitor: the candidate that it voted for, and the state that must now
     /// be on its disk.
-    fn report_to_monitor(&self, voter: &Arc<str>, request: &Request, reply: &Reply) {
+    fn report_to_monitor(&self, voter_id: &Arc<str>, request: &Request, reply: &Reply) {
         match (request, reply) {
             (Request::Lease { token }, Reply::Granted) => {
-                self.monitor.record_vote(voter, *token, &self.node_id);
-                self.monitor.record_acknowledged(voter, PROMISED_TOKEN_LABEL, "", (*token, 0));
+                self.monitor.record_vote(voter_id, *token, &self.node_id);
+                self.monitor.record_acknowledged(voter_id, PROMISED_TOKEN_LABEL, "", (*token, 0));
             }
             (Request::Store(checkpoint), Reply::Stored) => {
-                self.monitor.record_acknowledged(voter, CHECKPOINT_LABEL, "", (checkpoint.token, checkpoint.number));
+                self.monitor.record_acknowledged(voter_id, CHECKPOINT_LABEL, "", (checkpoint.token, checkpoint.number));
             }
             _ => {}
         }
     }
 
     /// Forwards a job request to `leader`. An `Err` contains the reason why no number was returned.
-    pub(super) async fn forward(&self, leader: &Arc<str>) -> Result<Act, String> {
+    pub(super) async fn forward(&self, leader: &Arc<str>) -> Result<JobRun, String> {
         match self.peers.request(leader, Request::Act, FORWARD_TIMEOUT).await {
-            Ok(Reply::Acted(act)) => Ok(act),
+            Ok(Reply::Acted(job_run)) => Ok(job_run),
             Ok(Reply::NotActed(reason)) => Err(reason),
-            Ok(other) => Err(format!("{leader} answered {other:?}")),
+            Ok(unexpected_reply) => Err(format!("{leader} answered {unexpected_reply:?}")),
             Err(error) => Err(error.to_string()),
         }
     }

@@ -9,11 +9,11 @@ use rand_chacha::ChaCha8Rng;
 use tokio::sync::mpsc;
 
 use super::job::{ReplySender, run_batch};
-use super::quorum::{Quorum, QuorumError};
+use super::quorum::{QuorumClient, QuorumError};
 use super::{LEASE_DURATION, LeaseClock, Request};
 use crate::annotations::Role;
 use crate::node::monitor::InvariantMonitor;
-use crate::node::watched::Watched;
+use crate::node::watched::WatchedValue;
 use crate::node::{Node, spawn};
 
 /// The interval at which the leader renews its lease.
@@ -32,7 +32,7 @@ const MAX_BATCH_SIZE: usize = 64;
 
 /// The task that competes for the lease and runs the job while this node is the leader.
 pub(super) struct Supervisor {
-    quorum: Quorum,
+    quorum: QuorumClient,
     lease_clock: LeaseClock,
     monitor: InvariantMonitor,
     rng: ChaCha8Rng,
@@ -51,11 +51,11 @@ impl HeldLease {
         self.lock_expiry().is_none()
     }
 
-    /// Extends the lease to `until`, unless it has been relinquished. A leader that steps down never leads again with
-    /// the same token.
-    fn extend(&self, until: Duration) {
+    /// Extends the lease to `new_expiry`, unless it has been relinquished. A leader that steps down never leads again
+    /// with the same token.
+    fn extend(&self, new_expiry: Duration) {
         let mut expires_at = self.lock_expiry();
-        *expires_at = expires_at.map(|_| until);
+        *expires_at = expires_at.map(|_| new_expiry);
     }
 
     fn relinquish(&self) {
@@ -68,22 +68,26 @@ impl HeldLease {
 }
 
 impl Supervisor {
-    pub(super) fn new(node: &Node, quorum: Quorum, lease_clock: LeaseClock) -> Supervisor {
+    pub(super) fn new(node: &Node, quorum: QuorumClient, lease_clock: LeaseClock) -> Supervisor {
         Supervisor { quorum, lease_clock, monitor: node.board.clone(), rng: node.rng.clone() }
     }
 
     /// Runs for election whenever the lease ends, and runs the job while this node holds the lease.
-    pub(super) async fn supervise(mut self, job_channels: (mpsc::UnboundedReceiver<ReplySender>, Watched<bool>)) {
+    pub(super) async fn supervise(mut self, job_channels: (mpsc::UnboundedReceiver<ReplySender>, WatchedValue<bool>)) {
         let (mut requests, is_leader) = job_channels;
         loop {
             if let Some(lease) = self.try_acquire_lease().await {
-                self.monitor.record_election_without_self_vote(&self.quorum.node_id, lease.token, self.quorum.majority);
+                self.monitor.record_election_without_self_vote(
+                    &self.quorum.node_id,
+                    lease.token,
+                    self.quorum.majority_size,
+                );
                 let role = Role { name: "leader".into(), is_leader: true, term: Some(("token", lease.token)) };
                 self.monitor.report_role(&self.quorum.node_id, role);
                 is_leader.set(true);
                 tracing::info!("becomes leader with fencing token {}", lease.token);
-                spawn(renew(self.quorum.clone(), lease.clone(), self.lease_clock.clone()));
-                let needs_reelection = self.lead(&lease, &mut requests).await;
+                spawn(renew_lease_periodically(self.quorum.clone(), lease.clone(), self.lease_clock.clone()));
+                let needs_reelection = self.run_as_leader(&lease, &mut requests).await;
                 lease.relinquish();
                 is_leader.set(false);
                 self.monitor.record_follower(&self.quorum.node_id);
@@ -119,7 +123,7 @@ impl Supervisor {
     ///
     /// Returns `true` if the node should run for election again immediately. This happens when a voter has promised a
     /// higher token to a failed candidate and now accepts only a token that is higher still.
-    async fn lead(&self, lease: &HeldLease, requests: &mut mpsc::UnboundedReceiver<ReplySender>) -> bool {
+    async fn run_as_leader(&self, lease: &HeldLease, requests: &mut mpsc::UnboundedReceiver<ReplySender>) -> bool {
         while !lease.is_relinquished() {
             if self.quorum.highest_token() > lease.token {
                 return true;
@@ -135,12 +139,12 @@ impl Supervisor {
     /// Rejects job requests, because this node is not the leader, until it is time to run for election.
     async fn reject_until_election(&mut self, requests: &mut mpsc::UnboundedReceiver<ReplySender>) {
         let jitter = Duration::from_millis(self.rng.random_range(0..MAX_ELECTION_JITTER_MS));
-        let mut ended_at = None;
+        let mut lease_ended_at = None;
         loop {
             let now = self.lease_clock.now();
-            if now < self.quorum.voter.lease_expiry() {
-                ended_at = None;
-            } else if now >= *ended_at.get_or_insert(now) + jitter {
+            if now < self.quorum.local_voter.lease_expiry() {
+                lease_ended_at = None;
+            } else if now >= *lease_ended_at.get_or_insert(now) + jitter {
                 return;
             }
             if let Ok(Some(reply_sender)) = tokio::time::timeout(LEASE_POLL_INTERVAL, requests.recv()).await {
@@ -152,7 +156,7 @@ impl Supervisor {
 }
 
 /// Renews the lease periodically. Relinquishes the lease when a renewal is refused or the lease expires.
-async fn renew(quorum: Quorum, lease: HeldLease, lease_clock: LeaseClock) {
+async fn renew_lease_periodically(quorum: QuorumClient, lease: HeldLease, lease_clock: LeaseClock) {
     while !lease.is_relinquished() {
         tokio::time::sleep(RENEWAL_INTERVAL).await;
         let new_expiry = lease_clock.now() + LEASE_DURATION;

@@ -25,6 +25,7 @@ pub(super) struct Checkpoint {
 struct DurableState {
     /// The highest token that this voter has promised. Lower tokens are no longer granted.
     promised: u64,
+    /// The latest checkpoint that this voter has stored.
     stored: Checkpoint,
 }
 
@@ -50,31 +51,31 @@ pub(super) struct Voter {
 
 impl Voter {
     pub(super) fn open(disk: &Disk, lease_clock: LeaseClock, rules: SafetyRules) -> Result<Voter, JournalError> {
-        let (journal, durable) = Journal::open(disk, "voter")?;
-        let mut durable: DurableState = durable.last().copied().unwrap_or_default();
-        journal.rewrite([&durable])?;
+        let (journal, journal_records) = Journal::open(disk, "voter")?;
+        let mut durable_state: DurableState = journal_records.last().copied().unwrap_or_default();
+        journal.rewrite([&durable_state])?;
         // Deliberate bug in `leader-double-vote`.
-        if !rules.persists_promises {
-            durable.promised = 0;
+        if !rules.persists_promised_token {
+            durable_state.promised = 0;
         }
         let lease = Lease { leader: None, expires_at: lease_clock.now() + LEASE_DURATION };
-        let (request_lock, state) = (Arc::default(), Arc::new(Mutex::new((durable, lease))));
+        let (request_lock, state) = (Arc::default(), Arc::new(Mutex::new((durable_state, lease))));
         Ok(Voter { request_lock, state, journal, lease_clock, enforces_fencing: rules.enforces_fencing })
     }
 
     /// Returns the node to which this voter last granted the lease, if known.
     pub(super) fn leader(&self) -> Option<Arc<str>> {
-        self.state().1.leader.clone()
+        self.lock_state().1.leader.clone()
     }
 
     /// Returns the expiry time of the last granted lease, according to this voter's clock.
     pub(super) fn lease_expiry(&self) -> Duration {
-        self.state().1.expires_at
+        self.lock_state().1.expires_at
     }
 
     /// Returns the highest token that this voter has promised.
     pub(super) fn promised_token(&self) -> u64 {
-        self.state().0.promised
+        self.lock_state().0.promised
     }
 
     /// Returns the token and number of the stored checkpoint.
@@ -99,11 +100,11 @@ impl Voter {
 
     /// Grants a new lease if `token` is higher than all earlier tokens and no other node holds an unexpired lease.
     async fn handle_lease_request(&self, from: &Arc<str>, token: u64) -> Result<Reply, DiskError> {
-        let promised = self.promised_token();
+        let promised_token = self.promised_token();
         let is_held_by_other_node =
             self.lease_clock.now() < self.lease_expiry() && self.leader().as_ref() != Some(from);
-        if is_held_by_other_node || token <= promised {
-            return Ok(Reply::Refused { promised });
+        if is_held_by_other_node || token <= promised_token {
+            return Ok(Reply::Refused { promised: promised_token });
         }
         self.grant(from, token).await
     }
@@ -111,63 +112,72 @@ impl Voter {
     /// Renews the lease unless the token is outdated. The sender already won a majority, so this voter may grant the
     /// renewal even if it did not vote for the sender.
     async fn renew(&self, from: &Arc<str>, token: u64) -> Result<Reply, DiskError> {
-        let promised = self.promised_token();
-        if token < promised { Ok(Reply::Refused { promised }) } else { self.grant(from, token).await }
+        let promised_token = self.promised_token();
+        if token < promised_token {
+            Ok(Reply::Refused { promised: promised_token })
+        } else {
+            self.grant(from, token).await
+        }
     }
 
     /// Ends a lease that was granted to a failed candidate. Without this step, successive candidates could each hold
     /// some votes for a full lease period, and no candidate would ever win a majority.
     fn release(&self, from: &Arc<str>, token: u64) -> Reply {
-        let mut state = self.state();
-        let (DurableState { promised, .. }, lease) = &mut *state;
-        if *promised == token && lease.leader.as_ref() == Some(from) {
+        let mut state = self.lock_state();
+        let (DurableState { promised: promised_token, .. }, lease) = &mut *state;
+        if *promised_token == token && lease.leader.as_ref() == Some(from) {
             lease.expires_at = self.lease_clock.now();
         }
         Reply::Granted
     }
 
     async fn load(&self, token: u64) -> Result<Reply, DiskError> {
-        let durable = self.durable_state();
-        if self.enforces_fencing && token < durable.promised {
-            return Ok(Reply::Refused { promised: durable.promised });
+        let durable_state = self.durable_state();
+        if self.enforces_fencing && token < durable_state.promised {
+            return Ok(Reply::Refused { promised: durable_state.promised });
         }
         // The leader builds on the loaded value, so writes from older leaders must be rejected from now on.
-        self.persist(DurableState { promised: durable.promised.max(token), ..durable }).await?;
-        Ok(Reply::Loaded(durable.stored))
+        self.persist(DurableState { promised: durable_state.promised.max(token), ..durable_state }).await?;
+        Ok(Reply::Loaded(durable_state.stored))
     }
 
     async fn store(&self, checkpoint: Checkpoint) -> Result<Reply, DiskError> {
-        let durable = self.durable_state();
+        let durable_state = self.durable_state();
         // Deliberate bug in `leader-no-fence`.
-        if self.enforces_fencing && checkpoint.token < durable.promised {
-            return Ok(Reply::Refused { promised: durable.promised });
+        if self.enforces_fencing && checkpoint.token < durable_state.promised {
+            return Ok(Reply::Refused { promised: durable_state.promised });
         }
         // A reordered write from the same leader must not overwrite a later write.
-        let is_stale = checkpoint.token == durable.stored.token && checkpoint.number <= durable.stored.number;
-        let stored = if is_stale { durable.stored } else { checkpoint };
-        self.persist(DurableState { promised: durable.promised.max(checkpoint.token), stored }).await?;
+        let is_stale =
+            checkpoint.token == durable_state.stored.token && checkpoint.number <= durable_state.stored.number;
+        let checkpoint_to_store = if is_stale { durable_state.stored } else { checkpoint };
+        self.persist(DurableState {
+            promised: durable_state.promised.max(checkpoint.token),
+            stored: checkpoint_to_store,
+        })
+        .await?;
         Ok(Reply::Stored)
     }
 
     async fn grant(&self, from: &Arc<str>, token: u64) -> Result<Reply, DiskError> {
         self.persist(DurableState { promised: token, ..self.durable_state() }).await?;
-        self.state().1 = Lease { leader: Some(from.clone()), expires_at: self.lease_clock.now() + LEASE_DURATION };
+        self.lock_state().1 = Lease { leader: Some(from.clone()), expires_at: self.lease_clock.now() + LEASE_DURATION };
         Ok(Reply::Granted)
     }
 
     async fn persist(&self, new_state: DurableState) -> Result<(), DiskError> {
         if self.durable_state() != new_state {
             self.journal.write(&new_state).await?;
-            self.state().0 = new_state;
+            self.lock_state().0 = new_state;
         }
         Ok(())
     }
 
     fn durable_state(&self) -> DurableState {
-        self.state().0
+        self.lock_state().0
     }
 
-    fn state(&self) -> MutexGuard<'_, (DurableState, Lease)> {
+    fn lock_state(&self) -> MutexGuard<'_, (DurableState, Lease)> {
         self.state.lock().expect("the mutex is not poisoned")
     }
 }
@@ -181,7 +191,7 @@ mod tests {
     use crate::node::clock::Clock;
     use crate::node::disk::SimulatedDisk;
 
-    const NO_FENCE: SafetyRules = SafetyRules { enforces_fencing: false, ..CORRECT_RULES };
+    const RULES_WITHOUT_FENCING: SafetyRules = SafetyRules { enforces_fencing: false, ..CORRECT_RULES };
 
     struct Fixture {
         disk: SimulatedDisk,
@@ -194,13 +204,13 @@ mod tests {
             Fixture { disk: SimulatedDisk::default(), clock: Clock::from_time_source(|| Duration::from_secs(9)), rules }
         }
 
-        fn open(&self) -> Voter {
+        fn open_voter(&self) -> Voter {
             Voter::open(&self.disk.disk(), LeaseClock::WallClock(self.clock.clone()), self.rules).unwrap()
         }
 
         /// Opens a voter and advances the clock past its startup wait, so that it grants the first lease request.
         fn open_ready_voter(&self) -> Voter {
-            let voter = self.open();
+            let voter = self.open_voter();
             self.clock.jump(800);
             voter
         }
@@ -212,7 +222,7 @@ mod tests {
         format!("{:?}", reply.expect("a healthy disk syncs immediately"))
     }
 
-    fn store(token: u64, number: u64) -> Request {
+    fn store_request(token: u64, number: u64) -> Request {
         Request::Store(Checkpoint { token, number })
     }
 
@@ -248,7 +258,7 @@ mod tests {
     fn restarted_voter_waits_one_lease_period_and_never_regrants_a_token() {
         let fixture = Fixture::new(CORRECT_RULES);
         assert_eq!(send_request(&fixture.open_ready_voter(), "a", &Request::Lease { token: 1 }), "Granted");
-        let voter = fixture.open();
+        let voter = fixture.open_voter();
         assert_eq!(send_request(&voter, "b", &Request::Lease { token: 2 }), "Refused { promised: 1 }");
         fixture.clock.jump(800);
         assert_eq!(send_request(&voter, "b", &Request::Lease { token: 1 }), "Refused { promised: 1 }");
@@ -257,27 +267,28 @@ mod tests {
 
     #[test]
     fn voter_without_persisted_votes_grants_a_token_twice() {
-        let fixture = Fixture::new(SafetyRules { persists_promises: false, ..CORRECT_RULES });
+        let fixture = Fixture::new(SafetyRules { persists_promised_token: false, ..CORRECT_RULES });
         assert_eq!(send_request(&fixture.open_ready_voter(), "a", &Request::Lease { token: 1 }), "Granted");
         assert_eq!(send_request(&fixture.open_ready_voter(), "b", &Request::Lease { token: 1 }), "Granted");
     }
 
     #[test]
     fn deposed_leader_overwrites_its_successor_only_without_fencing() {
-        for (rules, expected_reply, number) in [(CORRECT_RULES, "Refused { promised: 2 }", 8), (NO_FENCE, "Stored", 6)]
+        for (rules, expected_reply, expected_number) in
+            [(CORRECT_RULES, "Refused { promised: 2 }", 8), (RULES_WITHOUT_FENCING, "Stored", 6)]
         {
             let voter = Fixture::new(rules).open_ready_voter();
-            assert_eq!(send_request(&voter, "b", &store(2, 8)), "Stored");
-            assert_eq!(send_request(&voter, "a", &store(1, 6)), expected_reply);
-            assert_eq!(voter.state().0.stored.number, number);
+            assert_eq!(send_request(&voter, "b", &store_request(2, 8)), "Stored");
+            assert_eq!(send_request(&voter, "a", &store_request(1, 6)), expected_reply);
+            assert_eq!(voter.lock_state().0.stored.number, expected_number);
         }
     }
 
     #[test]
     fn reordered_store_does_not_overwrite_a_later_store() {
-        let voter = Fixture::new(NO_FENCE).open_ready_voter();
-        send_request(&voter, "a", &store(1, 8));
-        assert_eq!(send_request(&voter, "a", &store(1, 7)), "Stored");
+        let voter = Fixture::new(RULES_WITHOUT_FENCING).open_ready_voter();
+        send_request(&voter, "a", &store_request(1, 8));
+        assert_eq!(send_request(&voter, "a", &store_request(1, 7)), "Stored");
         assert_eq!(
             send_request(&voter, "a", &Request::Load { token: 1 }),
             "Loaded(Checkpoint { token: 1, number: 8 })"
@@ -289,14 +300,17 @@ mod tests {
         let sync_latency = Duration::from_millis(6);
         let fixture = Fixture { disk: SimulatedDisk::with_sync_latency(sync_latency), ..Fixture::new(CORRECT_RULES) };
         let voter = fixture.open_ready_voter();
-        let (a, b) = ("a".into(), "b".into());
+        let (node_a, node_b) = ("a".into(), "b".into());
         let start_time = tokio::time::Instant::now();
-        let (lease, rival_lease) = (Request::Lease { token: 1 }, Request::Lease { token: 2 });
-        let replies = tokio::join!(voter.handle_request(&a, &lease), voter.handle_request(&b, &rival_lease));
+        let (lease_request, rival_lease_request) = (Request::Lease { token: 1 }, Request::Lease { token: 2 });
+        let replies = tokio::join!(
+            voter.handle_request(&node_a, &lease_request),
+            voter.handle_request(&node_b, &rival_lease_request)
+        );
         assert_eq!(format!("{replies:?}"), "(Granted, Refused { promised: 1 })");
         assert_eq!(start_time.elapsed(), sync_latency);
-        assert!(voter.handle_request(&a, &Request::Load { token: 2 }).now_or_never().is_none());
+        assert!(voter.handle_request(&node_a, &Request::Load { token: 2 }).now_or_never().is_none());
         fixture.disk.lose_unsynced();
-        assert_eq!(fixture.open().promised_token(), 1, "an unacknowledged vote may be lost");
+        assert_eq!(fixture.open_voter().promised_token(), 1, "an unacknowledged vote may be lost");
     }
 }

@@ -20,13 +20,13 @@ pub(super) fn router(mailbox: Mailbox) -> Router {
 }
 
 /// Sends a message. Success means only that the message was handed to the link, not that it was delivered.
-async fn send(State(mailbox): State<Mailbox>, Path(node): Path<String>, text: String) -> Response {
-    if node == *mailbox.node_id {
+async fn send(State(mailbox): State<Mailbox>, Path(recipient): Path<String>, text: String) -> Response {
+    if recipient == *mailbox.node_id {
         mailbox.inbox.deliver(mailbox.node_id.clone(), ConnectionId::default(), text);
-    } else if let Some(channel) = mailbox.channels.get(node.as_str()) {
+    } else if let Some(channel) = mailbox.channels.get(recipient.as_str()) {
         channel.send(text);
     } else {
-        return (StatusCode::UNPROCESSABLE_ENTITY, format!("there is no node `{node}`")).into_response();
+        return (StatusCode::UNPROCESSABLE_ENTITY, format!("there is no node `{recipient}`")).into_response();
     }
     json::response(&true)
 }

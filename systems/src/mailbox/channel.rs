@@ -12,36 +12,36 @@ use crate::node::spawn;
 const PEER_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The interval between heartbeats, and between retries of a message.
-const INTERVAL: Duration = Duration::from_millis(100);
+const SEND_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The delivery strategy for messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Delivery {
+pub(super) enum DeliveryMode {
     /// Each message is sent once, after all earlier messages.
-    Once,
+    SendOnce,
     /// Each message is retried until it is acknowledged, independently of other messages.
-    Resent,
+    RetryUntilAcknowledged,
 }
 
 /// The outgoing channel to one peer. Clones share the same connection counter.
 #[derive(Clone, Debug)]
 pub(super) struct PeerChannel {
     peers: Peers<PeerMessage, bool>,
-    to: Arc<str>,
+    peer_id: Arc<str>,
     incarnation: u64,
     /// The sequence number of the current connection.
     connection_number: Arc<AtomicU64>,
-    delivery: Delivery,
+    delivery_mode: DeliveryMode,
 }
 
 impl PeerChannel {
     pub(super) fn start(
         peers: Peers<PeerMessage, bool>,
-        to: Arc<str>,
+        peer_id: Arc<str>,
         incarnation: u64,
-        delivery: Delivery,
+        delivery_mode: DeliveryMode,
     ) -> PeerChannel {
-        let channel = PeerChannel { peers, to, incarnation, connection_number: Arc::default(), delivery };
+        let channel = PeerChannel { peers, peer_id, incarnation, connection_number: Arc::default(), delivery_mode };
         spawn(channel.clone().run_heartbeats());
         channel
     }
@@ -50,38 +50,38 @@ impl PeerChannel {
     /// connection number increases.
     async fn run_heartbeats(self) {
         loop {
-            if self.peers.request(&self.to, PeerMessage::Beat, PEER_TIMEOUT).await.is_err() {
+            if self.peers.request(&self.peer_id, PeerMessage::Beat, PEER_TIMEOUT).await.is_err() {
                 self.connection_number.fetch_add(1, Ordering::Relaxed);
             }
-            tokio::time::sleep(INTERVAL).await;
+            tokio::time::sleep(SEND_INTERVAL).await;
         }
     }
 
     /// Sends a message in a background task.
     pub(super) fn send(&self, text: String) {
         let channel = self.clone();
-        match self.delivery {
-            Delivery::Once => spawn(channel.send_once(text)),
+        match self.delivery_mode {
+            DeliveryMode::SendOnce => spawn(channel.send_once(text)),
             // Deliberate bug in `mailbox-resend`.
-            Delivery::Resent => spawn(channel.send_until_acknowledged(text)),
+            DeliveryMode::RetryUntilAcknowledged => spawn(channel.send_until_acknowledged(text)),
         }
     }
 
     /// Sends a message without retrying. Order is preserved, because tasks start in spawn order and the link serves
     /// waiting senders in FIFO order.
     async fn send_once(self, text: String) {
-        self.peers.send_one_way(&self.to, self.build_message(text), PEER_TIMEOUT).await;
+        self.peers.send_one_way(&self.peer_id, self.build_message(text), PEER_TIMEOUT).await;
     }
 
     async fn send_until_acknowledged(self, text: String) {
-        while self.peers.request(&self.to, self.build_message(text.clone()), PEER_TIMEOUT).await.is_err() {
-            tokio::time::sleep(INTERVAL).await;
+        while self.peers.request(&self.peer_id, self.build_message(text.clone()), PEER_TIMEOUT).await.is_err() {
+            tokio::time::sleep(SEND_INTERVAL).await;
         }
     }
 
     fn build_message(&self, text: String) -> PeerMessage {
-        let link =
+        let connection_id =
             ConnectionId { incarnation: self.incarnation, number: self.connection_number.load(Ordering::Relaxed) };
-        PeerMessage::Mail { link, letter: text }
+        PeerMessage::Mail { link: connection_id, letter: text }
     }
 }

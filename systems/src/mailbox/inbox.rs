@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use super::{ConnectionId, Letter};
+use super::{ConnectionId, ReceivedMessage};
 
 /// A node's inbox. Clones share the same messages.
 #[derive(Clone, Debug, Default)]
@@ -11,7 +11,7 @@ pub(super) struct Inbox(Arc<Mutex<InboxState>>);
 
 #[derive(Debug, Default)]
 struct InboxState {
-    messages: Vec<Letter>,
+    messages: Vec<ReceivedMessage>,
     /// The newest connection seen from each sender.
     latest_connections: BTreeMap<Arc<str>, ConnectionId>,
 }
@@ -21,16 +21,16 @@ impl Inbox {
     /// that case would violate FIFO order.
     pub(super) fn deliver(&self, from: Arc<str>, connection: ConnectionId, text: String) {
         let mut state = self.lock_state();
-        let latest = state.latest_connections.entry(from.clone()).or_default();
-        if connection < *latest {
+        let latest_connection = state.latest_connections.entry(from.clone()).or_default();
+        if connection < *latest_connection {
             return tracing::debug!("drops {text:?} from {from} because it arrived on an outdated connection");
         }
-        *latest = connection;
-        state.messages.push(Letter { from, text });
+        *latest_connection = connection;
+        state.messages.push(ReceivedMessage { from, text });
     }
 
     /// Returns all received messages in arrival order.
-    pub(super) fn messages(&self) -> Vec<Letter> {
+    pub(super) fn messages(&self) -> Vec<ReceivedMessage> {
         self.lock_state().messages.clone()
     }
 
@@ -51,7 +51,7 @@ mod tests {
         {
             inbox.deliver("n1".into(), ConnectionId { incarnation, number }, text.to_owned());
         }
-        let texts: Vec<String> = inbox.messages().into_iter().map(|letter| letter.text).collect();
+        let texts: Vec<String> = inbox.messages().into_iter().map(|message| message.text).collect();
         assert_eq!(texts, ["a", "b", "b", "c"]);
     }
 }

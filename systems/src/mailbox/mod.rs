@@ -25,17 +25,19 @@ use std::sync::Arc;
 use futures::future::try_join;
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use crate::compat::in_mailbox::*;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::{Node, NodeFuture};
-use crate::system::description::{Failure, SystemDescription};
-use crate::system::{Claim, Level, Offer, System, minimum_without};
-use channel::{Delivery, PeerChannel};
+use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::{Claim, Level, Offer, System, baseline_faults_without};
+use channel::{DeliveryMode, PeerChannel};
 use inbox::Inbox;
-pub use netsplit_runtime::clients::mailbox::Letter;
+pub use netsplit_runtime::clients::mailbox::ReceivedMessage;
 
 /// The faults under which FIFO order is guaranteed: the minimum set, except for message reordering.
-const ORDER_PRESERVING_FAULTS: &[&str] = &minimum_without("reordering");
+const ORDER_PRESERVING_FAULTS: &[&str] = &baseline_faults_without("reordering");
 
 /// The correct implementation. Messages from one node to another arrive in order, if they arrive at all.
 pub const MAILBOX: System = System {
@@ -51,7 +53,7 @@ pub const MAILBOX: System = System {
         mechanism: "A node sends each message once over its connection to the receiver, and reconnects if the \
                     connection breaks. After a reconnect, the receiver discards late messages from the old \
                     connection.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: &["reordered"],
             steps: &[
                 "A node sends two messages in a row.",
@@ -63,7 +65,7 @@ pub const MAILBOX: System = System {
             cost: "A lost message must be retransmitted, and it blocks all later messages until it arrives.",
         }],
     },
-    start: |node| start(node, Delivery::Once),
+    start: |node| start(node, DeliveryMode::SendOnce),
 };
 
 /// A buggy variant that retries unacknowledged messages without holding back later messages.
@@ -74,7 +76,7 @@ pub const MAILBOX_RESEND: System = System {
     claims: &[Claim { level: Level::Fifo, under: ORDER_PRESERVING_FAULTS, weakened: true }],
     story: SystemDescription {
         mechanism: "A node sends each message independently and retries until the receiver acknowledges it.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: &["reordered"],
             steps: &[
                 "A node sends a message, which does not reach the receiver.",
@@ -87,7 +89,7 @@ pub const MAILBOX_RESEND: System = System {
                    must wait for the previous message.",
         }],
     },
-    start: |node| start(node, Delivery::Resent),
+    start: |node| start(node, DeliveryMode::RetryUntilAcknowledged),
     ..MAILBOX
 };
 
@@ -107,6 +109,7 @@ enum PeerMessage {
 struct ConnectionId {
     #[serde(rename = "life")]
     incarnation: u64,
+    /// The sequence number of the connection within the incarnation.
     number: u64,
 }
 
@@ -118,12 +121,13 @@ struct Mailbox {
     inbox: Inbox,
 }
 
-fn start(node: Node, delivery: Delivery) -> NodeFuture {
+fn start(node: Node, delivery_mode: DeliveryMode) -> NodeFuture {
     Box::pin(async move {
         let incarnation = node.begin_incarnation("lives").await?;
         let peers: Peers<PeerMessage, bool> = Peers::new(&node);
-        let start_channel =
-            |peer: &Arc<str>| (peer.clone(), PeerChannel::start(peers.clone(), peer.clone(), incarnation, delivery));
+        let start_channel = |peer: &Arc<str>| {
+            (peer.clone(), PeerChannel::start(peers.clone(), peer.clone(), incarnation, delivery_mode))
+        };
         let mailbox = Mailbox {
             node_id: node.id.clone(),
             channels: Arc::new(node.peers.iter().map(start_channel).collect()),

@@ -7,7 +7,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::put;
 
-use super::{MapReduceNode, REQUEST_TIMEOUT, Reply, Request, State};
+use super::{JobStatus, MapReduceNode, REQUEST_TIMEOUT, Reply, Request};
 use crate::net::call::CallError;
 use crate::net::call::Unavailable;
 use crate::net::json;
@@ -25,7 +25,9 @@ async fn submit(Of(node): Of<MapReduceNode>, Path(job): Path<String>, text: Stri
     match node.send_request(&coordinator_id, Request::Submit { job, text }, REQUEST_TIMEOUT).await {
         Ok(Reply::Done) => (StatusCode::ACCEPTED, "true").into_response(),
         Err(CallError::NotSent(reason)) => Unavailable::NoEffect(reason).into_response(),
-        other => Unavailable::MayTakeEffect(format!("{coordinator_id}: {other:?}")).into_response(),
+        unexpected_result => {
+            Unavailable::MayTakeEffect(format!("{coordinator_id}: {unexpected_result:?}")).into_response()
+        }
     }
 }
 
@@ -33,9 +35,9 @@ async fn submit(Of(node): Of<MapReduceNode>, Path(job): Path<String>, text: Stri
 async fn get_result(Of(node): Of<MapReduceNode>, Path(job): Path<String>) -> Response {
     let coordinator_id = node.coordinator_for(&job).clone();
     match node.send_request(&coordinator_id, Request::Ask { job }, REQUEST_TIMEOUT).await {
-        Ok(Reply::State(State::Done(counts))) => json::response(&Some(counts)),
-        Ok(Reply::State(State::Unknown)) => json::response(&()),
-        Ok(Reply::State(State::Running)) => Unavailable::NoEffect("the job is not done".into()).into_response(),
-        other => Unavailable::NoEffect(format!("{coordinator_id}: {other:?}")).into_response(),
+        Ok(Reply::State(JobStatus::Done(counts))) => json::response(&Some(counts)),
+        Ok(Reply::State(JobStatus::Unknown)) => json::response(&()),
+        Ok(Reply::State(JobStatus::Running)) => Unavailable::NoEffect("the job is not done".into()).into_response(),
+        unexpected_result => Unavailable::NoEffect(format!("{coordinator_id}: {unexpected_result:?}")).into_response(),
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 
-use super::words::{Counts, split_into_chunks, sum_counts};
+use super::words::{WordCounts, split_into_chunks, sum_counts};
 use super::{MAP_TIMEOUT, MapReduceNode, REQUEST_TIMEOUT, Reply, Request};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
@@ -19,26 +19,28 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The status of a job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum State {
+pub(super) enum JobStatus {
     /// The job was never submitted.
     Unknown,
     /// The job is in progress.
     Running,
     /// The job finished with these word counts.
-    Done(Counts),
+    Done(WordCounts),
 }
 
 /// An entry in the coordinator's journal.
 #[derive(Debug, Serialize, Deserialize)]
 enum JournalEntry {
+    /// A job was accepted. The fields are the job's name and its input text.
     Submitted(String, String),
-    Done(String, Counts),
+    /// A job finished. The fields are the job's name and its word counts.
+    Done(String, WordCounts),
 }
 
 /// The jobs that this node coordinates. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Coordinator {
-    jobs: Arc<Mutex<BTreeMap<String, State>>>,
+    jobs: Arc<Mutex<BTreeMap<String, JobStatus>>>,
     journal: Journal<JournalEntry>,
 }
 
@@ -47,34 +49,34 @@ impl Coordinator {
     /// name.
     pub(super) fn open(disk: &Disk) -> Result<(Coordinator, BTreeMap<String, String>), JournalError> {
         let (journal, records) = Journal::open(disk, "jobs")?;
-        let (mut jobs, mut unfinished) = (BTreeMap::new(), BTreeMap::new());
+        let (mut jobs, mut unfinished_jobs) = (BTreeMap::new(), BTreeMap::new());
         for record in records {
             match record {
                 JournalEntry::Submitted(job, text) => {
-                    jobs.insert(job.clone(), State::Running);
-                    unfinished.insert(job, text);
+                    jobs.insert(job.clone(), JobStatus::Running);
+                    unfinished_jobs.insert(job, text);
                 }
                 JournalEntry::Done(job, counts) => {
-                    unfinished.remove(&job);
-                    jobs.insert(job, State::Done(counts));
+                    unfinished_jobs.remove(&job);
+                    jobs.insert(job, JobStatus::Done(counts));
                 }
             }
         }
-        Ok((Coordinator { jobs: Arc::new(Mutex::new(jobs)), journal }, unfinished))
+        Ok((Coordinator { jobs: Arc::new(Mutex::new(jobs)), journal }, unfinished_jobs))
     }
 
-    pub(super) fn state(&self, job: &str) -> State {
-        self.jobs().get(job).cloned().unwrap_or(State::Unknown)
+    pub(super) fn job_status(&self, job: &str) -> JobStatus {
+        self.lock_jobs().get(job).cloned().unwrap_or(JobStatus::Unknown)
     }
 
     /// Appends `record` to the journal without syncing, and updates the job's state in memory.
-    fn record_state(&self, job: &str, state: State, record: &JournalEntry) -> Result<(), DiskError> {
+    fn record_status(&self, job: &str, status: JobStatus, record: &JournalEntry) -> Result<(), DiskError> {
         self.journal.append(record)?;
-        self.jobs().insert(job.to_owned(), state);
+        self.lock_jobs().insert(job.to_owned(), status);
         Ok(())
     }
 
-    fn jobs(&self) -> MutexGuard<'_, BTreeMap<String, State>> {
+    fn lock_jobs(&self) -> MutexGuard<'_, BTreeMap<String, JobStatus>> {
         self.jobs.lock().expect("the mutex is not poisoned")
     }
 }
@@ -82,9 +84,9 @@ impl Coordinator {
 impl MapReduceNode {
     /// Accepts and starts a job, unless it is already known. The job is durable when this method returns.
     pub(super) async fn submit(&self, job: String, text: String) -> Result<(), DiskError> {
-        if self.coordinator.state(&job) == State::Unknown {
+        if self.coordinator.job_status(&job) == JobStatus::Unknown {
             let record = JournalEntry::Submitted(job.clone(), text.clone());
-            self.coordinator.record_state(&job, State::Running, &record)?;
+            self.coordinator.record_status(&job, JobStatus::Running, &record)?;
             spawn(self.clone().run_job(job, text));
         }
         // Sync even for a duplicate request, which must not be acknowledged before the original request's record is
@@ -96,12 +98,12 @@ impl MapReduceNode {
     pub(super) async fn run_job(self, job: String, text: String) {
         let chunks = split_into_chunks(&text);
         let counts = loop {
-            let (missing, counts) = self.poll_reducers(&job, chunks.len()).await;
+            let (missing_chunks, counts) = self.poll_reducers(&job, chunks.len()).await;
             match counts {
-                Some(counts) if missing.is_empty() => break counts,
+                Some(counts) if missing_chunks.is_empty() => break counts,
                 _ => {}
             }
-            join_all(missing.iter().map(|&chunk| self.assign_chunk(&job, chunk, &chunks[chunk as usize]))).await;
+            join_all(missing_chunks.iter().map(|&chunk| self.assign_chunk(&job, chunk, &chunks[chunk as usize]))).await;
             tokio::time::sleep(POLL_INTERVAL).await;
         };
         let record = JournalEntry::Done(job.clone(), counts.clone());
@@ -111,35 +113,35 @@ impl MapReduceNode {
             tokio::time::sleep(POLL_INTERVAL).await;
             write_result = self.coordinator.journal.write(&record).await;
         }
-        self.coordinator.jobs().insert(job, State::Done(counts));
+        self.coordinator.lock_jobs().insert(job, JobStatus::Done(counts));
     }
 
     /// Polls all reducers. Returns the chunks that any responding reducer lacks, and the total counts if every reducer
     /// responded.
-    async fn poll_reducers(&self, job: &str, chunk_count: usize) -> (BTreeSet<u32>, Option<Counts>) {
+    async fn poll_reducers(&self, job: &str, chunk_count: usize) -> (BTreeSet<u32>, Option<WordCounts>) {
         let request = Request::Collect { job: job.to_owned() };
-        let received =
+        let replies =
             join_all(self.all_nodes.iter().map(|reducer| self.send_request(reducer, request.clone(), REQUEST_TIMEOUT)))
                 .await;
-        let (mut missing, mut partial_counts) = (BTreeSet::new(), Some(Vec::new()));
-        for reply in received {
-            let Ok(Reply::Held(received, counts)) = reply else {
+        let (mut missing_chunks, mut partial_counts) = (BTreeSet::new(), Some(Vec::new()));
+        for reply in replies {
+            let Ok(Reply::Held(received_chunks, counts)) = reply else {
                 partial_counts = None;
                 continue;
             };
-            missing.extend((0..).take(chunk_count).filter(|chunk| !received.contains(chunk)));
+            missing_chunks.extend((0..).take(chunk_count).filter(|chunk| !received_chunks.contains(chunk)));
             partial_counts = partial_counts.map(|mut partial_counts| {
                 partial_counts.push(counts);
                 partial_counts
             });
         }
-        (missing, partial_counts.map(|partial_counts| sum_counts(&partial_counts)))
+        (missing_chunks, partial_counts.map(|partial_counts| sum_counts(&partial_counts)))
     }
 
     /// Assigns a chunk to each worker in turn until a worker completes it or all workers have been tried.
-    async fn assign_chunk(&self, job: &str, chunk: u32, text: &str) {
-        let request = Request::Map { job: job.to_owned(), chunk, text: text.to_owned() };
-        for worker in self.all_nodes.iter().cycle().skip(chunk as usize).take(self.all_nodes.len()) {
+    async fn assign_chunk(&self, job: &str, chunk_index: u32, text: &str) {
+        let request = Request::Map { job: job.to_owned(), chunk: chunk_index, text: text.to_owned() };
+        for worker in self.all_nodes.iter().cycle().skip(chunk_index as usize).take(self.all_nodes.len()) {
             if let Ok(Reply::Done) = self.send_request(worker, request.clone(), MAP_TIMEOUT).await {
                 return;
             }

@@ -31,16 +31,18 @@ use std::time::Duration;
 use futures::future::try_join;
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use crate::compat::in_map_reduce::*;
 use crate::net::call::CallError;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::description::{Failure, SystemDescription};
-use crate::system::{Claim, Level, MINIMUM, Offer, System};
-use coordinator::{Coordinator, State};
+use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use coordinator::{Coordinator, JobStatus};
 use reducer::{DeliveryKey, Reducer};
-pub use words::Counts;
+pub use words::WordCounts;
 
 /// The correct implementation, in which every count is exact.
 pub const MAP_REDUCE: System = System {
@@ -51,7 +53,7 @@ pub const MAP_REDUCE: System = System {
     offers: &[Offer::WordCounts],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: false }],
+    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "The coordinator stores the job on disk and assigns its chunks to workers. Workers resend their \
                     counts until the reducers acknowledge them, and each reducer keeps one result per chunk ID. When \
@@ -66,11 +68,11 @@ pub const MAP_REDUCE_NO_IDS: System = System {
     name: "map-reduce-no-ids",
     about: "`map-reduce` without deduplication: reducers add up every delivery",
     gives_up: "exact counts: a chunk that is delivered twice is counted twice",
-    claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }],
+    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }],
     story: SystemDescription {
         mechanism: "Workers resend their counts until a reducer acknowledges them. The reducer adds up every delivery \
                     and finishes when it has received as many deliveries as there are chunks.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: &["double-counted", "under-counted"],
             steps: &[
                 "A worker delivers the counts for a chunk, and the reducer adds them to its totals.",
@@ -103,7 +105,7 @@ enum Request {
     /// Instructs a worker to count the words in a chunk and deliver the counts.
     Map { job: String, chunk: u32, text: String },
     /// Delivers a reducer's partition of the word counts for one chunk.
-    Deliver { job: String, chunk: u32, counts: Counts },
+    Deliver { job: String, chunk: u32, counts: WordCounts },
     /// Queries a reducer for the chunks and counts that it has received for a job.
     Collect { job: String },
 }
@@ -111,10 +113,13 @@ enum Request {
 /// The response to a [`Request`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Reply {
+    /// The request succeeded.
     Done,
-    State(State),
+    /// The status of the queried job.
+    State(JobStatus),
     /// The chunks that a reducer has received, and the sum of their counts.
-    Held(BTreeSet<u32>, Counts),
+    Held(BTreeSet<u32>, WordCounts),
+    /// The request failed for the given reason.
     Failed(String),
 }
 
@@ -153,7 +158,7 @@ impl MapReduceNode {
                 Ok(()) => Reply::Done,
                 Err(error) => Reply::Failed(error.to_string()),
             },
-            Request::Ask { job } => Reply::State(self.coordinator.state(&job)),
+            Request::Ask { job } => Reply::State(self.coordinator.job_status(&job)),
             Request::Map { job, chunk, text } => {
                 self.map_chunk(job, chunk, &text).await;
                 Reply::Done
@@ -177,9 +182,10 @@ impl MapReduceNode {
 
 fn start(node: Node, delivery_key: DeliveryKey) -> NodeFuture {
     Box::pin(async move {
-        let (coordinator, unfinished) = Coordinator::open(&node.disk)?;
-        node.board
-            .check_recovered(&node.id, JOB_LABEL, |job| (coordinator.state(job) != State::Unknown).then_some((1, 0)));
+        let (coordinator, unfinished_jobs) = Coordinator::open(&node.disk)?;
+        node.board.check_recovered(&node.id, JOB_LABEL, |job| {
+            (coordinator.job_status(job) != JobStatus::Unknown).then_some((1, 0))
+        });
         let local_node = MapReduceNode {
             node_id: node.id.clone(),
             all_nodes: node.all_nodes().into(),
@@ -188,7 +194,7 @@ fn start(node: Node, delivery_key: DeliveryKey) -> NodeFuture {
             coordinator,
             monitor: node.board.clone(),
         };
-        for (job, text) in unfinished {
+        for (job, text) in unfinished_jobs {
             spawn(local_node.clone().run_job(job, text));
         }
         let handler_node = local_node.clone();

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use super::words::{Counts, sum_counts};
+use super::words::{WordCounts, sum_counts};
 
 /// Selects the key under which a reducer stores each delivery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,26 +16,26 @@ pub(super) enum DeliveryKey {
 }
 
 /// The counts delivered for one job, by delivery key.
-type Deliveries = BTreeMap<u32, Counts>;
+type Deliveries = BTreeMap<u32, WordCounts>;
 
 /// One node's reducer. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Reducer {
-    jobs: Arc<Mutex<BTreeMap<String, Deliveries>>>,
+    deliveries_by_job: Arc<Mutex<BTreeMap<String, Deliveries>>>,
     delivery_key: DeliveryKey,
 }
 
 impl Reducer {
     pub(super) fn new(delivery_key: DeliveryKey) -> Reducer {
-        Reducer { jobs: Arc::default(), delivery_key }
+        Reducer { deliveries_by_job: Arc::default(), delivery_key }
     }
 
     /// Stores the counts that a worker computed for a chunk.
-    pub(super) fn deliver(&self, job: &str, chunk: u32, counts: Counts) {
-        let mut jobs = self.jobs();
+    pub(super) fn deliver(&self, job: &str, chunk_index: u32, counts: WordCounts) {
+        let mut jobs = self.lock_jobs();
         let deliveries = jobs.entry(job.to_owned()).or_default();
         let key = match self.delivery_key {
-            DeliveryKey::ByChunk => chunk,
+            DeliveryKey::ByChunk => chunk_index,
             // Deliberate bug in `map-reduce-no-ids`.
             DeliveryKey::ByArrival => u32::try_from(deliveries.len()).unwrap_or(u32::MAX),
         };
@@ -43,14 +43,14 @@ impl Reducer {
     }
 
     /// Returns the keys of the deliveries received for `job`, and the sum of their counts.
-    pub(super) fn collect_counts(&self, job: &str) -> (BTreeSet<u32>, Counts) {
-        let jobs = self.jobs();
-        let Some(deliveries) = jobs.get(job) else { return (BTreeSet::new(), Counts::new()) };
+    pub(super) fn collect_counts(&self, job: &str) -> (BTreeSet<u32>, WordCounts) {
+        let jobs = self.lock_jobs();
+        let Some(deliveries) = jobs.get(job) else { return (BTreeSet::new(), WordCounts::new()) };
         (deliveries.keys().copied().collect(), sum_counts(deliveries.values()))
     }
 
-    fn jobs(&self) -> MutexGuard<'_, BTreeMap<String, Deliveries>> {
-        self.jobs.lock().expect("the mutex is not poisoned")
+    fn lock_jobs(&self) -> MutexGuard<'_, BTreeMap<String, Deliveries>> {
+        self.deliveries_by_job.lock().expect("the mutex is not poisoned")
     }
 }
 

@@ -44,7 +44,7 @@ pub struct Heartbeat {
 
 /// A change in a peer's status.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum MembershipEvent {
     /// The peer responded for the first time, after being down, or with a new incarnation.
     Up(Arc<str>),
     /// The peer stopped responding, or its previous incarnation ended.
@@ -53,14 +53,14 @@ pub enum Event {
 
 /// One node's view of the cluster's membership. Clones share the same view.
 #[derive(Clone, Debug)]
-pub struct Members(Arc<Mutex<View>>);
+pub struct Membership(Arc<Mutex<MembershipView>>);
 
 #[derive(Debug)]
-struct View {
+struct MembershipView {
     node_id: Arc<str>,
     incarnation: u64,
     peers: BTreeMap<Arc<str>, PeerStatus>,
-    event_sender: mpsc::UnboundedSender<Event>,
+    event_sender: mpsc::UnboundedSender<MembershipEvent>,
 }
 
 /// The failure detector's state for one peer.
@@ -71,14 +71,18 @@ struct PeerStatus {
     missed_heartbeats: u32,
 }
 
-impl Members {
-    /// Creates the view of a newly started node that knows only `seed`. Also returns the receiver for membership
+impl Membership {
+    /// Creates the view of a newly started node that knows only `seed_node`. Also returns the receiver for membership
     /// events.
-    pub fn new(node_id: Arc<str>, incarnation: u64, seed: Arc<str>) -> (Members, mpsc::UnboundedReceiver<Event>) {
+    pub fn new(
+        node_id: Arc<str>,
+        incarnation: u64,
+        seed_node: Arc<str>,
+    ) -> (Membership, mpsc::UnboundedReceiver<MembershipEvent>) {
         let (event_sender, events) = mpsc::unbounded_channel();
-        let mut view = View { node_id, incarnation, peers: BTreeMap::new(), event_sender };
-        view.add_peers([seed]);
-        (Members(Arc::new(Mutex::new(view))), events)
+        let mut view = MembershipView { node_id, incarnation, peers: BTreeMap::new(), event_sender };
+        view.add_peers([seed_node]);
+        (Membership(Arc::new(Mutex::new(view))), events)
     }
 
     /// Sends heartbeats to every known node, including nodes that are discovered later. `send_heartbeat` must send one
@@ -91,7 +95,7 @@ impl Members {
         let mut monitored_peers = BTreeSet::new();
         loop {
             for peer in self.build_heartbeat().known {
-                if peer != self.view().node_id && monitored_peers.insert(peer.clone()) {
+                if peer != self.lock_view().node_id && monitored_peers.insert(peer.clone()) {
                     spawn(self.clone().monitor_peer(peer, send_heartbeat.clone()));
                 }
             }
@@ -106,14 +110,14 @@ impl Members {
     {
         loop {
             match send_heartbeat(peer.clone(), self.build_heartbeat()).await {
-                Ok(response) => self.view().record_response(&peer, response),
-                Err(_) => self.view().record_missed_heartbeat(&peer),
+                Ok(response) => self.lock_view().record_response(&peer, response),
+                Err(_) => self.lock_view().record_missed_heartbeat(&peer),
             }
             tokio::time::sleep(HEARTBEAT_INTERVAL).await;
         }
     }
 
-    /// Like [`Members::run_heartbeats`], but sends heartbeats over `peers`. `to_request` wraps a heartbeat in a
+    /// Like [`Membership::run_heartbeats`], but sends heartbeats over `peers`. `to_request` wraps a heartbeat in a
     /// request, and `from_response` extracts the heartbeat from a response.
     pub async fn run_heartbeats_over<Q: Message, R: Message>(
         self,
@@ -134,7 +138,7 @@ impl Members {
 
     /// Learns the nodes listed in a heartbeat from `from`, and returns the response.
     pub fn handle_heartbeat(&self, from: Arc<str>, heartbeat: Heartbeat) -> Heartbeat {
-        self.view().add_peers(heartbeat.known.into_iter().chain([from]));
+        self.lock_view().add_peers(heartbeat.known.into_iter().chain([from]));
         self.build_heartbeat()
     }
 
@@ -145,32 +149,32 @@ impl Members {
 
     /// Returns the incarnation of `peer` that last responded, or `None` if the peer is down.
     pub fn incarnation_of(&self, peer: &str) -> Option<u64> {
-        self.view().peers.get(peer).and_then(|peer| peer.live_incarnation)
+        self.lock_view().peers.get(peer).and_then(|peer| peer.live_incarnation)
     }
 
     /// Returns the peers that are up, sorted by name.
     pub fn live_peers(&self) -> Vec<Arc<str>> {
-        let view = self.view();
+        let view = self.lock_view();
         view.peers.iter().filter(|(_, peer)| peer.live_incarnation.is_some()).map(|(name, _)| name.clone()).collect()
     }
 
     /// Returns all known nodes, including the local node.
     pub fn known_nodes(&self) -> BTreeSet<Arc<str>> {
-        let view = self.view();
+        let view = self.lock_view();
         view.peers.keys().chain([&view.node_id]).cloned().collect()
     }
 
     fn build_heartbeat(&self) -> Heartbeat {
         let known_nodes = self.known_nodes();
-        Heartbeat { known: known_nodes, incarnation: self.view().incarnation }
+        Heartbeat { known: known_nodes, incarnation: self.lock_view().incarnation }
     }
 
-    fn view(&self) -> MutexGuard<'_, View> {
+    fn lock_view(&self) -> MutexGuard<'_, MembershipView> {
         self.0.lock().expect("the mutex is not poisoned")
     }
 }
 
-impl View {
+impl MembershipView {
     fn add_peers(&mut self, names: impl IntoIterator<Item = Arc<str>>) {
         for name in names {
             if name != self.node_id {
@@ -185,10 +189,10 @@ impl View {
         peer.missed_heartbeats = 0;
         let previous_incarnation = peer.live_incarnation.replace(response.incarnation);
         if previous_incarnation.is_some_and(|incarnation| incarnation != response.incarnation) {
-            self.emit_event(Event::Down(name.clone()));
+            self.emit_event(MembershipEvent::Down(name.clone()));
         }
         if previous_incarnation != Some(response.incarnation) {
-            self.emit_event(Event::Up(name.clone()));
+            self.emit_event(MembershipEvent::Up(name.clone()));
         }
     }
 
@@ -196,14 +200,14 @@ impl View {
         let Some(peer) = self.peers.get_mut(name) else { return };
         peer.missed_heartbeats += 1;
         if peer.missed_heartbeats >= MAX_MISSED_HEARTBEATS && peer.live_incarnation.take().is_some() {
-            self.emit_event(Event::Down(name.clone()));
+            self.emit_event(MembershipEvent::Down(name.clone()));
         }
     }
 
-    fn emit_event(&self, event: Event) {
+    fn emit_event(&self, event: MembershipEvent) {
         match &event {
-            Event::Up(node) => tracing::info!("marks {node} as up"),
-            Event::Down(node) => tracing::info!("marks {node} as down"),
+            MembershipEvent::Up(node) => tracing::info!("marks {node} as up"),
+            MembershipEvent::Down(node) => tracing::info!("marks {node} as down"),
         }
         // Heartbeats continue even if the event receiver has been dropped.
         let _send_result = self.event_sender.send(event);
@@ -218,17 +222,17 @@ mod tests {
         Heartbeat { known: known_nodes.iter().map(|&name| name.into()).collect(), incarnation }
     }
 
-    fn new_members() -> (Members, mpsc::UnboundedReceiver<Event>) {
-        Members::new("n3".into(), 1, "n1".into())
+    fn new_members() -> (Membership, mpsc::UnboundedReceiver<MembershipEvent>) {
+        Membership::new("n3".into(), 1, "n1".into())
     }
 
     #[test]
     fn joining_node_discovers_peers_transitively() {
         let (members, mut events) = new_members();
-        members.view().record_response(&"n1".into(), heartbeat(&["n1", "n2"], 7));
+        members.lock_view().record_response(&"n1".into(), heartbeat(&["n1", "n2"], 7));
         assert_eq!(members.known_nodes().len(), 3);
         assert_eq!(members.live_peers(), [Arc::from("n1")]);
-        assert_eq!(events.try_recv(), Ok(Event::Up("n1".into())));
+        assert_eq!(events.try_recv(), Ok(MembershipEvent::Up("n1".into())));
         assert_eq!(members.handle_heartbeat("n4".into(), heartbeat(&["n4", "n5"], 1)).known.len(), 5);
     }
 
@@ -236,21 +240,24 @@ mod tests {
     fn peer_is_down_after_three_missed_heartbeats_and_up_after_a_response() {
         let (members, mut events) = new_members();
         let n1: Arc<str> = "n1".into();
-        let respond = || members.view().record_response(&n1, heartbeat(&["n1"], 7));
+        let respond = || members.lock_view().record_response(&n1, heartbeat(&["n1"], 7));
         respond();
         for _ in 0..2 {
-            members.view().record_missed_heartbeat(&n1);
+            members.lock_view().record_missed_heartbeat(&n1);
         }
         respond();
         for _ in 0..2 {
-            members.view().record_missed_heartbeat(&n1);
+            members.lock_view().record_missed_heartbeat(&n1);
         }
         assert!(members.is_up("n1"));
-        members.view().record_missed_heartbeat(&n1);
+        members.lock_view().record_missed_heartbeat(&n1);
         assert!(!members.is_up("n1"));
         respond();
-        let received_events: Vec<Event> = std::iter::from_fn(|| events.try_recv().ok()).collect();
-        assert_eq!(received_events, [Event::Up(n1.clone()), Event::Down(n1.clone()), Event::Up(n1.clone())]);
+        let received_events: Vec<MembershipEvent> = std::iter::from_fn(|| events.try_recv().ok()).collect();
+        assert_eq!(
+            received_events,
+            [MembershipEvent::Up(n1.clone()), MembershipEvent::Down(n1.clone()), MembershipEvent::Up(n1.clone())]
+        );
     }
 
     #[test]
@@ -258,9 +265,12 @@ mod tests {
         let (members, mut events) = new_members();
         let n1: Arc<str> = "n1".into();
         for incarnation in [7, 7, 8] {
-            members.view().record_response(&n1, heartbeat(&["n1"], incarnation));
+            members.lock_view().record_response(&n1, heartbeat(&["n1"], incarnation));
         }
-        let received_events: Vec<Event> = std::iter::from_fn(|| events.try_recv().ok()).collect();
-        assert_eq!(received_events, [Event::Up(n1.clone()), Event::Down(n1.clone()), Event::Up(n1.clone())]);
+        let received_events: Vec<MembershipEvent> = std::iter::from_fn(|| events.try_recv().ok()).collect();
+        assert_eq!(
+            received_events,
+            [MembershipEvent::Up(n1.clone()), MembershipEvent::Down(n1.clone()), MembershipEvent::Up(n1.clone())]
+        );
     }
 }

@@ -15,9 +15,9 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
-use crate::membership::{Event, HEARTBEAT_TIMEOUT, Heartbeat, Members};
+use crate::membership::{HEARTBEAT_TIMEOUT, Heartbeat, Membership, MembershipEvent};
 use crate::net::peers::{Message, Peers};
-use crate::node::watched::{Subscriber, Watched};
+use crate::node::watched::{Subscriber, WatchedValue};
 use crate::node::{Node, NodeError, spawn};
 
 /// Plain data that can serve as a node's local state in a roster.
@@ -31,7 +31,9 @@ pub(crate) struct Announcement<T> {
     /// The incarnation of the announcing node, starting at 1.
     #[serde(rename = "life")]
     incarnation: u64,
+    /// The number of changes to the local state in this incarnation.
     version: u64,
+    /// The local state of the announcing node.
     part: T,
 }
 
@@ -49,7 +51,9 @@ pub(crate) enum RosterRequest<T> {
 /// The response to a [`RosterRequest`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum RosterResponse {
+    /// The response to a heartbeat.
     Beat(Heartbeat),
+    /// Acknowledges an announcement.
     Noted,
     /// The process with the requested name, if it runs on the responding node.
     Called(Option<String>),
@@ -69,16 +73,16 @@ pub(crate) enum DeadNodePolicy {
 pub(crate) struct Roster<T> {
     pub(crate) node_id: Arc<str>,
     state: Arc<Mutex<State<T>>>,
-    members: Members,
+    members: Membership,
     pub(crate) peers: Peers<RosterRequest<T>, RosterResponse>,
     dead_node_policy: DeadNodePolicy,
     /// Notifies subscribers whenever the visible state of the peers may have changed.
-    change_signal: Watched<()>,
+    change_signal: WatchedValue<()>,
 }
 
 #[derive(Debug)]
 struct State<T> {
-    local: Announcement<T>,
+    local_announcement: Announcement<T>,
     peer_announcements: BTreeMap<Arc<str>, Vec<Announcement<T>>>,
     /// The peers to which an announcement is currently being sent.
     announcing_to: BTreeSet<Arc<str>>,
@@ -88,37 +92,37 @@ impl<T: RosterData> Roster<T> {
     /// Persists a new incarnation number and starts discovering peers.
     pub(crate) async fn start(node: &Node, dead_node_policy: DeadNodePolicy) -> Result<Roster<T>, NodeError> {
         let incarnation = node.begin_incarnation("lives").await?;
-        let seed = node.all_nodes().swap_remove(0);
-        let (members, events) = Members::new(node.id.clone(), incarnation, seed);
-        let local = Announcement { incarnation, ..Announcement::default() };
-        let state = State { local, peer_announcements: BTreeMap::new(), announcing_to: BTreeSet::new() };
+        let seed_node = node.all_nodes().swap_remove(0);
+        let (members, events) = Membership::new(node.id.clone(), incarnation, seed_node);
+        let local_announcement = Announcement { incarnation, ..Announcement::default() };
+        let state = State { local_announcement, peer_announcements: BTreeMap::new(), announcing_to: BTreeSet::new() };
         let roster = Roster {
             node_id: node.id.clone(),
             state: Arc::new(Mutex::new(state)),
             members,
             peers: Peers::new(node),
             dead_node_policy,
-            change_signal: Watched::new(()),
+            change_signal: WatchedValue::new(()),
         };
-        let extract_heartbeat = |response| {
-            if let RosterResponse::Beat(extract_heartbeat) = response { Some(extract_heartbeat) } else { None }
+        let to_heartbeat = |response| {
+            if let RosterResponse::Beat(heartbeat) = response { Some(heartbeat) } else { None }
         };
-        spawn(roster.members.clone().run_heartbeats_over(roster.peers.clone(), RosterRequest::Beat, extract_heartbeat));
+        spawn(roster.members.clone().run_heartbeats_over(roster.peers.clone(), RosterRequest::Beat, to_heartbeat));
         spawn(roster.clone().handle_membership_events(events));
         Ok(roster)
     }
 
     /// Calls `read` with the local state and returns its result.
     pub(crate) fn with_local<R>(&self, read: impl FnOnce(&T) -> R) -> R {
-        read(&self.state().local.part)
+        read(&self.lock_state().local_announcement.part)
     }
 
     /// Applies `change` to the local state and announces the new state to all live peers. Returns the closure's result.
     pub(crate) fn update_local<R>(&self, change: impl FnOnce(&mut T) -> R) -> R {
         let result = {
-            let mut state = self.state();
-            state.local.version += 1;
-            change(&mut state.local.part)
+            let mut state = self.lock_state();
+            state.local_announcement.version += 1;
+            change(&mut state.local_announcement.part)
         };
         for peer in self.members.live_peers() {
             spawn(self.clone().announce_to(peer));
@@ -128,16 +132,15 @@ impl<T: RosterData> Roster<T> {
 
     /// Returns the visible state of each peer, paired with the peer's ID.
     pub(crate) fn visible_peer_states(&self) -> Vec<(Arc<str>, T)> {
-        let state = self.state();
+        let state = self.lock_state();
         let is_visible = |node: &Arc<str>, announcement: &Announcement<T>| {
             // Deliberate bug in `groups-no-monitor`.
             self.dead_node_policy == DeadNodePolicy::Keep
                 || self.members.incarnation_of(node) == Some(announcement.incarnation)
         };
-        let announcements = state
-            .peer_announcements
-            .iter()
-            .flat_map(|(node, incarnations)| incarnations.iter().map(move |announcement| (node, announcement)));
+        let announcements = state.peer_announcements.iter().flat_map(|(node, peer_announcements)| {
+            peer_announcements.iter().map(move |announcement| (node, announcement))
+        });
         announcements
             .filter(|(node, announcement)| is_visible(node, announcement))
             .map(|(node, announcement)| (node.clone(), announcement.part.clone()))
@@ -155,7 +158,7 @@ impl<T: RosterData> Roster<T> {
             RosterRequest::Beat(heartbeat) => RosterResponse::Beat(self.members.handle_heartbeat(from, heartbeat)),
             RosterRequest::Call(_) => RosterResponse::Called(None),
             RosterRequest::Told(announcement) => {
-                self.state().store_announcement(from, announcement, self.dead_node_policy);
+                self.lock_state().store_announcement(from, announcement, self.dead_node_policy);
                 self.notify_subscribers();
                 RosterResponse::Noted
             }
@@ -163,9 +166,9 @@ impl<T: RosterData> Roster<T> {
     }
 
     /// Handles membership events, and announces the local state to each peer that comes up.
-    async fn handle_membership_events(self, mut events: mpsc::UnboundedReceiver<Event>) {
+    async fn handle_membership_events(self, mut events: mpsc::UnboundedReceiver<MembershipEvent>) {
         while let Some(event) = events.recv().await {
-            if let Event::Up(peer) = event {
+            if let MembershipEvent::Up(peer) = event {
                 spawn(self.clone().announce_to(peer));
             }
             self.notify_subscribers();
@@ -175,26 +178,26 @@ impl<T: RosterData> Roster<T> {
     /// Sends the local state to `peer` until the peer acknowledges the current version or goes down. When the peer
     /// comes back, its `Up` event triggers a new announcement.
     async fn announce_to(self, peer: Arc<str>) {
-        if !self.state().announcing_to.insert(peer.clone()) {
+        if !self.lock_state().announcing_to.insert(peer.clone()) {
             return;
         }
         while self.members.is_up(&peer) {
-            let announcement = self.state().local.clone();
+            let announcement = self.lock_state().local_announcement.clone();
             let version = announcement.version;
             match self.peers.request(&peer, RosterRequest::Told(announcement), HEARTBEAT_TIMEOUT).await {
-                Ok(RosterResponse::Noted) if self.state().local.version == version => break,
+                Ok(RosterResponse::Noted) if self.lock_state().local_announcement.version == version => break,
                 Ok(_) => {}
                 Err(_) => tokio::time::sleep(RETRY_DELAY).await,
             }
         }
-        self.state().announcing_to.remove(&peer);
+        self.lock_state().announcing_to.remove(&peer);
     }
 
     fn notify_subscribers(&self) {
         self.change_signal.set(());
     }
 
-    fn state(&self) -> MutexGuard<'_, State<T>> {
+    fn lock_state(&self) -> MutexGuard<'_, State<T>> {
         self.state.lock().expect("the mutex is not poisoned")
     }
 }
@@ -206,17 +209,17 @@ impl<T> State<T> {
     /// Stores an announcement unless it is outdated. It replaces earlier versions from the same incarnation, and also
     /// earlier incarnations if the policy removes them.
     fn store_announcement(&mut self, from: Arc<str>, announcement: Announcement<T>, dead_node_policy: DeadNodePolicy) {
-        let incarnations = self.peer_announcements.entry(from).or_default();
+        let stored_announcements = self.peer_announcements.entry(from).or_default();
         let is_up_to_date = |existing: &Announcement<T>| {
             (existing.incarnation, existing.version) >= (announcement.incarnation, announcement.version)
         };
-        if incarnations.last().is_some_and(is_up_to_date) {
+        if stored_announcements.last().is_some_and(is_up_to_date) {
             return;
         }
-        incarnations.retain(|existing| {
+        stored_announcements.retain(|existing| {
             dead_node_policy == DeadNodePolicy::Keep && existing.incarnation != announcement.incarnation
         });
-        incarnations.push(announcement);
+        stored_announcements.push(announcement);
     }
 }
 
@@ -224,16 +227,16 @@ impl<T> State<T> {
 mod tests {
     use super::{Announcement, BTreeMap, BTreeSet, DeadNodePolicy, State};
 
-    fn stored_states(dead_node_policy: DeadNodePolicy, announced: &[(u64, u64, char)]) -> String {
+    fn stored_states(dead_node_policy: DeadNodePolicy, announcements: &[(u64, u64, char)]) -> String {
         let mut state = State {
-            local: Announcement::default(),
+            local_announcement: Announcement::default(),
             peer_announcements: BTreeMap::new(),
             announcing_to: BTreeSet::new(),
         };
-        for &(incarnation, version, part) in announced {
+        for &(incarnation, version, part) in announcements {
             state.store_announcement("n2".into(), Announcement { incarnation, version, part }, dead_node_policy);
         }
-        state.peer_announcements["n2"].iter().map(|announced| announced.part).collect()
+        state.peer_announcements["n2"].iter().map(|announcement| announcement.part).collect()
     }
 
     #[test]

@@ -10,7 +10,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use futures::future::join_all;
 
-use super::{Pinger, Reply, Request};
+use super::{PingPongNode, Reply, Request};
 use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::net::call::Unavailable;
 use crate::net::json;
@@ -18,19 +18,19 @@ use crate::node::disk::DiskError;
 use crate::node::spawn;
 
 /// Builds a node's HTTP router.
-pub(super) fn router(pinger: Pinger) -> Router {
+pub(super) fn router(pinger: PingPongNode) -> Router {
     Router::new()
         .route("/ping", post(ping))
-        .route("/total", get(total))
-        .route("/count/{producer}", get(count))
-        .route("/counts", get(counts))
+        .route("/total", get(get_total))
+        .route("/count/{producer}", get(get_producer_count))
+        .route("/counts", get(get_all_totals))
         .fallback(|| async { (StatusCode::NOT_FOUND, "oops") })
         .with_state(pinger)
 }
 
 /// Counts a ping and responds with the new count once the local consumer has recorded it. Peers are notified in the
 /// background.
-async fn ping(State(pinger): State<Pinger>) -> Response {
+async fn ping(State(pinger): State<PingPongNode>) -> Response {
     let result = record_ping(&pinger).await;
     for peer in pinger.members.live_peers() {
         spawn(pinger.clone().send_count(peer));
@@ -43,28 +43,28 @@ async fn ping(State(pinger): State<Pinger>) -> Response {
 }
 
 /// Durably increments the producer's count, records it in the local consumer, and returns it.
-async fn record_ping(pinger: &Pinger) -> Result<u64, DiskError> {
+async fn record_ping(pinger: &PingPongNode) -> Result<u64, DiskError> {
     let count = pinger.producer.ping().await?;
     pinger.consumer.record_count(&pinger.node_id, count).await?;
     Ok(count)
 }
 
-async fn total(State(pinger): State<Pinger>) -> String {
+async fn get_total(State(pinger): State<PingPongNode>) -> String {
     pinger.consumer.total().to_string()
 }
 
-async fn count(State(pinger): State<Pinger>, Path(producer): Path<String>) -> String {
+async fn get_producer_count(State(pinger): State<PingPongNode>, Path(producer): Path<String>) -> String {
     pinger.consumer.count(&producer).to_string()
 }
 
 /// Queries every consumer for its current total. The total is `null` for a consumer that does not respond.
-async fn counts(State(pinger): State<Pinger>) -> Response {
+async fn get_all_totals(State(pinger): State<PingPongNode>) -> Response {
     let requests = pinger.members.known_nodes().into_iter().map(|peer| fetch_total(pinger.clone(), peer));
     let totals: BTreeMap<Arc<str>, Option<u64>> = join_all(requests).await.into_iter().collect();
     json::response(&totals)
 }
 
-async fn fetch_total(pinger: Pinger, peer: Arc<str>) -> (Arc<str>, Option<u64>) {
+async fn fetch_total(pinger: PingPongNode, peer: Arc<str>) -> (Arc<str>, Option<u64>) {
     if peer == pinger.node_id {
         return (peer, Some(pinger.consumer.total()));
     }

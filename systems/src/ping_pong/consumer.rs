@@ -20,19 +20,19 @@ pub(super) struct Consumer {
 #[derive(Debug, Default)]
 struct State {
     /// The highest counts received, which may not be durable yet.
-    received: Counts,
+    received_counts: Counts,
     /// The counts that readers see. With a journal, a count becomes visible only after it is synced.
-    visible: Counts,
+    visible_counts: Counts,
 }
 
 impl Consumer {
-    /// Opens the consumer and recovers any persisted counts. New counts are persisted only if `durable` is set.
-    pub(super) fn open(disk: &Disk, durable: bool) -> Result<Consumer, JournalError> {
+    /// Opens the consumer and recovers any persisted counts. New counts are persisted only if `is_durable` is set.
+    pub(super) fn open(disk: &Disk, is_durable: bool) -> Result<Consumer, JournalError> {
         let (journal, mut snapshots) = Journal::open(disk, "consumer")?;
         let counts: Counts = snapshots.pop().unwrap_or_default();
         journal.rewrite([&counts])?;
-        let state = State { received: counts.clone(), visible: counts };
-        Ok(Consumer { state: Arc::new(Mutex::new(state)), journal: durable.then_some(journal) })
+        let state = State { received_counts: counts.clone(), visible_counts: counts };
+        Ok(Consumer { state: Arc::new(Mutex::new(state)), journal: is_durable.then_some(journal) })
     }
 
     /// Records a producer's count, syncing it to the journal (if any) before making it visible. Counts only grow, so a
@@ -42,33 +42,33 @@ impl Consumer {
         if let Some(journal) = &self.journal {
             journal.sync().await?;
         }
-        raise_count(&mut self.state().visible, producer, count);
+        raise_count(&mut self.lock_state().visible_counts, producer, count);
         Ok(())
     }
 
     fn append_count(&self, producer: &Arc<str>, count: u64) -> Result<(), DiskError> {
-        let mut state = self.state();
-        let mut received = state.received.clone();
-        if raise_count(&mut received, producer, count) {
+        let mut state = self.lock_state();
+        let mut received_counts = state.received_counts.clone();
+        if raise_count(&mut received_counts, producer, count) {
             if let Some(journal) = &self.journal {
-                journal.append(&received)?;
+                journal.append(&received_counts)?;
             }
-            state.received = received;
+            state.received_counts = received_counts;
         }
         Ok(())
     }
 
     /// Returns the count for `producer`, or zero if no count has been received.
     pub(super) fn count(&self, producer: &str) -> u64 {
-        self.state().visible.get(producer).copied().unwrap_or_default()
+        self.lock_state().visible_counts.get(producer).copied().unwrap_or_default()
     }
 
     /// Returns the sum of the counts of all producers.
     pub(super) fn total(&self) -> u64 {
-        self.state().visible.values().sum()
+        self.lock_state().visible_counts.values().sum()
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn lock_state(&self) -> MutexGuard<'_, State> {
         self.state.lock().expect("the mutex is not poisoned")
     }
 }
@@ -96,7 +96,7 @@ mod tests {
         let disk = SimulatedDisk::with_sync_latency(sync_latency);
         let (producer, consumer) =
             (Producer::open(&disk.disk(), true).unwrap(), Consumer::open(&disk.disk(), true).unwrap());
-        let (a, b) = ("a".into(), "b".into());
+        let (producer_a, producer_b) = ("a".into(), "b".into());
         let start_time = tokio::time::Instant::now();
         let read_during_sync = async {
             tokio::time::sleep(sync_latency / 2).await;
@@ -105,8 +105,8 @@ mod tests {
         let results = tokio::join!(
             producer.ping(),
             producer.ping(),
-            consumer.record_count(&a, 3),
-            consumer.record_count(&b, 4),
+            consumer.record_count(&producer_a, 3),
+            consumer.record_count(&producer_b, 4),
             read_during_sync
         );
         assert_eq!(results, (Ok(1), Ok(2), Ok(()), Ok(()), (0, 0)));

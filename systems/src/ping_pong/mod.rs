@@ -26,13 +26,13 @@ use rand::Rng;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
-use crate::membership::{Event, HEARTBEAT_TIMEOUT, Heartbeat, Members};
+use crate::membership::{HEARTBEAT_TIMEOUT, Heartbeat, Membership, MembershipEvent};
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::{Node, NodeError, NodeFuture, spawn};
-use crate::system::description::{Failure, SystemDescription};
-use crate::system::{Claim, Level, MINIMUM, Offer, System};
+use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 use consumer::Consumer;
 use producer::Producer;
 
@@ -45,21 +45,21 @@ pub const PING_PONG: System = System {
     offers: &[Offer::Pings],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: false }],
+    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "Each node has a producer and a consumer. The producer stores its ping count on disk and \
                     broadcasts the total. The consumer keeps the highest count from each producer, which makes it a \
                     grow-only counter. Counts are exchanged again whenever a node starts or reconnects.",
         failures: &[],
     },
-    start: |node| start(node, Durability { producer: true, consumer: false }),
+    start: |node| start(node, Durability { persist_producer: true, persist_consumer: false }),
 };
 
 /// A variant in which consumers also persist their counts.
 pub const PING_PONG_DURABLE: System = System {
     name: "ping-pong-durable",
     about: "`ping-pong`, but consumers also store their counts on disk",
-    start: |node| start(node, Durability { producer: true, consumer: true }),
+    start: |node| start(node, Durability { persist_producer: true, persist_consumer: true }),
     ..PING_PONG
 };
 
@@ -68,11 +68,11 @@ pub const PING_PONG_VOLATILE: System = System {
     name: "ping-pong-volatile",
     about: "`ping-pong`, but producers keep their counts only in memory",
     gives_up: "durability: a producer loses its count when it crashes",
-    claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: true }],
+    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true }],
     story: SystemDescription {
         mechanism: "Each producer counts its pings in memory and broadcasts the total. Each consumer keeps the \
                     highest count from each producer.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: &["below-lower-bound", "went-back"],
             steps: &[
                 "A producer sends some pings, and the consumers record its count.",
@@ -84,15 +84,15 @@ pub const PING_PONG_VOLATILE: System = System {
             cost: "One fsync per ping.",
         }],
     },
-    start: |node| start(node, Durability { producer: false, consumer: false }),
+    start: |node| start(node, Durability { persist_producer: false, persist_consumer: false }),
     ..PING_PONG
 };
 
 /// Selects which components persist their counts.
 #[derive(Clone, Copy, Debug)]
 struct Durability {
-    producer: bool,
-    consumer: bool,
+    persist_producer: bool,
+    persist_consumer: bool,
 }
 
 /// A request from one node to another.
@@ -111,19 +111,23 @@ enum Request {
 /// The response to a [`Request`].
 #[derive(Debug, Serialize, Deserialize)]
 enum Reply {
+    /// The response to a heartbeat.
     Beat(Heartbeat),
+    /// The receiver recorded the announced count.
     Noted,
+    /// The receiver could not record the announced count because of a disk error.
     Refused,
+    /// The requested ping count or total.
     Number(u64),
 }
 
 /// A ping-pong node: its producer, its consumer and its view of the cluster.
 #[derive(Clone, Debug)]
-struct Pinger {
+struct PingPongNode {
     node_id: Arc<str>,
     producer: Producer,
     consumer: Consumer,
-    members: Members,
+    members: Membership,
     peers: Peers<Request, Reply>,
     monitor: InvariantMonitor,
 }
@@ -133,12 +137,12 @@ const PING_COUNT_LABEL: &str = "ping count";
 
 fn start(mut node: Node, durability: Durability) -> NodeFuture {
     Box::pin(async move {
-        let seed = node.all_nodes().swap_remove(0);
-        let (members, events) = Members::new(node.id.clone(), node.rng.random(), seed);
-        let pinger = Pinger {
+        let seed_node = node.all_nodes().swap_remove(0);
+        let (members, events) = Membership::new(node.id.clone(), node.rng.random(), seed_node);
+        let pinger = PingPongNode {
             node_id: node.id.clone(),
-            producer: Producer::open(&node.disk, durability.producer)?,
-            consumer: Consumer::open(&node.disk, durability.consumer)?,
+            producer: Producer::open(&node.disk, durability.persist_producer)?,
+            consumer: Consumer::open(&node.disk, durability.persist_consumer)?,
             members,
             peers: Peers::new(&node),
             monitor: node.board.clone(),
@@ -146,15 +150,14 @@ fn start(mut node: Node, durability: Durability) -> NodeFuture {
         node.board.check_recovered(&node.id, PING_COUNT_LABEL, |_| Some((pinger.producer.count(), 0)));
         // A starting consumer needs the count of every producer, including the local producer.
         pinger.consumer.record_count(&pinger.node_id, pinger.producer.count()).await?;
-        let extract_heartbeat =
-            |reply| if let Reply::Beat(extract_heartbeat) = reply { Some(extract_heartbeat) } else { None };
-        spawn(pinger.members.clone().run_heartbeats_over(pinger.peers.clone(), Request::Beat, extract_heartbeat));
+        let to_heartbeat = |reply| if let Reply::Beat(heartbeat) = reply { Some(heartbeat) } else { None };
+        spawn(pinger.members.clone().run_heartbeats_over(pinger.peers.clone(), Request::Beat, to_heartbeat));
         spawn(pinger.clone().handle_membership_events(events));
         try_join(pinger.clone().serve(&node), http::serve(&node.net, api::router(pinger))).await.map(|_| ())
     })
 }
 
-impl Pinger {
+impl PingPongNode {
     /// Serves requests from peers.
     async fn serve(self, node: &Node) -> Result<(), NodeError> {
         let handler = move |from: Arc<str>, request: Request| {
@@ -178,9 +181,9 @@ impl Pinger {
     }
 
     /// Exchanges counts with each peer that comes up.
-    async fn handle_membership_events(self, mut events: mpsc::UnboundedReceiver<Event>) {
+    async fn handle_membership_events(self, mut events: mpsc::UnboundedReceiver<MembershipEvent>) {
         while let Some(event) = events.recv().await {
-            if let Event::Up(peer) = event {
+            if let MembershipEvent::Up(peer) = event {
                 spawn(self.clone().send_count(peer.clone()));
                 spawn(self.clone().fetch_count(peer));
             }

@@ -25,18 +25,18 @@ struct State {
 }
 
 impl Producer {
-    /// Opens the producer and resumes from any persisted count. New counts are persisted only if `durable` is set.
-    pub(super) fn open(disk: &Disk, durable: bool) -> Result<Producer, JournalError> {
+    /// Opens the producer and resumes from any persisted count. New counts are persisted only if `is_durable` is set.
+    pub(super) fn open(disk: &Disk, is_durable: bool) -> Result<Producer, JournalError> {
         let (journal, counts) = Journal::open(disk, "producer")?;
         let count = counts.last().copied().unwrap_or_default();
         journal.rewrite([&count])?;
         let state = State { appended_count: count, published_count: count, ..State::default() };
         // Deliberate bug in `ping-pong-volatile`.
-        Ok(Producer { state: Arc::new(Mutex::new(state)), journal: durable.then_some(journal) })
+        Ok(Producer { state: Arc::new(Mutex::new(state)), journal: is_durable.then_some(journal) })
     }
 
     pub(super) fn count(&self) -> u64 {
-        self.state().published_count
+        self.lock_state().published_count
     }
 
     /// Counts a ping and returns the new count. The count is synced before it is published, so a published count is
@@ -46,14 +46,14 @@ impl Producer {
         if let Some(journal) = &self.journal {
             journal.sync().await?;
         }
-        let mut state = self.state();
+        let mut state = self.lock_state();
         state.published_count = state.published_count.max(new_count);
         Ok(new_count)
     }
 
     /// Increments the count and appends it to the journal without syncing.
     fn append_ping(&self) -> Result<u64, DiskError> {
-        let mut state = self.state();
+        let mut state = self.lock_state();
         let new_count = state.appended_count + 1;
         if let Some(journal) = &self.journal {
             journal.append(&new_count)?;
@@ -65,14 +65,14 @@ impl Producer {
     /// Marks a send to `peer` as in progress. Returns `false` if a send is already in progress, in which case that task
     /// picks up the new count.
     pub(super) fn try_begin_send(&self, peer: &Arc<str>) -> bool {
-        self.state().sending_to.insert(peer.clone())
+        self.lock_state().sending_to.insert(peer.clone())
     }
 
     pub(super) fn end_send(&self, peer: &Arc<str>) {
-        self.state().sending_to.remove(peer);
+        self.lock_state().sending_to.remove(peer);
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn lock_state(&self) -> MutexGuard<'_, State> {
         self.state.lock().expect("the mutex is not poisoned")
     }
 }

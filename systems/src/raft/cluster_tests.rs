@@ -8,7 +8,7 @@ use futures::FutureExt;
 use http_body_util::Full;
 use hyper::Request;
 
-use super::{Rule, Rules, node};
+use super::{SafetyRule, SafetyRules, node};
 use crate::net::Net;
 use crate::net::conditions::Conditions;
 use crate::net::http::Client;
@@ -20,8 +20,8 @@ use crate::test_cluster::{Cluster, standalone_node};
 const FIRST_URL: &str = "https://example.com/1";
 const SECOND_URL: &str = "https://example.com/2";
 
-fn start_cluster(size: usize, rules: Rules) -> Cluster {
-    Cluster::start(size, move |node| node::start(node, rules))
+fn start_cluster(size: usize, rules: SafetyRules) -> Cluster {
+    Cluster::start_node(size, move |node| node::start(node, rules))
 }
 
 /// Waits long enough for an election, and then creates a client.
@@ -30,7 +30,7 @@ async fn client_after_election(net: Net) -> Client {
     Client::new(net, Duration::from_secs(1))
 }
 
-fn node(number: usize) -> Arc<str> {
+fn node_id(number: usize) -> Arc<str> {
     format!("n{number}").into()
 }
 
@@ -42,35 +42,38 @@ async fn post(client: &mut Client, node: &Arc<str>, path: &str, body: &'static s
 
 #[test]
 fn every_node_serves_the_whole_api() {
-    start_cluster(3, Rules::ALL).run_client(|net| async move {
+    start_cluster(3, SafetyRules::ALL).run_client(|net| async move {
         let mut http = client_after_election(net).await;
-        let mut links = LinkClient::new(&mut http);
-        assert_eq!(links.claim(&node(1), "a", FIRST_URL).await, Ok(WriteResult::Done));
-        assert_eq!(links.claim(&node(2), "a", FIRST_URL).await, Ok(WriteResult::Refused(Some(FIRST_URL.into()))));
-        assert_eq!(links.retarget(&node(3), "missing", SECOND_URL).await, Ok(WriteResult::Absent));
-        assert_eq!(links.compare_and_set(&node(2), "a", FIRST_URL, SECOND_URL).await, Ok(WriteResult::Done));
-        for number in 1..=3 {
-            assert_eq!(links.follow(&node(number), "a").await, Ok(Some(SECOND_URL.into())));
-        }
-        assert_eq!(links.redirects(&node(1), "a").await, Ok(3));
-        assert_eq!(links.delete(&node(1), "a").await, Ok(WriteResult::Done));
-        assert_eq!(links.follow(&node(3), "a").await, Ok(None));
-
-        let n2 = node(2);
-        let steps = r#"[["append","l",1],["append","l",2],["r","l",null]]"#;
+        let mut link_client = LinkClient::new(&mut http);
+        assert_eq!(link_client.claim(&node_id(1), "a", FIRST_URL).await, Ok(WriteResult::Done));
         assert_eq!(
-            post(&mut http, &n2, "/txn", steps).await,
+            link_client.claim(&node_id(2), "a", FIRST_URL).await,
+            Ok(WriteResult::Refused(Some(FIRST_URL.into())))
+        );
+        assert_eq!(link_client.retarget(&node_id(3), "missing", SECOND_URL).await, Ok(WriteResult::Absent));
+        assert_eq!(link_client.compare_and_set(&node_id(2), "a", FIRST_URL, SECOND_URL).await, Ok(WriteResult::Done));
+        for number in 1..=3 {
+            assert_eq!(link_client.follow(&node_id(number), "a").await, Ok(Some(SECOND_URL.into())));
+        }
+        assert_eq!(link_client.redirect_count(&node_id(1), "a").await, Ok(3));
+        assert_eq!(link_client.delete(&node_id(1), "a").await, Ok(WriteResult::Done));
+        assert_eq!(link_client.follow(&node_id(3), "a").await, Ok(None));
+
+        let n2 = node_id(2);
+        let operations = r#"[["append","l",1],["append","l",2],["r","l",null]]"#;
+        assert_eq!(
+            post(&mut http, &n2, "/txn", operations).await,
             r#"200 [["append","l",1],["append","l",2],["r","l",[1,2]]]"#
         );
         assert_eq!(post(&mut http, &n2, "/txn", r#"[["swap","a","b"]]"#).await, "409 a or b does not exist");
-        assert_eq!(post(&mut http, &node(1), "/locks/l", "").await, "200 1");
+        assert_eq!(post(&mut http, &node_id(1), "/locks/l", "").await, "200 1");
         assert_eq!(post(&mut http, &n2, "/locks/l", "").await, "409 held");
     });
 }
 
 #[test]
 fn redirects_are_counted_once_despite_duplicated_frames() {
-    let mut cluster = start_cluster(3, Rules::ALL);
+    let mut cluster = start_cluster(3, SafetyRules::ALL);
     let faulty_conditions =
         Conditions { duplication_permille: 300, reordering_permille: 200, loss_permille: 20, ..Conditions::default() };
     for from in ["n1", "n2", "n3"] {
@@ -80,17 +83,17 @@ fn redirects_are_counted_once_despite_duplicated_frames() {
     }
     let (ok_count, unknown_count, redirect_count) = cluster.run_client(|net| async move {
         let mut http = client_after_election(net).await;
-        let mut links = LinkClient::new(&mut http);
-        while links.claim(&node(1), "a", FIRST_URL).await.is_err() {}
+        let mut link_client = LinkClient::new(&mut http);
+        while link_client.claim(&node_id(1), "a", FIRST_URL).await.is_err() {}
         let (mut ok_count, mut unknown_count) = (0, 0);
         for index in 0..60 {
-            match links.follow(&node(index % 3 + 1), "a").await {
+            match link_client.follow(&node_id(index % 3 + 1), "a").await {
                 Ok(_) => ok_count += 1,
                 Err(_) => unknown_count += 1,
             }
         }
         loop {
-            if let Ok(redirect_count) = links.redirects(&node(2), "a").await {
+            if let Ok(redirect_count) = link_client.redirect_count(&node_id(2), "a").await {
                 return (ok_count, unknown_count, redirect_count);
             }
         }
@@ -104,27 +107,27 @@ fn redirects_are_counted_once_despite_duplicated_frames() {
 
 #[test]
 fn minority_rejects_writes_as_having_no_effect() {
-    let mut cluster = start_cluster(3, Rules::ALL);
+    let mut cluster = start_cluster(3, SafetyRules::ALL);
     cluster.sim.crash("n2");
     cluster.sim.crash("n3");
     let response = cluster.run_client(|net| async move {
         let mut http = client_after_election(net).await;
-        LinkClient::new(&mut http).claim(&node(1), "a", FIRST_URL).await
+        LinkClient::new(&mut http).claim(&node_id(1), "a", FIRST_URL).await
     });
     let reason = response.expect_err("there is no majority").to_string();
     assert!(reason.starts_with("refused: 503") && reason.contains("no effect"), "{reason}");
 }
 
 /// Returns the URL that `n1` reads for a link that was acknowledged 300 ms before all nodes lost power.
-fn read_after_power_loss(rules: Rules) -> Option<String> {
+fn read_after_power_loss(rules: SafetyRules) -> Option<String> {
     let mut cluster = start_cluster(3, rules);
     let client_task = |net: Net| async move {
         let mut http = client_after_election(net).await;
-        let mut links = LinkClient::new(&mut http);
-        assert_eq!(links.claim(&node(1), "a", FIRST_URL).await, Ok(WriteResult::Done));
+        let mut link_client = LinkClient::new(&mut http);
+        assert_eq!(link_client.claim(&node_id(1), "a", FIRST_URL).await, Ok(WriteResult::Done));
         tokio::time::sleep(Duration::from_secs(4)).await;
-        links
-            .follow(&node(1), "a")
+        link_client
+            .follow(&node_id(1), "a")
             .await
             .unwrap_or_else(|error| panic!("no response after power was restored: {error}"))
     };
@@ -145,19 +148,19 @@ fn read_after_power_loss(rules: Rules) -> Option<String> {
 
 #[test]
 fn acknowledged_write_survives_a_power_loss_on_all_nodes() {
-    assert_eq!(read_after_power_loss(Rules::ALL).as_deref(), Some(FIRST_URL));
+    assert_eq!(read_after_power_loss(SafetyRules::ALL).as_deref(), Some(FIRST_URL));
 }
 
 #[test]
 fn write_acknowledged_before_sync_is_lost_in_a_power_loss() {
-    assert_eq!(read_after_power_loss(Rules::without(Rule::SyncBeforeSend)), None);
+    assert_eq!(read_after_power_loss(SafetyRules::without(SafetyRule::SyncBeforeSend)), None);
 }
 
 #[test]
 fn a_node_with_a_damaged_journal_does_not_start() {
     let disk = SimulatedDisk::default();
     disk.disk().append("raft", &[1; 64]).unwrap();
-    let result = node::start(standalone_node("n1", &disk), Rules::ALL)
+    let result = node::start(standalone_node("n1", &disk), SafetyRules::ALL)
         .now_or_never()
         .expect("startup should fail without waiting");
     assert!(result.expect_err("the journal is damaged").to_string().contains("damaged"));

@@ -15,10 +15,10 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
-use super::Rules;
+use super::SafetyRules;
 use super::durable::{Ballot, PersistentState, Record};
-use super::log::{Entry, Log, Position};
-use super::replication::Leadership;
+use super::log::{Entry, Log, LogPosition};
+use super::replication::LeaderState;
 use crate::node::majority;
 
 /// The interval at which an idle leader sends heartbeats.
@@ -31,9 +31,9 @@ pub(super) const MIN_ELECTION_TIMEOUT: Duration = Duration::from_millis(300);
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Request<C> {
     /// A candidate requests a vote in `term`. If `trial` is set, the request is only a pre-vote.
-    Vote { term: u64, last: Position, trial: bool },
+    Vote { term: u64, last: LogPosition, trial: bool },
     /// The leader of `term` sends the entries that follow `previous`, and its commit index.
-    Append { term: u64, round: u64, previous: Position, entries: Vec<Arc<Entry<C>>>, commit: u64 },
+    Append { term: u64, round: u64, previous: LogPosition, entries: Vec<Arc<Entry<C>>>, commit: u64 },
 }
 
 /// The response to a [`Request`]. `term` is the responder's current term.
@@ -51,8 +51,8 @@ pub(super) enum Reply {
 #[derive(Debug)]
 pub(super) enum Role {
     Follower,
-    Candidate { is_pre_vote: bool, votes: BTreeSet<Arc<str>> },
-    Leader(Leadership),
+    Candidate { is_pre_vote: bool, voters: BTreeSet<Arc<str>> },
+    Leader(LeaderState),
 }
 
 /// The I/O that the caller must perform, in field order.
@@ -93,7 +93,7 @@ pub(super) struct Raft<C> {
     pub(super) rng: ChaCha8Rng,
     pub(super) effects: Effects<C>,
     /// The safety rules that the node follows. Buggy variants disable a rule.
-    pub(super) rules: Rules,
+    pub(super) rules: SafetyRules,
 }
 
 impl<C> Raft<C> {
@@ -102,14 +102,14 @@ impl<C> Raft<C> {
         node_id: Arc<str>,
         peers: Vec<Arc<str>>,
         rng: ChaCha8Rng,
-        recovered: PersistentState<C>,
+        recovered_state: PersistentState<C>,
     ) -> Raft<C> {
         let mut raft = Raft {
             node_id,
             peers,
-            ballot: recovered.ballot,
-            durable_index: recovered.log.last_position().index,
-            log: recovered.log,
+            ballot: recovered_state.ballot,
+            durable_index: recovered_state.log.last_position().index,
+            log: recovered_state.log,
             commit_index: 0,
             role: Role::Follower,
             leader: None,
@@ -118,7 +118,7 @@ impl<C> Raft<C> {
             last_leader_contact: None,
             rng,
             effects: Effects::default(),
-            rules: Rules::ALL,
+            rules: SafetyRules::ALL,
         };
         raft.reset_election_timer();
         raft

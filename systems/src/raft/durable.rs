@@ -11,6 +11,7 @@ use super::log::{Entry, Log};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Ballot {
     pub(super) term: u64,
+    /// The candidate that the node voted for in this term, if any.
     pub(super) vote: Option<Arc<str>>,
 }
 
@@ -29,14 +30,15 @@ pub(super) enum Record<C> {
 /// The state that results from replaying all journal records.
 #[derive(Debug)]
 pub(super) struct PersistentState<C> {
-    pub(super) incarnations: u64,
+    /// The number of the most recent incarnation, or 0 if the node has never started.
+    pub(super) last_incarnation: u64,
     pub(super) ballot: Ballot,
     pub(super) log: Log<C>,
 }
 
 impl<C> Default for PersistentState<C> {
     fn default() -> PersistentState<C> {
-        PersistentState { incarnations: 0, ballot: Ballot::default(), log: Log::default() }
+        PersistentState { last_incarnation: 0, ballot: Ballot::default(), log: Log::default() }
     }
 }
 
@@ -44,7 +46,7 @@ impl<C> Extend<Record<C>> for PersistentState<C> {
     fn extend<I: IntoIterator<Item = Record<C>>>(&mut self, records: I) {
         for record in records {
             match record {
-                Record::Incarnation(incarnations) => self.incarnations = incarnations,
+                Record::Incarnation(incarnation) => self.last_incarnation = incarnation,
                 Record::Ballot(ballot) => self.ballot = ballot,
                 Record::Entry(index, entry) => self.log.truncate_and_append(index, entry),
             }

@@ -7,10 +7,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::Rule;
+use super::SafetyRule;
 use super::consensus::{MIN_ELECTION_TIMEOUT, Raft, Reply, Request, Role};
 use super::durable::Ballot;
-use super::log::Position;
+use super::log::LogPosition;
 
 impl<C> Raft<C> {
     /// Requests votes from all peers for the next term. A pre-vote does not increment the node's term.
@@ -21,10 +21,10 @@ impl<C> Raft<C> {
         if !is_pre_vote {
             self.record_ballot(Ballot { term, vote: Some(self.node_id.clone()) });
         }
-        self.role = Role::Candidate { is_pre_vote, votes: BTreeSet::from([self.node_id.clone()]) };
-        let last = self.log.last_position();
+        self.role = Role::Candidate { is_pre_vote, voters: BTreeSet::from([self.node_id.clone()]) };
+        let last_position = self.log.last_position();
         for peer in &self.peers {
-            self.effects.requests.push((peer.clone(), Request::Vote { term, last, trial: is_pre_vote }));
+            self.effects.requests.push((peer.clone(), Request::Vote { term, last: last_position, trial: is_pre_vote }));
         }
         self.tally_votes();
     }
@@ -32,7 +32,7 @@ impl<C> Raft<C> {
     /// Checks for a majority. Winning a pre-vote starts the real election, and winning the election makes this node the
     /// leader.
     fn tally_votes(&mut self) {
-        let Role::Candidate { is_pre_vote, votes } = &self.role else { return };
+        let Role::Candidate { is_pre_vote, voters: votes } = &self.role else { return };
         if votes.len() >= self.majority() {
             if *is_pre_vote { self.start_election(false) } else { self.become_leader() }
         }
@@ -44,7 +44,7 @@ impl<C> Raft<C> {
         &mut self,
         from: &Arc<str>,
         term: u64,
-        candidate_last_entry: Position,
+        candidate_last_entry: LogPosition,
         is_pre_vote: bool,
     ) -> Reply {
         if !is_pre_vote {
@@ -53,13 +53,14 @@ impl<C> Raft<C> {
         let is_vote_available = self.ballot.vote.as_ref().is_none_or(|vote| vote == from);
         let can_vote_in_term = term > self.ballot.term || (term == self.ballot.term && is_vote_available);
         // Deliberate bug in `raft-any-leader`.
-        let up_to_date = candidate_last_entry >= self.log.last_position() || !self.rules.is_enabled(Rule::CompareLogs);
-        let granted = can_vote_in_term && up_to_date && !(is_pre_vote && self.has_active_leader());
-        if granted && !is_pre_vote {
+        let is_log_up_to_date =
+            candidate_last_entry >= self.log.last_position() || !self.rules.is_enabled(SafetyRule::CompareLogs);
+        let is_granted = can_vote_in_term && is_log_up_to_date && !(is_pre_vote && self.has_active_leader());
+        if is_granted && !is_pre_vote {
             self.record_ballot(Ballot { term, vote: Some(from.clone()) });
             self.reset_election_timer();
         }
-        Reply::Vote { term: self.ballot.term, asked: term, trial: is_pre_vote, granted }
+        Reply::Vote { term: self.ballot.term, asked: term, trial: is_pre_vote, granted: is_granted }
     }
 
     /// Returns `true` if this node is the leader or has heard from a leader within the minimum election timeout.
@@ -71,7 +72,7 @@ impl<C> Raft<C> {
     pub(super) fn handle_vote_granted(&mut self, from: &Arc<str>, requested_term: u64, is_pre_vote_reply: bool) {
         // A pre-vote is for the next term, which this node has not entered yet.
         let expected_term = self.ballot.term + u64::from(is_pre_vote_reply);
-        if let Role::Candidate { is_pre_vote, votes } = &mut self.role
+        if let Role::Candidate { is_pre_vote, voters: votes } = &mut self.role
             && *is_pre_vote == is_pre_vote_reply
             && requested_term == expected_term
         {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 /// The term and index of a log entry. Positions compare by term first, so the log with the greater last position is
 /// more up to date (section 5.4.1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct Position {
+pub(super) struct LogPosition {
     pub(super) term: u64,
     pub(super) index: u64,
 }
@@ -32,8 +32,8 @@ impl<C> Default for Log<C> {
 
 impl<C> Log<C> {
     /// Returns the position of the last entry, or term 0 and index 0 if the log is empty.
-    pub(super) fn last_position(&self) -> Position {
-        Position { term: self.0.last().map_or(0, |entry| entry.term), index: self.0.len() as u64 }
+    pub(super) fn last_position(&self) -> LogPosition {
+        LogPosition { term: self.0.last().map_or(0, |entry| entry.term), index: self.0.len() as u64 }
     }
 
     /// Returns the term of the entry at `index`, or `None` if there is no such entry. Index 0 has term 0.
@@ -97,7 +97,7 @@ mod tests {
     fn overwriting_an_entry_removes_all_later_entries() {
         let mut log = log_with_terms(&[1, 1, 1]);
         log.truncate_and_append(2, Arc::new(Entry { term: 4, command: None }));
-        assert_eq!(log.last_position(), Position { term: 4, index: 2 });
+        assert_eq!(log.last_position(), LogPosition { term: 4, index: 2 });
     }
 
     #[test]

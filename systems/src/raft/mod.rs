@@ -10,11 +10,12 @@
 //! | `super::machine` | Applies the commands in the log | Section 2; dissertation, section 6.3 |
 //! | `node` | The event loop, with networking, journal and timers | |
 //! | `service` | Forwards client requests from any node to the leader | Section 8 |
-//! | [`weakened`] | Buggy variants | |
+//! | [`buggy`] | Buggy variants | |
 //!
 //! Source: Diego Ongaro and John Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC 2014.
 //! Snapshots and membership changes are not implemented.
 
+pub mod buggy;
 #[cfg(test)]
 mod cluster_tests;
 mod consensus;
@@ -28,17 +29,16 @@ mod rule_tests;
 #[cfg(test)]
 mod safety_tests;
 mod service;
-pub mod weakened;
 
 use axum::Router;
 
 use crate::node::{Node, NodeFuture};
 use crate::system::description::SystemDescription;
-use crate::system::{Claim, Level, MINIMUM, Offer, System};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 
 /// A Raft safety rule that a buggy variant can disable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Rule {
+enum SafetyRule {
     /// Records are synced to disk before any message that depends on them is sent.
     SyncBeforeSend,
     /// A client gets a response only after its command is committed.
@@ -55,28 +55,30 @@ enum Rule {
 
 /// The safety rules that a node follows. At most one rule is disabled.
 #[derive(Clone, Copy, Debug)]
-struct Rules {
-    disabled: Option<Rule>,
+struct SafetyRules {
+    disabled_rule: Option<SafetyRule>,
 }
 
-impl Rules {
-    const ALL: Rules = Rules { disabled: None };
+impl SafetyRules {
+    const ALL: SafetyRules = SafetyRules { disabled_rule: None };
 
-    const fn without(rule: Rule) -> Rules {
-        Rules { disabled: Some(rule) }
+    const fn without(rule: SafetyRule) -> SafetyRules {
+        SafetyRules { disabled_rule: Some(rule) }
     }
 
-    fn is_enabled(self, rule: Rule) -> bool {
-        self.disabled != Some(rule)
+    fn is_enabled(self, rule: SafetyRule) -> bool {
+        self.disabled_rule != Some(rule)
     }
 }
 
+#[doc(hidden)]
+pub use crate::compat::in_raft::*;
 pub(crate) use service::RaftLinks;
 
-/// Starts a Raft node for another system that stores its state as replicated links. `routes` builds the HTTP router for
-/// that system's clients.
-pub(crate) fn start(node: Node, routes: fn(RaftLinks) -> Router) -> NodeFuture {
-    node::start_serving(node, Rules::ALL, routes)
+/// Starts a Raft node for another system that stores its state as replicated links. `build_router` builds the HTTP
+/// router for that system's clients.
+pub(crate) fn start(node: Node, build_router: fn(RaftLinks) -> Router) -> NodeFuture {
+    node::start_serving(node, SafetyRules::ALL, build_router)
 }
 
 /// The correct implementation. It is linearizable, and available on any side of a partition that has a majority.
@@ -88,7 +90,7 @@ pub const RAFT: System = System {
     offers: Offer::ALL_SHORTENER_FEATURES,
     redis: None,
     leads: true,
-    claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: false }],
+    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "The nodes elect one leader per term. The leader appends each command to its log and replicates \
                     the log to the followers. A command is committed once a majority has it on disk. The leader then \
@@ -96,5 +98,5 @@ pub const RAFT: System = System {
                     it is still the leader.",
         failures: &[],
     },
-    start: |node| node::start(node, Rules::ALL),
+    start: |node| node::start(node, SafetyRules::ALL),
 };

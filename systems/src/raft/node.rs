@@ -15,7 +15,7 @@ use tokio::time::Instant;
 use super::consensus::{self, Raft};
 use super::durable::{PersistentState, Record};
 use super::service::{RaftLinks, Service};
-use super::{Rule, Rules};
+use super::{SafetyRule, SafetyRules};
 use crate::annotations::Role;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
@@ -23,10 +23,10 @@ use crate::node::disk::DiskError;
 use crate::node::journal::Journal;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
-use crate::node::watched::Watched;
+use crate::node::watched::WatchedValue;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::api;
-use crate::shortener::machine::{Outcome, Proposal, StateMachine};
+use crate::shortener::state_machine::{Outcome, Proposal, StateMachine};
 
 /// The timeout for a request to a peer.
 const PEER_TIMEOUT: Duration = Duration::from_millis(500);
@@ -37,7 +37,9 @@ const MAX_EVENTS_PER_BATCH: usize = 256;
 /// A request from one node to another.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Request {
+    /// A Raft protocol request.
     Consensus(consensus::Request<Proposal>),
+    /// A client request that is addressed to the leader.
     Client(ClientRequest),
     /// Queries the receiver's incarnation number.
     #[serde(rename = "Life")]
@@ -56,7 +58,9 @@ pub(super) enum ClientRequest {
 /// The response to a [`Request`].
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Reply {
+    /// A Raft protocol reply.
     Consensus(consensus::Reply),
+    /// The result of a client request.
     Outcome(Outcome),
     /// The node is not the leader, or has lost its leadership. The command may still be in a log and commit later.
     NotLeader,
@@ -77,71 +81,73 @@ pub(super) enum Event {
 pub(super) type EventSender = mpsc::UnboundedSender<Event>;
 
 /// Starts a link shortener node that follows `rules`.
-pub(super) fn start(node: Node, rules: Rules) -> NodeFuture {
+pub(super) fn start(node: Node, rules: SafetyRules) -> NodeFuture {
     start_serving(node, rules, api::router)
 }
 
-/// Starts a Raft node that serves clients with the router built by `routes`. Startup fails if the journal is corrupted.
-pub(super) fn start_serving(node: Node, rules: Rules, routes: fn(RaftLinks) -> Router) -> NodeFuture {
+/// Starts a Raft node that serves clients with the router from `build_router`. Startup fails if the journal is
+/// corrupted.
+pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(RaftLinks) -> Router) -> NodeFuture {
     Box::pin(async move {
         let (journal, records) = Journal::<Record<Proposal>>::open(&node.disk, "raft")?;
-        let mut recovered = PersistentState::default();
-        recovered.extend(records);
-        let incarnation = recovered.incarnations + 1;
+        let mut recovered_state = PersistentState::default();
+        recovered_state.extend(records);
+        let incarnation = recovered_state.last_incarnation + 1;
         journal.write(&Record::Incarnation(incarnation)).await?;
         node.board.begin_incarnation(&node.id, "raft", incarnation);
 
-        let (events, incoming) = mpsc::unbounded_channel();
-        let leader = Watched::new(None);
+        let (event_sender, event_receiver) = mpsc::unbounded_channel();
+        let leader = WatchedValue::new(None);
         // Deliberate bug in `raft-repeats`.
-        let machine = if rules.is_enabled(Rule::DeduplicateCommands) {
+        let state_machine = if rules.is_enabled(SafetyRule::DeduplicateCommands) {
             StateMachine::default()
         } else {
-            StateMachine::without_sessions()
+            StateMachine::without_deduplication()
         };
-        let machine = Arc::new(Mutex::new(machine));
+        let state_machine = Arc::new(Mutex::new(state_machine));
         let peers = Peers::new(&node);
-        let service = Service::new(&node, incarnation, peers.clone(), events.clone(), leader.clone());
+        let service = Service::new(&node, incarnation, peers.clone(), event_sender.clone(), leader.clone());
         // Deliberate bug in `raft-stale-read`.
-        let links = service.into_links((!rules.is_enabled(Rule::ReadFromLeader)).then(|| machine.clone()));
-        node.board.check_recovered_vote(&node.id, recovered.ballot.term, recovered.ballot.vote.as_ref());
-        let raft = Raft::start(node.id.clone(), node.peers.clone(), node.rng.clone(), recovered);
+        let links =
+            service.into_link_store((!rules.is_enabled(SafetyRule::ReadFromLeader)).then(|| state_machine.clone()));
+        node.board.check_recovered_vote(&node.id, recovered_state.ballot.term, recovered_state.ballot.vote.as_ref());
+        let raft = Raft::start(node.id.clone(), node.peers.clone(), node.rng.clone(), recovered_state);
         node.board.check_log(&node.id, raft.term(), raft.log.last_position().index, |index| raft.log.term_at(index));
         let replica = Replica {
             raft: Raft { rules, ..raft },
             journal: journal.clone(),
             peers,
-            events: events.clone(),
+            event_sender: event_sender.clone(),
             leader,
             monitor: node.board.clone(),
             state_log: StateLog::new(&node.id, &node.board),
             reported_role: None,
             incarnation,
             applied_index: 0,
-            machine,
-            pending: PendingRequests::default(),
+            state_machine,
+            pending_requests: PendingRequests::default(),
             speculative_state: None,
         };
-        if !rules.is_enabled(Rule::SyncBeforeSend) {
+        if !rules.is_enabled(SafetyRule::SyncBeforeSend) {
             spawn(sync_periodically(journal));
         }
-        let handler = move |from, request| submit_request(events.clone(), from, request);
+        let handler = move |from, request| submit_request(event_sender.clone(), from, request);
         tokio::select! {
             biased;
-            result = replica.run(incoming) => Ok(result?),
+            result = replica.run(event_receiver) => Ok(result?),
             result = peers::serve(&node, handler) => result,
-            result = http::serve(&node.net, routes(links)) => result,
+            result = http::serve(&node.net, build_router(links)) => result,
         }
     })
 }
 
 /// Submits a request to the event loop and waits for the reply. Returns `Reply::NotLeader` if the loop drops the
 /// request.
-pub(super) async fn submit_request(events: EventSender, from: Arc<str>, request: Request) -> Reply {
-    let (sender, reply) = oneshot::channel();
+pub(super) async fn submit_request(event_sender: EventSender, from: Arc<str>, request: Request) -> Reply {
+    let (reply_sender, reply_receiver) = oneshot::channel();
     // If the loop has stopped, the reply sender is dropped, which is handled below.
-    let _send_result = events.send(Event::RequestReceived(from, request, sender));
-    reply.await.unwrap_or(Reply::NotLeader)
+    let _send_result = event_sender.send(Event::RequestReceived(from, request, reply_sender));
+    reply_receiver.await.unwrap_or(Reply::NotLeader)
 }
 
 async fn sync_periodically(journal: Journal<Record<Proposal>>) {
@@ -171,8 +177,8 @@ struct Replica {
     raft: Raft<Proposal>,
     journal: Journal<Record<Proposal>>,
     peers: Peers<Request, Reply>,
-    events: EventSender,
-    leader: Watched<Option<Arc<str>>>,
+    event_sender: EventSender,
+    leader: WatchedValue<Option<Arc<str>>>,
     monitor: InvariantMonitor,
     state_log: StateLog,
     /// The most recently reported role: whether the node is the leader, and its term.
@@ -180,22 +186,22 @@ struct Replica {
     incarnation: u64,
     /// The highest log index that has been applied to the state machine.
     applied_index: u64,
-    machine: Arc<Mutex<StateMachine>>,
-    pending: PendingRequests,
+    state_machine: Arc<Mutex<StateMachine>>,
+    pending_requests: PendingRequests,
     /// The state with all commands in the leader's log applied, including uncommitted commands. Only
     /// `raft-reply-before-commit` uses it.
     speculative_state: Option<StateMachine>,
 }
 
 impl Replica {
-    async fn run(mut self, mut incoming: mpsc::UnboundedReceiver<Event>) -> Result<(), DiskError> {
+    async fn run(mut self, mut event_receiver: mpsc::UnboundedReceiver<Event>) -> Result<(), DiskError> {
         let start_time = Instant::now();
         let mut batch = Vec::with_capacity(MAX_EVENTS_PER_BATCH);
         loop {
             let idle_timeout = self.raft.next_deadline().saturating_sub(start_time.elapsed());
             tokio::select! {
                 biased;
-                _ = incoming.recv_many(&mut batch, MAX_EVENTS_PER_BATCH) => {}
+                _ = event_receiver.recv_many(&mut batch, MAX_EVENTS_PER_BATCH) => {}
                 () = tokio::time::sleep(idle_timeout) => {}
             }
             let previous_leader_term = self.raft.is_leader().then(|| self.raft.term());
@@ -215,27 +221,27 @@ impl Replica {
 
     fn handle_event(&mut self, event: Event) {
         match event {
-            Event::PeerReplied(from, Some(reply)) => {
-                if let consensus::Reply::Vote { asked: requested_term, trial: false, granted: true, .. } = reply {
+            Event::PeerReplied(from, Some(peer_reply)) => {
+                if let consensus::Reply::Vote { asked: requested_term, trial: false, granted: true, .. } = peer_reply {
                     self.monitor.record_vote(&from, requested_term, &self.raft.node_id);
                 }
-                self.raft.handle_reply(&from, &reply);
+                self.raft.handle_reply(&from, &peer_reply);
             }
             Event::PeerReplied(from, None) => self.raft.mark_unresponsive(&from),
-            Event::RequestReceived(from, Request::Consensus(request), reply) => {
+            Event::RequestReceived(from, Request::Consensus(request), reply_sender) => {
                 let response = Reply::Consensus(self.raft.handle_request(&from, request));
-                self.pending.replies.push((reply, response));
+                self.pending_requests.replies.push((reply_sender, response));
             }
-            Event::RequestReceived(_, Request::Incarnation, reply) => {
-                self.pending.replies.push((reply, Reply::Incarnation(self.incarnation)));
+            Event::RequestReceived(_, Request::Incarnation, reply_sender) => {
+                self.pending_requests.replies.push((reply_sender, Reply::Incarnation(self.incarnation)));
             }
-            Event::RequestReceived(_, Request::Client(ClientRequest::Done(proposal)), reply) => {
-                self.propose(proposal, reply);
+            Event::RequestReceived(_, Request::Client(ClientRequest::Done(proposal)), reply_sender) => {
+                self.propose(proposal, reply_sender);
             }
-            Event::RequestReceived(_, Request::Client(ClientRequest::Redirects(code)), reply) => {
-                self.pending.last_read_id += 1;
-                if self.raft.start_read(self.pending.last_read_id) {
-                    self.pending.reads.insert(self.pending.last_read_id, (code, reply));
+            Event::RequestReceived(_, Request::Client(ClientRequest::Redirects(code)), reply_sender) => {
+                self.pending_requests.last_read_id += 1;
+                if self.raft.start_read(self.pending_requests.last_read_id) {
+                    self.pending_requests.reads.insert(self.pending_requests.last_read_id, (code, reply_sender));
                 }
             }
         }
@@ -244,22 +250,22 @@ impl Replica {
     /// Appends a client's command to the log. A non-leader drops the reply sender, which the requester sees as
     /// `Reply::NotLeader`.
     fn propose(&mut self, proposal: Proposal, reply_sender: oneshot::Sender<Reply>) {
-        if self.raft.rules.is_enabled(Rule::CommitBeforeReply) {
+        if self.raft.rules.is_enabled(SafetyRule::CommitBeforeReply) {
             if let Some(index) = self.raft.propose(proposal) {
-                self.pending.commands.insert(index, reply_sender);
+                self.pending_requests.commands.insert(index, reply_sender);
             }
         } else if let Some(index) = self.raft.propose(proposal.clone()) {
             // Deliberate bug in `raft-reply-before-commit`.
             let outcome = self.speculative_state_before(index).apply(&proposal);
-            self.pending.replies.push((reply_sender, Reply::Outcome(outcome)));
+            self.pending_requests.replies.push((reply_sender, Reply::Outcome(outcome)));
         }
     }
 
     /// Returns the speculative state, which includes all commands before `index`, committed or not.
     fn speculative_state_before(&mut self, index: u64) -> &mut StateMachine {
-        let (raft, applied_index, machine) = (&self.raft, self.applied_index, &self.machine);
+        let (raft, applied_index, state_machine) = (&self.raft, self.applied_index, &self.state_machine);
         self.speculative_state.get_or_insert_with(|| {
-            let mut state = machine.lock().expect("the mutex is not poisoned").clone();
+            let mut state = state_machine.lock().expect("the mutex is not poisoned").clone();
             for index in applied_index + 1..index {
                 if let Some(command) = raft.log.get(index).and_then(|entry| entry.command.as_ref()) {
                     state.apply(command);
@@ -276,7 +282,7 @@ impl Replica {
             self.journal.append(record)?;
         }
         // Deliberate bug in `raft-no-fsync`.
-        if self.raft.rules.is_enabled(Rule::SyncBeforeSend) && !effects.records.is_empty() {
+        if self.raft.rules.is_enabled(SafetyRule::SyncBeforeSend) && !effects.records.is_empty() {
             self.journal.sync().await?;
         }
         self.raft.mark_persisted();
@@ -285,7 +291,7 @@ impl Replica {
             self.monitor
                 .check_log(&self.raft.node_id, self.raft.term(), log.last_position().index, |index| log.term_at(index));
         }
-        for (reply_sender, response) in self.pending.replies.drain(..) {
+        for (reply_sender, response) in self.pending_requests.replies.drain(..) {
             // The requester may have timed out, so a send error is ignored.
             let _send_result = reply_sender.send(response);
         }
@@ -296,53 +302,58 @@ impl Replica {
     }
 
     fn send(&self, peer: Arc<str>, request: consensus::Request<Proposal>) {
-        let (peers, events) = (self.peers.clone(), self.events.clone());
+        let (peers, event_sender) = (self.peers.clone(), self.event_sender.clone());
         spawn(async move {
             let reply = match peers.request(&peer, Request::Consensus(request), PEER_TIMEOUT).await {
                 Ok(Reply::Consensus(reply)) => Some(reply),
                 Ok(Reply::Outcome(_) | Reply::NotLeader | Reply::Incarnation(_)) | Err(_) => None,
             };
             // The event loop may have stopped, so a send error is ignored.
-            let _send_result = events.send(Event::PeerReplied(peer, reply));
+            let _send_result = event_sender.send(Event::PeerReplied(peer, reply));
         });
     }
 
     /// Applies newly committed entries, and replies to the commands and reads that were waiting for them.
     fn apply_committed(&mut self) {
-        let mut machine = self.machine.lock().expect("the mutex is not poisoned");
+        let mut state_machine = self.state_machine.lock().expect("the mutex is not poisoned");
         while self.applied_index < self.raft.commit_index
             && let Some(entry) = self.raft.log.get(self.applied_index + 1)
         {
             self.applied_index += 1;
             self.monitor.record_commit_in_term(&self.raft.node_id, self.applied_index, entry.term, self.raft.term());
-            let outcome = entry.command.as_ref().map(|proposal| machine.apply(proposal));
+            let outcome = entry.command.as_ref().map(|proposal| state_machine.apply(proposal));
             if let Some(proposal) = &entry.command {
-                machine.publish(proposal.command.codes(), &self.state_log);
+                state_machine.publish(proposal.command.affected_codes(), &self.state_log);
             }
-            if let (Some(outcome), Some(reply_sender)) = (outcome, self.pending.commands.remove(&self.applied_index)) {
+            if let (Some(outcome), Some(reply_sender)) =
+                (outcome, self.pending_requests.commands.remove(&self.applied_index))
+            {
                 // The requester may have timed out, so a send error is ignored.
                 let _send_result = reply_sender.send(Reply::Outcome(outcome));
             }
         }
         for read_id in self.raft.take_ready_reads() {
-            if let Some((code, reply_sender)) = self.pending.reads.remove(&read_id) {
-                let _send_result = reply_sender.send(Reply::Outcome(Outcome::Redirects(machine.redirects(&code))));
+            if let Some((code, reply_sender)) = self.pending_requests.reads.remove(&read_id) {
+                let _send_result =
+                    reply_sender.send(Reply::Outcome(Outcome::Redirects(state_machine.redirects(&code))));
             }
         }
     }
 
-    /// Reports changes in leadership. `term` is the term in which this node was the leader before the current batch, if
-    /// any. A change drops all pending commands and reads, because their log indexes may now hold other commands.
-    fn publish_leadership(&mut self, term: Option<u64>) {
+    /// Reports changes in leadership. `previous_leader_term` is the term in which this node was the leader before the
+    /// current batch, if any. A change drops all pending commands and reads, because their log indexes may now hold
+    /// other commands.
+    fn publish_leadership(&mut self, previous_leader_term: Option<u64>) {
         let leader_term = self.raft.is_leader().then(|| self.raft.term());
-        if leader_term != term {
-            self.pending.commands.clear();
-            self.pending.reads.clear();
+        if leader_term != previous_leader_term {
+            self.pending_requests.commands.clear();
+            self.pending_requests.reads.clear();
             self.speculative_state = None;
             match leader_term {
-                Some(term) => {
-                    self.monitor.record_election(&self.raft.node_id, term, self.raft.majority());
-                    self.monitor.check_leader_log(&self.raft.node_id, term, |index| self.raft.log.term_at(index));
+                Some(current_term) => {
+                    self.monitor.record_election(&self.raft.node_id, current_term, self.raft.majority());
+                    self.monitor
+                        .check_leader_log(&self.raft.node_id, current_term, |index| self.raft.log.term_at(index));
                 }
                 None => self.monitor.record_follower(&self.raft.node_id),
             }

@@ -9,17 +9,17 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::Rule;
+use super::SafetyRule;
 use super::consensus::{HEARTBEAT_INTERVAL, MIN_ELECTION_TIMEOUT, Raft, Reply, Request, Role};
-use super::log::{Entry, Position};
+use super::log::{Entry, LogPosition};
 
 /// The maximum number of entries in one message.
 const MAX_ENTRIES_PER_MESSAGE: usize = 256;
 
 /// The state that only a leader keeps.
 #[derive(Debug)]
-pub(super) struct Leadership {
-    followers: BTreeMap<Arc<str>, Progress>,
+pub(super) struct LeaderState {
+    followers: BTreeMap<Arc<str>, FollowerProgress>,
     /// The index of the first entry in the leader's term.
     term_start_index: u64,
     /// The current round of leadership confirmation. Each read starts a new round.
@@ -32,16 +32,18 @@ pub(super) struct Leadership {
 
 /// The leader's view of one follower's replication progress.
 #[derive(Debug)]
-struct Progress {
+struct FollowerProgress {
     /// The index of the next entry to send.
     next_index: u64,
     /// The highest index at which the follower's log is known to match the leader's log.
     match_index: u64,
-    /// The round of the last message sent, and the highest round that the follower has acknowledged.
+    /// The round of the last message that was sent to the follower.
     sent_round: u64,
+    /// The highest round that the follower has acknowledged.
     acked_round: u64,
-    /// The times of the last message to the follower and of its last reply.
+    /// The time of the last message to the follower.
     last_sent_at: Duration,
+    /// The time of the follower's last reply.
     last_reply_at: Duration,
     is_unresponsive: bool,
 }
@@ -54,7 +56,7 @@ struct PendingRead {
     read_index: u64,
 }
 
-impl Leadership {
+impl LeaderState {
     /// Returns the time at which the next heartbeat is due.
     pub(super) fn next_heartbeat_at(&self) -> Duration {
         let earliest_due = self.followers.values().map(|follower| follower.last_sent_at + HEARTBEAT_INTERVAL).min();
@@ -64,7 +66,7 @@ impl Leadership {
     /// Returns `true` if fewer than a majority of nodes have replied recently, so another leader may already have been
     /// elected.
     pub(super) fn has_lost_quorum(&self, now: Duration, majority: usize) -> bool {
-        let replied_recently = |follower: &&Progress| now < follower.last_reply_at + 2 * MIN_ELECTION_TIMEOUT;
+        let replied_recently = |follower: &&FollowerProgress| now < follower.last_reply_at + 2 * MIN_ELECTION_TIMEOUT;
         self.followers.values().filter(replied_recently).count() + 1 < majority
     }
 }
@@ -74,7 +76,7 @@ impl<C> Raft<C> {
     /// entry from its own term (section 8).
     pub(super) fn become_leader(&mut self) {
         let term_start_index = self.log.last_position().index + 1;
-        let progress = || Progress {
+        let initial_progress = || FollowerProgress {
             next_index: term_start_index,
             match_index: 0,
             sent_round: 0,
@@ -83,8 +85,8 @@ impl<C> Raft<C> {
             last_reply_at: self.now,
             is_unresponsive: false,
         };
-        let followers = self.peers.iter().map(|peer| (peer.clone(), progress())).collect();
-        self.role = Role::Leader(Leadership {
+        let followers = self.peers.iter().map(|peer| (peer.clone(), initial_progress())).collect();
+        self.role = Role::Leader(LeaderState {
             followers,
             term_start_index,
             round: 0,
@@ -141,32 +143,32 @@ impl<C> Raft<C> {
                 Vec::new()
             };
             let previous_index = follower.next_index - 1;
-            let term =
+            let previous_term =
                 self.log.term_at(previous_index).expect("a follower is never sent what the leader does not have");
             follower.next_index += entries.len() as u64;
             follower.sent_round = leadership.round;
             follower.last_sent_at = self.now;
-            let append = Request::Append {
+            let append_request = Request::Append {
                 term: self.ballot.term,
                 round: leadership.round,
-                previous: Position { term, index: previous_index },
+                previous: LogPosition { term: previous_term, index: previous_index },
                 entries,
                 commit: self.commit_index,
             };
-            self.effects.requests.push((peer.clone(), append));
+            self.effects.requests.push((peer.clone(), append_request));
         }
     }
 
     /// Handles an append request on a follower. The request is rejected if its term is outdated or the log does not
-    /// match at `previous`.
+    /// match at `previous_position`.
     pub(super) fn handle_append_request(
         &mut self,
         from: &Arc<str>,
         term: u64,
         round: u64,
-        previous: Position,
+        previous_position: LogPosition,
         entries: Vec<Arc<Entry<C>>>,
-        commit: u64,
+        leader_commit_index: u64,
     ) -> Reply {
         self.observe_term(term);
         let current_term = self.ballot.term;
@@ -179,11 +181,11 @@ impl<C> Raft<C> {
         self.leader = Some(from.clone());
         self.last_leader_contact = Some(self.now);
         self.reset_election_timer();
-        if self.log.term_at(previous.index) != Some(previous.term) {
-            return Reply::Missing { term, round, hint: self.log.conflict_hint(previous.index) };
+        if self.log.term_at(previous_position.index) != Some(previous_position.term) {
+            return Reply::Missing { term, round, hint: self.log.conflict_hint(previous_position.index) };
         }
-        let match_index = previous.index + entries.len() as u64;
-        for (index, entry) in (previous.index + 1..).zip(entries) {
+        let match_index = previous_position.index + entries.len() as u64;
+        for (index, entry) in (previous_position.index + 1..).zip(entries) {
             // A reordered message can contain fewer entries than the log already has. Only a conflicting entry may
             // truncate the log.
             if self.log.term_at(index) != Some(entry.term) {
@@ -191,7 +193,7 @@ impl<C> Raft<C> {
             }
         }
         // Entries beyond the matched prefix may come from another leader, so they must not be committed.
-        self.commit_index = self.commit_index.max(commit.min(match_index));
+        self.commit_index = self.commit_index.max(leader_commit_index.min(match_index));
         Reply::Appended { term, round, matched: match_index }
     }
 
@@ -239,7 +241,8 @@ impl<C> Raft<C> {
     pub(super) fn advance_commit_index(&mut self) {
         let majority = self.majority();
         // Deliberate bug in `raft-minority-commit`.
-        let commit_quorum = if self.rules.is_enabled(Rule::MajorityCommits) { majority } else { (majority - 1).max(1) };
+        let commit_quorum =
+            if self.rules.is_enabled(SafetyRule::MajorityCommits) { majority } else { (majority - 1).max(1) };
         let Role::Leader(leadership) = &mut self.role else { return };
         let followers = leadership.followers.values();
         let match_indexes = followers.clone().map(|follower| follower.match_index).chain([self.durable_index]);
@@ -259,9 +262,9 @@ impl<C> Raft<C> {
     }
 }
 
-/// Returns the highest value that at least `majority` of the given values reach.
-fn quorum_value(numbers: impl Iterator<Item = u64>, majority: usize) -> u64 {
-    let mut numbers: Vec<u64> = numbers.collect();
-    numbers.sort_unstable_by(|a, b| b.cmp(a));
-    numbers[majority - 1]
+/// Returns the highest value that at least `quorum_size` of the given values reach.
+fn quorum_value(values: impl Iterator<Item = u64>, quorum_size: usize) -> u64 {
+    let mut values: Vec<u64> = values.collect();
+    values.sort_unstable_by(|a, b| b.cmp(a));
+    values[quorum_size - 1]
 }

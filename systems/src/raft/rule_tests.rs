@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use super::consensus::{Raft, Reply, Request, Role};
 use super::durable::{Ballot, PersistentState, Record};
-use super::log::{Entry, Position};
-use crate::node::dice::labeled_rng;
+use super::log::{Entry, LogPosition};
+use crate::node::rng::labeled_rng;
 
-/// Creates node `n1` in a cluster of `size` nodes. `log` lists the term of each entry in its log.
-fn new_follower(size: usize, term: u64, log: &[u64]) -> Raft<u64> {
-    let peers = (2..=size).map(|number| format!("n{number}").into()).collect();
-    let mut recovered = PersistentState::default();
-    let entries = log.iter().zip(1..).map(|(term, index)| Record::Entry(index, entry(*term, index)));
-    recovered.extend(entries.chain([Record::Ballot(Ballot { term, vote: None })]));
-    Raft::start("n1".into(), peers, labeled_rng(1, "n1"), recovered)
+/// Creates node `n1` in a cluster of `cluster_size` nodes. `entry_terms` lists the term of each entry in its log.
+fn new_follower(cluster_size: usize, term: u64, entry_terms: &[u64]) -> Raft<u64> {
+    let peers = (2..=cluster_size).map(|number| format!("n{number}").into()).collect();
+    let mut recovered_state = PersistentState::default();
+    let entries = entry_terms.iter().zip(1..).map(|(term, index)| Record::Entry(index, entry(*term, index)));
+    recovered_state.extend(entries.chain([Record::Ballot(Ballot { term, vote: None })]));
+    Raft::start("n1".into(), peers, labeled_rng(1, "n1"), recovered_state)
 }
 
 /// Creates an entry whose command is its index.
@@ -31,8 +31,8 @@ fn log_terms(raft: &Raft<u64>) -> Vec<u64> {
 }
 
 /// Creates a leader that has won the next term with a bare majority and has persisted its log.
-fn new_leader(size: usize, term: u64, log: &[u64]) -> Raft<u64> {
-    let mut raft = new_follower(size, term, log);
+fn new_leader(cluster_size: usize, term: u64, entry_terms: &[u64]) -> Raft<u64> {
+    let mut raft = new_follower(cluster_size, term, entry_terms);
     raft.tick(Duration::from_secs(1));
     for is_pre_vote in [true, false] {
         for voter in 2..=raft.majority() {
@@ -49,38 +49,47 @@ fn new_leader(size: usize, term: u64, log: &[u64]) -> Raft<u64> {
     raft
 }
 
-fn acknowledge(raft: &mut Raft<u64>, from: usize, round: u64, matched: u64) {
+fn acknowledge(raft: &mut Raft<u64>, from: usize, round: u64, match_index: u64) {
     let term = raft.term();
-    raft.handle_reply(&node_id(from), &Reply::Appended { term, round, matched });
+    raft.handle_reply(&node_id(from), &Reply::Appended { term, round, matched: match_index });
 }
 
-fn request_vote(raft: &mut Raft<u64>, from: usize, term: u64, last: Position) -> bool {
-    let reply = raft.handle_request(&node_id(from), Request::Vote { term, last, trial: false });
+fn request_vote(raft: &mut Raft<u64>, from: usize, term: u64, last_position: LogPosition) -> bool {
+    let reply = raft.handle_request(&node_id(from), Request::Vote { term, last: last_position, trial: false });
     matches!(reply, Reply::Vote { granted: true, .. })
 }
 
-fn append(raft: &mut Raft<u64>, term: u64, previous: Position, entries: &[u64], commit: u64) -> Reply {
-    let entries = entries.iter().zip(previous.index + 1..).map(|(term, index)| entry(*term, index)).collect();
-    raft.handle_request(&node_id(2), Request::Append { term, round: 0, previous, entries, commit })
+fn send_append_request(
+    raft: &mut Raft<u64>,
+    term: u64,
+    previous_position: LogPosition,
+    entries: &[u64],
+    leader_commit_index: u64,
+) -> Reply {
+    let entries = entries.iter().zip(previous_position.index + 1..).map(|(term, index)| entry(*term, index)).collect();
+    raft.handle_request(
+        &node_id(2),
+        Request::Append { term, round: 0, previous: previous_position, entries, commit: leader_commit_index },
+    )
 }
 
-const fn position(term: u64, index: u64) -> Position {
-    Position { term, index }
+const fn position(term: u64, index: u64) -> LogPosition {
+    LogPosition { term, index }
 }
 
 #[test]
 fn node_votes_once_per_term_even_after_a_restart() {
     let mut raft = new_follower(3, 4, &[1]);
     assert!(request_vote(&mut raft, 2, 5, position(1, 1)));
-    let mut recovered = PersistentState::<u64>::default();
-    recovered.extend(raft.take_effects().records);
+    let mut recovered_state = PersistentState::<u64>::default();
+    recovered_state.extend(raft.take_effects().records);
     assert_eq!(
-        recovered.ballot,
+        recovered_state.ballot,
         Ballot { term: 5, vote: Some(node_id(2)) },
         "the vote must be persisted before the reply is sent"
     );
     for raft in
-        [&mut raft, &mut Raft::start("n1".into(), vec![node_id(2), node_id(3)], labeled_rng(2, "n1"), recovered)]
+        [&mut raft, &mut Raft::start("n1".into(), vec![node_id(2), node_id(3)], labeled_rng(2, "n1"), recovered_state)]
     {
         assert!(!request_vote(raft, 3, 5, position(9, 9)), "a second candidate in the same term must be rejected");
         assert!(request_vote(raft, 2, 5, position(1, 1)), "a repeated request from the same candidate must be granted");
@@ -90,21 +99,25 @@ fn node_votes_once_per_term_even_after_a_restart() {
 
 #[test]
 fn rejects_a_candidate_with_an_outdated_log() {
-    for (last, granted) in [
+    for (last_position, expect_granted) in [
         (position(1, 9), false),
         (position(2, 2), false),
         (position(2, 3), true),
         (position(2, 4), true),
         (position(3, 1), true),
     ] {
-        assert_eq!(request_vote(&mut new_follower(3, 2, &[1, 2, 2]), 2, 5, last), granted, "{last:?}");
+        assert_eq!(
+            request_vote(&mut new_follower(3, 2, &[1, 2, 2]), 2, 5, last_position),
+            expect_granted,
+            "{last_position:?}"
+        );
     }
 }
 
 #[test]
 fn rejects_pre_votes_while_the_leader_is_active() {
     let mut raft = new_follower(3, 2, &[1]);
-    append(&mut raft, 2, position(1, 1), &[], 0);
+    send_append_request(&mut raft, 2, position(1, 1), &[], 0);
     let request_pre_vote = |raft: &mut Raft<u64>| {
         raft.handle_request(&node_id(3), Request::Vote { term: 3, last: position(1, 1), trial: true })
     };
@@ -118,24 +131,24 @@ fn rejects_pre_votes_while_the_leader_is_active() {
 fn votes_count_once_and_only_for_the_requested_term() {
     let mut raft = new_follower(5, 0, &[]);
     raft.tick(Duration::from_secs(1));
-    let vote = |requested_term, is_pre_vote, granted| Reply::Vote {
+    let vote_reply = |requested_term, is_pre_vote, granted| Reply::Vote {
         term: 0,
         asked: requested_term,
         trial: is_pre_vote,
         granted,
     };
     for _ in 0..3 {
-        raft.handle_reply(&node_id(2), &vote(1, true, true));
+        raft.handle_reply(&node_id(2), &vote_reply(1, true, true));
     }
-    raft.handle_reply(&node_id(3), &vote(1, true, false));
-    raft.handle_reply(&node_id(4), &vote(2, true, true));
-    raft.handle_reply(&node_id(4), &vote(1, false, true));
+    raft.handle_reply(&node_id(3), &vote_reply(1, true, false));
+    raft.handle_reply(&node_id(4), &vote_reply(2, true, true));
+    raft.handle_reply(&node_id(4), &vote_reply(1, false, true));
     assert!(
         matches!(raft.role, Role::Candidate { is_pre_vote: true, .. }),
         "two of five votes are not a majority: {:?}",
         raft.role
     );
-    raft.handle_reply(&node_id(3), &vote(1, true, true));
+    raft.handle_reply(&node_id(3), &vote_reply(1, true, true));
     assert!(matches!(raft.role, Role::Candidate { is_pre_vote: false, .. }) && raft.term() == 1);
 }
 
@@ -186,13 +199,13 @@ fn acknowledgment_from_another_term_commits_nothing() {
 #[test]
 fn follower_rejects_stale_terms_and_mismatched_entries() {
     let mut raft = new_follower(3, 3, &[1, 2]);
-    assert!(matches!(append(&mut raft, 2, position(2, 2), &[2], 3), Reply::Missing { term: 3, .. }));
+    assert!(matches!(send_append_request(&mut raft, 2, position(2, 2), &[2], 3), Reply::Missing { term: 3, .. }));
     assert!(
-        matches!(append(&mut raft, 3, position(3, 2), &[3], 3), Reply::Missing { hint: 1, .. }),
+        matches!(send_append_request(&mut raft, 3, position(3, 2), &[3], 3), Reply::Missing { hint: 1, .. }),
         "the log has a conflicting entry at that index"
     );
     assert!(
-        matches!(append(&mut raft, 3, position(3, 5), &[3], 6), Reply::Missing { hint: 2, .. }),
+        matches!(send_append_request(&mut raft, 3, position(3, 5), &[3], 6), Reply::Missing { hint: 2, .. }),
         "the log has no entry at that index"
     );
     assert_eq!((log_terms(&raft), raft.commit_index), (vec![1, 2], 0));
@@ -201,21 +214,21 @@ fn follower_rejects_stale_terms_and_mismatched_entries() {
 #[test]
 fn only_a_conflict_truncates_the_log() {
     let mut raft = new_follower(3, 2, &[1, 2, 2, 2]);
-    assert!(matches!(append(&mut raft, 2, position(1, 1), &[2], 0), Reply::Appended { matched: 2, .. }));
+    assert!(matches!(send_append_request(&mut raft, 2, position(1, 1), &[2], 0), Reply::Appended { matched: 2, .. }));
     assert_eq!(log_terms(&raft), [1, 2, 2, 2], "a delayed message must not truncate the log");
     assert!(raft.take_effects().records.is_empty(), "existing entries must not be written again");
-    append(&mut raft, 3, position(2, 2), &[3], 0);
+    send_append_request(&mut raft, 3, position(2, 2), &[3], 0);
     assert_eq!(log_terms(&raft), [1, 2, 3]);
 }
 
 #[test]
 fn follower_commits_only_up_to_the_matched_index() {
     let mut raft = new_follower(3, 2, &[1, 2, 2]);
-    append(&mut raft, 3, position(1, 1), &[], 3);
+    send_append_request(&mut raft, 3, position(1, 1), &[], 3);
     assert_eq!(raft.commit_index, 1, "entries after the matched prefix may be from another leader");
-    append(&mut raft, 3, position(1, 1), &[3, 3], 2);
+    send_append_request(&mut raft, 3, position(1, 1), &[3, 3], 2);
     assert_eq!(raft.commit_index, 2);
-    append(&mut raft, 3, position(1, 1), &[], 1);
+    send_append_request(&mut raft, 3, position(1, 1), &[], 1);
     assert_eq!(raft.commit_index, 2, "the commit index must never decrease");
 }
 

@@ -13,7 +13,7 @@ use proptest::test_runner::{TestError, TestRunner};
 use super::consensus::{Raft, Reply, Request};
 use super::durable::{PersistentState, Record};
 use super::log::Entry;
-use crate::node::dice::labeled_rng;
+use crate::node::rng::labeled_rng;
 
 /// One step of a test scenario. An index is taken modulo the number of messages or nodes.
 #[derive(Clone, Copy, Debug)]
@@ -21,6 +21,7 @@ enum Event {
     Deliver(usize),
     Duplicate(usize),
     Lose(usize),
+    /// Advances the clock by this many milliseconds.
     Wait(u64),
     Propose(usize),
     Read(usize),
@@ -39,6 +40,7 @@ fn event_strategy() -> impl Strategy<Value = Event> {
     ]
 }
 
+/// A message in the network. The first two fields are the indexes of the sender and the receiver.
 enum InFlightMessage {
     Request(usize, usize, Request<u64>),
     Reply(usize, usize, Reply),
@@ -46,75 +48,77 @@ enum InFlightMessage {
 
 /// A cluster whose messages stay in flight until an event selects them.
 struct TestCluster {
-    names: Vec<Arc<str>>,
+    node_names: Vec<Arc<str>>,
     nodes: Vec<Raft<u64>>,
+    /// The time at which each node last started.
     start_times: Vec<Duration>,
     disks: Vec<Vec<Record<u64>>>,
     /// Whether a crash erases the node's disk.
     wipe_disk_on_crash: bool,
-    in_flight: Vec<InFlightMessage>,
+    in_flight_messages: Vec<InFlightMessage>,
     now: Duration,
     last_op_id: u64,
-    leaders: BTreeMap<u64, usize>,
-    committed: BTreeMap<u64, Arc<Entry<u64>>>,
+    leader_by_term: BTreeMap<u64, usize>,
+    /// The first entry that any node committed at each log index.
+    committed_entries: BTreeMap<u64, Arc<Entry<u64>>>,
     /// For each pending read, the highest index that was committed on any node when the read started.
     pending_reads: BTreeMap<u64, u64>,
-    completed_reads: usize,
+    completed_read_count: usize,
 }
 
 impl TestCluster {
-    fn new(size: usize, wipe_disk_on_crash: bool) -> TestCluster {
-        let names: Vec<Arc<str>> = (1..=size).map(|number| format!("n{number}").into()).collect();
+    fn new(node_count: usize, wipe_disk_on_crash: bool) -> TestCluster {
+        let names: Vec<Arc<str>> = (1..=node_count).map(|number| format!("n{number}").into()).collect();
         let mut cluster = TestCluster {
             nodes: Vec::new(),
-            start_times: vec![Duration::ZERO; size],
-            disks: vec![Vec::new(); size],
-            names,
+            start_times: vec![Duration::ZERO; node_count],
+            disks: vec![Vec::new(); node_count],
+            node_names: names,
             wipe_disk_on_crash,
-            in_flight: Vec::new(),
+            in_flight_messages: Vec::new(),
             now: Duration::ZERO,
             last_op_id: 0,
-            leaders: BTreeMap::new(),
-            committed: BTreeMap::new(),
+            leader_by_term: BTreeMap::new(),
+            committed_entries: BTreeMap::new(),
             pending_reads: BTreeMap::new(),
-            completed_reads: 0,
+            completed_read_count: 0,
         };
-        cluster.nodes = (0..size).map(|node| cluster.recover_node(node)).collect();
+        cluster.nodes = (0..node_count).map(|node| cluster.recover_node(node)).collect();
         cluster
     }
 
     fn recover_node(&self, node: usize) -> Raft<u64> {
-        let node_id = self.names[node].clone();
-        let peers = self.names.iter().filter(|name| **name != node_id).cloned().collect();
-        let mut recovered = PersistentState::default();
-        recovered.extend(self.disks[node].iter().cloned());
-        Raft::start(node_id.clone(), peers, labeled_rng(self.now.as_secs(), &node_id), recovered)
+        let node_id = self.node_names[node].clone();
+        let peers = self.node_names.iter().filter(|name| **name != node_id).cloned().collect();
+        let mut recovered_state = PersistentState::default();
+        recovered_state.extend(self.disks[node].iter().cloned());
+        Raft::start(node_id.clone(), peers, labeled_rng(self.now.as_secs(), &node_id), recovered_state)
     }
 
     fn apply_event(&mut self, event: Event) {
-        let pick_message_index = |selector: usize| selector.checked_rem(self.in_flight.len());
+        let pick_message_index = |selector: usize| selector.checked_rem(self.in_flight_messages.len());
         match event {
             Event::Deliver(selector) => {
                 if let Some(selector) = pick_message_index(selector) {
-                    let message = self.in_flight.swap_remove(selector);
+                    let message = self.in_flight_messages.swap_remove(selector);
                     self.deliver(message);
                 }
             }
             Event::Duplicate(selector) => {
                 if let Some(InFlightMessage::Request(from, to, request)) =
-                    pick_message_index(selector).map(|selector| &self.in_flight[selector])
+                    pick_message_index(selector).map(|selector| &self.in_flight_messages[selector])
                 {
                     let copy = InFlightMessage::Request(*from, *to, request.clone());
-                    self.in_flight.push(copy);
+                    self.in_flight_messages.push(copy);
                 }
             }
             Event::Lose(selector) => {
                 if let Some(selector) = pick_message_index(selector) {
-                    self.in_flight.swap_remove(selector);
+                    self.in_flight_messages.swap_remove(selector);
                 }
             }
-            Event::Wait(ms) => {
-                self.now += Duration::from_millis(ms);
+            Event::Wait(duration_ms) => {
+                self.now += Duration::from_millis(duration_ms);
                 for node in 0..self.nodes.len() {
                     self.nodes[node].tick(self.now.saturating_sub(self.start_times[node]));
                     self.flush_and_check(node);
@@ -130,8 +134,9 @@ impl TestCluster {
                 self.last_op_id += 1;
                 let node = selector % self.nodes.len();
                 if self.nodes[node].start_read(self.last_op_id) {
-                    let committed = self.committed.last_key_value().map_or(0, |(index, _)| *index);
-                    self.pending_reads.insert(self.last_op_id, committed);
+                    let highest_committed_index =
+                        self.committed_entries.last_key_value().map_or(0, |(index, _)| *index);
+                    self.pending_reads.insert(self.last_op_id, highest_committed_index);
                 }
                 self.flush_and_check(node);
             }
@@ -149,13 +154,13 @@ impl TestCluster {
     fn deliver(&mut self, message: InFlightMessage) {
         match message {
             InFlightMessage::Request(from, to, request) => {
-                let sender = self.names[from].clone();
+                let sender = self.node_names[from].clone();
                 let reply = self.nodes[to].handle_request(&sender, request);
                 self.flush_and_check(to);
-                self.in_flight.push(InFlightMessage::Reply(to, from, reply));
+                self.in_flight_messages.push(InFlightMessage::Reply(to, from, reply));
             }
             InFlightMessage::Reply(from, to, reply) => {
-                let sender = self.names[from].clone();
+                let sender = self.node_names[from].clone();
                 self.nodes[to].handle_reply(&sender, &reply);
                 self.flush_and_check(to);
             }
@@ -169,8 +174,8 @@ impl TestCluster {
         self.disks[node].extend(effects.records);
         self.nodes[node].mark_persisted();
         for (peer, request) in effects.requests {
-            let to = self.names.iter().position(|name| *name == peer).expect("the peer is in the list of names");
-            self.in_flight.push(InFlightMessage::Request(node, to, request));
+            let to = self.node_names.iter().position(|name| *name == peer).expect("the peer is in the list of names");
+            self.in_flight_messages.push(InFlightMessage::Request(node, to, request));
         }
         self.check_safety(node);
     }
@@ -178,32 +183,32 @@ impl TestCluster {
     fn check_safety(&mut self, node_index: usize) {
         let node = &self.nodes[node_index];
         if node.is_leader() {
-            let leader = *self.leaders.entry(node.term()).or_insert(node_index);
+            let leader = *self.leader_by_term.entry(node.term()).or_insert(node_index);
             assert_eq!(leader, node_index, "election safety: two leaders in term {}", node.term());
-            if self.leaders.last_key_value() == Some((&node.term(), &node_index)) {
-                for (index, entry) in &self.committed {
+            if self.leader_by_term.last_key_value() == Some((&node.term(), &node_index)) {
+                for (index, entry) in &self.committed_entries {
                     assert_eq!(node.log.get(*index), Some(entry), "leader completeness: index {index}");
                 }
             }
         }
         for index in 1..=node.commit_index {
             let entry = node.log.get(index).expect("a committed entry is in the log");
-            let first_committed = self.committed.entry(index).or_insert_with(|| entry.clone());
-            assert_eq!(first_committed, entry, "state machine safety: index {index} is committed twice");
+            let first_committed_entry = self.committed_entries.entry(index).or_insert_with(|| entry.clone());
+            assert_eq!(first_committed_entry, entry, "state machine safety: index {index} is committed twice");
         }
         for read_id in self.nodes[node_index].take_ready_reads() {
-            let committed = self.pending_reads.remove(&read_id).expect("each read completes once");
+            let required_commit_index = self.pending_reads.remove(&read_id).expect("each read completes once");
             assert!(
-                self.nodes[node_index].commit_index >= committed,
+                self.nodes[node_index].commit_index >= required_commit_index,
                 "a read missed an entry that was committed before it started"
             );
-            self.completed_reads += 1;
+            self.completed_read_count += 1;
         }
     }
 
     /// Checks the log matching property: if two logs have an entry with the same index and term, all earlier entries
     /// match.
-    fn check_logs(&self) {
+    fn check_log_matching(&self) {
         for (left, right) in self.nodes.iter().zip(self.nodes.iter().skip(1)) {
             let common_len = left.log.last_position().index.min(right.log.last_position().index);
             let last_matching_index =
@@ -215,12 +220,12 @@ impl TestCluster {
     }
 }
 
-fn run_and_check_safety(size: usize, events: &[Event], wipe_disk_on_crash: bool) -> TestCluster {
-    let mut cluster = TestCluster::new(size, wipe_disk_on_crash);
+fn run_and_check_safety(node_count: usize, events: &[Event], wipe_disk_on_crash: bool) -> TestCluster {
+    let mut cluster = TestCluster::new(node_count, wipe_disk_on_crash);
     for event in events {
         cluster.apply_event(*event);
     }
-    cluster.check_logs();
+    cluster.check_log_matching();
     cluster
 }
 
@@ -240,16 +245,19 @@ proptest! {
 
 #[test]
 fn random_scenarios_make_progress() {
-    let (mut commits, mut terms, mut reads) = (0, 0, 0);
+    let (mut commit_count, mut term_count, mut read_count) = (0, 0, 0);
     let mut runner = TestRunner::deterministic();
     for _ in 0..20 {
         let events = vec(event_strategy(), 600).new_tree(&mut runner).expect("the strategy has no filters").current();
         let cluster = run_and_check_safety(3, &events, false);
-        commits += cluster.committed.len();
-        terms += cluster.leaders.len();
-        reads += cluster.completed_reads;
+        commit_count += cluster.committed_entries.len();
+        term_count += cluster.leader_by_term.len();
+        read_count += cluster.completed_read_count;
     }
-    assert!(commits > 100 && terms > 40 && reads > 20, "{commits} commits, {terms} terms, {reads} reads");
+    assert!(
+        commit_count > 100 && term_count > 40 && read_count > 20,
+        "{commit_count} commits, {term_count} terms, {read_count} reads"
+    );
 }
 
 #[test]
@@ -268,15 +276,15 @@ fn healthy_cluster_elects_one_leader_and_commits_on_all_nodes() {
     for _ in 0..40 {
         cluster.apply_event(Event::Wait(50));
         cluster.apply_event(Event::Propose(0));
-        while !cluster.in_flight.is_empty() {
+        while !cluster.in_flight_messages.is_empty() {
             cluster.apply_event(Event::Deliver(0));
         }
     }
-    assert_eq!(cluster.leaders.len(), 1, "exactly one election should succeed");
-    let leader = cluster.leaders.values().next().copied().expect("a leader was elected");
+    assert_eq!(cluster.leader_by_term.len(), 1, "exactly one election should succeed");
+    let leader = cluster.leader_by_term.values().next().copied().expect("a leader was elected");
     cluster.apply_event(Event::Propose(leader));
     for _ in 0..4 {
-        while !cluster.in_flight.is_empty() {
+        while !cluster.in_flight_messages.is_empty() {
             cluster.apply_event(Event::Deliver(0));
         }
         cluster.apply_event(Event::Wait(100));

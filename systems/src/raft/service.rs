@@ -1,5 +1,5 @@
 //! Lets any node serve any request by forwarding it to the leader and retrying until a timeout. Retries are safe
-//! because the state machine deduplicates commands (`super::machine`).
+//! because the state machine deduplicates commands (`super::state_machine`).
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -10,11 +10,11 @@ use super::node::{ClientRequest, EventSender, Reply, Request, submit_request};
 use crate::net::call::CallError;
 use crate::net::call::Unavailable;
 use crate::net::peers::Peers;
-use crate::node::watched::{Subscriber, Watched};
+use crate::node::watched::{Subscriber, WatchedValue};
 use crate::node::{Node, spawn};
-use crate::shortener::commands::{Execute, unexpected_outcome};
-use crate::shortener::machine::{Command, Outcome, Proposal, StateMachine};
+use crate::shortener::commands::{CommandExecutor, unexpected_outcome};
 use crate::shortener::session::SequenceNumbers;
+use crate::shortener::state_machine::{Command, Outcome, Proposal, StateMachine};
 
 /// The total time for which a request is retried. It is shorter than the client's timeout and longer than most
 /// elections.
@@ -32,8 +32,8 @@ pub(super) struct Service {
     node_id: Arc<str>,
     incarnation: u64,
     peers: Peers<Request, Reply>,
-    events: EventSender,
-    leader: Watched<Option<Arc<str>>>,
+    event_sender: EventSender,
+    current_leader: WatchedValue<Option<Arc<str>>>,
     sequence_numbers: SequenceNumbers,
 }
 
@@ -42,33 +42,33 @@ impl Service {
         node: &Node,
         incarnation: u64,
         peers: Peers<Request, Reply>,
-        events: EventSender,
-        leader: Watched<Option<Arc<str>>>,
+        event_sender: EventSender,
+        current_leader: WatchedValue<Option<Arc<str>>>,
     ) -> Service {
         Service {
             node_id: node.id.clone(),
             incarnation,
             peers,
-            events,
-            leader,
+            event_sender,
+            current_leader,
             sequence_numbers: SequenceNumbers::default(),
         }
     }
 
     /// Converts the service into a link store. If `local_state` is given, reads are served from that local state
     /// instead of by the leader.
-    pub(super) fn into_links(self, local_state: Option<Arc<Mutex<StateMachine>>>) -> RaftLinks {
+    pub(super) fn into_link_store(self, local_state: Option<Arc<Mutex<StateMachine>>>) -> RaftLinks {
         RaftLinks { service: self, local_state }
     }
 
     /// Replicates a command through the leader and returns its outcome.
     async fn run_command(&self, command: Command) -> Result<Outcome, Unavailable> {
-        let (pending_command, settled) = self.sequence_numbers.next();
+        let (pending_command, settled_below) = self.sequence_numbers.next();
         let session = (self.node_id.clone(), self.incarnation);
         self.forward_to_leader(ClientRequest::Done(Proposal {
             session,
             number: pending_command.number,
-            settled,
+            settled: settled_below,
             command,
         }))
         .await
@@ -80,7 +80,7 @@ impl Service {
     /// longer the leader may have appended an earlier copy, which the next leader can still commit.
     async fn forward_to_leader(&self, request: ClientRequest) -> Result<Outcome, Unavailable> {
         let deadline = Instant::now() + REQUEST_TIMEOUT;
-        let mut leader_updates = self.leader.subscribe();
+        let mut leader_updates = self.current_leader.subscribe();
         let mut was_sent = false;
         while let Some(leader) = wait_for_leader(&mut leader_updates, deadline).await {
             let attempt_deadline = deadline.min(Instant::now() + ATTEMPT_TIMEOUT);
@@ -113,7 +113,7 @@ impl Service {
     ) -> Result<Reply, CallError> {
         let request = Request::Client(client_request);
         if *leader == self.node_id {
-            let local_reply = submit_request(self.events.clone(), self.node_id.clone(), request);
+            let local_reply = submit_request(self.event_sender.clone(), self.node_id.clone(), request);
             return timeout_at(deadline, local_reply)
                 .await
                 .map_err(|_| CallError::Lost("no majority has it yet".into()));
@@ -148,12 +148,12 @@ impl RaftLinks {
         }
         match peers.request(node, Request::Incarnation, ATTEMPT_TIMEOUT).await? {
             Reply::Incarnation(incarnation) => Ok(incarnation),
-            other => Err(CallError::Lost(format!("{node} answered {other:?}"))),
+            unexpected_reply => Err(CallError::Lost(format!("{node} answered {unexpected_reply:?}"))),
         }
     }
 }
 
-impl Execute for RaftLinks {
+impl CommandExecutor for RaftLinks {
     /// Executes a command through the log. Following a link increments a counter, so it is as linearizable as any other
     /// command, unless the node serves reads from its local state.
     async fn execute(&self, command: Command) -> Result<Outcome, Unavailable> {
@@ -174,8 +174,8 @@ impl Execute for RaftLinks {
             return Ok(local_state.lock().expect("the mutex is not poisoned").redirects(code));
         }
         match self.service.forward_to_leader(ClientRequest::Redirects(code.into())).await? {
-            Outcome::Redirects(redirects) => Ok(redirects),
-            other => Err(unexpected_outcome(&other)),
+            Outcome::Redirects(redirect_count) => Ok(redirect_count),
+            outcome => Err(unexpected_outcome(&outcome)),
         }
     }
 }

@@ -14,8 +14,8 @@ use crate::net::http;
 use crate::net::peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::description::{Failure, SystemDescription};
-use crate::system::{Claim, Level, MINIMUM, Offer, System};
+use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 
 /// The available registry. Each name has a single holder soon after the network heals.
 pub const REGISTRY: System = System {
@@ -26,12 +26,12 @@ pub const REGISTRY: System = System {
     offers: &[Offer::Names],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: false }],
+    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "A node registers a name for a local process if it knows of no other holder, and then broadcasts \
                     the registration. When two holders discover each other, the holder on the node whose name sorts \
                     first keeps the name. The other holder is stopped.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: &["two-holders"],
             steps: &[
                 "A process registers a name on one node.",
@@ -54,11 +54,11 @@ pub const REGISTRY_UNRESOLVED: System = System {
     name: "registry-unresolved",
     about: "`registry` without conflict resolution: two processes with the same name both keep it",
     gives_up: "convergence: a name conflict is never resolved",
-    claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: true }],
+    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true }],
     story: SystemDescription {
         mechanism: "A node registers a name for a local process if it knows of no other holder, and then broadcasts \
                     the registration. Nodes never check for conflicting registrations.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: &["divergence"],
             steps: &[
                 "Two nodes register the same name before either node has received the other's registration.",
@@ -79,7 +79,9 @@ pub const REGISTRY_UNRESOLVED: System = System {
 /// The policy for two processes that hold the same name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ConflictPolicy {
+    /// The holder on the node whose name sorts first keeps the name, and the other holder is stopped.
     Resolved,
+    /// Both holders keep the name.
     Ignored,
 }
 
@@ -97,8 +99,8 @@ impl Registry {
     /// Returns the node and process that hold `name` in this node's view. A local process takes precedence, followed by
     /// the node whose name sorts first.
     fn find_holder(&self, name: &str) -> Option<(Arc<str>, String)> {
-        if let Some(local) = self.roster.with_local(|local| local.get(name).cloned()) {
-            return Some((self.roster.node_id.clone(), local));
+        if let Some(local_process) = self.roster.with_local(|local_process| local_process.get(name).cloned()) {
+            return Some((self.roster.node_id.clone(), local_process));
         }
         let lookup_on_peer =
             |(node, mut peer_processes): (Arc<str>, LocalProcesses)| Some((node, peer_processes.remove(name)?));
@@ -108,15 +110,16 @@ impl Registry {
     /// Stops each local process whose name is also held on a node that sorts before this node. The check repeats
     /// whenever the roster changes.
     async fn resolve_conflicts(self) {
-        let mut changes = self.roster.subscribe();
+        let mut roster_changes = self.roster.subscribe();
         loop {
-            changes.changed().await;
+            roster_changes.changed().await;
             let earlier_peers =
                 self.roster.visible_peer_states().into_iter().filter(|(node, _)| *node < self.roster.node_id);
-            let peer_names: Vec<String> = earlier_peers.flat_map(|(_, peer_names)| peer_names.into_keys()).collect();
+            let names_held_by_peers: Vec<String> =
+                earlier_peers.flat_map(|(_, names_held_by_peers)| names_held_by_peers.into_keys()).collect();
             let lost_names: Vec<String> = self
                 .roster
-                .with_local(|local| peer_names.into_iter().filter(|name| local.contains_key(name)).collect());
+                .with_local(|local| names_held_by_peers.into_iter().filter(|name| local.contains_key(name)).collect());
             if !lost_names.is_empty() {
                 tracing::info!("stops local processes that lost a name conflict");
                 self.roster.update_local(|local| local.retain(|name, _| !lost_names.contains(name)));
@@ -159,12 +162,12 @@ fn start(node: Node, conflict_policy: ConflictPolicy) -> NodeFuture {
             spawn(registry.clone().resolve_conflicts());
         }
         let handler_registry = registry.clone();
-        let handler = move |from: Arc<str>, request: RosterRequest<LocalProcesses>| {
+        let handler = move |sender: Arc<str>, request: RosterRequest<LocalProcesses>| {
             let response = match request {
                 RosterRequest::Call(name) => {
                     RosterResponse::Called(handler_registry.roster.with_local(|local| local.get(&name).cloned()))
                 }
-                request => handler_registry.roster.handle_request(from, request),
+                request => handler_registry.roster.handle_request(sender, request),
             };
             async move { response }
         };

@@ -14,7 +14,7 @@ use crate::net::call::Unavailable;
 use crate::raft::{self, RaftLinks};
 use crate::shortener::{Links, WriteResult};
 use crate::system::description::SystemDescription;
-use crate::system::{Claim, Level, MINIMUM, Offer, System};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 
 /// The consistent registry, in which a name never has two holders.
 pub const REGISTRY_RAFT: System = System {
@@ -25,7 +25,7 @@ pub const REGISTRY_RAFT: System = System {
     offers: &[Offer::Names],
     redis: None,
     leads: true,
-    claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: false }],
+    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "The holder of each name is stored in a Raft log. A call looks up the holder in the log and asks \
                     the holder's node whether it has restarted since the registration. The holder is replaced, by \
@@ -98,8 +98,8 @@ impl NameRegistry for Registry {
 }
 
 /// Returns the current holder if a claim or compare-and-set was refused, or `None` if it succeeded.
-fn conflicting_holder(response: WriteResult) -> Result<Option<String>, Unavailable> {
-    match response {
+fn conflicting_holder(write_result: WriteResult) -> Result<Option<String>, Unavailable> {
+    match write_result {
         WriteResult::Done => Ok(None),
         WriteResult::Refused(Some(current_holder)) => Ok(Some(current_holder)),
         WriteResult::Absent | WriteResult::Refused(None) => Err(Unavailable::NoEffect("the name is gone".to_owned())),

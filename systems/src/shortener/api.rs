@@ -11,9 +11,10 @@ use axum::routing::{get, post};
 use axum::{Form, Router};
 use serde::Deserialize;
 
-use super::fields::{Condition, has_cache_directive, parse_if_match};
+use super::headers::{IfMatchCondition, has_cache_directive, parse_if_match};
 use super::{
-    FencedWriteResult, Links, Lock, MicroOperation, Target, TransactionResult, Unavailable, WriteResult, code,
+    FencedWriteResult, Links, LockResult, MicroOperation, Target, TransactionResult, Unavailable, WriteResult,
+    short_code,
 };
 
 pub use super::client::FENCING_TOKEN;
@@ -34,24 +35,24 @@ type SharedLinks = Arc<dyn Links>;
 pub fn router(links: impl Links) -> Router {
     let links: SharedLinks = Arc::new(links);
     Router::new()
-        .route("/", post(create))
-        .route("/txn", post(transact))
-        .route("/locks/{name}", post(lock).delete(unlock))
-        .route("/{code}", get(follow).put(put).delete(delete))
-        .route("/{code}/aggregates", get(aggregates))
+        .route("/", post(create_link))
+        .route("/txn", post(run_transaction))
+        .route("/locks/{name}", post(acquire_lock).delete(release_lock))
+        .route("/{code}", get(follow_link).put(update_link).delete(delete_link))
+        .route("/{code}/aggregates", get(get_redirect_count))
         .fallback(async || unknown_route_response())
         .with_state(links)
 }
 
 /// Extracts the path segment that names a link or a lock. A segment that is not valid text results in a 404 response.
-struct Name(String);
+struct PathName(String);
 
-impl<S: Send + Sync> FromRequestParts<S> for Name {
+impl<S: Send + Sync> FromRequestParts<S> for PathName {
     type Rejection = Response;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Name, Response> {
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<PathName, Response> {
         let path = Path::<String>::from_request_parts(parts, state).await;
-        path.map(|Path(name)| Name(name)).map_err(|_| unknown_route_response())
+        path.map(|Path(name)| PathName(name)).map_err(|_| unknown_route_response())
     }
 }
 
@@ -61,24 +62,24 @@ struct LinkForm {
     alias: Option<String>,
 }
 
-async fn create(
+async fn create_link(
     State(links): State<SharedLinks>,
     headers: HeaderMap,
     form: Result<Form<LinkForm>, FormRejection>,
 ) -> Response {
     let (url, alias) = match parse_link_form(form) {
-        Ok(target) => target,
+        Ok(url_and_alias) => url_and_alias,
         Err(reason) => return invalid_request_response(&reason),
     };
     let (code, result) = if let Some(alias) = alias {
         let result = links.claim(&alias, &url).await;
         (alias, result)
     } else {
-        let code = code(&url);
+        let code = short_code(&url);
         let result = links.create(&code, &url).await;
         (code, result)
     };
-    respond(result, StatusCode::CONFLICT, || {
+    write_result_response(result, StatusCode::CONFLICT, || {
         (StatusCode::CREATED, [(header::LOCATION, short_link(&headers, &code))], code).into_response()
     })
 }
@@ -90,14 +91,14 @@ fn short_link(headers: &HeaderMap, code: &str) -> String {
     host.map_or_else(|| format!("/{code}"), |host| format!("http://{host}/{code}"))
 }
 
-async fn put(
+async fn update_link(
     State(links): State<SharedLinks>,
-    Name(code): Name,
+    PathName(code): PathName,
     headers: HeaderMap,
     form: Result<Form<LinkForm>, FormRejection>,
 ) -> Response {
     let (url, _) = match parse_link_form(form) {
-        Ok(target) => target,
+        Ok(url_and_alias) => url_and_alias,
         Err(reason) => return invalid_request_response(&reason),
     };
     if let Some(token) = headers.get(&FENCING_TOKEN) {
@@ -108,32 +109,32 @@ async fn put(
     }
     let result = match parse_if_match(&headers) {
         Ok(None) => links.retarget(&code, &url).await,
-        Ok(Some(Condition::Any)) => links.retarget(&code, &url).await.map(refused_if_absent),
-        Ok(Some(Condition::OneOf(allowed))) => retarget_if_one_of(&links, &code, &allowed, &url).await,
+        Ok(Some(IfMatchCondition::Any)) => links.retarget(&code, &url).await.map(refused_if_absent),
+        Ok(Some(IfMatchCondition::OneOf(allowed_urls))) => retarget_if_one_of(&links, &code, &allowed_urls, &url).await,
         Err(()) => return invalid_request_response("If-Match must be `*` or urls in double quotes"),
     };
-    respond(result, StatusCode::PRECONDITION_FAILED, || url.into_response())
+    write_result_response(result, StatusCode::PRECONDITION_FAILED, || url.into_response())
 }
 
 /// The maximum number of compare-and-set attempts for a write that allows several current targets. Concurrent writes
 /// can force a retry.
 const MAX_CAS_ATTEMPTS: usize = 8;
 
-/// Retargets a link if its current target is in `allowed`. Each attempt is one compare-and-set. A rejected attempt
+/// Retargets a link if its current target is in `allowed_urls`. Each attempt is one compare-and-set. A rejected attempt
 /// returns the current target, which the next attempt expects. The rejection is final only if that target is not in
-/// `allowed`.
+/// `allowed_urls`.
 async fn retarget_if_one_of(
     links: &SharedLinks,
     code: &str,
-    allowed: &[String],
+    allowed_urls: &[String],
     url: &str,
 ) -> Result<WriteResult, Unavailable> {
     // A target is never empty, so the empty string never matches.
-    let mut expected_url = allowed.first().map_or("", String::as_str);
+    let mut expected_url = allowed_urls.first().map_or("", String::as_str);
     for _ in 0..MAX_CAS_ATTEMPTS {
         let result = links.compare_and_set(code, expected_url, url).await?;
-        let WriteResult::Refused(Some(current)) = &result else { return Ok(result) };
-        match allowed.iter().find(|allowed_url| *allowed_url == current) {
+        let WriteResult::Refused(Some(current_url)) = &result else { return Ok(result) };
+        match allowed_urls.iter().find(|allowed_url| *allowed_url == current_url) {
             Some(matching_url) if matching_url != expected_url => expected_url = matching_url,
             _ => return Ok(result),
         }
@@ -148,7 +149,12 @@ fn refused_if_absent(result: WriteResult) -> WriteResult {
 
 /// Follows a link. A client can use `Cache-Control` to request only this node's cached copy or to bypass the cache (RFC
 /// 9111, section 5.2.1). A HEAD request does not count as following the link.
-async fn follow(method: Method, State(links): State<SharedLinks>, Name(code): Name, headers: HeaderMap) -> Response {
+async fn follow_link(
+    method: Method,
+    State(links): State<SharedLinks>,
+    PathName(code): PathName,
+    headers: HeaderMap,
+) -> Response {
     let result = if method == Method::HEAD {
         links.look(&code).await
     } else if has_cache_directive(&headers, "only-if-cached") {
@@ -161,7 +167,7 @@ async fn follow(method: Method, State(links): State<SharedLinks>, Name(code): Na
     match result {
         Ok(Some(target)) => redirect_response(target),
         Ok(None) => not_found_response(),
-        Err(unavailable) => unavailable.into_response(),
+        Err(error) => error.into_response(),
     }
 }
 
@@ -175,53 +181,54 @@ fn redirect_response(target: Target) -> Response {
     response
 }
 
-async fn aggregates(State(links): State<SharedLinks>, Name(code): Name) -> Response {
+async fn get_redirect_count(State(links): State<SharedLinks>, PathName(code): PathName) -> Response {
     match links.redirects(&code).await {
-        Ok(redirects) => format!("Redirects: {redirects}").into_response(),
-        Err(unavailable) => unavailable.into_response(),
+        Ok(redirect_count) => format!("Redirects: {redirect_count}").into_response(),
+        Err(error) => error.into_response(),
     }
 }
 
-async fn delete(State(links): State<SharedLinks>, Name(code): Name) -> Response {
-    respond(links.delete(&code).await, StatusCode::CONFLICT, || StatusCode::NO_CONTENT.into_response())
+async fn delete_link(State(links): State<SharedLinks>, PathName(code): PathName) -> Response {
+    write_result_response(links.delete(&code).await, StatusCode::CONFLICT, || StatusCode::NO_CONTENT.into_response())
 }
 
-async fn transact(State(links): State<SharedLinks>, body: Result<String, StringRejection>) -> Response {
-    let steps = body.map_err(|error| error.body_text()).and_then(|body| MicroOperation::parse(&body));
-    let steps = match steps {
-        Ok(steps) => steps,
+async fn run_transaction(State(links): State<SharedLinks>, body: Result<String, StringRejection>) -> Response {
+    let micro_operations = body.map_err(|error| error.body_text()).and_then(|body| MicroOperation::parse(&body));
+    let micro_operations = match micro_operations {
+        Ok(micro_operations) => micro_operations,
         Err(reason) => return invalid_request_response(&reason),
     };
-    match links.transact(steps).await {
+    match links.transact(micro_operations).await {
         Ok(TransactionResult::Yes(results)) => {
             ([(header::CONTENT_TYPE, "application/json")], results.to_string()).into_response()
         }
         Ok(TransactionResult::Aborted(reason)) => (StatusCode::CONFLICT, reason).into_response(),
-        Err(unavailable) => unavailable.into_response(),
+        Err(error) => error.into_response(),
     }
 }
 
-async fn lock(State(links): State<SharedLinks>, Name(name): Name) -> Response {
+async fn acquire_lock(State(links): State<SharedLinks>, PathName(name): PathName) -> Response {
     match links.lock(&name).await {
-        Ok(Lock::Granted(token)) => token.to_string().into_response(),
-        Ok(Lock::Held) => (StatusCode::CONFLICT, "held").into_response(),
-        Err(unavailable) => unavailable.into_response(),
+        Ok(LockResult::Granted(token)) => token.to_string().into_response(),
+        Ok(LockResult::Held) => (StatusCode::CONFLICT, "held").into_response(),
+        Err(error) => error.into_response(),
     }
 }
 
 /// Releases a lock. With `If-Match: "<token>"`, the lock is released only if the token belongs to the current holder.
-async fn unlock(State(links): State<SharedLinks>, Name(name): Name, headers: HeaderMap) -> Response {
+async fn release_lock(State(links): State<SharedLinks>, PathName(name): PathName, headers: HeaderMap) -> Response {
     let result = match parse_if_match(&headers) {
         Ok(None) => links.unlock(&name, None).await,
-        Ok(Some(Condition::Any)) => links.unlock(&name, None).await.map(refused_if_absent),
-        Ok(Some(Condition::OneOf(tags))) => match tags.iter().map(|tag| tag.parse().ok()).collect::<Option<Vec<u64>>>()
-        {
-            Some(tokens) => unlock_with_any_token(&links, &name, &tokens).await,
-            None => return invalid_request_response(INVALID_TOKEN_MESSAGE),
-        },
+        Ok(Some(IfMatchCondition::Any)) => links.unlock(&name, None).await.map(refused_if_absent),
+        Ok(Some(IfMatchCondition::OneOf(entity_tags))) => {
+            match entity_tags.iter().map(|tag| tag.parse().ok()).collect::<Option<Vec<u64>>>() {
+                Some(tokens) => unlock_with_any_token(&links, &name, &tokens).await,
+                None => return invalid_request_response(INVALID_TOKEN_MESSAGE),
+            }
+        }
         Err(()) => return invalid_request_response(INVALID_TOKEN_MESSAGE),
     };
-    respond(result, StatusCode::PRECONDITION_FAILED, || StatusCode::NO_CONTENT.into_response())
+    write_result_response(result, StatusCode::PRECONDITION_FAILED, || StatusCode::NO_CONTENT.into_response())
 }
 
 const INVALID_TOKEN_MESSAGE: &str = "If-Match must be `*` or fencing tokens in double quotes";
@@ -245,8 +252,10 @@ fn fenced_write_response(result: Result<FencedWriteResult, Unavailable>, url: St
     match result {
         Ok(FencedWriteResult::Done) => url.into_response(),
         Ok(FencedWriteResult::Absent) => not_found_response(),
-        Ok(FencedWriteResult::Stale(newest)) => (StatusCode::PRECONDITION_FAILED, newest.to_string()).into_response(),
-        Err(unavailable) => unavailable.into_response(),
+        Ok(FencedWriteResult::Stale(newest_token)) => {
+            (StatusCode::PRECONDITION_FAILED, newest_token.to_string()).into_response()
+        }
+        Err(error) => error.into_response(),
     }
 }
 
@@ -258,11 +267,11 @@ fn parse_u64_header(header: &HeaderValue) -> Option<u64> {
 fn parse_link_form(form: Result<Form<LinkForm>, FormRejection>) -> Result<(String, Option<String>), String> {
     let Form(fields) = form.map_err(|error| error.body_text())?;
     let url = fields.url.ok_or("the form field `url` is missing")?;
-    let (scheme, rest) = url.split_once("://").unwrap_or_default();
+    let (scheme, after_scheme) = url.split_once("://").unwrap_or_default();
     if !["http", "https"].iter().any(|allowed_scheme| scheme.eq_ignore_ascii_case(allowed_scheme)) {
         return Err("the url must begin with http:// or https://".into());
     }
-    if rest.is_empty() || rest.starts_with(['/', '?', '#']) {
+    if after_scheme.is_empty() || after_scheme.starts_with(['/', '?', '#']) {
         return Err("the url has no host".into());
     }
     if url.len() > MAX_URL_BYTES {
@@ -287,7 +296,7 @@ fn is_valid_alias(alias: &str) -> bool {
 }
 
 /// Builds the response to a write. A rejected write gets the status `refusal_status`, with the current URL as the body.
-fn respond(
+fn write_result_response(
     result: Result<WriteResult, Unavailable>,
     refusal_status: StatusCode,
     on_success: impl FnOnce() -> Response,
@@ -295,8 +304,8 @@ fn respond(
     match result {
         Ok(WriteResult::Done) => on_success(),
         Ok(WriteResult::Absent) => not_found_response(),
-        Ok(WriteResult::Refused(current)) => (refusal_status, current.unwrap_or_default()).into_response(),
-        Err(unavailable) => unavailable.into_response(),
+        Ok(WriteResult::Refused(current_url)) => (refusal_status, current_url.unwrap_or_default()).into_response(),
+        Err(error) => error.into_response(),
     }
 }
 

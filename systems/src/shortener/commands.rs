@@ -5,11 +5,13 @@ use std::future::Future;
 
 use async_trait::async_trait;
 
-use super::machine::{Command, Outcome};
-use super::{FencedWriteResult, Links, Lock, MicroOperation, Target, TransactionResult, Unavailable, WriteResult};
+use super::state_machine::{Command, Outcome};
+use super::{
+    FencedWriteResult, Links, LockResult, MicroOperation, Target, TransactionResult, Unavailable, WriteResult,
+};
 
 /// Executes commands, either locally or on other nodes.
-pub(crate) trait Execute: Send + Sync + 'static {
+pub(crate) trait CommandExecutor: Send + Sync + 'static {
     /// Executes a command and returns its outcome.
     fn execute(&self, command: Command) -> impl Future<Output = Result<Outcome, Unavailable>> + Send;
 
@@ -17,10 +19,10 @@ pub(crate) trait Execute: Send + Sync + 'static {
     fn redirects(&self, code: &str) -> impl Future<Output = Result<u64, Unavailable>> + Send;
 }
 
-async fn execute_write(links: &impl Execute, command: Command) -> Result<WriteResult, Unavailable> {
-    match links.execute(command).await? {
+async fn execute_write(executor: &impl CommandExecutor, command: Command) -> Result<WriteResult, Unavailable> {
+    match executor.execute(command).await? {
         Outcome::Written(result) => Ok(result),
-        other => Err(unexpected_outcome(&other)),
+        outcome => Err(unexpected_outcome(&outcome)),
     }
 }
 
@@ -31,7 +33,7 @@ pub(crate) fn unexpected_outcome(outcome: &Outcome) -> Unavailable {
 }
 
 #[async_trait]
-impl<E: Execute> Links for E {
+impl<E: CommandExecutor> Links for E {
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
         execute_write(self, Command::Create { code: code.into(), url: url.into() }).await
     }
@@ -44,37 +46,38 @@ impl<E: Execute> Links for E {
         execute_write(self, Command::Retarget { code: code.into(), url: url.into() }).await
     }
 
-    async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<WriteResult, Unavailable> {
-        execute_write(self, Command::CompareAndSet { code: code.into(), old: old.into(), new: new.into() }).await
+    async fn compare_and_set(&self, code: &str, expected_url: &str, new_url: &str) -> Result<WriteResult, Unavailable> {
+        execute_write(self, Command::CompareAndSet { code: code.into(), old: expected_url.into(), new: new_url.into() })
+            .await
     }
 
     /// Following a link increments its redirect count, so it is executed as a command.
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         match self.execute(Command::Follow { code: code.into() }).await? {
             Outcome::Target(target) => Ok(target.map(Target::from)),
-            other => Err(unexpected_outcome(&other)),
+            outcome => Err(unexpected_outcome(&outcome)),
         }
     }
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
-        Execute::redirects(self, code).await
+        CommandExecutor::redirects(self, code).await
     }
 
     async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
         execute_write(self, Command::Delete { code: code.into() }).await
     }
 
-    async fn transact(&self, steps: Vec<MicroOperation>) -> Result<TransactionResult, Unavailable> {
-        match self.execute(Command::Transact(steps)).await? {
-            Outcome::Transaction(committed) => Ok(committed),
-            other => Err(unexpected_outcome(&other)),
+    async fn transact(&self, micro_operations: Vec<MicroOperation>) -> Result<TransactionResult, Unavailable> {
+        match self.execute(Command::Transact(micro_operations)).await? {
+            Outcome::Transaction(txn_result) => Ok(txn_result),
+            outcome => Err(unexpected_outcome(&outcome)),
         }
     }
 
-    async fn lock(&self, name: &str) -> Result<Lock, Unavailable> {
+    async fn lock(&self, name: &str) -> Result<LockResult, Unavailable> {
         match self.execute(Command::Lock { name: name.into() }).await? {
-            Outcome::Lock(lock) => Ok(lock),
-            other => Err(unexpected_outcome(&other)),
+            Outcome::Lock(lock_result) => Ok(lock_result),
+            outcome => Err(unexpected_outcome(&outcome)),
         }
     }
 
@@ -84,8 +87,8 @@ impl<E: Execute> Links for E {
 
     async fn retarget_fenced(&self, code: &str, token: u64, url: &str) -> Result<FencedWriteResult, Unavailable> {
         match self.execute(Command::RetargetFenced { code: code.into(), token, url: url.into() }).await? {
-            Outcome::Fenced(fenced) => Ok(fenced),
-            other => Err(unexpected_outcome(&other)),
+            Outcome::Fenced(write_result) => Ok(write_result),
+            outcome => Err(unexpected_outcome(&outcome)),
         }
     }
 }

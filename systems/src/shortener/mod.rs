@@ -9,18 +9,18 @@ pub mod cached;
 pub(crate) mod commands;
 pub mod crdt;
 pub mod failover;
-mod fields;
-pub(crate) mod machine;
+mod headers;
 pub mod quorum;
 pub mod redis;
 mod redis_pool;
 pub(crate) mod session;
+pub(crate) mod state_machine;
 pub mod tables;
 mod transaction;
 
 #[doc(hidden)]
 pub use netsplit_runtime::clients::shortener as client;
-pub use netsplit_runtime::clients::shortener::{FencedWriteResult, Lock, WriteResult, code};
+pub use netsplit_runtime::clients::shortener::{FencedWriteResult, LockResult, WriteResult, short_code};
 
 #[doc(hidden)]
 pub use crate::compat::shortener_aliases::*;
@@ -65,15 +65,15 @@ pub enum MicroOperation {
 impl MicroOperation {
     /// Parses the steps of a transaction from JSON. Returns an error message if the input is malformed.
     pub fn parse(json: &str) -> Result<Vec<MicroOperation>, String> {
-        let steps: Vec<(String, String, serde_json::Value)> =
+        let raw_operations: Vec<(String, String, serde_json::Value)> =
             serde_json::from_str(json).map_err(|error| format!("not a list of micro-operations: {error}"))?;
-        steps
+        raw_operations
             .into_iter()
             .map(|(name, code, value)| match (name.as_str(), value) {
                 ("r", serde_json::Value::Null) => Ok(MicroOperation::Read(code)),
                 ("w", serde_json::Value::String(url)) => Ok(MicroOperation::Write(code, url)),
                 ("append", value) if value.is_i64() => Ok(MicroOperation::Append(code, value.as_i64().unwrap_or(0))),
-                ("swap", serde_json::Value::String(other)) => Ok(MicroOperation::Swap(code, other)),
+                ("swap", serde_json::Value::String(other_code)) => Ok(MicroOperation::Swap(code, other_code)),
                 (name, value) => Err(format!("no micro-operation has the form [{name:?}, {code:?}, {value}]")),
             })
             .collect()
@@ -114,10 +114,10 @@ pub trait Links: Send + Sync + 'static {
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         // A target is never empty, so this compare-and-set is always rejected and returns the current target.
         match self.compare_and_set(code, "", "").await {
-            Ok(WriteResult::Refused(current)) => Ok(current.map(Target::from)),
+            Ok(WriteResult::Refused(current_url)) => Ok(current_url.map(Target::from)),
             Ok(WriteResult::Absent | WriteResult::Done) => Ok(None),
             Err(Unavailable::MayTakeEffect(reason)) => Err(Unavailable::NoEffect(reason)),
-            Err(other) => Err(other),
+            Err(error) => Err(error),
         }
     }
 
@@ -147,12 +147,12 @@ pub trait Links: Send + Sync + 'static {
     }
 
     /// Runs micro-operations as one transaction.
-    async fn transact(&self, steps: Vec<MicroOperation>) -> Result<TransactionResult, Unavailable> {
+    async fn transact(&self, micro_operations: Vec<MicroOperation>) -> Result<TransactionResult, Unavailable> {
         unsupported("a transaction")
     }
 
     /// Tries to acquire a lock.
-    async fn lock(&self, name: &str) -> Result<Lock, Unavailable> {
+    async fn lock(&self, name: &str) -> Result<LockResult, Unavailable> {
         unsupported("a lock")
     }
 
@@ -172,23 +172,23 @@ fn unsupported<T>(feature: &'static str) -> Result<T, Unavailable> {
 }
 
 /// Describes a target and its redirect count for run reports.
-fn describe_link(url: &str, redirects: u64) -> String {
-    if redirects == 0 { url.to_owned() } else { format!("{url}, followed {redirects} times") }
+fn describe_link(url: &str, redirect_count: u64) -> String {
+    if redirect_count == 0 { url.to_owned() } else { format!("{url}, followed {redirect_count} times") }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::code;
+    use super::short_code;
 
     #[test]
     fn codes_match_the_published_examples() {
-        for (url, expected) in [
+        for (url, expected_code) in [
             ("https://elixiroutlaws.com", "m9HS_w"),
             ("https://keathley.io", "FcghcA"),
             ("https://toranbillups.com", "14cUFA"),
             ("https://example.com", "UNCc6Q"),
         ] {
-            assert_eq!(code(url), expected);
+            assert_eq!(short_code(url), expected_code);
         }
     }
 }

@@ -4,7 +4,7 @@
 //! (compare-and-set and transactions) use optimistic concurrency control: WATCH, read, then MULTI … EXEC. Redis aborts
 //! the EXEC if a watched key has changed. Source: the Redis documentation, "Transactions".
 
-pub mod weakened;
+pub mod buggy;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -13,13 +13,17 @@ use std::time::Duration;
 use ::redis::{Cmd, cmd, pipe};
 use async_trait::async_trait;
 
-use super::redis_pool::{Lease, Pool, as_unknown_outcome, fail_without_effect};
+use super::redis_pool::{Pool, PooledConnection, as_unknown_outcome, map_error_to_no_effect};
 use super::transaction::{TransactionView, Write, accessed_codes};
-use super::{FencedWriteResult, Links, Lock, MicroOperation, Target, TransactionResult, Unavailable, WriteResult, api};
+use super::{
+    FencedWriteResult, Links, LockResult, MicroOperation, Target, TransactionResult, Unavailable, WriteResult, api,
+};
+#[doc(hidden)]
+pub use crate::compat::in_shortener_redis::*;
 use crate::net::http;
 use crate::node::{Node, NodeFuture};
 use crate::system::description::SystemDescription;
-use crate::system::{Claim, Fsync, Level, Offer, System};
+use crate::system::{Claim, FsyncPolicy, Level, Offer, System};
 
 /// The nemeses that Redis tolerates when it syncs before every reply: the minimum set plus disk faults.
 const TOLERATED_NEMESES: &[&str] = &[
@@ -48,7 +52,7 @@ pub const REDIS: System = System {
     gives_up: "availability while Redis is down or unreachable",
     source: "Redis documentation, \"Transactions\" and \"Persistence\"",
     offers: Offer::ALL_SHORTENER_FEATURES,
-    redis: Some(Fsync::Always),
+    redis: Some(FsyncPolicy::Always),
     leads: false,
     claims: &[Claim { level: Level::Linearizable, under: TOLERATED_NEMESES, weakened: false }],
     story: SystemDescription {
@@ -57,21 +61,21 @@ pub const REDIS: System = System {
                     acknowledged writes are durable.",
         failures: &[],
     },
-    start: |node| start(node, CORRECT_RULES),
+    start: |node| start(node, CORRECT_CONFIG),
 };
 
 /// The rules that a buggy variant can disable.
 #[derive(Clone, Copy, Debug)]
-struct Rules {
+struct VariantConfig {
     /// Whether every read goes to Redis.
     always_read_redis: bool,
     /// Whether a command that may have been sent is never retried.
-    send_once: bool,
+    never_retries: bool,
     /// Whether a compare-and-set uses WATCH between its read and its write.
     use_watch: bool,
 }
 
-const CORRECT_RULES: Rules = Rules { always_read_redis: true, send_once: true, use_watch: true };
+const CORRECT_CONFIG: VariantConfig = VariantConfig { always_read_redis: true, never_retries: true, use_watch: true };
 
 /// The link cache of a node that does not always read from Redis.
 type Cache = Arc<Mutex<BTreeMap<String, String>>>;
@@ -82,13 +86,13 @@ const REDIS_TIMEOUT: Duration = Duration::from_millis(500);
 /// The maximum number of compare-and-set attempts when concurrent writes interfere.
 const MAX_CAS_ATTEMPTS: usize = 8;
 
-fn start(node: Node, rules: Rules) -> NodeFuture {
+fn start(node: Node, config: VariantConfig) -> NodeFuture {
     Box::pin(async move {
         // A variant that retries halves the timeout, so that both attempts fit in the same time.
-        let timeout = if rules.send_once { REDIS_TIMEOUT } else { REDIS_TIMEOUT / 2 };
+        let timeout = if config.never_retries { REDIS_TIMEOUT } else { REDIS_TIMEOUT / 2 };
         // Deliberate bug in `redis-stale-cache`.
-        let cache = (!rules.always_read_redis).then(Cache::default);
-        let links = RedisLinks { pool: Pool::new(node.net.clone(), timeout), cache, rules };
+        let cache = (!config.always_read_redis).then(Cache::default);
+        let links = RedisLinks { pool: Pool::new(node.net.clone(), timeout), cache, config };
         http::serve(&node.net, api::router(links)).await
     })
 }
@@ -97,7 +101,7 @@ fn start(node: Node, rules: Rules) -> NodeFuture {
 pub(crate) struct RedisLinks {
     pool: Pool,
     cache: Option<Cache>,
-    rules: Rules,
+    config: VariantConfig,
 }
 
 fn link_key(code: &str) -> String {
@@ -122,24 +126,24 @@ fn history_key(code: &str) -> String {
 }
 
 impl RedisLinks {
-    async fn run<T: ::redis::FromRedisValue>(&self, command: &Cmd) -> Result<T, Unavailable> {
+    async fn run_command<T: ::redis::FromRedisValue>(&self, command: &Cmd) -> Result<T, Unavailable> {
         match self.run_once(command).await {
             // Deliberate bug in `redis-resend`.
-            Err(Unavailable::MayTakeEffect(_)) if !self.rules.send_once => self.run_once(command).await,
+            Err(Unavailable::MayTakeEffect(_)) if !self.config.never_retries => self.run_once(command).await,
             result => result,
         }
     }
 
     async fn run_once<T: ::redis::FromRedisValue>(&self, command: &Cmd) -> Result<T, Unavailable> {
-        let mut lease = self.pool.lease().await?;
-        let reply = lease.run(command).await?;
-        lease.release();
+        let mut connection = self.pool.acquire().await?;
+        let reply = connection.run(command).await?;
+        connection.release();
         Ok(reply)
     }
 
     /// Creates the link if it does not exist. Otherwise returns its current target.
     async fn set_if_absent(&self, code: &str, url: &str) -> Result<Option<String>, Unavailable> {
-        self.run(cmd("SET").arg(link_key(code)).arg(url).arg("NX").arg("GET")).await
+        self.run_command(cmd("SET").arg(link_key(code)).arg(url).arg("NX").arg("GET")).await
     }
 }
 
@@ -147,7 +151,7 @@ impl RedisLinks {
 impl Links for RedisLinks {
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
         Ok(match self.set_if_absent(code, url).await? {
-            Some(current) if current != url => WriteResult::Refused(Some(current)),
+            Some(current_url) if current_url != url => WriteResult::Refused(Some(current_url)),
             _ => WriteResult::Done,
         })
     }
@@ -156,37 +160,37 @@ impl Links for RedisLinks {
         Ok(self
             .set_if_absent(alias, url)
             .await?
-            .map_or(WriteResult::Done, |current| WriteResult::Refused(Some(current))))
+            .map_or(WriteResult::Done, |current_url| WriteResult::Refused(Some(current_url))))
     }
 
     async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        let set_reply: Option<String> = self.run(cmd("SET").arg(link_key(code)).arg(url).arg("XX")).await?;
+        let set_reply: Option<String> = self.run_command(cmd("SET").arg(link_key(code)).arg(url).arg("XX")).await?;
         Ok(if set_reply.is_some() { WriteResult::Done } else { WriteResult::Absent })
     }
 
-    async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<WriteResult, Unavailable> {
+    async fn compare_and_set(&self, code: &str, expected_url: &str, new_url: &str) -> Result<WriteResult, Unavailable> {
         let key = link_key(code);
-        let mut lease = self.pool.lease().await?;
+        let mut connection = self.pool.acquire().await?;
         for _ in 0..MAX_CAS_ATTEMPTS {
-            let mut read = cmd("GET");
-            read.arg(&key);
+            let mut read_command = cmd("GET");
+            read_command.arg(&key);
             // Deliberate bug in `redis-cas-race`.
-            let current: Option<String> = if self.rules.use_watch {
-                watch_and_read(&mut lease, &[&key], &read).await?
+            let current_url: Option<String> = if self.config.use_watch {
+                watch_and_read(&mut connection, &[&key], &read_command).await?
             } else {
-                fail_without_effect(lease.run(&read).await)?
+                map_error_to_no_effect(connection.run(&read_command).await)?
             };
-            if current.as_deref() != Some(old) {
-                unwatch(lease).await?;
-                return Ok(WriteResult::Refused(current));
+            if current_url.as_deref() != Some(expected_url) {
+                unwatch(connection).await?;
+                return Ok(WriteResult::Refused(current_url));
             }
-            let set_reply: Option<()> = lease.run_pipeline(pipe().atomic().set(&key, new).ignore()).await?;
+            let set_reply: Option<()> = connection.run_pipeline(pipe().atomic().set(&key, new_url).ignore()).await?;
             if set_reply.is_some() {
-                lease.release();
+                connection.release();
                 return Ok(WriteResult::Done);
             }
         }
-        lease.release();
+        connection.release();
         Err(Unavailable::NoEffect(format!("others wrote {code} {MAX_CAS_ATTEMPTS} times in between")))
     }
 
@@ -196,131 +200,132 @@ impl Links for RedisLinks {
         {
             return Ok(Some(url.clone().into()));
         }
-        let url: Option<String> = self.run(cmd("GET").arg(link_key(code))).await?;
+        let url: Option<String> = self.run_command(cmd("GET").arg(link_key(code))).await?;
         if let Some(url) = &url {
             if let Some(cache) = &self.cache {
                 cache.lock().expect("the mutex is not poisoned").insert(code.to_owned(), url.clone());
             }
-            self.run::<u64>(cmd("INCR").arg(redirects_key(code))).await.map_err(as_unknown_outcome)?;
+            self.run_command::<u64>(cmd("INCR").arg(redirects_key(code))).await.map_err(as_unknown_outcome)?;
         }
         Ok(url.map(Target::from))
     }
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
-        let count: Option<u64> = self.run(cmd("GET").arg(redirects_key(code))).await?;
+        let count: Option<u64> = self.run_command(cmd("GET").arg(redirects_key(code))).await?;
         Ok(count.unwrap_or(0))
     }
 
     async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
-        let mut lease = self.pool.lease().await?;
-        let (deleted, _): (u64, u64) =
-            lease.run_pipeline(pipe().atomic().del(link_key(code)).del(redirects_key(code))).await?;
-        lease.release();
-        Ok(if deleted == 1 { WriteResult::Done } else { WriteResult::Absent })
+        let mut connection = self.pool.acquire().await?;
+        let (deleted_count, _): (u64, u64) =
+            connection.run_pipeline(pipe().atomic().del(link_key(code)).del(redirects_key(code))).await?;
+        connection.release();
+        Ok(if deleted_count == 1 { WriteResult::Done } else { WriteResult::Absent })
     }
 
-    async fn transact(&self, steps: Vec<MicroOperation>) -> Result<TransactionResult, Unavailable> {
-        let mut lease = self.pool.lease().await?;
-        let committed = run_optimistic_transaction(&mut lease, steps).await?;
-        lease.release();
-        Ok(committed)
+    async fn transact(&self, micro_operations: Vec<MicroOperation>) -> Result<TransactionResult, Unavailable> {
+        let mut connection = self.pool.acquire().await?;
+        let txn_result = run_optimistic_transaction(&mut connection, micro_operations).await?;
+        connection.release();
+        Ok(txn_result)
     }
 
     /// Watches the lock while generating the token. A client with an older token therefore cannot acquire the lock
     /// after a client with a newer token.
-    async fn lock(&self, name: &str) -> Result<Lock, Unavailable> {
+    async fn lock(&self, name: &str) -> Result<LockResult, Unavailable> {
         let key = lock_key(name);
-        let mut lease = self.pool.lease().await?;
-        let holder: Option<u64> = watch_and_read(&mut lease, &[&key], cmd("GET").arg(&key)).await?;
-        if holder.is_some() {
-            unwatch(lease).await?;
-            return Ok(Lock::Held);
+        let mut connection = self.pool.acquire().await?;
+        let holder_token: Option<u64> = watch_and_read(&mut connection, &[&key], cmd("GET").arg(&key)).await?;
+        if holder_token.is_some() {
+            unwatch(connection).await?;
+            return Ok(LockResult::Held);
         }
-        let token: u64 = fail_without_effect(lease.run(cmd("INCR").arg("fence")).await)?;
-        let set_reply: Option<()> = lease.run_pipeline(pipe().atomic().set(&key, token).ignore()).await?;
-        lease.release();
-        Ok(if set_reply.is_some() { Lock::Granted(token) } else { Lock::Held })
+        let token: u64 = map_error_to_no_effect(connection.run(cmd("INCR").arg("fence")).await)?;
+        let set_reply: Option<()> = connection.run_pipeline(pipe().atomic().set(&key, token).ignore()).await?;
+        connection.release();
+        Ok(if set_reply.is_some() { LockResult::Granted(token) } else { LockResult::Held })
     }
 
     async fn unlock(&self, name: &str, token: Option<u64>) -> Result<WriteResult, Unavailable> {
         let key = lock_key(name);
         let Some(token) = token else {
-            let deleted: u64 = self.run(cmd("DEL").arg(&key)).await?;
-            return Ok(if deleted == 1 { WriteResult::Done } else { WriteResult::Absent });
+            let delete_reply: u64 = self.run_command(cmd("DEL").arg(&key)).await?;
+            return Ok(if delete_reply == 1 { WriteResult::Done } else { WriteResult::Absent });
         };
-        let mut lease = self.pool.lease().await?;
-        let holder: Option<u64> = watch_and_read(&mut lease, &[&key], cmd("GET").arg(&key)).await?;
-        if holder != Some(token) {
-            unwatch(lease).await?;
-            return Ok(WriteResult::Refused(holder.map(|holder| holder.to_string())));
+        let mut connection = self.pool.acquire().await?;
+        let holder_token: Option<u64> = watch_and_read(&mut connection, &[&key], cmd("GET").arg(&key)).await?;
+        if holder_token != Some(token) {
+            unwatch(connection).await?;
+            return Ok(WriteResult::Refused(holder_token.map(|holder_token| holder_token.to_string())));
         }
-        let deleted: Option<()> = lease.run_pipeline(pipe().atomic().del(&key).ignore()).await?;
-        lease.release();
+        let delete_reply: Option<()> = connection.run_pipeline(pipe().atomic().del(&key).ignore()).await?;
+        connection.release();
         // A token is never reused, so a concurrent deletion has already released the lock for this holder.
-        Ok(if deleted.is_some() { WriteResult::Done } else { WriteResult::Refused(None) })
+        Ok(if delete_reply.is_some() { WriteResult::Done } else { WriteResult::Refused(None) })
     }
 
     async fn retarget_fenced(&self, code: &str, token: u64, url: &str) -> Result<FencedWriteResult, Unavailable> {
         let keys = [&link_key(code), &token_key(code)];
-        let mut lease = self.pool.lease().await?;
+        let mut connection = self.pool.acquire().await?;
         for _ in 0..MAX_CAS_ATTEMPTS {
             let (target, newest_token): (Option<String>, Option<u64>) =
-                watch_and_read(&mut lease, &keys, cmd("MGET").arg(&keys)).await?;
+                watch_and_read(&mut connection, &keys, cmd("MGET").arg(&keys)).await?;
             let rejection = match (target, newest_token) {
                 (None, _) => Some(FencedWriteResult::Absent),
                 (_, Some(newest_token)) if newest_token > token => Some(FencedWriteResult::Stale(newest_token)),
                 _ => None,
             };
             if let Some(rejection) = rejection {
-                unwatch(lease).await?;
+                unwatch(connection).await?;
                 return Ok(rejection);
             }
-            let set_reply: Option<()> =
-                lease.run_pipeline(pipe().atomic().set(keys[0], url).ignore().set(keys[1], token).ignore()).await?;
+            let set_reply: Option<()> = connection
+                .run_pipeline(pipe().atomic().set(keys[0], url).ignore().set(keys[1], token).ignore())
+                .await?;
             if set_reply.is_some() {
-                lease.release();
+                connection.release();
                 return Ok(FencedWriteResult::Done);
             }
         }
-        lease.release();
+        connection.release();
         Err(Unavailable::NoEffect(format!("others wrote {code} {MAX_CAS_ATTEMPTS} times in between")))
     }
 }
 
 /// Clears the watched keys and returns the connection to the pool.
-async fn unwatch(mut lease: Lease<'_>) -> Result<(), Unavailable> {
-    fail_without_effect(lease.run::<()>(&cmd("UNWATCH")).await)?;
-    lease.release();
+async fn unwatch(mut connection: PooledConnection<'_>) -> Result<(), Unavailable> {
+    map_error_to_no_effect(connection.run::<()>(&cmd("UNWATCH")).await)?;
+    connection.release();
     Ok(())
 }
 
-/// Watches `keys` and then runs `read`. Neither command writes, so a failure is reported as having no effect.
+/// Watches `keys` and then runs `read_command`. Neither command writes, so a failure is reported as having no effect.
 async fn watch_and_read<T: ::redis::FromRedisValue>(
-    lease: &mut Lease<'_>,
+    connection: &mut PooledConnection<'_>,
     keys: &[&String],
-    read: &Cmd,
+    read_command: &Cmd,
 ) -> Result<T, Unavailable> {
-    fail_without_effect(lease.run::<()>(cmd("WATCH").arg(keys)).await)?;
-    fail_without_effect(lease.run(read).await)
+    map_error_to_no_effect(connection.run::<()>(cmd("WATCH").arg(keys)).await)?;
+    map_error_to_no_effect(connection.run(read_command).await)
 }
 
-/// Runs a transaction optimistically. Watches every link in `steps`, computes the results, and then writes. Redis
-/// aborts the transaction if another client wrote one of the links in the meantime.
+/// Runs a transaction optimistically. Watches every link in `micro_operations`, computes the results, and then writes.
+/// Redis aborts the transaction if another client wrote one of the links in the meantime.
 async fn run_optimistic_transaction(
-    lease: &mut Lease<'_>,
-    steps: Vec<MicroOperation>,
+    connection: &mut PooledConnection<'_>,
+    micro_operations: Vec<MicroOperation>,
 ) -> Result<TransactionResult, Unavailable> {
     let mut view = TransactionView::default();
-    for code in accessed_codes(&steps) {
+    for code in accessed_codes(&micro_operations) {
         let keys = [&link_key(code), &history_key(code)];
-        let target = watch_and_read(lease, &keys, cmd("GET").arg(keys[0])).await?;
-        let history_values = fail_without_effect(lease.run(cmd("LRANGE").arg(keys[1]).arg(0).arg(-1)).await)?;
+        let target = watch_and_read(connection, &keys, cmd("GET").arg(keys[0])).await?;
+        let history_values = map_error_to_no_effect(connection.run(cmd("LRANGE").arg(keys[1]).arg(0).arg(-1)).await)?;
         view.record_read(code, target, history_values);
     }
-    let (results, writes) = match view.run(steps) {
+    let (results, writes) = match view.run(micro_operations) {
         Ok(output) => output,
         Err(reason) => {
-            fail_without_effect(lease.run::<()>(&cmd("UNWATCH")).await)?;
+            map_error_to_no_effect(connection.run::<()>(&cmd("UNWATCH")).await)?;
             return Ok(TransactionResult::Aborted(reason));
         }
     };
@@ -333,7 +338,7 @@ async fn run_optimistic_transaction(
         };
     }
     // Run EXEC even if there are no writes, because it verifies that the reads saw a consistent snapshot.
-    let exec_reply: Option<()> = lease.run_pipeline(pipeline.cmd("PING").ignore()).await?;
+    let exec_reply: Option<()> = connection.run_pipeline(pipeline.cmd("PING").ignore()).await?;
     Ok(match exec_reply {
         Some(()) => TransactionResult::Yes(results),
         None => TransactionResult::Aborted("somebody wrote one of the links in between".to_owned()),

@@ -13,54 +13,56 @@ use ::redis::{AsyncConnectionConfig, Cmd, FromRedisValue, Pipeline, RedisConnect
 
 use super::Unavailable;
 use crate::net::Net;
-use crate::node::{REDIS, REDIS_PORT, spawn};
+use crate::node::{REDIS_HOST, REDIS_PORT, spawn};
 
 /// A node's pool of Redis connections.
 #[derive(Clone)]
 pub(crate) struct Pool {
     net: Net,
-    idle: Arc<Mutex<Vec<MultiplexedConnection>>>,
+    idle_connections: Arc<Mutex<Vec<MultiplexedConnection>>>,
     timeout: Duration,
 }
 
-/// A connection that one request uses exclusively. It returns to the pool only through [`Lease::release`].
-pub(crate) struct Lease<'p> {
+/// A connection that one request uses exclusively. It returns to the pool only through [`PooledConnection::release`].
+pub(crate) struct PooledConnection<'p> {
     pool: &'p Pool,
     connection: MultiplexedConnection,
 }
 
 impl Pool {
     pub(crate) fn new(net: Net, timeout: Duration) -> Pool {
-        Pool { net, idle: Arc::default(), timeout }
+        Pool { net, idle_connections: Arc::default(), timeout }
     }
 
     /// Takes an idle connection or opens a new connection. An error means that nothing was sent.
-    pub(crate) async fn lease(&self) -> Result<Lease<'_>, Unavailable> {
-        let idle = self.idle.lock().expect("the mutex is not poisoned").pop();
-        let connection = match idle {
+    pub(crate) async fn acquire(&self) -> Result<PooledConnection<'_>, Unavailable> {
+        let idle_connection = self.idle_connections.lock().expect("the mutex is not poisoned").pop();
+        let connection = match idle_connection {
             Some(connection) => connection,
             None => self.connect().await?,
         };
-        Ok(Lease { pool: self, connection })
+        Ok(PooledConnection { pool: self, connection })
     }
 
     async fn connect(&self) -> Result<MultiplexedConnection, Unavailable> {
-        let no_effect = |error: &dyn std::fmt::Display| Unavailable::NoEffect(format!("Redis is not reached: {error}"));
-        let redis: Arc<str> = REDIS.into();
-        let stream = self.net.connect(&redis, REDIS_PORT, self.timeout).await.map_err(|error| no_effect(&error))?;
+        let no_effect_error =
+            |error: &dyn std::fmt::Display| Unavailable::NoEffect(format!("Redis is not reached: {error}"));
+        let redis_host: Arc<str> = REDIS_HOST.into();
+        let stream =
+            self.net.connect(&redis_host, REDIS_PORT, self.timeout).await.map_err(|error| no_effect_error(&error))?;
         let config = AsyncConnectionConfig::new().set_response_timeout(Some(self.timeout));
-        let info = RedisConnectionInfo::default();
-        let handshake = MultiplexedConnection::new_with_config(&info, stream, config);
+        let connection_info = RedisConnectionInfo::default();
+        let handshake = MultiplexedConnection::new_with_config(&connection_info, stream, config);
         let (connection, driver) = tokio::time::timeout(self.timeout, handshake)
             .await
-            .map_err(|error| no_effect(&error))?
-            .map_err(|error| no_effect(&error))?;
+            .map_err(|error| no_effect_error(&error))?
+            .map_err(|error| no_effect_error(&error))?;
         spawn(driver);
         Ok(connection)
     }
 }
 
-impl Lease<'_> {
+impl PooledConnection<'_> {
     /// Runs one command. An error indicates whether the command may have taken effect.
     pub(crate) async fn run<T: FromRedisValue>(&mut self, command: &Cmd) -> Result<T, Unavailable> {
         command.query_async(&mut self.connection).await.map_err(|error| classify_error(&error))
@@ -74,7 +76,7 @@ impl Lease<'_> {
 
     /// Returns the connection to the pool. Call this only after all replies have arrived.
     pub(crate) fn release(self) {
-        self.pool.idle.lock().expect("the mutex is not poisoned").push(self.connection);
+        self.pool.idle_connections.lock().expect("the mutex is not poisoned").push(self.connection);
     }
 }
 
@@ -91,15 +93,15 @@ fn classify_error(error: &RedisError) -> Unavailable {
 pub(crate) fn as_unknown_outcome(error: Unavailable) -> Unavailable {
     match error {
         Unavailable::NoEffect(reason) => Unavailable::MayTakeEffect(reason),
-        other => other,
+        other_error => other_error,
     }
 }
 
 /// Marks any error in `reply` as having no effect. Use this for commands whose effect is invisible to clients, such as
 /// reads.
-pub(crate) fn fail_without_effect<T>(reply: Result<T, Unavailable>) -> Result<T, Unavailable> {
+pub(crate) fn map_error_to_no_effect<T>(reply: Result<T, Unavailable>) -> Result<T, Unavailable> {
     reply.map_err(|error| match error {
         Unavailable::MayTakeEffect(reason) => Unavailable::NoEffect(reason),
-        other => other,
+        other_error => other_error,
     })
 }

@@ -11,14 +11,14 @@ pub(crate) struct SequenceNumbers(Arc<Mutex<SessionState>>);
 
 #[derive(Debug, Default)]
 struct SessionState {
-    pending: BTreeSet<u64>,
+    pending_numbers: BTreeSet<u64>,
     last_number: u64,
 }
 
 /// A guard that marks a command as pending until the guard is dropped.
 #[derive(Debug)]
 pub(crate) struct PendingCommand {
-    numbers: SequenceNumbers,
+    allocator: SequenceNumbers,
     pub(crate) number: u64,
 }
 
@@ -28,15 +28,15 @@ impl SequenceNumbers {
         let mut state = self.0.lock().expect("the mutex is not poisoned");
         state.last_number += 1;
         let number = state.last_number;
-        state.pending.insert(number);
-        let lowest_pending = state.pending.first().copied().unwrap_or(number);
-        (PendingCommand { numbers: self.clone(), number }, lowest_pending)
+        state.pending_numbers.insert(number);
+        let lowest_pending = state.pending_numbers.first().copied().unwrap_or(number);
+        (PendingCommand { allocator: self.clone(), number }, lowest_pending)
     }
 }
 
 impl Drop for PendingCommand {
     fn drop(&mut self) {
-        self.numbers.0.lock().expect("the mutex is not poisoned").pending.remove(&self.number);
+        self.allocator.0.lock().expect("the mutex is not poisoned").pending_numbers.remove(&self.number);
     }
 }
 
@@ -46,14 +46,14 @@ mod tests {
 
     #[test]
     fn dropped_commands_count_as_settled() {
-        let numbers = SequenceNumbers::default();
-        let (first, settled) = numbers.next();
-        assert_eq!((first.number, settled), (1, 1));
-        let (second, settled) = numbers.next();
-        assert_eq!((second.number, settled), (2, 1), "the first request is still pending");
-        drop(first);
-        assert_eq!(numbers.next().1, 2, "a dropped request counts as settled, with or without a response");
-        drop(second);
-        assert_eq!(numbers.next().1, 4);
+        let allocator = SequenceNumbers::default();
+        let (first_command, settled_below) = allocator.next();
+        assert_eq!((first_command.number, settled_below), (1, 1));
+        let (second_command, settled_below) = allocator.next();
+        assert_eq!((second_command.number, settled_below), (2, 1), "the first request is still pending");
+        drop(first_command);
+        assert_eq!(allocator.next().1, 2, "a dropped request counts as settled, with or without a response");
+        drop(second_command);
+        assert_eq!(allocator.next().1, 4);
     }
 }

@@ -31,15 +31,16 @@ pub(crate) enum Write {
     Appended(String, i64),
 }
 
-/// Returns the codes of all links that `steps` access.
-pub(crate) fn accessed_codes(steps: &[MicroOperation]) -> BTreeSet<&str> {
-    steps.iter().flat_map(MicroOperation::codes).collect()
+/// Returns the codes of all links that `micro_operations` access.
+pub(crate) fn accessed_codes(micro_operations: &[MicroOperation]) -> BTreeSet<&str> {
+    micro_operations.iter().flat_map(MicroOperation::codes).collect()
 }
 
-/// Returns the codes of the links that `steps` write.
-pub(crate) fn written_codes(steps: &[MicroOperation]) -> BTreeSet<&str> {
-    let write_steps = steps.iter().filter(|step| !matches!(step, MicroOperation::Read(_)));
-    write_steps.flat_map(MicroOperation::codes).collect()
+/// Returns the codes of the links that `micro_operations` write.
+pub(crate) fn written_codes(micro_operations: &[MicroOperation]) -> BTreeSet<&str> {
+    let write_operations =
+        micro_operations.iter().filter(|micro_operation| !matches!(micro_operation, MicroOperation::Read(_)));
+    write_operations.flat_map(MicroOperation::codes).collect()
 }
 
 impl Write {
@@ -66,15 +67,16 @@ impl TransactionView {
         self.links.insert(code.to_owned(), LinkState { target, history });
     }
 
-    /// Runs the steps. Returns each step with its result, and the writes to apply if the values that were read are
-    /// still current. Returns the abort reason as an error if a step cannot run.
-    pub(crate) fn run(mut self, steps: Vec<MicroOperation>) -> Result<(Value, Vec<Write>), String> {
-        let results: Result<Vec<Value>, String> = steps.into_iter().map(|step| self.apply(step)).collect();
+    /// Runs the micro-operations. Returns each micro-operation with its result, and the writes to apply if the values
+    /// that were read are still current. Returns the abort reason as an error if a micro-operation cannot run.
+    pub(crate) fn run(mut self, micro_operations: Vec<MicroOperation>) -> Result<(Value, Vec<Write>), String> {
+        let results: Result<Vec<Value>, String> =
+            micro_operations.into_iter().map(|micro_operation| self.apply(micro_operation)).collect();
         Ok((results?.into(), self.writes))
     }
 
-    fn apply(&mut self, step: MicroOperation) -> Result<Value, String> {
-        match step {
+    fn apply(&mut self, micro_operation: MicroOperation) -> Result<Value, String> {
+        match micro_operation {
             MicroOperation::Read(code) => {
                 let link = self.link_mut(&code);
                 let value = if link.history.is_empty() { json!(link.target) } else { json!(link.history) };

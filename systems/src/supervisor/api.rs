@@ -21,7 +21,7 @@ use crate::net::json;
 /// Builds a node's HTTP router.
 pub(super) fn router(supervisor: Supervisor) -> Router {
     Router::new()
-        .route("/children/{child}", put(start))
+        .route("/children/{child}", put(start_child))
         .route("/children/{child}/jobs", get(list_completed_jobs).post(submit_job))
         .route("/children/{child}/nodes", get(list_nodes))
         .fallback(|| async { (StatusCode::NOT_FOUND, "oops") })
@@ -29,17 +29,17 @@ pub(super) fn router(supervisor: Supervisor) -> Router {
 }
 
 /// Starts the child on its assigned node, unless it is already running.
-async fn start(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
-    let view = supervisor.view();
-    let node = view.locate(&child).unwrap_or_else(|| view.assigned_node(&child));
+async fn start_child(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
+    let view = supervisor.cluster_view();
+    let node = view.locate_child(&child).unwrap_or_else(|| view.assigned_node(&child));
     to_response(supervisor.forward(node, Request::Start(child)).await)
 }
 
-async fn submit_job(State(supervisor): State<Supervisor>, Path(child): Path<String>, job: String) -> Response {
-    let Ok(job) = job.parse() else {
+async fn submit_job(State(supervisor): State<Supervisor>, Path(child): Path<String>, job_id: String) -> Response {
+    let Ok(job_id) = job_id.parse() else {
         return (StatusCode::UNPROCESSABLE_ENTITY, "a job is a whole number").into_response();
     };
-    to_response(supervisor.forward_to_child(&child, Request::Work(child.clone(), job)).await)
+    to_response(supervisor.forward_to_child(&child, Request::Work(child.clone(), job_id)).await)
 }
 
 async fn list_completed_jobs(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
@@ -48,14 +48,14 @@ async fn list_completed_jobs(State(supervisor): State<Supervisor>, Path(child): 
 
 /// Lists the reachable nodes that report running the child.
 async fn list_nodes(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
-    let view = supervisor.view();
+    let view = supervisor.cluster_view();
     json::response(&view.nodes_running(&child))
 }
 
 impl Supervisor {
     /// Forwards a request to a node that runs the child.
     async fn forward_to_child(&self, child: &str, request: Request) -> Result<Reply, Unavailable> {
-        match self.view().locate(child) {
+        match self.cluster_view().locate_child(child) {
             Some(node) => self.forward(node, request).await,
             None => Err(Unavailable::NoEffect(format!("{child} runs nowhere"))),
         }
@@ -80,6 +80,6 @@ fn to_response(reply: Result<Reply, Unavailable>) -> Response {
         Ok(Reply::NotCopied) => {
             Unavailable::MayTakeEffect("the next node has no copy of that yet".to_owned()).into_response()
         }
-        Err(unavailable) => unavailable.into_response(),
+        Err(error) => error.into_response(),
     }
 }

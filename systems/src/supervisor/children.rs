@@ -13,12 +13,12 @@ use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 
 /// The IDs of the jobs that a child has completed.
-pub(super) type Jobs = BTreeSet<u64>;
+pub(super) type JobIds = BTreeSet<u64>;
 
 /// A node's record of a child.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Child {
-    pub(super) saved: PersistentChild,
+    pub(super) persistent_state: PersistentChild,
     /// The number of times that the child was handed off to this node. Each handoff commits this node to running the
     /// child, so a change cancels an outgoing handoff.
     takeover_count: u64,
@@ -30,7 +30,7 @@ pub(super) struct Child {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct PersistentChild {
     /// The jobs that the child has completed.
-    pub(super) done: Jobs,
+    pub(super) done: JobIds,
     /// Whether the child runs on this node.
     pub(super) runs: bool,
 }
@@ -46,29 +46,34 @@ pub(super) enum MergeStrategy {
 
 /// All children that a node knows about. Clones share the same state.
 #[derive(Clone, Debug)]
-pub(super) struct Children {
+pub(super) struct ChildStore {
     state: Arc<Mutex<BTreeMap<String, Child>>>,
     journal: Journal<(String, PersistentChild)>,
 }
 
-impl Children {
+impl ChildStore {
     /// Loads the children from disk. Children that were running on this node run again if `resume_children` is set.
-    pub(super) fn open(disk: &Disk, resume_children: bool) -> Result<Children, JournalError> {
+    pub(super) fn open(disk: &Disk, resume_children: bool) -> Result<ChildStore, JournalError> {
         let (journal, records) = Journal::open(disk, "children")?;
-        let latest: BTreeMap<String, PersistentChild> = records.into_iter().collect();
-        let restore = |saved: PersistentChild| PersistentChild { runs: saved.runs && resume_children, ..saved };
+        let latest_states: BTreeMap<String, PersistentChild> = records.into_iter().collect();
+        let restore = |persistent_state: PersistentChild| PersistentChild {
+            runs: persistent_state.runs && resume_children,
+            ..persistent_state
+        };
         let records: Vec<(String, PersistentChild)> =
-            latest.into_iter().map(|(name, saved)| (name, restore(saved))).collect();
+            latest_states.into_iter().map(|(name, persistent_state)| (name, restore(persistent_state))).collect();
         journal.rewrite(&records)?;
-        let children = records.into_iter().map(|(name, saved)| (name, Child { saved, ..Child::default() }));
-        Ok(Children { state: Arc::new(Mutex::new(children.collect())), journal })
+        let children =
+            records.into_iter().map(|(name, persistent_state)| (name, Child { persistent_state, ..Child::default() }));
+        Ok(ChildStore { state: Arc::new(Mutex::new(children.collect())), journal })
     }
 
     /// Returns the names of all known children and the names of the children that run on this node.
-    pub(super) fn names(&self) -> (BTreeSet<String>, BTreeSet<String>) {
+    pub(super) fn known_and_running_names(&self) -> (BTreeSet<String>, BTreeSet<String>) {
         let state = self.state();
-        let running = state.iter().filter(|(_, child)| child.saved.runs).map(|(name, _)| name.clone()).collect();
-        (state.keys().cloned().collect(), running)
+        let running_names =
+            state.iter().filter(|(_, child)| child.persistent_state.runs).map(|(name, _)| name.clone()).collect();
+        (state.keys().cloned().collect(), running_names)
     }
 
     /// Returns the record for a child, whether or not it runs on this node.
@@ -78,50 +83,50 @@ impl Children {
 
     /// Starts a child from the state that this node has.
     pub(super) fn start(&self, name: &str) -> Result<(), DiskError> {
-        self.update(name, |child| child.saved.runs = true)
+        self.update(name, |child| child.persistent_state.runs = true)
     }
 
     /// Runs a job on a child. Returns `false` if the child does not run on this node.
-    pub(super) fn run_job(&self, name: &str, job: u64) -> Result<bool, DiskError> {
+    pub(super) fn run_job(&self, name: &str, job_id: u64) -> Result<bool, DiskError> {
         self.update(name, |child| {
-            if child.saved.runs {
-                child.saved.done.insert(job);
+            if child.persistent_state.runs {
+                child.persistent_state.done.insert(job_id);
             }
-            child.saved.runs
+            child.persistent_state.runs
         })
     }
 
     /// Merges the jobs that a child completed on another node into the local backup.
-    pub(super) fn merge_backup(&self, name: &str, jobs: &Jobs) -> Result<(), DiskError> {
-        self.update(name, |child| child.saved.done.extend(jobs))
+    pub(super) fn merge_backup(&self, name: &str, jobs: &JobIds) -> Result<(), DiskError> {
+        self.update(name, |child| child.persistent_state.done.extend(jobs))
     }
 
     /// Takes over a child that another node hands off, together with its completed jobs.
-    pub(super) fn take_over(&self, name: &str, jobs: Jobs, merge_strategy: MergeStrategy) -> Result<(), DiskError> {
+    pub(super) fn take_over(&self, name: &str, jobs: JobIds, merge_strategy: MergeStrategy) -> Result<(), DiskError> {
         self.update(name, |child| {
             match merge_strategy {
-                MergeStrategy::Merge => child.saved.done.extend(jobs),
-                MergeStrategy::Replace => child.saved.done = jobs,
+                MergeStrategy::Merge => child.persistent_state.done.extend(jobs),
+                MergeStrategy::Replace => child.persistent_state.done = jobs,
             }
-            child.saved.runs = true;
+            child.persistent_state.runs = true;
             child.takeover_count += 1;
         })
     }
 
-    /// Stops a child if it has not changed since the snapshot `snapshot`, and returns whether it was stopped. Its state
-    /// is kept as a backup.
+    /// Stops a child if it has not changed since `snapshot` was taken, and returns whether it was stopped. Its state is
+    /// kept as a backup.
     pub(super) fn stop_if_unchanged(&self, name: &str, snapshot: &Child) -> Result<bool, DiskError> {
         self.update(name, |child| {
-            let is_unchanged =
-                (&child.saved.done, child.takeover_count) == (&snapshot.saved.done, snapshot.takeover_count);
-            child.saved.runs &= !is_unchanged;
+            let is_unchanged = (&child.persistent_state.done, child.takeover_count)
+                == (&snapshot.persistent_state.done, snapshot.takeover_count);
+            child.persistent_state.runs &= !is_unchanged;
             is_unchanged
         })
     }
 
     /// Records that the node `backup_node` has a backup of `jobs`. Does nothing if the child's jobs have changed since.
-    pub(super) fn mark_backed_up(&self, name: &str, jobs: &Jobs, backup_node: Arc<str>) {
-        if let Some(child) = self.state().get_mut(name).filter(|child| child.saved.done == *jobs) {
+    pub(super) fn mark_backed_up(&self, name: &str, jobs: &JobIds, backup_node: Arc<str>) {
+        if let Some(child) = self.state().get_mut(name).filter(|child| child.persistent_state.done == *jobs) {
             child.backup_node = Some(backup_node);
         }
     }
@@ -131,13 +136,13 @@ impl Children {
         self.journal.sync().await
     }
 
-    fn update<R>(&self, name: &str, change: impl FnOnce(&mut Child) -> R) -> Result<R, DiskError> {
+    fn update<R>(&self, name: &str, apply_change: impl FnOnce(&mut Child) -> R) -> Result<R, DiskError> {
         let mut state = self.state();
         let mut child = state.get(name).cloned().unwrap_or_default();
-        let old_state = child.saved.clone();
-        let result = change(&mut child);
-        if child.saved != old_state {
-            self.journal.append(&(name.to_owned(), child.saved.clone()))?;
+        let old_state = child.persistent_state.clone();
+        let result = apply_change(&mut child);
+        if child.persistent_state != old_state {
+            self.journal.append(&(name.to_owned(), child.persistent_state.clone()))?;
             child.backup_node = None;
         }
         state.insert(name.to_owned(), child);
@@ -151,12 +156,12 @@ impl Children {
 
 #[cfg(test)]
 mod tests {
-    use super::{Children, Jobs, MergeStrategy};
+    use super::{ChildStore, JobIds, MergeStrategy};
     use crate::node::disk::SimulatedDisk;
 
     /// Returns a store with a running child `c` that has completed job 1.
-    fn with_running_child(disk: &SimulatedDisk) -> Children {
-        let children = Children::open(&disk.disk(), true).unwrap();
+    fn store_with_running_child(disk: &SimulatedDisk) -> ChildStore {
+        let children = ChildStore::open(&disk.disk(), true).unwrap();
         children.start("c").unwrap();
         assert_eq!(children.run_job("c", 1), Ok(true));
         children
@@ -164,38 +169,38 @@ mod tests {
 
     #[test]
     fn takeover_merges_both_sets_of_jobs() {
-        let children = with_running_child(&SimulatedDisk::default());
+        let children = store_with_running_child(&SimulatedDisk::default());
         for _ in 0..2 {
-            children.take_over("c", Jobs::from([2, 3]), MergeStrategy::Merge).unwrap();
-            assert_eq!(children.get("c").saved.done, Jobs::from([1, 2, 3]));
+            children.take_over("c", JobIds::from([2, 3]), MergeStrategy::Merge).unwrap();
+            assert_eq!(children.get("c").persistent_state.done, JobIds::from([1, 2, 3]));
         }
     }
 
     #[test]
     fn a_child_that_changed_during_handoff_is_not_stopped() {
-        let children = with_running_child(&SimulatedDisk::default());
+        let children = store_with_running_child(&SimulatedDisk::default());
         let snapshot = children.get("c");
         children.run_job("c", 2).unwrap();
         assert_eq!(children.stop_if_unchanged("c", &snapshot), Ok(false));
         let snapshot = children.get("c");
-        children.take_over("c", Jobs::new(), MergeStrategy::Merge).unwrap();
+        children.take_over("c", JobIds::new(), MergeStrategy::Merge).unwrap();
         assert_eq!(children.stop_if_unchanged("c", &snapshot), Ok(false), "this node has agreed to run the child");
         assert_eq!(children.stop_if_unchanged("c", &children.get("c")), Ok(true));
         assert_eq!(children.run_job("c", 3), Ok(false), "the child runs on another node");
-        assert_eq!(children.get("c").saved.done, Jobs::from([1, 2]), "the node keeps a backup copy");
+        assert_eq!(children.get("c").persistent_state.done, JobIds::from([1, 2]), "the node keeps a backup copy");
     }
 
     #[test]
     fn a_child_resumes_with_its_jobs_after_a_restart() {
         let disk = SimulatedDisk::default();
-        let children = with_running_child(&disk);
-        children.merge_backup("d", &Jobs::from([7])).unwrap();
-        let reopened = Children::open(&disk.disk(), true).unwrap();
-        assert_eq!(reopened.names(), children.names());
+        let children = store_with_running_child(&disk);
+        children.merge_backup("d", &JobIds::from([7])).unwrap();
+        let reopened_store = ChildStore::open(&disk.disk(), true).unwrap();
+        assert_eq!(reopened_store.known_and_running_names(), children.known_and_running_names());
         assert_eq!(
-            [reopened.get("c").saved, reopened.get("d").saved],
-            [children.get("c").saved, children.get("d").saved]
+            [reopened_store.get("c").persistent_state, reopened_store.get("d").persistent_state],
+            [children.get("c").persistent_state, children.get("d").persistent_state]
         );
-        assert!(reopened.get("c").saved.runs && !reopened.get("d").saved.runs);
+        assert!(reopened_store.get("c").persistent_state.runs && !reopened_store.get("d").persistent_state.runs);
     }
 }

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use tokio::time::{Instant, timeout};
 
-use super::children::{Jobs, MergeStrategy};
-use super::placement::{Action, ClusterView};
-use super::weakened::Rule;
+use super::buggy::Rule;
+use super::children::{JobIds, MergeStrategy};
+use super::placement::{ClusterView, PlacementAction};
 use super::{JOB_LABEL, Reply, Request, Supervisor, job_key};
 use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::node::disk::DiskError;
@@ -24,29 +24,32 @@ impl Supervisor {
     /// Starts, hands off or backs up each child as this node's view requires. Runs whenever the view changes, and
     /// periodically to retry failed actions.
     pub(super) async fn supervise(self) {
-        let (start_time, mut changes) = (Instant::now(), self.roster.subscribe());
-        let mut last_seen: BTreeMap<String, Arc<str>> = BTreeMap::new();
+        let (start_time, mut roster_changes) = (Instant::now(), self.roster.subscribe());
+        let mut last_node_by_child: BTreeMap<String, Arc<str>> = BTreeMap::new();
         loop {
             for (node, children) in self.roster.visible_peer_states() {
-                last_seen.extend(children.into_iter().map(|child| (child, node.clone())));
+                last_node_by_child.extend(children.into_iter().map(|child| (child, node.clone())));
             }
-            let view = self.view();
-            let known_children: BTreeSet<String> = last_seen.keys().cloned().chain(self.children.names().0).collect();
+            let view = self.cluster_view();
+            let known_children: BTreeSet<String> =
+                last_node_by_child.keys().cloned().chain(self.children.known_and_running_names().0).collect();
             for child in known_children {
                 match view.action_for(&child) {
-                    Action::Start if start_time.elapsed() >= STARTUP_SYNC_DELAY => {
-                        self.restart_child(&child, last_seen.get(&child)).await;
+                    PlacementAction::Start if start_time.elapsed() >= STARTUP_SYNC_DELAY => {
+                        self.restart_child(&child, last_node_by_child.get(&child)).await;
                     }
-                    Action::HandOff(home) if self.should_hand_off(&child, &home, &view) => {
-                        self.spawn_for_child(&child, self.clone().hand_off(child.clone(), home));
+                    PlacementAction::HandOff(assigned_node) if self.should_hand_off(&child, &assigned_node, &view) => {
+                        self.spawn_for_child(&child, self.clone().hand_off(child.clone(), assigned_node));
                     }
-                    Action::Run(next @ Some(_)) if self.children.get(&child).backup_node != next => {
+                    PlacementAction::Run(backup_node @ Some(_))
+                        if self.children.get(&child).backup_node != backup_node =>
+                    {
                         self.spawn_for_child(&child, self.clone().refresh_backup(child.clone()));
                     }
                     _ => {}
                 }
             }
-            let _wakeup = timeout(RETRY_INTERVAL, changes.changed()).await;
+            let _wakeup = timeout(RETRY_INTERVAL, roster_changes.changed()).await;
         }
     }
 
@@ -55,67 +58,70 @@ impl Supervisor {
         let reason = last_node.map_or_else(String::new, |node| format!(" because its node {node} is down"));
         tracing::info!("starts {child}{reason}");
         self.ok_or_fail_stop(self.children.start(child)).await;
-        self.publish();
+        self.announce_running_children();
     }
 
-    fn should_hand_off(&self, child: &str, home: &Arc<str>, view: &ClusterView) -> bool {
+    fn should_hand_off(&self, child: &str, assigned_node: &Arc<str>, view: &ClusterView) -> bool {
         // Deliberate bug in `supervisor-both-stay`.
-        self.disabled_rule != Some(Rule::StopDuplicates) || !view.nodes_running(child).contains(&home)
+        self.disabled_rule != Some(Rule::StopDuplicates) || !view.nodes_running(child).contains(&assigned_node)
     }
 
     /// Spawns a task for a child, unless a task for that child is already running.
     fn spawn_for_child(&self, child: &str, task: impl Future<Output = ()> + 'static) {
-        let (in_progress, child) = (self.in_progress.clone(), child.to_owned());
-        if in_progress.lock().expect("the mutex is not poisoned").insert(child.clone()) {
+        let (busy_children, child) = (self.busy_children.clone(), child.to_owned());
+        if busy_children.lock().expect("the mutex is not poisoned").insert(child.clone()) {
             spawn(async move {
                 task.await;
-                in_progress.lock().expect("the mutex is not poisoned").remove(&child);
+                busy_children.lock().expect("the mutex is not poisoned").remove(&child);
             });
         }
     }
 
     /// Hands a child off to its assigned node and stops the local instance. If the child changed in the meantime, it
     /// keeps running and the handoff is retried.
-    async fn hand_off(self, child: String, home: Arc<str>) {
+    async fn hand_off(self, child: String, assigned_node: Arc<str>) {
         let snapshot = self.children.get(&child);
         // Deliberate bug in `supervisor-no-handoff`.
-        let jobs =
-            if self.disabled_rule == Some(Rule::HandOffState) { Jobs::new() } else { snapshot.saved.done.clone() };
+        let jobs = if self.disabled_rule == Some(Rule::HandOffState) {
+            JobIds::new()
+        } else {
+            snapshot.persistent_state.done.clone()
+        };
         let request = Request::TakeOver(child.clone(), jobs.clone());
-        let Ok(Reply::Ok) = self.peers.request(&home, request, 2 * HEARTBEAT_TIMEOUT).await else { return };
-        self.report_reliance(&home, &child, &jobs);
+        let Ok(Reply::Ok) = self.peers.request(&assigned_node, request, 2 * HEARTBEAT_TIMEOUT).await else { return };
+        self.report_acknowledged_jobs(&assigned_node, &child, &jobs);
         if self.ok_or_fail_stop(self.children.stop_if_unchanged(&child, &snapshot)).await {
-            tracing::info!("hands off {child} to {home} and stops it");
-            self.publish();
+            tracing::info!("hands off {child} to {assigned_node} and stops it");
+            self.announce_running_children();
         }
     }
 
-    /// Takes over a child that `from` hands off. The state must be durable, because `from` then stops running the
+    /// Takes over a child that `sender` hands off. The state must be durable, because `sender` then stops running the
     /// child.
-    async fn take_over(&self, from: &str, child: &str, jobs: Jobs) {
-        let was_running = self.children.get(child).saved.runs;
+    async fn take_over(&self, sender: &str, child: &str, jobs: JobIds) {
+        let was_running = self.children.get(child).persistent_state.runs;
         // Deliberate bug in `supervisor-replaces`.
         let merge_strategy =
-            if self.disabled_rule == Some(Rule::Merge) { MergeStrategy::Replace } else { MergeStrategy::Merge };
-        tracing::info!("{} {child} with the state from {from}", if was_running { "merges" } else { "starts" });
+            if self.disabled_rule == Some(Rule::MergeState) { MergeStrategy::Replace } else { MergeStrategy::Merge };
+        tracing::info!("{} {child} with the state from {sender}", if was_running { "merges" } else { "starts" });
         self.ok_or_fail_stop(self.children.take_over(child, jobs, merge_strategy)).await;
-        self.publish();
+        self.announce_running_children();
         self.sync().await;
     }
 
     /// Starts a child on this node, unless it is already running somewhere.
     async fn handle_start(&self, child: &str) -> Reply {
-        if self.view().locate(child).is_none() {
+        if self.cluster_view().locate_child(child).is_none() {
             tracing::info!("starts {child}");
             self.ok_or_fail_stop(self.children.start(child)).await;
-            self.publish();
+            self.announce_running_children();
         }
         self.persist_and_back_up(child).await
     }
 
     /// Runs a job on a child that runs on this node.
-    async fn handle_job(&self, child: &str, job: u64) -> Reply {
-        if self.ok_or_fail_stop(self.children.run_job(child, job)).await {
+    async fn handle_job(&self, child: &str, job_id: u64) -> Reply {
+        if self.ok_or_fail_stop(self.children.run_job(child, job_id)).await {
             self.persist_and_back_up(child).await
         } else {
             Reply::NotHere
@@ -125,40 +131,40 @@ impl Supervisor {
     /// Returns the completed jobs of a child that runs on this node. Syncs first, because the client relies on the
     /// reply.
     async fn handle_list_jobs(&self, child: &str) -> Reply {
-        let saved = self.children.get(child).saved;
+        let persistent_state = self.children.get(child).persistent_state;
         self.sync().await;
-        if saved.runs { Reply::Jobs(saved.done) } else { Reply::NotHere }
+        if persistent_state.runs { Reply::Jobs(persistent_state.done) } else { Reply::NotHere }
     }
 
     /// Makes a child's jobs durable on this node and on its backup node.
     async fn persist_and_back_up(&self, child: &str) -> Reply {
-        let ((), is_copied) = futures::join!(self.sync(), self.back_up(child));
-        if is_copied { Reply::Ok } else { Reply::NotCopied }
+        let ((), is_backed_up) = futures::join!(self.sync(), self.back_up(child));
+        if is_backed_up { Reply::Ok } else { Reply::NotCopied }
     }
 
     /// Sends a child's jobs to the node that is next in line for it. Returns `false` if that node does not confirm a
     /// durable write.
     async fn back_up(&self, child: &str) -> bool {
-        let Some(backup_node) = self.view().backup_node(child).cloned() else { return true };
-        let jobs = self.children.get(child).saved.done;
+        let Some(backup_node) = self.cluster_view().backup_node(child).cloned() else { return true };
+        let jobs = self.children.get(child).persistent_state.done;
         let reply =
             self.peers.request(&backup_node, Request::Copy(child.to_owned(), jobs.clone()), HEARTBEAT_TIMEOUT).await;
-        let is_copied = matches!(reply, Ok(Reply::Ok));
-        if is_copied {
-            self.report_reliance(&backup_node, child, &jobs);
+        let is_backed_up = matches!(reply, Ok(Reply::Ok));
+        if is_backed_up {
+            self.report_acknowledged_jobs(&backup_node, child, &jobs);
             self.children.mark_backed_up(child, &jobs, backup_node);
         }
-        is_copied
+        is_backed_up
     }
 
     /// Backs up a child whose backup is outdated, for example because the next node has changed.
     async fn refresh_backup(self, child: String) {
         // On failure, the supervision loop retries the backup.
-        let _is_copied = self.back_up(&child).await;
+        let _is_backed_up = self.back_up(&child).await;
     }
 
     /// Handles a request from a supervisor.
-    pub(super) async fn handle_request(&self, from: &str, request: Request) -> Reply {
+    pub(super) async fn handle_request(&self, sender: &str, request: Request) -> Reply {
         match request {
             Request::Start(child) => self.handle_start(&child).await,
             Request::Work(child, job) => self.handle_job(&child, job).await,
@@ -169,21 +175,21 @@ impl Supervisor {
                 Reply::Ok
             }
             Request::TakeOver(child, jobs) => {
-                self.take_over(from, &child, jobs).await;
+                self.take_over(sender, &child, jobs).await;
                 Reply::Ok
             }
         }
     }
 
     /// Announces the children that run on this node, if the set has changed.
-    pub(super) fn publish(&self) {
-        let running = self.children.names().1;
-        if self.roster.with_local(|announced| *announced != running) {
-            self.roster.update_local(|announced| *announced = running);
+    pub(super) fn announce_running_children(&self) {
+        let running_children = self.children.known_and_running_names().1;
+        if self.roster.with_local(|announced_children| *announced_children != running_children) {
+            self.roster.update_local(|announced_children| *announced_children = running_children);
         }
     }
 
-    fn report_reliance(&self, node: &Arc<str>, child: &str, jobs: &Jobs) {
+    fn report_acknowledged_jobs(&self, node: &Arc<str>, child: &str, jobs: &JobIds) {
         for job in jobs {
             self.monitor.record_acknowledged(node, JOB_LABEL, &job_key(child, *job), (1, 0));
         }
@@ -191,7 +197,7 @@ impl Supervisor {
 
     async fn sync(&self) {
         // Deliberate bug in `supervisor-no-fsync`.
-        if self.disabled_rule != Some(Rule::Sync) {
+        if self.disabled_rule != Some(Rule::SyncToDisk) {
             self.ok_or_fail_stop(self.children.sync().await).await;
         }
     }

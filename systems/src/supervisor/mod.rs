@@ -30,18 +30,18 @@
 //! | `children` | The state of a node's children and its persistence |
 //! | `handoff` | Starts, moves and merges children |
 //! | [`api`], [`client`] | The HTTP API and its client |
-//! | [`weakened`] | Buggy variants |
+//! | [`buggy`] | Buggy variants |
 //!
 //! Sources: Swarm 3.4 (`Swarm.Tracker`) and Horde 0.9 (its guides on eventual consistency and on state handoff).
 
 #[doc(hidden)]
 pub mod api;
+pub mod buggy;
 mod children;
 mod handoff;
 mod placement;
 #[cfg(test)]
 mod tests;
-pub mod weakened;
 
 #[doc(hidden)]
 pub use netsplit_runtime::clients::supervisor as client;
@@ -52,6 +52,8 @@ use std::sync::{Arc, Mutex};
 use futures::future::try_join;
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use crate::compat::in_supervisor::*;
 use crate::membership::roster::{DeadNodePolicy, Roster, RosterRequest, RosterResponse};
 use crate::net::http;
 use crate::net::peers::{self, Peers};
@@ -59,10 +61,10 @@ use crate::node::fail_stop::FailStop;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::system::description::SystemDescription;
-use crate::system::{Claim, Level, MINIMUM, Offer, System};
-use children::{Children, Jobs};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use buggy::Rule;
+use children::{ChildStore, JobIds};
 use placement::{ClusterView, RingCache};
-use weakened::Rule;
 
 /// The distributed supervisor. Every child runs again soon after a node fails, and runs only once soon after a
 /// partition heals. No acknowledged job is lost.
@@ -74,7 +76,7 @@ pub const SUPERVISOR: System = System {
     offers: &[Offer::Children],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: false }],
+    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "A hash ring of the live nodes assigns each child process to one node. A job is acknowledged once \
                     it is on disk on that node and on the next node in the ring. The next node restarts the child \
@@ -100,16 +102,18 @@ enum Request {
     /// Requests the completed jobs of the receiver's child.
     Done(String),
     /// Backs up the child's jobs on the receiver, which would run the child if the sender failed.
-    Copy(String, Jobs),
+    Copy(String, JobIds),
     /// Hands the child off to the receiver, together with the jobs that it completed on the sender.
-    TakeOver(String, Jobs),
+    TakeOver(String, JobIds),
 }
 
 /// A supervisor's reply.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Reply {
+    /// The request succeeded.
     Ok,
-    Jobs(Jobs),
+    /// The jobs that the child has completed.
+    Jobs(JobIds),
     /// The child does not run on the replying node, so the request had no effect.
     NotHere,
     /// The request took effect on the replying node, but the backup node has not confirmed it.
@@ -124,7 +128,7 @@ enum PeerRequest {
     Supervisor(Request),
 }
 
-/// The reply to an [`PeerRequest`] message.
+/// The reply to a [`PeerRequest`].
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(untagged)]
 enum PeerReply {
@@ -137,10 +141,10 @@ enum PeerReply {
 struct Supervisor {
     node_id: Arc<str>,
     roster: Roster<RunningChildren>,
-    ring: RingCache,
-    children: Children,
+    ring_cache: RingCache,
+    children: ChildStore,
     /// The children that have a handoff or backup in progress.
-    in_progress: Arc<Mutex<BTreeSet<String>>>,
+    busy_children: Arc<Mutex<BTreeSet<String>>>,
     peers: Peers<Request, Reply>,
     fail_stop: FailStop,
     monitor: InvariantMonitor,
@@ -152,54 +156,57 @@ struct Supervisor {
 const JOB_LABEL: &str = "completed job";
 
 /// Returns a name for a job that is unique across all children.
-fn job_key(child: &str, job: u64) -> String {
-    format!("{child}/{job}")
+fn job_key(child: &str, job_id: u64) -> String {
+    format!("{child}/{job_id}")
 }
 
 impl Supervisor {
     /// Returns this node's current view of the cluster.
-    fn view(&self) -> ClusterView {
-        let mut running: BTreeMap<Arc<str>, RunningChildren> = self.roster.visible_peer_states().into_iter().collect();
-        running.insert(self.node_id.clone(), self.children.names().1);
-        self.ring.view(&self.node_id, running)
+    fn cluster_view(&self) -> ClusterView {
+        let mut children_by_node: BTreeMap<Arc<str>, RunningChildren> =
+            self.roster.visible_peer_states().into_iter().collect();
+        children_by_node.insert(self.node_id.clone(), self.children.known_and_running_names().1);
+        self.ring_cache.build_view(&self.node_id, children_by_node)
     }
 }
 
 fn start(node: Node, disabled_rule: Option<Rule>) -> NodeFuture {
     Box::pin(async move {
         // Deliberate bug in `supervisor-no-resume`.
-        let children = Children::open(&node.disk, disabled_rule != Some(Rule::Resume))?;
-        let recovered_job = |job: &str| {
+        let children = ChildStore::open(&node.disk, disabled_rule != Some(Rule::ResumeChildren))?;
+        let recovered_job_version = |job: &str| {
             let (child, job) = job.rsplit_once('/')?;
-            children.get(child).saved.done.contains(&job.parse().ok()?).then_some((1, 0))
+            children.get(child).persistent_state.done.contains(&job.parse().ok()?).then_some((1, 0))
         };
-        node.board.check_recovered(&node.id, JOB_LABEL, recovered_job);
+        node.board.check_recovered(&node.id, JOB_LABEL, recovered_job_version);
         let supervisor = Supervisor {
             node_id: node.id.clone(),
             roster: Roster::start(&node, DeadNodePolicy::Remove).await?,
-            ring: RingCache::default(),
+            ring_cache: RingCache::default(),
             children,
-            in_progress: Arc::default(),
+            busy_children: Arc::default(),
             peers: Peers::new(&node),
             fail_stop: FailStop::new(),
             monitor: node.board.clone(),
             disabled_rule,
         };
-        supervisor.publish();
+        supervisor.announce_running_children();
         spawn(supervisor.clone().supervise());
         let server_supervisor = supervisor.clone();
-        let handler = move |from: Arc<str>, peer_request: PeerRequest| {
+        let handler = move |sender: Arc<str>, peer_request: PeerRequest| {
             let supervisor = server_supervisor.clone();
             async move {
                 match peer_request {
-                    PeerRequest::Roster(message) => PeerReply::Roster(supervisor.roster.handle_request(from, message)),
+                    PeerRequest::Roster(message) => {
+                        PeerReply::Roster(supervisor.roster.handle_request(sender, message))
+                    }
                     PeerRequest::Supervisor(request) => {
-                        PeerReply::Supervisor(supervisor.handle_request(&from, request).await)
+                        PeerReply::Supervisor(supervisor.handle_request(&sender, request).await)
                     }
                 }
             }
         };
         let servers = try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(supervisor.clone())));
-        supervisor.fail_stop.guard(async { servers.await.map(|_| ()) }).await
+        supervisor.fail_stop.run_until_disk_failure(async { servers.await.map(|_| ()) }).await
     })
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::client::{completed_jobs, nodes, start, submit_job};
-use crate::hash_ring::Ring;
+use crate::hash_ring::HashRing;
 use crate::net::Net;
 use crate::net::http::Client;
 use crate::test_cluster::Cluster;
@@ -19,16 +19,16 @@ const FAULT_END_MS: u64 = 4000;
 const SETTLED_AFTER: Duration = Duration::from_millis(FAULT_END_MS + 1000);
 
 /// Returns the node that runs `c` while all nodes are up.
-fn home_node() -> &'static str {
+fn assigned_node() -> &'static str {
     let all_nodes = ALL_NODES.map(Arc::from);
-    let home = Ring::new(&all_nodes).owner("c").clone();
-    ALL_NODES.into_iter().find(|node| **node == *home).expect("the assigned node is in the cluster")
+    let owner = HashRing::new(&all_nodes).owner("c").clone();
+    ALL_NODES.into_iter().find(|node| **node == *owner).expect("the assigned node is in the cluster")
 }
 
 /// Returns the two nodes that `c` is not assigned to.
 fn other_nodes() -> [&'static str; 2] {
-    let others: Vec<&str> = ALL_NODES.into_iter().filter(|node| *node != home_node()).collect();
-    others.try_into().expect("there are two other nodes")
+    let remaining_nodes: Vec<&str> = ALL_NODES.into_iter().filter(|node| *node != assigned_node()).collect();
+    remaining_nodes.try_into().expect("there are two other nodes")
 }
 
 /// Queries `node` for the completed jobs of `c` and the nodes that run `c`.
@@ -49,7 +49,7 @@ async fn start_child_with_job(net: Net) -> Client {
 
 #[test]
 fn a_child_restarts_elsewhere_with_its_jobs_when_its_node_crashes() {
-    let mut cluster = Cluster::start(3, |node| super::start(node, None));
+    let mut cluster = Cluster::start_node(3, |node| super::start(node, None));
     let client_script = |net| async {
         let mut client = start_child_with_job(net).await;
         tokio::time::sleep(Duration::from_millis(FAULT_END_MS)).await;
@@ -57,7 +57,7 @@ fn a_child_restarts_elsewhere_with_its_jobs_when_its_node_crashes() {
     };
     let (first_status, second_status) = cluster.run_client_with_hook(client_script, |cluster, now_ms| {
         if now_ms == FAULT_START_MS {
-            cluster.sim.crash(home_node());
+            cluster.sim.crash(assigned_node());
         }
     });
     assert_eq!(first_status, second_status);
@@ -66,33 +66,37 @@ fn a_child_restarts_elsewhere_with_its_jobs_when_its_node_crashes() {
 
 #[test]
 fn a_child_runs_on_both_sides_of_a_partition_and_merges_after_it_heals() {
-    let mut cluster = Cluster::start(3, |node| super::start(node, None));
+    let mut cluster = Cluster::start_node(3, |node| super::start(node, None));
     let client_script = |net| async {
         let start_time = tokio::time::Instant::now();
         let mut client = start_child_with_job(net).await;
         tokio::time::sleep_until(start_time + Duration::from_millis(FAULT_END_MS - 500)).await;
-        let [isolated_node, majority_node] = [home_node(), other_nodes()[0]].map(Arc::from);
+        let [isolated_node, majority_node] = [assigned_node(), other_nodes()[0]].map(Arc::from);
         assert_eq!(submit_job(&mut client, &isolated_node, "c", 2).await, Ok(true));
         assert_eq!(submit_job(&mut client, &majority_node, "c", 3).await, Ok(true));
-        let during_partition =
+        let statuses_during_partition =
             [child_status(&mut client, &isolated_node).await, child_status(&mut client, &majority_node).await];
         tokio::time::sleep_until(start_time + SETTLED_AFTER).await;
         (
-            during_partition,
+            statuses_during_partition,
             [child_status(&mut client, &isolated_node).await, child_status(&mut client, &majority_node).await],
         )
     };
-    let (during_partition, after_heal) = cluster.run_client_with_hook(client_script, |cluster, now_ms| {
-        for peer in other_nodes() {
-            match now_ms {
-                FAULT_START_MS => cluster.sim.partition(home_node(), peer),
-                FAULT_END_MS => cluster.sim.repair(home_node(), peer),
-                _ => {}
+    let (statuses_during_partition, statuses_after_heal) =
+        cluster.run_client_with_hook(client_script, |cluster, now_ms| {
+            for peer in other_nodes() {
+                match now_ms {
+                    FAULT_START_MS => cluster.sim.partition(assigned_node(), peer),
+                    FAULT_END_MS => cluster.sim.repair(assigned_node(), peer),
+                    _ => {}
+                }
             }
-        }
-    });
-    assert_eq!(during_partition.clone().map(|(jobs, _)| jobs), [BTreeSet::from([1, 2]), BTreeSet::from([1, 3])]);
-    assert!(during_partition[0].1 != during_partition[1].1, "{during_partition:?}");
-    let expected = (BTreeSet::from([1, 2, 3]), vec![home_node().to_owned()]);
-    assert_eq!(after_heal, [expected.clone(), expected]);
+        });
+    assert_eq!(
+        statuses_during_partition.clone().map(|(jobs, _)| jobs),
+        [BTreeSet::from([1, 2]), BTreeSet::from([1, 3])]
+    );
+    assert!(statuses_during_partition[0].1 != statuses_during_partition[1].1, "{statuses_during_partition:?}");
+    let expected_status = (BTreeSet::from([1, 2, 3]), vec![assigned_node().to_owned()]);
+    assert_eq!(statuses_after_heal, [expected_status.clone(), expected_status]);
 }

@@ -7,16 +7,16 @@ pub use netsplit_runtime::catalog::DeliberateBug;
 
 /// Returns the number of the line that follows `marker`.
 const fn line_after(source: &str, marker: &str) -> usize {
-    let (mut rest, marker) = (source.as_bytes(), marker.as_bytes());
-    let (mut line, mut matched_len) = (1, 0);
-    while let [byte, tail @ ..] = rest {
-        rest = tail;
+    let (mut remaining_bytes, marker) = (source.as_bytes(), marker.as_bytes());
+    let (mut line_number, mut matched_len) = (1, 0);
+    while let [byte, tail @ ..] = remaining_bytes {
+        remaining_bytes = tail;
         if *byte == b'\n' {
-            line += 1;
+            line_number += 1;
         }
         matched_len = if *byte == marker[matched_len] { matched_len + 1 } else { 0 };
         if matched_len == marker.len() {
-            return line + 1;
+            return line_number + 1;
         }
     }
     panic!("the source file has no marker comment for this variant");
@@ -129,7 +129,7 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
     ),
     bug!(
         "quorum-off-by-one",
-        "shortener/quorum/weakened.rs",
+        "shortener/quorum/buggy.rs",
         "a write waits for too few replicas to overlap with every read (R + W = N). A read can reach only replicas \
          that do not have the write"
     ),
@@ -147,7 +147,7 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
     ),
     bug!(
         "quorum-sloppy-lww",
-        "shortener/quorum/weakened.rs",
+        "shortener/quorum/buggy.rs",
         "a node stands in for replicas that it cannot reach (a sloppy quorum), and the highest wall-clock timestamp \
          wins. A read can miss a write, and one write can silently replace another"
     ),
@@ -159,7 +159,7 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
     ),
     bug!(
         "quorum-weak",
-        "shortener/quorum/weakened.rs",
+        "shortener/quorum/buggy.rs",
         "reads and writes wait for only one replica (R + W ≤ N). A read can use a replica that the latest write has \
          not reached"
     ),

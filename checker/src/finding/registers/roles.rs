@@ -3,8 +3,8 @@
 //! The linearizability search reports only that a few operations have no valid order. Each function in this module
 //! looks for one kind of anomaly and verifies every ordering that the anomaly's description claims.
 
-use super::{Access, RegisterAnomaly, Version};
-use crate::finding::order::{counterexample, precedes};
+use super::{Access, AppliedWrite, RegisterAnomaly};
+use crate::finding::order::{counterexample_ops, precedes};
 use crate::models::Specification;
 use crate::models::register::{RegisterOp, RegisterRet, RegisterSpec};
 use crate::{Evidence, Operation, Outcome, Value};
@@ -22,7 +22,7 @@ pub(crate) fn classify(
         let (op, ret) = specification.decode(operation).ok()??;
         Some(Access { index: operation.index(), op, ret })
     };
-    let accesses: Vec<TimedAccess<'_>> = counterexample(operations, evidence)
+    let accesses: Vec<TimedAccess<'_>> = counterexample_ops(operations, evidence)
         .into_iter()
         .filter_map(|history_op| Some((history_op, decode(&history_op)?)))
         .collect();
@@ -35,18 +35,18 @@ pub(crate) fn classify(
     let mut writers = writers_of(&accesses, value);
     writers.retain(|(_, write)| write.index != culprit.1.index);
     if writers.is_empty() && !is_initial {
-        let is_denied = |(operation, write): &TimedAccess<'_>| {
+        let is_unsuccessful_write = |(operation, write): &TimedAccess<'_>| {
             (write.is_rejected() || operation.outcome() == Outcome::Fail)
                 && write.op.written_value() == Some(value)
                 && specification.key(operation) == specification.key(&culprit.0)
         };
         let started_ops =
             operations.iter().take_while(|history_op| Some(history_op.invoked_at) < culprit.0.completed_at);
-        let denied = started_ops
+        let unsuccessful_write = started_ops
             .filter_map(|history_op| Some((*history_op, decode(history_op)?)))
-            .find(is_denied)
+            .find(is_unsuccessful_write)
             .map(|(_, write)| write);
-        return Some(RegisterAnomaly::NeverWritten { read: culprit.1.clone(), denied });
+        return Some(RegisterAnomaly::NeverWritten { read: culprit.1.clone(), unsuccessful_write });
     }
     let is_unique = writers.len() + usize::from(is_initial) == 1;
     find_stale_read(&accesses, culprit, &writers, false)
@@ -66,14 +66,15 @@ fn sort_by_index(a: &Access, b: &Access) -> [Access; 2] {
 /// Finds two conditional writes that both took effect, although only one of them could have seen the value that both
 /// expected.
 fn find_double_update(accesses: &[TimedAccess<'_>], initial: &Value) -> Option<RegisterAnomaly> {
-    let confirmed_version = |write: &Access| {
+    let as_applied_write = |write: &Access| {
         if write.ret == Some(RegisterRet::Done) {
-            return Some(Version { write: write.clone(), observed_by: None });
+            return Some(AppliedWrite { write: write.clone(), observed_by: None });
         }
         let value =
             write.written_value().filter(|value| *value != initial && writers_of(accesses, value).len() == 1)?;
-        let (_, seen) = accesses.iter().find(|(_, other)| other.observed_value() == Some(value))?;
-        Some(Version { write: write.clone(), observed_by: Some(seen.clone()) })
+        let (_, confirming_read) =
+            accesses.iter().find(|(_, other_expected_value)| other_expected_value.observed_value() == Some(value))?;
+        Some(AppliedWrite { write: write.clone(), observed_by: Some(confirming_read.clone()) })
     };
     let mut pairs =
         accesses.iter().enumerate().flat_map(|(position, a)| accesses[position + 1..].iter().map(move |b| (a, b)));
@@ -82,18 +83,20 @@ fn find_double_update(accesses: &[TimedAccess<'_>], initial: &Value) -> Option<R
             let is_before_or_after_both = |(delete, _): &&TimedAccess<'_>| {
                 (precedes(delete, &a.0) && precedes(delete, &b.0)) || (precedes(&a.0, delete) && precedes(&b.0, delete))
             };
-            let winners = [confirmed_version(&a.1)?, confirmed_version(&b.1)?];
+            let winners = [as_applied_write(&a.1)?, as_applied_write(&b.1)?];
             writers_of(accesses, &Value::Nil)
                 .iter()
                 .all(is_before_or_after_both)
                 .then_some(RegisterAnomaly::DoubleClaim(winners))
         }
-        (RegisterOp::Cas(old, _), RegisterOp::Cas(other, _)) if old == other => {
-            let writers = writers_of(accesses, old);
+        (RegisterOp::Cas(expected_value, _), RegisterOp::Cas(other_expected_value, _))
+            if expected_value == other_expected_value =>
+        {
+            let writers = writers_of(accesses, expected_value);
             let write = writers.first().map(|(_, write)| write.clone());
-            let is_unique = writers.len() + usize::from(old == initial) == 1;
-            let winners = [confirmed_version(&a.1)?, confirmed_version(&b.1)?];
-            let both_changed_value = winners.iter().all(|winner| winner.write.written_value() != Some(old));
+            let is_unique = writers.len() + usize::from(expected_value == initial) == 1;
+            let winners = [as_applied_write(&a.1)?, as_applied_write(&b.1)?];
+            let both_changed_value = winners.iter().all(|winner| winner.write.written_value() != Some(expected_value));
             (is_unique && both_changed_value).then_some(RegisterAnomaly::DoubleCas { write, winners })
         }
         _ => None,
@@ -122,17 +125,17 @@ fn find_ignored_write(accesses: &[TimedAccess<'_>], read: &TimedAccess<'_>) -> O
 
 /// Finds a write that took effect after all `writers` of the value that `read` observed, and before `read` started.
 ///
-/// If `use_reads` is true, other reads may serve as proof of when a write took effect.
+/// If `use_reads_as_proof` is true, other reads may serve as proof of when a write took effect.
 fn find_stale_read(
     accesses: &[TimedAccess<'_>],
     read: &TimedAccess<'_>,
     writers: &[&TimedAccess<'_>],
-    use_reads: bool,
+    use_reads_as_proof: bool,
 ) -> Option<RegisterAnomaly> {
     let value = read.1.observed_value()?;
     let readers_of = |target_value: Option<&Value>| -> Vec<&TimedAccess<'_>> {
         let is_reader = |(_, other): &&TimedAccess<'_>| {
-            use_reads && other.observed_value() == target_value && other.index != read.1.index
+            use_reads_as_proof && other.observed_value() == target_value && other.index != read.1.index
         };
         accesses.iter().filter(is_reader).collect()
     };
@@ -150,17 +153,21 @@ fn find_stale_read(
             let is_successor = writers.len() == 1 && matches!(&new_write.1.op, RegisterOp::Cas(old, _) if old == value);
             let old_value_read = if is_successor || writers.iter().all(|old| precedes_proof(old)) {
                 None
-            } else if let Some(seen) = readers_of(Some(value)).into_iter().find(|seen| precedes_proof(seen)) {
-                Some(seen.1.clone())
+            } else if let Some(old_value_reader) =
+                readers_of(Some(value)).into_iter().find(|old_value_reader| precedes_proof(old_value_reader))
+            {
+                Some(old_value_reader.1.clone())
             } else {
                 continue;
             };
             let new_value_read = (proof.1.index != new_write.1.index).then(|| proof.1.clone());
             let old_proof = old_value_read.as_ref().or(writers.last().map(|(_, write)| write));
             return Some(RegisterAnomaly::Stale {
-                after: old_proof.filter(|_| !is_successor).map(|proof| proof.index),
-                old: writers.last().map(|(_, write)| Version { write: write.clone(), observed_by: old_value_read }),
-                new: Version { write: new_write.1.clone(), observed_by: new_value_read },
+                old_value_op: old_proof.filter(|_| !is_successor).map(|proof| proof.index),
+                old: writers
+                    .last()
+                    .map(|(_, write)| AppliedWrite { write: write.clone(), observed_by: old_value_read }),
+                new: AppliedWrite { write: new_write.1.clone(), observed_by: new_value_read },
                 read: read.1.clone(),
             });
         }

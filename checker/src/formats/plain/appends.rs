@@ -1,40 +1,40 @@
-//! The fast path for reading list-append transactions over integers directly into [`Appends`]. Only the length of each
-//! read is stored.
+//! The fast path for reading list-append transactions over integers directly into [`CompactAppendHistory`]. Only the
+//! length of each read is stored.
 
 use std::collections::BTreeSet;
 use std::io::BufRead;
 
-use super::scan::{Field, NameToken, NextItem, ScanCache, Scanner, Step};
+use super::scanner::{Field, NameToken, NextItem, ScanCache, Scanner, Step};
 use super::{OrderTracker, OuterBrackets, parse_kind};
 use crate::formats::cursor::ReadContext;
 use crate::formats::input::Input;
 use crate::formats::{DecompressionLimits, Format, Limits, detect, read_with_limits};
-use crate::txn::appends::Appends;
+use crate::txn::appends::CompactAppendHistory;
 use crate::{History, Kind, Value};
 
 /// Reads list-append transactions with the fast reader. Returns `None` if the history is not plain, in which case the
-/// caller must use [`read`](crate::formats::read).
+/// caller must use [`record_read`](crate::formats::read).
 pub fn read_plain_appends(
     bytes: impl BufRead,
     format_override: Option<Format>,
     limits: Limits,
-    unpacking: DecompressionLimits,
-) -> Option<Appends> {
-    let mut input = Input::new(bytes, limits.record_bytes, unpacking).ok()?;
+    decompression_limits: DecompressionLimits,
+) -> Option<CompactAppendHistory> {
+    let mut input = Input::new(bytes, limits.record_bytes, decompression_limits).ok()?;
     let format = format_override.or(detect(input.prefix().ok()?))?;
     if !matches!(format, Format::Jsonl | Format::Edn) {
         return None;
     }
-    let (mut brackets, mut scan_cache, mut order) =
+    let (mut brackets, mut scan_cache, mut order_tracker) =
         (OuterBrackets::default(), ScanCache::default(), OrderTracker::default());
-    let (mut shared, mut line_buf, mut reader) = (ReadContext::new(limits), Vec::new(), Reader::default());
+    let (mut context, mut line_buf, mut reader) = (ReadContext::new(limits), Vec::new(), Reader::default());
     while let Some(line) = input.next_line_borrowed(&mut line_buf).ok()? {
         let text = std::str::from_utf8(line).ok()?.trim_ascii();
         let text = if format == Format::Edn { brackets.strip(text)? } else { text };
         if !text.is_empty() {
             reader.read_event(
-                &mut Scanner::new(text, format, &mut shared, &mut scan_cache),
-                &mut order,
+                &mut Scanner::new(text, format, &mut context, &mut scan_cache),
+                &mut order_tracker,
                 format == Format::Jsonl,
             )?;
         }
@@ -43,8 +43,11 @@ pub fn read_plain_appends(
         }
     }
     // An append that is still pending at the end may have taken effect, so it needs the general reader.
-    let has_no_pending_appends =
-        reader.open.iter().flatten().all(|(_, invoked_steps)| invoked_steps.iter().all(|step| step.appended.is_none()));
+    let has_no_pending_appends = reader
+        .pending_invocations
+        .iter()
+        .flatten()
+        .all(|(_, invoked_steps)| invoked_steps.iter().all(|step| step.appended_element.is_none()));
     (brackets.are_closed() && has_no_pending_appends).then_some(reader.appends)
 }
 
@@ -55,38 +58,38 @@ pub fn read_plain_appends_to(
     bytes: impl BufRead,
     format_override: Option<Format>,
     limits: Limits,
-    unpacking: DecompressionLimits,
+    decompression_limits: DecompressionLimits,
 ) -> Option<History> {
-    let mut input = Input::new(bytes, limits.record_bytes, unpacking).ok()?;
+    let mut input = Input::new(bytes, limits.record_bytes, decompression_limits).ok()?;
     let format = format_override.or(detect(input.prefix().ok()?))?;
-    let (mut brackets, mut scan_cache, mut shared) =
+    let (mut brackets, mut scan_cache, mut context) =
         (OuterBrackets::default(), ScanCache::default(), ReadContext::new(limits));
     let (mut line_buf, mut reader, mut position) = (Vec::new(), Reader::default(), 0);
-    let (mut lines, mut indices) = (Vec::new(), Vec::new());
+    let (mut selected_lines, mut selected_indices) = (Vec::new(), Vec::new());
     while let Some(line) = input.next_line_borrowed(&mut line_buf).ok()? {
         let text = std::str::from_utf8(line).ok()?.trim_ascii();
         let text = if format == Format::Edn { brackets.strip(text)? } else { text };
         if text.is_empty() {
             continue;
         }
-        let header = reader.parse_event(&mut Scanner::new(text, format, &mut shared, &mut scan_cache))?;
+        let header = reader.parse_event(&mut Scanner::new(text, format, &mut context, &mut scan_cache))?;
         if reader.steps.iter().any(|step| list_keys.contains(&step.key)) {
-            lines.extend_from_slice(text.as_bytes());
-            lines.push(b'\n');
-            indices.push(header.index.unwrap_or(position));
+            selected_lines.extend_from_slice(text.as_bytes());
+            selected_lines.push(b'\n');
+            selected_indices.push(header.index.unwrap_or(position));
         }
         position += 1;
     }
-    let mut history = read_with_limits(&lines[..], Some(format), limits).ok()?.history;
+    let mut history = read_with_limits(&selected_lines[..], Some(format), limits).ok()?.history;
     let accesses_list = |step: &&Value| {
         let key = step.as_list().and_then(|step| step.get(1)?.as_int());
         key.is_some_and(|key| list_keys.contains(&key))
     };
-    for (event, index) in history.events.iter_mut().zip(&indices) {
+    for (event, index) in history.events.iter_mut().zip(&selected_indices) {
         event.index = *index;
         event.value = Value::list(event.value.as_list()?.iter().filter(accesses_list).cloned());
     }
-    (history.events.len() == indices.len()).then_some(history)
+    (history.events.len() == selected_indices.len()).then_some(history)
 }
 
 /// The fields of an event other than its steps.
@@ -100,50 +103,57 @@ struct EventHeader {
 
 #[derive(Default)]
 struct Reader {
-    appends: Appends,
+    appends: CompactAppendHistory,
     /// The position and steps of each process's pending invocation.
-    open: Vec<Option<(u32, Vec<Step>)>>,
+    pending_invocations: Vec<Option<(u32, Vec<Step>)>>,
+    /// The steps of the event that was parsed last.
     steps: Vec<Step>,
+    /// The elements that the reads in `steps` returned. Each read holds a range of this buffer.
     read_elements: Vec<i64>,
-    position: u32,
+    next_position: u32,
 }
 
 impl Reader {
     /// Parses an event. Returns its header, and leaves its steps in `self.steps`.
-    fn parse_event(&mut self, scan: &mut Scanner<'_, '_>) -> Option<EventHeader> {
+    fn parse_event(&mut self, scanner: &mut Scanner<'_, '_>) -> Option<EventHeader> {
         let mut header = EventHeader { index: None, time: 0, process: None, kind: None, is_txn: false };
         self.steps.clear();
         self.read_elements.clear();
-        scan.begin_event()?;
-        while let NextItem::Field(field) = scan.next_field()? {
+        scanner.begin_event()?;
+        while let NextItem::Field(field) = scanner.next_field()? {
             match field {
-                Field::Index => header.index = Some(scan.parse_u64()?),
-                Field::Time => header.time = scan.parse_u64()?,
-                Field::Process => match scan.parse_name()? {
+                Field::Index => header.index = Some(scanner.parse_u64()?),
+                Field::Time => header.time = scanner.parse_u64()?,
+                Field::Process => match scanner.parse_name()? {
                     NameToken::Text(_) => return None,
                     NameToken::None => {
                         header.process =
-                            Some(usize::try_from(scan.parse_u64()?).ok().filter(|process| *process < 1 << 20)?);
+                            Some(usize::try_from(scanner.parse_u64()?).ok().filter(|process| *process < 1 << 20)?);
                     }
                 },
-                Field::Kind => header.kind = Some(parse_kind(scan.parse_name()?.text()?)?),
-                Field::F => header.is_txn = scan.parse_name()?.text()? == "txn",
-                Field::Value => scan.parse_steps(&mut self.steps, &mut self.read_elements)?,
-                Field::Key => scan.parse_name_or_nil()?.text().is_none().then_some(())?,
+                Field::Kind => header.kind = Some(parse_kind(scanner.parse_name()?.text()?)?),
+                Field::F => header.is_txn = scanner.parse_name()?.text()? == "txn",
+                Field::Value => scanner.parse_steps(&mut self.steps, &mut self.read_elements)?,
+                Field::Key => scanner.parse_name_or_nil()?.text().is_none().then_some(())?,
                 Field::Node | Field::Error => {
-                    scan.parse_name_or_nil()?;
+                    scanner.parse_name_or_nil()?;
                 }
             }
         }
-        scan.expect_end()?;
+        scanner.expect_end()?;
         Some(header)
     }
 
-    fn read_event(&mut self, scan: &mut Scanner<'_, '_>, order: &mut OrderTracker, is_native: bool) -> Option<()> {
-        let header = self.parse_event(scan)?;
-        order.advance(header.index, header.time, is_native)?;
-        let position = self.position;
-        self.position = position.checked_add(1)?;
+    fn read_event(
+        &mut self,
+        scanner: &mut Scanner<'_, '_>,
+        order_tracker: &mut OrderTracker,
+        is_native: bool,
+    ) -> Option<()> {
+        let header = self.parse_event(scanner)?;
+        order_tracker.advance(header.index, header.time, is_native)?;
+        let position = self.next_position;
+        self.next_position = position.checked_add(1)?;
         if !header.is_txn {
             return None;
         }
@@ -151,19 +161,19 @@ impl Reader {
     }
 
     fn push(&mut self, process: usize, kind: Kind, position: u32) -> Option<()> {
-        if process >= self.open.len() {
-            self.open.resize(process + 1, None);
+        if process >= self.pending_invocations.len() {
+            self.pending_invocations.resize(process + 1, None);
         }
         if kind == Kind::Invoke {
             let has_no_read_results = self.steps.iter().all(|step| step.read_range.is_empty());
-            let previous_invocation = self.open[process].replace((position, self.steps.clone()));
+            let previous_invocation = self.pending_invocations[process].replace((position, self.steps.clone()));
             return (has_no_read_results && previous_invocation.is_none()).then_some(());
         }
-        let (invoked_at, invoked) = self.open[process].take()?;
-        let steps_match = |(invoked, completed_step): (&Step, &Step)| {
-            (invoked.key, invoked.appended) == (completed_step.key, completed_step.appended)
+        let (invoked_at, invoked_steps) = self.pending_invocations[process].take()?;
+        let steps_match = |(invoked_steps, completed_step): (&Step, &Step)| {
+            (invoked_steps.key, invoked_steps.appended_element) == (completed_step.key, completed_step.appended_element)
         };
-        if invoked.len() != self.steps.len() || !invoked.iter().zip(&self.steps).all(steps_match) {
+        if invoked_steps.len() != self.steps.len() || !invoked_steps.iter().zip(&self.steps).all(steps_match) {
             return None;
         }
         // Leave `info` and `fail` to the general reader. A process that continues after `info` needs a warning, and a
@@ -171,11 +181,11 @@ impl Reader {
         if kind != Kind::Ok {
             return None;
         }
-        self.appends.begin(u32::try_from(process).ok()?, invoked_at, position);
+        self.appends.begin_txn(u32::try_from(process).ok()?, invoked_at, position);
         for step in &self.steps {
-            match step.appended {
-                Some(element) => self.appends.append(step.key, element),
-                None => self.appends.read(step.key, &self.read_elements[step.read_range.clone()])?,
+            match step.appended_element {
+                Some(element) => self.appends.record_append(step.key, element),
+                None => self.appends.record_read(step.key, &self.read_elements[step.read_range.clone()])?,
             }
         }
         Some(())

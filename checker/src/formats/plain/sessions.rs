@@ -9,19 +9,20 @@ use crate::formats::input::Input;
 use crate::formats::transactions::INITIAL_ZERO_WARNING;
 use crate::formats::{DecompressionLimits, Format, Limits, detect};
 use crate::hash::BuildWordHasher;
-use crate::txn::plain_sessions::{PlainSessions, Step};
+use crate::txn::compact_sessions::{CompactSessions, Step};
 
 /// A transaction: the index of its session in order of first appearance, and the index of its first step.
 struct Txn {
-    session: usize,
+    session_index: usize,
     first_step: usize,
 }
 
 #[derive(Default)]
 struct Reader {
     /// The session IDs from the file, in order of first appearance.
-    sessions: Vec<u64>,
+    session_ids: Vec<u64>,
     session_indices: HashMap<u64, usize, BuildWordHasher>,
+    /// The session ID and transaction ID of every transaction so far.
     seen_txns: HashSet<(u64, u64), BuildWordHasher>,
     current_txn: Option<(u64, u64)>,
     txns: Vec<Txn>,
@@ -38,11 +39,11 @@ pub fn read_plain_sessions(
     bytes: impl BufRead,
     format_override: Option<Format>,
     limits: Limits,
-    unpacking: DecompressionLimits,
-) -> Option<(PlainSessions, Option<&'static str>)> {
+    decompression_limits: DecompressionLimits,
+) -> Option<(CompactSessions, Option<&'static str>)> {
     /// The estimated memory per step, including its copies in the checker and in the index of writes.
     const STEP_BYTES: u64 = 200;
-    let mut input = Input::new(bytes, limits.record_bytes, unpacking).ok()?;
+    let mut input = Input::new(bytes, limits.record_bytes, decompression_limits).ok()?;
     if format_override.or(detect(input.prefix().ok()?))? != Format::Plume {
         return None;
     }
@@ -58,7 +59,7 @@ pub fn read_plain_sessions(
 
 impl Reader {
     fn parse_line(&mut self, line: &[u8]) -> Option<()> {
-        let (write, mut rest) = match line {
+        let (is_write, mut rest) = match line {
             [b'r', b'(', rest @ ..] => (false, rest),
             [b'w', b'(', rest @ ..] => (true, rest),
             _ => return None,
@@ -75,24 +76,24 @@ impl Reader {
                 return None;
             }
             self.current_txn = Some((session, txn));
-            let sessions = &mut self.sessions;
+            let sessions = &mut self.session_ids;
             let session = *self.session_indices.entry(session).or_insert_with(|| {
                 sessions.push(session);
                 sessions.len() - 1
             });
-            self.txns.push(Txn { session, first_step: self.steps.len() });
+            self.txns.push(Txn { session_index: session, first_step: self.steps.len() });
         }
         if value == 0 {
-            self.has_zero_read |= !write;
-            if write {
+            self.has_zero_read |= !is_write;
+            if is_write {
                 self.keys_written_zero.insert(key);
             }
         }
-        self.steps.push(Step { is_write: write, key, value: Some(value) });
+        self.steps.push(Step { is_write, key, value: Some(value) });
         Some(())
     }
 
-    fn finish(mut self) -> (PlainSessions, Option<&'static str>) {
+    fn finish(mut self) -> (CompactSessions, Option<&'static str>) {
         let mut assumed_initial_zero = false;
         if self.has_zero_read {
             for step in self.steps.iter_mut().filter(|step| !step.is_write && step.value == Some(0)) {
@@ -101,12 +102,12 @@ impl Reader {
                 }
             }
         }
-        let ends = self.txns.iter().skip(1).map(|txn| txn.first_step).chain([self.steps.len()]);
+        let step_ends = self.txns.iter().skip(1).map(|txn| txn.first_step).chain([self.steps.len()]);
         let mut txns: Vec<(usize, usize, usize)> =
-            self.txns.iter().zip(ends).map(|(txn, end)| (txn.session, txn.first_step, end)).collect();
+            self.txns.iter().zip(step_ends).map(|(txn, end)| (txn.session_index, txn.first_step, end)).collect();
         txns.sort_by_key(|(session, ..)| *session);
-        let txns = txns.iter().map(|(session, begin, end)| (self.sessions[*session], &self.steps[*begin..*end]));
-        (PlainSessions::new(self.sessions.len(), txns), assumed_initial_zero.then_some(INITIAL_ZERO_WARNING))
+        let txns = txns.iter().map(|(session, start, end)| (self.session_ids[*session], &self.steps[*start..*end]));
+        (CompactSessions::new(self.session_ids.len(), txns), assumed_initial_zero.then_some(INITIAL_ZERO_WARNING))
     }
 }
 
@@ -118,9 +119,9 @@ fn parse_u64(rest: &mut &[u8], terminator: u8) -> Option<u64> {
     if length == 0 || length > MAX_DIGITS || rest[length] != terminator {
         return None;
     }
-    let n = rest[..length].iter().fold(0, |n, digit| 10 * n + u64::from(digit - b'0'));
+    let number = rest[..length].iter().fold(0, |number, digit| 10 * number + u64::from(digit - b'0'));
     *rest = &rest[length + 1..];
-    Some(n)
+    Some(number)
 }
 
 #[cfg(test)]
@@ -135,7 +136,7 @@ mod tests {
     use crate::judge;
     use crate::models::Options;
 
-    fn read_fast(text: &str) -> Option<(PlainSessions, Option<&'static str>)> {
+    fn read_fast(text: &str) -> Option<(CompactSessions, Option<&'static str>)> {
         read_plain_sessions(text.as_bytes(), None, Limits::default(), DecompressionLimits::default())
     }
 
@@ -148,7 +149,7 @@ mod tests {
             for _ in 0..=rng.below(3) {
                 let key = rng.below(3);
                 let values = written_values.entry(key).or_default();
-                let (f, value) = if rng.below(2) == 0 {
+                let (op_letter, value) = if rng.below(2) == 0 {
                     values.push(next_value);
                     next_value += 1;
                     ('w', next_value - 1)
@@ -156,7 +157,7 @@ mod tests {
                     let index = usize::try_from(rng.below(values.len() as u64 + 1)).unwrap();
                     ('r', values.get(index).copied().unwrap_or(if rng.below(20) == 0 { 99 } else { 0 }))
                 };
-                writeln!(text, "{f}({key},{value},{session},{txn})").unwrap();
+                writeln!(text, "{op_letter}({key},{value},{session},{txn})").unwrap();
             }
         }
         text
@@ -164,22 +165,29 @@ mod tests {
 
     #[test]
     fn fast_path_matches_the_general_reader() {
-        let mut counts = [0_u64; 2];
+        let mut verdict_counts = [0_u64; 2];
         for seed in 0..random::history_count() {
             let text = generate_sessions(&mut SplitMix(seed));
             let (sessions, warning) = read_fast(&text).unwrap();
-            let read = read(text.as_bytes(), None).unwrap();
-            assert_eq!(Vec::from_iter(warning), read.warnings, "seed {seed}: {text}");
+            let imported = read(text.as_bytes(), None).unwrap();
+            assert_eq!(Vec::from_iter(warning), imported.warnings, "seed {seed}: {text}");
             let model = "rw-register(session)/causal";
-            let fast_result = judge::plain_sessions(model, None, &sessions).unwrap();
-            let general_result = judge::judge(model, None, &read.history, Options::default()).unwrap();
-            let describe = |levels: &BTreeMap<&str, Verdict>| {
+            let fast_result = judge::check_plain_sessions(model, None, &sessions).unwrap();
+            let general_result = judge::judge(model, None, &imported.history, Options::default()).unwrap();
+            let describe_levels = |levels: &BTreeMap<&str, Verdict>| {
                 levels.iter().map(|(level, verdict)| format!("{level} {}", verdict.is_invalid())).collect::<Vec<_>>()
             };
-            assert_eq!(describe(&fast_result.levels), describe(&general_result.levels), "seed {seed}: {text}");
-            counts[usize::from(general_result.verdict.is_invalid())] += 1;
+            assert_eq!(
+                describe_levels(&fast_result.levels),
+                describe_levels(&general_result.levels),
+                "seed {seed}: {text}"
+            );
+            verdict_counts[usize::from(general_result.verdict.is_invalid())] += 1;
         }
-        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 0), "{counts:?}");
+        assert!(
+            random::history_count() < 20_000 || verdict_counts.iter().all(|count| *count > 0),
+            "{verdict_counts:?}"
+        );
     }
 
     #[test]

@@ -27,7 +27,7 @@ struct Row {
 
 /// Reads a CSV history. Returns `None` if the file is not plain or would need more than `max_bytes` of memory.
 pub(super) fn read(input: &mut Input<'_>, max_bytes: u64) -> Option<CompactHistory> {
-    let (mut line_buf, mut compact, mut rows) = (Vec::new(), CompactHistory::default(), Vec::new());
+    let (mut line_buf, mut history, mut rows) = (Vec::new(), CompactHistory::default(), Vec::new());
     let header = std::str::from_utf8(input.next_line_borrowed(&mut line_buf).ok()??).ok()?;
     let columns: Vec<Column> = header
         .split(',')
@@ -43,16 +43,16 @@ pub(super) fn read(input: &mut Input<'_>, max_bytes: u64) -> Option<CompactHisto
         if line.is_empty() {
             continue;
         }
-        rows.push(parse_row(line, &columns, &mut compact)?);
+        rows.push(parse_row(line, &columns, &mut history)?);
         // The estimate includes the events that will be built from the rows.
         if rows.len().is_multiple_of(1 << 16) && 3 * (rows.len() * size_of::<Row>()) as u64 > max_bytes {
             return None;
         }
     }
-    into_sorted_events(&rows, count_of(Column::Process) == 1, compact)
+    into_sorted_events(&rows, count_of(Column::Process) == 1, history)
 }
 
-fn parse_row(line: &[u8], columns: &[Column], compact: &mut CompactHistory) -> Option<Row> {
+fn parse_row(line: &[u8], columns: &[Column], history: &mut CompactHistory) -> Option<Row> {
     let (mut row, mut rest) = (Row::default(), line);
     for (index, column) in columns.iter().enumerate() {
         let length = rest.iter().position(|byte| *byte == b',').unwrap_or(rest.len());
@@ -79,8 +79,8 @@ fn parse_row(line: &[u8], columns: &[Column], compact: &mut CompactHistory) -> O
             _ => {
                 let value = match cell {
                     [] => NIL,
-                    [b'a'..=b'z' | b'A'..=b'Z', ..] => parse_identifier(cell, compact)?,
-                    _ => compact.cells.int_cell(parse_u64(cell, MAX_EXACT_DIGITS)?.cast_signed()),
+                    [b'a'..=b'z' | b'A'..=b'Z', ..] => parse_identifier(cell, history)?,
+                    _ => history.cells.encode_int(parse_u64(cell, MAX_EXACT_DIGITS)?.cast_signed()),
                 };
                 *(if *column == Column::Key { &mut row.key } else { &mut row.value }) = value;
             }
@@ -91,31 +91,31 @@ fn parse_row(line: &[u8], columns: &[Column], compact: &mut CompactHistory) -> O
 }
 
 /// Parses an identifier that cannot be mistaken for nil or a boolean.
-fn parse_identifier(cell: &[u8], compact: &mut CompactHistory) -> Option<Cell> {
+fn parse_identifier(cell: &[u8], history: &mut CompactHistory) -> Option<Cell> {
     let text = std::str::from_utf8(cell).ok()?;
     let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'/'));
     let is_identifier =
         !["null", "nil", "none", "true", "false"].iter().any(|keyword| text.eq_ignore_ascii_case(keyword));
-    (is_plain && is_identifier).then(|| CellStore::text_cell(compact.cells.text(text)))
+    (is_plain && is_identifier).then(|| CellStore::text_cell(history.cells.intern_text(text)))
 }
 
 /// Parses an integer that has at most `max_digits` digits and no leading zeros.
 fn parse_u64(cell: &[u8], max_digits: usize) -> Option<u64> {
     let is_plain = !cell.is_empty() && cell.len() <= max_digits && (cell[0] != b'0' || cell.len() == 1);
-    let mut n = 0_u64;
+    let mut number = 0_u64;
     for byte in cell {
         let digit = byte.wrapping_sub(b'0');
         if digit > 9 || !is_plain {
             return None;
         }
-        n = n.wrapping_mul(10).wrapping_add(digit.into());
+        number = number.wrapping_mul(10).wrapping_add(digit.into());
     }
-    i64::try_from(n).is_ok_and(|_| is_plain).then_some(n)
+    i64::try_from(number).is_ok_and(|_| is_plain).then_some(number)
 }
 
 /// Converts the rows to events in time order. Among events with equal times, invocations come first, ordered by
 /// process.
-fn into_sorted_events(rows: &[Row], has_processes: bool, mut compact: CompactHistory) -> Option<CompactHistory> {
+fn into_sorted_events(rows: &[Row], has_processes: bool, mut history: CompactHistory) -> Option<CompactHistory> {
     let to_u32 = |n: usize| u32::try_from(n).ok();
     let mut endpoints: Vec<(u64, bool, u32, u32)> = Vec::with_capacity(2 * rows.len());
     for (row_index, row) in rows.iter().enumerate() {
@@ -128,8 +128,8 @@ fn into_sorted_events(rows: &[Row], has_processes: bool, mut compact: CompactHis
     // reader.
     let mut open_ops: BTreeMap<u32, u32> = BTreeMap::new();
     let mut last_times = BTreeMap::new();
-    let [read, write] = ["read", "write"].map(|name| compact.cells.text(name));
-    let (factor, origin) = time_scale(endpoints.first()?.0, endpoints.iter().map(|end| end.0).max()?)?;
+    let [read_name_id, write_name_id] = ["read", "write"].map(|name| history.cells.intern_text(name));
+    let (nanos_per_unit, origin_ns) = time_scale(endpoints.first()?.0, endpoints.iter().map(|end| end.0).max()?)?;
     let mut idle_processes = BTreeSet::new();
     let mut next_process = 0;
     for (index, (time, is_end, process, row_index)) in (0..).zip(endpoints) {
@@ -148,8 +148,8 @@ fn into_sorted_events(rows: &[Row], has_processes: bool, mut compact: CompactHis
             })
         };
         if is_end {
-            let owner = open_ops.remove(if has_processes { &process } else { &row_index })?;
-            if has_processes && owner != row_index {
+            let open_row_index = open_ops.remove(if has_processes { &process } else { &row_index })?;
+            if has_processes && open_row_index != row_index {
                 return None;
             }
             if !has_processes {
@@ -161,31 +161,31 @@ fn into_sorted_events(rows: &[Row], has_processes: bool, mut compact: CompactHis
         {
             return None;
         }
-        compact.push_encoded(EncodedEvent {
+        history.push_encoded(EncodedEvent {
             index,
-            time: time.checked_mul(factor)?.checked_sub(origin)?,
+            time_ns: time.checked_mul(nanos_per_unit)?.checked_sub(origin_ns)?,
             process,
-            node: None,
+            node_id: None,
             kind: if is_end { Kind::Ok } else { Kind::Invoke },
-            f: if row.is_write { write } else { read },
+            op_name_id: if row.is_write { write_name_id } else { read_name_id },
             key: row.key,
             value: if is_end || row.is_write { row.value } else { NIL },
-            error: None,
+            error_id: None,
         });
     }
-    Some(compact)
+    Some(history)
 }
 
 /// Given the first and last timestamps, returns the factor that converts timestamps to nanoseconds and the origin to
 /// subtract from them.
-fn time_scale(first: u64, last: u64) -> Option<(u64, u64)> {
-    let mut clock = TimestampParser::default();
+fn time_scale(first_timestamp: u64, last_timestamp: u64) -> Option<(u64, u64)> {
+    let mut timestamp_parser = TimestampParser::default();
     let mut to_duration = |n: u64| {
-        let nanoseconds = clock.parse_nanos(&crate::Value::Int(n.cast_signed()))?;
+        let nanoseconds = timestamp_parser.parse_nanos(&crate::Value::Int(n.cast_signed()))?;
         u128::try_from(nanoseconds).ok().map(saturating_duration)
     };
-    let (first_time, last_time) = (to_duration(first)?, to_duration(last)?);
-    let factor = u64::try_from(1_000_000_000 / clock.divisor(first_time, last_time)).ok()?;
-    let first_ns = first.checked_mul(factor)?;
-    Some((factor, if Duration::from_nanos(first_ns) > MAX_RUN_DURATION { first_ns } else { 0 }))
+    let (first_time, last_time) = (to_duration(first_timestamp)?, to_duration(last_timestamp)?);
+    let nanos_per_unit = u64::try_from(1_000_000_000 / timestamp_parser.unit_divisor(first_time, last_time)).ok()?;
+    let first_ns = first_timestamp.checked_mul(nanos_per_unit)?;
+    Some((nanos_per_unit, if Duration::from_nanos(first_ns) > MAX_RUN_DURATION { first_ns } else { 0 }))
 }

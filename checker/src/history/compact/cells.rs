@@ -43,7 +43,9 @@ const HEADER_LARGE_INT: u64 = 3;
 pub(crate) struct CellStore {
     texts: Vec<Arc<str>>,
     text_ids: HashMap<Arc<str>, u32, BuildWordHasher>,
+    /// The buffer that holds the encoded lists, maps and large integers.
     bytes: Vec<u8>,
+    /// The total length of the interned strings, in bytes.
     text_bytes: usize,
 }
 
@@ -54,7 +56,7 @@ impl CellStore {
     }
 
     /// Interns `text` and returns its ID.
-    pub(crate) fn text(&mut self, text: &str) -> u32 {
+    pub(crate) fn intern_text(&mut self, text: &str) -> u32 {
         if let Some(text_id) = self.text_ids.get(text) {
             return *text_id;
         }
@@ -95,7 +97,7 @@ impl CellStore {
 
     /// Encodes an integer.
     #[inline]
-    pub(crate) fn int_cell(&mut self, n: i64) -> Cell {
+    pub(crate) fn encode_int(&mut self, n: i64) -> Cell {
         let encoded = zigzag(n);
         if encoded >> (64 - TAG_BITS) == 0 {
             return encoded << TAG_BITS | TAG_INT;
@@ -107,7 +109,7 @@ impl CellStore {
     }
 
     /// Encodes a list of integers.
-    pub(crate) fn ints_cell(&mut self, ints: &[i64]) -> Cell {
+    pub(crate) fn encode_int_list(&mut self, ints: &[i64]) -> Cell {
         let cell = self.next_offset_cell();
         self.write_ints(ints.iter().copied(), ints.len());
         cell
@@ -119,7 +121,7 @@ impl CellStore {
             Value::Nil => NIL,
             Value::Bool(false) => FALSE,
             Value::Bool(true) => TRUE,
-            Value::Int(n) => self.int_cell(*n),
+            Value::Int(n) => self.encode_int(*n),
             Value::Text(text) => CellStore::text_cell(self.intern_shared(text)),
             Value::Number(number) => u64::from(self.intern_shared(number)) << TAG_BITS | TAG_NUMBER,
             Value::List(_) | Value::Map(_) => {
@@ -130,17 +132,17 @@ impl CellStore {
         }
     }
 
-    /// Deduplicates `cell`, which must be the most recently created cell. If `other` holds the same value, frees the
-    /// bytes of `cell` and returns `other`. Otherwise, returns `cell`.
-    pub(crate) fn dedup_with(&mut self, other: Cell, cell: Cell) -> Cell {
-        if cell == other || cell & TAG_MASK != TAG_OFFSET || other & TAG_MASK != TAG_OFFSET {
+    /// Deduplicates `cell`, which must be the most recently created cell. If `earlier_cell` holds the same value, frees
+    /// the bytes of `cell` and returns `earlier_cell`. Otherwise, returns `cell`.
+    pub(crate) fn dedup_with(&mut self, earlier_cell: Cell, cell: Cell) -> Cell {
+        if cell == earlier_cell || cell & TAG_MASK != TAG_OFFSET || earlier_cell & TAG_MASK != TAG_OFFSET {
             return cell;
         }
-        let (other_offset, cell_offset) = (payload(other), payload(cell));
+        let (other_offset, cell_offset) = (payload(earlier_cell), payload(cell));
         // The encoding is prefix-free, so a matching prefix means that the values are equal.
         if other_offset < cell_offset && self.bytes[other_offset..].starts_with(&self.bytes[cell_offset..]) {
             self.bytes.truncate(cell_offset);
-            return other;
+            return earlier_cell;
         }
         cell
     }
@@ -191,15 +193,15 @@ impl CellStore {
 
     fn write_ints(&mut self, ints: impl Iterator<Item = i64>, count: usize) {
         write_varint(&mut self.bytes, (count as u64) << 2 | HEADER_INTS);
-        let (mut previous, mut run_len) = (-1_i64, 0_u64);
+        let (mut previous_int, mut run_len) = (-1_i64, 0_u64);
         for n in ints {
-            if n == previous.wrapping_add(1) {
+            if n == previous_int.wrapping_add(1) {
                 run_len += 1;
             } else {
                 self.flush_run(&mut run_len);
-                write_varint(&mut self.bytes, zigzag(n.wrapping_sub(previous).wrapping_sub(1)));
+                write_varint(&mut self.bytes, zigzag(n.wrapping_sub(previous_int).wrapping_sub(1)));
             }
-            previous = n;
+            previous_int = n;
         }
         self.flush_run(&mut run_len);
     }
@@ -221,7 +223,7 @@ impl CellStore {
 
     /// Decodes a cell.
     #[inline]
-    pub(crate) fn value(&self, cell: Cell) -> Value {
+    pub(crate) fn decode(&self, cell: Cell) -> Value {
         let mut offset = if cell & TAG_MASK == TAG_OFFSET { payload(cell) } else { 0 };
         self.decode_at(cell, &mut offset)
     }
@@ -245,8 +247,8 @@ impl CellStore {
         let count = to_usize(header >> 2);
         match header & 3 {
             HEADER_INTS => {
-                let mut ints = IntListDecoder { bytes: &self.bytes, offset, previous: -1, run_remaining: 0 };
-                Value::List((0..count).map(|_| Value::Int(ints.next())).collect())
+                let mut decoder = IntListDecoder { bytes: &self.bytes, offset, previous_int: -1, run_remaining: 0 };
+                Value::List((0..count).map(|_| Value::Int(decoder.next())).collect())
             }
             HEADER_LIST => Value::List((0..count).map(|_| self.read_item(offset)).collect()),
             HEADER_MAP => {
@@ -283,7 +285,7 @@ fn to_usize(n: u64) -> usize {
 struct IntListDecoder<'b, 'a> {
     bytes: &'b [u8],
     offset: &'a mut usize,
-    previous: i64,
+    previous_int: i64,
     run_remaining: u64,
 }
 
@@ -297,8 +299,8 @@ impl IntListDecoder<'_, '_> {
             }
         }
         self.run_remaining = self.run_remaining.saturating_sub(1);
-        self.previous = self.previous.wrapping_add(1).wrapping_add(unzigzag(delta));
-        self.previous
+        self.previous_int = self.previous_int.wrapping_add(1).wrapping_add(unzigzag(delta));
+        self.previous_int
     }
 }
 
@@ -311,23 +313,23 @@ fn unzigzag(encoded: u64) -> i64 {
     (encoded >> 1).cast_signed() ^ -(encoded & 1).cast_signed()
 }
 
-/// Appends `n` as a varint: seven bits per byte, with the high bit set on every byte but the last.
-fn write_varint(bytes: &mut Vec<u8>, mut n: u64) {
-    while n >= 0x80 {
-        bytes.push(n.to_le_bytes()[0] | 0x80);
-        n >>= 7;
+/// Appends `value` as a varint: seven bits per byte, with the high bit set on every byte but the last.
+fn write_varint(bytes: &mut Vec<u8>, mut value: u64) {
+    while value >= 0x80 {
+        bytes.push(value.to_le_bytes()[0] | 0x80);
+        value >>= 7;
     }
-    bytes.push(n.to_le_bytes()[0]);
+    bytes.push(value.to_le_bytes()[0]);
 }
 
 fn read_varint(bytes: &[u8], offset: &mut usize) -> u64 {
-    let (mut n, mut shift) = (0, 0);
+    let (mut value, mut shift) = (0, 0);
     loop {
         let byte = bytes[*offset];
         *offset += 1;
-        n |= u64::from(byte & 0x7f) << shift;
+        value |= u64::from(byte & 0x7f) << shift;
         if byte < 0x80 {
-            return n;
+            return value;
         }
         shift += 7;
     }

@@ -23,12 +23,12 @@ pub struct HistorySize {
 impl CompactHistory {
     /// Counts the client operations, processes and keys.
     pub fn size(&self) -> HistorySize {
-        let (mut operations, mut processes, mut seen_processes) = (0, 0, OpenOperations::default());
+        let (mut operation_count, mut process_count, mut seen_processes) = (0, 0, OpenOperations::default());
         let (mut key_cells, mut keys) = (HashSet::<Cell, BuildWordHasher>::default(), BTreeSet::new());
         for position in 0..self.len() {
-            let Some((process, kind)) = self.step(position) else { continue };
-            operations += u64::from(kind == Kind::Invoke);
-            processes += usize::from(std::mem::replace(seen_processes.slot(process), 0) == NO_POSITION);
+            let Some((process, kind)) = self.process_and_kind(position) else { continue };
+            operation_count += u64::from(kind == Kind::Invoke);
+            process_count += usize::from(std::mem::replace(seen_processes.slot(process), 0) == NO_POSITION);
             if self.kind(position).is_some() {
                 key_cells.insert(self.key(position));
             } else {
@@ -36,7 +36,7 @@ impl CompactHistory {
             }
         }
         // Different cells may encode the same large key, so compare the decoded values.
-        keys.extend(key_cells.into_iter().map(|key| self.cells.value(key)));
-        HistorySize { operations, processes, keys: keys.len() }
+        keys.extend(key_cells.into_iter().map(|key| self.cells.decode(key)));
+        HistorySize { operations: operation_count, processes: process_count, keys: keys.len() }
     }
 }

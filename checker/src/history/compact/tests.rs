@@ -4,14 +4,14 @@ use super::*;
 use crate::Value;
 use crate::history::random::SplitMix;
 
-const EXTREMES: [i64; 8] = [i64::MIN, i64::MIN + 1, -(1 << 60), -1, 0, 1 << 60, i64::MAX - 1, i64::MAX];
+const EXTREME_INTS: [i64; 8] = [i64::MIN, i64::MIN + 1, -(1 << 60), -1, 0, 1 << 60, i64::MAX - 1, i64::MAX];
 
 fn random_value(rng: &mut SplitMix, depth: u64) -> Value {
     let short_range = |rng: &mut SplitMix| 0..rng.below(5);
     match rng.below(if depth == 0 { 6 } else { 10 }) {
         0 => Value::Nil,
         1 => Value::Bool(rng.below(2) == 0),
-        2 => Value::Int(EXTREMES[usize::try_from(rng.below(8)).expect("small")]),
+        2 => Value::Int(EXTREME_INTS[usize::try_from(rng.below(8)).expect("small")]),
         3 => Value::Int(rng.below(300).cast_signed() - 100),
         4 => Value::text(["", "a", "b"][usize::try_from(rng.below(3)).expect("small")]),
         5 => Value::Number("1/2".into()),
@@ -29,21 +29,21 @@ fn random_value(rng: &mut SplitMix, depth: u64) -> Value {
 }
 
 fn random_event(rng: &mut SplitMix, position: u64) -> Event {
-    let rarely = |rng: &mut SplitMix| rng.below(8) == 0;
+    let one_in_eight = |rng: &mut SplitMix| rng.below(8) == 0;
     Event {
-        index: if rarely(rng) { u64::MAX - rng.below(9) } else { position + rng.below(2) },
-        time: if rarely(rng) { Duration::MAX } else { Duration::from_nanos(rng.below(1000)) },
+        index: if one_in_eight(rng) { u64::MAX - rng.below(9) } else { position + rng.below(2) },
+        time: if one_in_eight(rng) { Duration::MAX } else { Duration::from_nanos(rng.below(1000)) },
         process: match rng.below(9) {
             0 => Actor::Other("nemesis".into()),
             1 => Actor::Process(u64::from(u32::MAX) - 1 + rng.below(3)),
             n => Actor::Process(n),
         },
-        node: rarely(rng).then(|| "n1".into()),
+        node: one_in_eight(rng).then(|| "n1".into()),
         kind: KINDS[usize::try_from(rng.below(4)).expect("small")],
         f: ["read", "write"][usize::try_from(rng.below(2)).expect("small")].into(),
         key: if rng.below(2) == 0 { Value::Nil } else { random_value(rng, 1) },
         value: random_value(rng, 3),
-        error: rarely(rng).then(|| "timeout".into()),
+        error: one_in_eight(rng).then(|| "timeout".into()),
     }
 }
 
@@ -53,13 +53,17 @@ fn events_round_trip() {
         let mut rng = SplitMix(seed);
         let events: Vec<Event> = (0..rng.below(40)).map(|position| random_event(&mut rng, position)).collect();
         let compact: CompactHistory = events.iter().cloned().collect();
-        assert_eq!(compact.history().events, events, "seed {seed}");
+        assert_eq!(compact.to_history().events, events, "seed {seed}");
         // Reuse one scratch event, to check that no earlier content leaks through.
         let mut scratch = Event::placeholder();
         for (position, event) in events.iter().enumerate().rev() {
-            assert_eq!(compact.see(position, &mut scratch), event, "seed {seed}");
+            assert_eq!(compact.event_at(position, &mut scratch), event, "seed {seed}");
             assert_eq!(Events::index(&compact, position), event.index, "seed {seed}");
-            assert_eq!(compact.step(position), event.client().map(|process| (process, event.kind)), "seed {seed}");
+            assert_eq!(
+                compact.process_and_kind(position),
+                event.client_process().map(|process| (process, event.kind)),
+                "seed {seed}"
+            );
         }
     }
 }

@@ -4,16 +4,16 @@
 //! There are no write-write edges. Transactions on logs are not isolated from each other, so their messages may
 //! interleave.
 
-use crate::txn::cycles::{Dependency, find};
-use crate::txn::graph::{Builder, REALTIME, WR};
+use crate::txn::cycles::{Dependency, find_cycles_by_anomaly};
+use crate::txn::graph::{GraphBuilder, REALTIME, WR};
 use crate::{Evidence, Kind};
 
 use super::Findings;
-use super::traffic::Traffic;
+use super::traffic::ParsedHistory;
 
 /// Reports cycles of write-read and real-time dependencies.
-pub(super) fn check_cycles(traffic: &Traffic<'_>, findings: &mut Findings) {
-    let mut graph = Builder::new(traffic.txns.len());
+pub(super) fn check_cycles(traffic: &ParsedHistory<'_>, findings: &mut Findings) {
+    let mut graph = GraphBuilder::new(traffic.txns.len());
     let mut time_points = Vec::new();
     for (txn_id, txn) in (0..).zip(&traffic.txns) {
         for polled in &txn.polls {
@@ -27,15 +27,15 @@ pub(super) fn check_cycles(traffic: &Traffic<'_>, findings: &mut Findings) {
         time_points.extend(acked_at.map(|completed_at| (completed_at, txn_id, true)));
     }
     graph.add_real_time_edges(time_points);
-    for (anomaly, cycles) in find(&graph.build()).cycles {
+    for (anomaly, cycles) in find_cycles_by_anomaly(&graph.build()).cycles {
         for cycle in cycles {
             findings.add(&anomaly.to_string(), &crate::Value::Nil, || cycle_evidence(traffic, &cycle));
         }
     }
 }
 
-fn cycle_evidence(traffic: &Traffic<'_>, cycle: &[Dependency]) -> Evidence {
-    let index_of = |txn: u32| traffic.index(txn);
+fn cycle_evidence(traffic: &ParsedHistory<'_>, cycle: &[Dependency]) -> Evidence {
+    let index_of = |txn: u32| traffic.history_index(txn);
     let describe_edge = |step: &Dependency| {
         let (before, after) = (index_of(step.from), index_of(step.to));
         if step.kind == REALTIME {
@@ -43,8 +43,8 @@ fn cycle_evidence(traffic: &Traffic<'_>, cycle: &[Dependency]) -> Evidence {
         }
         let is_from_sender = |message: u32| traffic.messages[message as usize].senders == [step.from];
         let polled = traffic.txns[step.to as usize].polls.iter().find(|polled| is_from_sender(polled.message));
-        let description =
-            polled.map(|polled| format!("{} to {}", traffic.value(polled.message), traffic.log(polled.message)));
+        let description = polled
+            .map(|polled| format!("{} to {}", traffic.message_value(polled.message), traffic.log_key(polled.message)));
         format!("#{before} sent {}, which #{after} polled", description.unwrap_or_default())
     };
     let cycle_labels =

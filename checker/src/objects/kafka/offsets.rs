@@ -5,14 +5,17 @@
 
 use crate::Kind;
 
-use super::traffic::{MessageRef, Traffic, Txn, next_id};
+use super::traffic::{MessageRef, ParsedHistory, Txn, next_id};
 
 /// A message at an offset, and the transaction that reported it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct LogEntry {
+    /// The index of the log in `ParsedHistory::keys`.
     pub(super) key: u32,
     pub(super) offset: i64,
+    /// The index of the message in `ParsedHistory::messages`.
     pub(super) message: u32,
+    /// The index of the reporting transaction in `ParsedHistory::txns`.
     pub(super) reported_by: u32,
 }
 
@@ -21,18 +24,18 @@ pub(super) struct OffsetIndex {
     /// The entries, sorted by key and offset.
     pub(super) entries: Vec<LogEntry>,
     /// The rank of each entry's offset among the occupied offsets. Adjacent messages have consecutive ranks.
-    rank: Vec<usize>,
+    entry_ranks: Vec<usize>,
     /// For each rank, the index of its first entry.
-    by_rank: Vec<usize>,
+    first_entry_by_rank: Vec<usize>,
     /// For each message, the indices of its first and last entries.
-    by_message: Vec<Option<(usize, usize)>>,
+    entries_by_message: Vec<Option<(usize, usize)>>,
     /// For each log, whether its order is ambiguous: a message has two offsets or was sent twice, or an offset holds
     /// two messages.
-    ambiguous: Vec<bool>,
+    is_log_ambiguous: Vec<bool>,
 }
 
 /// The position of a message relative to the previous message.
-pub(super) enum Succession {
+pub(super) enum RelativePosition {
     /// The message comes directly after the previous message, as far as is known.
     Next,
     /// The message comes later, and this entry lies in between.
@@ -44,7 +47,7 @@ pub(super) enum Succession {
 impl OffsetIndex {
     /// Collects the offsets from all operations. A send counts only if it took effect. A poll always counts, even in an
     /// aborted transaction.
-    pub(super) fn from_traffic(traffic: &Traffic<'_>) -> OffsetIndex {
+    pub(super) fn from_traffic(traffic: &ParsedHistory<'_>) -> OffsetIndex {
         let mut entries: Vec<LogEntry> = Vec::new();
         for (reported_by, txn) in (0..).zip(&traffic.txns) {
             let sends: &[MessageRef] = if txn.is_committed { &txn.sends } else { &[] };
@@ -57,61 +60,64 @@ impl OffsetIndex {
         OffsetIndex::from_sorted_entries(entries, traffic)
     }
 
-    fn from_sorted_entries(entries: Vec<LogEntry>, traffic: &Traffic<'_>) -> OffsetIndex {
-        let mut ambiguous = vec![false; traffic.keys.len()];
+    fn from_sorted_entries(entries: Vec<LogEntry>, traffic: &ParsedHistory<'_>) -> OffsetIndex {
+        let mut is_log_ambiguous = vec![false; traffic.keys.len()];
         for message in traffic.messages.iter().filter(|message| message.senders.len() > 1) {
-            ambiguous[message.key as usize] = true;
+            is_log_ambiguous[message.key as usize] = true;
         }
-        let (mut rank, mut by_rank) = (Vec::with_capacity(entries.len()), Vec::new());
-        let mut by_message: Vec<Option<(usize, usize)>> = vec![None; traffic.messages.len()];
+        let (mut entry_ranks, mut first_entry_by_rank) = (Vec::with_capacity(entries.len()), Vec::new());
+        let mut entries_by_message: Vec<Option<(usize, usize)>> = vec![None; traffic.messages.len()];
         for (index, entry) in entries.iter().enumerate() {
             let is_same_offset =
                 index > 0 && (entries[index - 1].key, entries[index - 1].offset) == (entry.key, entry.offset);
             if !is_same_offset {
-                by_rank.push(index);
+                first_entry_by_rank.push(index);
             }
-            rank.push(by_rank.len() - 1);
-            let span = &mut by_message[entry.message as usize];
-            ambiguous[entry.key as usize] |= is_same_offset || span.is_some();
+            entry_ranks.push(first_entry_by_rank.len() - 1);
+            let span = &mut entries_by_message[entry.message as usize];
+            is_log_ambiguous[entry.key as usize] |= is_same_offset || span.is_some();
             *span = Some((span.map_or(index, |(first, _)| first), index));
         }
-        OffsetIndex { entries, rank, by_rank, by_message, ambiguous }
+        OffsetIndex { entries, entry_ranks, first_entry_by_rank, entries_by_message, is_log_ambiguous }
     }
 
     /// Returns the first and last entries of a message, or `None` if its offset is unknown.
     pub(super) fn first_and_last(&self, message: u32) -> Option<(LogEntry, LogEntry)> {
-        let (first, last) = self.by_message[message as usize]?;
+        let (first, last) = self.entries_by_message[message as usize]?;
         Some((self.entries[first], self.entries[last]))
     }
 
     /// Returns the position of `after` relative to `before` in the same log. Returns `Next` if the order is unknown.
-    pub(super) fn succession(&self, before: u32, after: u32) -> Succession {
-        let (Some((from, _)), Some((to, _))) = (self.by_message[before as usize], self.by_message[after as usize])
+    pub(super) fn relative_position(&self, before: u32, after: u32) -> RelativePosition {
+        let (Some((before_entry, _)), Some((after_entry, _))) =
+            (self.entries_by_message[before as usize], self.entries_by_message[after as usize])
         else {
-            return Succession::Next;
+            return RelativePosition::Next;
         };
-        if self.ambiguous[self.entries[from].key as usize] {
-            return Succession::Next;
+        if self.is_log_ambiguous[self.entries[before_entry].key as usize] {
+            return RelativePosition::Next;
         }
-        match self.rank[to].checked_sub(self.rank[from]) {
-            None | Some(0) => Succession::Backward,
-            Some(1) => Succession::Next,
-            Some(_) => Succession::Skips(self.entries[self.by_rank[self.rank[from] + 1]]),
+        match self.entry_ranks[after_entry].checked_sub(self.entry_ranks[before_entry]) {
+            None | Some(0) => RelativePosition::Backward,
+            Some(1) => RelativePosition::Next,
+            Some(_) => {
+                RelativePosition::Skips(self.entries[self.first_entry_by_rank[self.entry_ranks[before_entry] + 1]])
+            }
         }
     }
 }
 
 /// Describes the send or poll that reported an entry.
-pub(super) fn describe(traffic: &Traffic<'_>, entry: LogEntry) -> String {
+pub(super) fn describe_entry(traffic: &ParsedHistory<'_>, entry: LogEntry) -> String {
     let LogEntry { offset, message, reported_by, .. } = entry;
     let txn: &Txn = &traffic.txns[reported_by as usize];
-    let (log, value) = (traffic.log(message), traffic.value(message));
+    let (log, value) = (traffic.log_key(message), traffic.message_value(message));
     let is_send = txn.outcome != Kind::Fail && txn.sends.iter().any(|is_send| is_send.message == message);
     let action = if is_send { format!("sent {value} to {log}") } else { format!("polled {value} from {log}") };
     format!("#{} {action} at offset {offset}", txn.index)
 }
 
 /// Returns the IDs of all messages.
-pub(super) fn message_ids(traffic: &Traffic<'_>) -> std::ops::Range<u32> {
+pub(super) fn message_ids(traffic: &ParsedHistory<'_>) -> std::ops::Range<u32> {
     0..next_id(traffic.messages.len())
 }

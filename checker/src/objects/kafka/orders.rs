@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use crate::{Evidence, Kind};
 
 use super::Findings;
-use super::offsets::{LogEntry, OffsetIndex, Succession, describe};
-use super::traffic::{MessageRef, Traffic, Txn};
+use super::offsets::{LogEntry, OffsetIndex, RelativePosition, describe_entry};
+use super::traffic::{MessageRef, ParsedHistory, Txn};
 
 /// Maps each log's key to its last `(message, transaction)`.
 type LastMessages = BTreeMap<u32, (u32, u32)>;
@@ -35,15 +35,21 @@ const BETWEEN_POLLS: AnomalyNames = AnomalyNames { skip: Some("poll-skip"), back
 const BETWEEN_SENDS: AnomalyNames = AnomalyNames { skip: None, backward: "nonmonotonic-send" };
 
 /// Checks each pair of consecutive messages within an operation.
-pub(super) fn check_within_operations(traffic: &Traffic<'_>, offsets: &OffsetIndex, findings: &mut Findings) {
+pub(super) fn check_within_operations(traffic: &ParsedHistory<'_>, offsets: &OffsetIndex, findings: &mut Findings) {
     for (txn_id, txn) in (0..).zip(&traffic.txns) {
-        for (mentions, names) in [(&txn.polls, WITHIN_POLLS), (&txn.sends, WITHIN_SENDS)] {
+        for (message_refs, names) in [(&txn.polls, WITHIN_POLLS), (&txn.sends, WITHIN_SENDS)] {
             let mut last_messages = LastMessages::new();
-            for message in mentions.iter().map(|mention| mention.message) {
+            for message in message_refs.iter().map(|message_ref| message_ref.message) {
                 let key = traffic.messages[message as usize].key;
-                let before = last_messages.insert(key, (message, txn_id));
-                if let Some(before) = before.filter(|_| !txn.rebalanced.contains(&key)) {
-                    check_pair(traffic, offsets, &names, MessagePair { before, after: (message, txn_id) }, findings);
+                let previous = last_messages.insert(key, (message, txn_id));
+                if let Some(previous) = previous.filter(|_| !txn.rebalanced_keys.contains(&key)) {
+                    check_pair(
+                        traffic,
+                        offsets,
+                        &names,
+                        MessagePair { before: previous, after: (message, txn_id) },
+                        findings,
+                    );
                 }
             }
         }
@@ -52,7 +58,7 @@ pub(super) fn check_within_operations(traffic: &Traffic<'_>, offsets: &OffsetInd
 
 /// The last messages that a process polled and sent.
 #[derive(Default)]
-struct Consumer {
+struct ProcessPosition {
     last_polled: LastMessages,
     last_sent: LastMessages,
 }
@@ -60,20 +66,20 @@ struct Consumer {
 /// Checks that each operation continues where the same process's previous operation ended. Polls are not checked if the
 /// system assigns the keys (`system_assigns_keys`).
 pub(super) fn check_between_operations(
-    traffic: &Traffic<'_>,
+    traffic: &ParsedHistory<'_>,
     offsets: &OffsetIndex,
     system_assigns_keys: bool,
     findings: &mut Findings,
 ) {
-    let mut consumers: BTreeMap<u64, Consumer> = BTreeMap::new();
+    let mut positions: BTreeMap<u64, ProcessPosition> = BTreeMap::new();
     for (txn_id, txn) in (0..).zip(&traffic.txns) {
-        let consumer = consumers.entry(txn.process).or_default();
+        let position = positions.entry(txn.process).or_default();
         if let Some(assigned_keys) = &txn.assigned_keys {
-            consumer.last_polled.retain(|key, _| assigned_keys.contains(key));
-            consumer.last_sent.retain(|key, _| assigned_keys.contains(key));
+            position.last_polled.retain(|key, _| assigned_keys.contains(key));
+            position.last_sent.retain(|key, _| assigned_keys.contains(key));
         }
-        let mut check_continuity = |last_messages: &LastMessages, mentions: &[MessageRef], names: &AnomalyNames| {
-            for (key, message) in first_message_per_log(traffic, mentions) {
+        let mut check_continuity = |last_messages: &LastMessages, message_refs: &[MessageRef], names: &AnomalyNames| {
+            for (key, message) in first_message_per_log(traffic, message_refs) {
                 if let Some(before) = last_messages.get(&key) {
                     check_pair(
                         traffic,
@@ -86,18 +92,18 @@ pub(super) fn check_between_operations(
             }
         };
         if !system_assigns_keys {
-            check_continuity(&consumer.last_polled, &txn.polls, &BETWEEN_POLLS);
+            check_continuity(&position.last_polled, &txn.polls, &BETWEEN_POLLS);
         }
         if txn.outcome != Kind::Fail {
-            check_continuity(&consumer.last_sent, &txn.sends, &BETWEEN_SENDS);
+            check_continuity(&position.last_sent, &txn.sends, &BETWEEN_SENDS);
         }
-        consumer.advance(traffic, txn, txn_id);
+        position.advance(traffic, txn, txn_id);
     }
 }
 
-impl Consumer {
-    fn advance(&mut self, traffic: &Traffic<'_>, txn: &Txn, txn_id: u32) {
-        let key = |mention: &MessageRef| traffic.messages[mention.message as usize].key;
+impl ProcessPosition {
+    fn advance(&mut self, traffic: &ParsedHistory<'_>, txn: &Txn, txn_id: u32) {
+        let key = |message_ref: &MessageRef| traffic.messages[message_ref.message as usize].key;
         if txn.outcome == Kind::Ok {
             self.last_polled.extend(txn.polls.iter().map(|polled| (key(polled), (polled.message, txn_id))));
         }
@@ -107,26 +113,28 @@ impl Consumer {
     }
 }
 
-/// Returns the first message in `mentions` for each log.
-fn first_message_per_log(traffic: &Traffic<'_>, mentions: &[MessageRef]) -> BTreeMap<u32, u32> {
+/// Returns the first message in `message_refs` for each log.
+fn first_message_per_log(traffic: &ParsedHistory<'_>, message_refs: &[MessageRef]) -> BTreeMap<u32, u32> {
     let mut first_messages = BTreeMap::new();
-    for mention in mentions {
-        first_messages.entry(traffic.messages[mention.message as usize].key).or_insert(mention.message);
+    for message_ref in message_refs {
+        first_messages.entry(traffic.messages[message_ref.message as usize].key).or_insert(message_ref.message);
     }
     first_messages
 }
 
 fn check_pair(
-    traffic: &Traffic<'_>,
+    traffic: &ParsedHistory<'_>,
     offsets: &OffsetIndex,
     names: &AnomalyNames,
     pair: MessagePair,
     findings: &mut Findings,
 ) {
-    let log = traffic.log(pair.after.0);
-    match (offsets.succession(pair.before.0, pair.after.0), names.skip) {
-        (Succession::Backward, _) => findings.add(names.backward, log, || order_evidence(traffic, offsets, pair, None)),
-        (Succession::Skips(skipped), Some(skip)) => {
+    let log = traffic.log_key(pair.after.0);
+    match (offsets.relative_position(pair.before.0, pair.after.0), names.skip) {
+        (RelativePosition::Backward, _) => {
+            findings.add(names.backward, log, || order_evidence(traffic, offsets, pair, None))
+        }
+        (RelativePosition::Skips(skipped), Some(skip)) => {
             findings.add(skip, log, || order_evidence(traffic, offsets, pair, Some(skipped)));
         }
         _ => {}
@@ -136,39 +144,47 @@ fn check_pair(
 /// Builds the evidence for a pair. `skipped` is the entry that was skipped. If it is `None`, the second message repeats
 /// or precedes the first.
 fn order_evidence(
-    traffic: &Traffic<'_>,
+    traffic: &ParsedHistory<'_>,
     offsets: &OffsetIndex,
     pair: MessagePair,
     skipped: Option<LogEntry>,
 ) -> Evidence {
-    let ((before, earlier), (after, later)) = (pair.before, pair.after);
-    let index_of = |txn: u32| traffic.index(txn);
-    let (log, first_value, second_value) = (traffic.log(after), traffic.value(before), traffic.value(after));
-    let is_sent = traffic.txns[later as usize].sends.iter().any(|sent| sent.message == after);
+    let ((first_message, first_txn), (second_message, second_txn)) = (pair.before, pair.after);
+    let index_of = |txn: u32| traffic.history_index(txn);
+    let (log, first_value, second_value) =
+        (traffic.log_key(second_message), traffic.message_value(first_message), traffic.message_value(second_message));
+    let is_sent = traffic.txns[second_txn as usize].sends.iter().any(|sent| sent.message == second_message);
     let verb = if is_sent { "sent" } else { "polled" };
-    let origin_note = if earlier == later {
+    let origin_note = if first_txn == second_txn {
         String::new()
     } else {
-        format!(" (the last message that #{} {verb})", index_of(earlier))
+        format!(" (the last message that #{} {verb})", index_of(first_txn))
     };
     let problem = match skipped {
-        Some(skipped) => format!("skips {} at offset {}", traffic.value(skipped.message), skipped.offset),
-        None if before == after => "repeats the same message".to_owned(),
+        Some(skipped) => format!("skips {} at offset {}", traffic.message_value(skipped.message), skipped.offset),
+        None if first_message == second_message => "repeats the same message".to_owned(),
         None => "goes backward in the log".to_owned(),
     };
-    let entries =
-        [before, after].into_iter().filter_map(|message| Some(offsets.first_and_last(message)?.0)).chain(skipped);
+    let entries = [first_message, second_message]
+        .into_iter()
+        .filter_map(|message| Some(offsets.first_and_last(message)?.0))
+        .chain(skipped);
     let mut entries: Vec<LogEntry> = entries.collect();
     crate::sort::by_key(&mut entries, |entry| entry.offset);
     entries.dedup();
     Evidence {
         summary: format!(
             "#{} {verb} {second_value} in {log} after {first_value}{origin_note}, which {problem}",
-            index_of(later)
+            index_of(second_txn)
         ),
-        operations: entries.iter().map(|entry| entry.reported_by).chain([earlier, later]).map(index_of).collect(),
-        steps: entries.into_iter().map(|entry| describe(traffic, entry)).collect(),
-        culprit: Some(index_of(later)),
+        operations: entries
+            .iter()
+            .map(|entry| entry.reported_by)
+            .chain([first_txn, second_txn])
+            .map(index_of)
+            .collect(),
+        steps: entries.into_iter().map(|entry| describe_entry(traffic, entry)).collect(),
+        culprit: Some(index_of(second_txn)),
         ..Evidence::default()
     }
 }

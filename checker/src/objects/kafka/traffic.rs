@@ -11,12 +11,12 @@ use crate::history::Operation;
 use crate::{History, Kind, Value};
 
 /// The names of the operations whose value is a list of micro-operations.
-const TRANSACTIONS: [&str; 3] = ["send", "poll", "txn"];
+const TXN_OPERATION_NAMES: [&str; 3] = ["send", "poll", "txn"];
 
 /// A reference to a message in a send or a poll.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MessageRef {
-    /// An index into [`Traffic::messages`].
+    /// An index into [`ParsedHistory::messages`].
     pub(super) message: u32,
     /// The message's offset in its log, if the operation reported it.
     pub(super) offset: Option<i64>,
@@ -41,13 +41,13 @@ pub(super) struct Txn {
     /// The consumer's new set of keys, if this operation is an `assign` or `subscribe`.
     pub(super) assigned_keys: Option<BTreeSet<u32>>,
     /// The keys that were assigned to or revoked from the consumer during this operation.
-    pub(super) rebalanced: BTreeSet<u32>,
+    pub(super) rebalanced_keys: BTreeSet<u32>,
 }
 
 /// A message, identified by its key and value.
 #[derive(Debug)]
 pub(super) struct Message<'h> {
-    /// An index into [`Traffic::keys`].
+    /// An index into [`ParsedHistory::keys`].
     pub(super) key: u32,
     pub(super) value: &'h Value,
     /// The operations that sent the message. There are several only if the value was sent more than once.
@@ -60,13 +60,14 @@ pub(super) struct Message<'h> {
 
 /// All operations of a history in invocation order, with their messages and keys.
 #[derive(Debug, Default)]
-pub(super) struct Traffic<'h> {
+pub(super) struct ParsedHistory<'h> {
     pub(super) txns: Vec<Txn>,
     pub(super) messages: Vec<Message<'h>>,
     pub(super) keys: Vec<Value>,
-    ids: IdTables<'h>,
+    id_tables: IdTables<'h>,
 }
 
+/// Maps each key and message to its ID.
 #[derive(Debug, Default)]
 struct IdTables<'h> {
     keys: BTreeMap<Value, u32>,
@@ -78,12 +79,12 @@ pub(super) fn next_id(count: usize) -> u32 {
     u32::try_from(count).expect("a history in memory has fewer than 2^32 messages")
 }
 
-impl<'h> Traffic<'h> {
+impl<'h> ParsedHistory<'h> {
     /// Parses `history`. Fails on the first malformed operation, because the messages that it polled are then unknown.
-    pub(super) fn from_history(history: &'h History) -> Result<Traffic<'h>, String> {
-        let mut traffic = Traffic::default();
+    pub(super) fn from_history(history: &'h History) -> Result<ParsedHistory<'h>, String> {
+        let mut traffic = ParsedHistory::default();
         for operation in history.operations().map_err(|error| error.to_string())? {
-            traffic.push(&operation).map_err(|reason| format!("#{}: {reason}", operation.index()))?;
+            traffic.add_operation(&operation).map_err(|reason| format!("#{}: {reason}", operation.index()))?;
         }
         for txn_id in 0..traffic.txns.len() {
             let txn = &traffic.txns[txn_id];
@@ -93,7 +94,7 @@ impl<'h> Traffic<'h> {
         Ok(traffic)
     }
 
-    fn push(&mut self, operation: &Operation<'h>) -> Result<(), String> {
+    fn add_operation(&mut self, operation: &Operation<'h>) -> Result<(), String> {
         let outcome = operation.completion.map_or(Kind::Info, |event| event.kind);
         // An unacknowledged operation may complete without a value, not even an echo of the request.
         let response = operation.completion.map(|event| &event.value).filter(|value| value.as_list().is_some());
@@ -108,14 +109,15 @@ impl<'h> Traffic<'h> {
             sends: Vec::new(),
             polls: Vec::new(),
             assigned_keys: None,
-            rebalanced: BTreeSet::new(),
+            rebalanced_keys: BTreeSet::new(),
         };
-        if TRANSACTIONS.contains(&operation.f()) {
+        if TXN_OPERATION_NAMES.contains(&operation.f()) {
             for item in value.as_list().ok_or_else(|| format!("{value} is not a list of sends and polls"))? {
                 self.add_micro_op(item, &mut txn).ok_or_else(|| format!("{item} is neither a send nor a poll"))?;
             }
         } else if matches!(operation.f(), "assign" | "subscribe") && outcome != Kind::Fail {
-            txn.assigned_keys = Some(value.as_list().unwrap_or_default().iter().map(|key| self.key(key)).collect());
+            txn.assigned_keys =
+                Some(value.as_list().unwrap_or_default().iter().map(|key| self.intern_key(key)).collect());
         }
         self.link_messages(&txn);
         self.txns.push(txn);
@@ -127,13 +129,13 @@ impl<'h> Traffic<'h> {
         match item.as_list()? {
             [f, key, value] if f.as_text()? == "send" => {
                 let (offset, value) = parse_offset_and_value(value).unwrap_or((None, value));
-                let key = self.key(key);
+                let key = self.intern_key(key);
                 txn.sends.push(MessageRef { message: self.intern_message(key, value), offset });
             }
             [f] | [f, Value::Nil] if f.as_text()? == "poll" => {}
-            [f, polled] if f.as_text()? == "poll" => {
-                for (key, pairs) in polled.as_map()? {
-                    let key = self.key(key);
+            [f, polled_by_key] if f.as_text()? == "poll" => {
+                for (key, pairs) in polled_by_key.as_map()? {
+                    let key = self.intern_key(key);
                     for entry in pairs.as_list()? {
                         let (offset, value) = parse_offset_and_value(entry)?;
                         txn.polls.push(MessageRef { message: self.intern_message(key, value), offset });
@@ -141,13 +143,14 @@ impl<'h> Traffic<'h> {
                 }
             }
             [f, keys @ ..] if f.as_text()? == "rebalance" => {
-                txn.rebalanced.extend(keys.iter().map(|key| self.key(key)));
+                txn.rebalanced_keys.extend(keys.iter().map(|key| self.intern_key(key)));
             }
             _ => return None,
         }
         Some(())
     }
 
+    /// Records `txn`, which is about to be added, as a sender or poller of each of its messages.
     fn link_messages(&mut self, txn: &Txn) {
         let txn_id = next_id(self.txns.len());
         for sent in &txn.sends {
@@ -164,22 +167,22 @@ impl<'h> Traffic<'h> {
 
     /// Returns the ID of a key, assigning an ID if necessary. JSON map keys are always strings, so `"0"` is treated as
     /// `0`.
-    fn key(&mut self, key: &Value) -> u32 {
+    fn intern_key(&mut self, key: &Value) -> u32 {
         let integer = key.as_text().and_then(|text| Some((text, text.parse::<i64>().ok()?)));
         let integer = integer.filter(|(text, integer)| integer.to_string() == *text);
         let key = integer.map_or(Cow::Borrowed(key), |(_, integer)| Cow::Owned(Value::Int(integer)));
-        if let Some(id) = self.ids.keys.get(&*key) {
+        if let Some(id) = self.id_tables.keys.get(&*key) {
             return *id;
         }
         let new_id = next_id(self.keys.len());
         self.keys.push(key.clone().into_owned());
-        self.ids.keys.insert(key.into_owned(), new_id);
+        self.id_tables.keys.insert(key.into_owned(), new_id);
         new_id
     }
 
     fn intern_message(&mut self, key: u32, value: &'h Value) -> u32 {
         let new_id = next_id(self.messages.len());
-        let id = *self.ids.messages.entry((key, value)).or_insert(new_id);
+        let id = *self.id_tables.messages.entry((key, value)).or_insert(new_id);
         if id == new_id {
             self.messages.push(Message { key, value, senders: Vec::new(), first_ok_poll: None, first_poll: None });
         }
@@ -192,17 +195,17 @@ impl<'h> Traffic<'h> {
     }
 
     /// Returns the history index that identifies a transaction in evidence.
-    pub(super) fn index(&self, txn: u32) -> u64 {
+    pub(super) fn history_index(&self, txn: u32) -> u64 {
         self.txns[txn as usize].index
     }
 
     /// Returns the key of the log that contains a message.
-    pub(super) fn log(&self, message: u32) -> &Value {
+    pub(super) fn log_key(&self, message: u32) -> &Value {
         &self.keys[self.messages[message as usize].key as usize]
     }
 
     /// Returns the value of a message.
-    pub(super) fn value(&self, message: u32) -> &'h Value {
+    pub(super) fn message_value(&self, message: u32) -> &'h Value {
         self.messages[message as usize].value
     }
 }

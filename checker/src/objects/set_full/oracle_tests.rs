@@ -49,27 +49,28 @@ fn reference_summary(checker: SetFull, operations: &[Operation<'_>], element: &V
     };
     let reads: Vec<_> =
         operations.iter().filter(|o| o.f() == "read" && matches!(o.outcome(), Outcome::Ok(Value::List(_)))).collect();
-    let present_in: Vec<_> = reads.iter().filter(|read| occurrences(read) > 0).collect();
+    let reads_with_element: Vec<_> = reads.iter().filter(|read| occurrences(read) > 0).collect();
     let duplicated_in = reads.iter().find(|read| occurrences(read) > 1).map(|read| read.index());
     let precedes_all_adds = |read: &&&&Operation<'_>| !adds.iter().any(|add| Some(add.invoked_at) < read.completed_at);
-    if let Some(phantom_read) = present_in.iter().find(precedes_all_adds) {
+    if let Some(phantom_read) = reads_with_element.iter().find(precedes_all_adds) {
         return (ElementOutcome::Phantom, Some(phantom_read.index()), None, false, duplicated_in);
     }
     if adds.iter().all(|add| is_failed_add(add)) {
-        let outcome = if present_in.is_empty() { ElementOutcome::Failed } else { ElementOutcome::FailedButVisible };
+        let outcome =
+            if reads_with_element.is_empty() { ElementOutcome::Failed } else { ElementOutcome::FailedButVisible };
         return (outcome, None, None, false, duplicated_in);
     }
-    let confirmations = adds.iter().filter(|add| is_acknowledged_add(add)).chain(present_in.iter().copied());
-    let Some(known) = confirmations.min_by_key(|op| op.completed_at) else {
+    let confirmations = adds.iter().filter(|add| is_acknowledged_add(add)).chain(reads_with_element.iter().copied());
+    let Some(first_confirmation) = confirmations.min_by_key(|op| op.completed_at) else {
         return (ElementOutcome::NeverRead, None, None, false, duplicated_in);
     };
-    let absent_from: Vec<_> = reads.iter().filter(|read| occurrences(read) == 0).collect();
-    let is_after_known = |read: &&&&Operation<'_>| Some(read.invoked_at) > known.completed_at;
-    let last_present = present_in.last().map(|read| read.invoked_at);
-    let last_missing = absent_from.last().map(|read| read.invoked_at);
+    let reads_without_element: Vec<_> = reads.iter().filter(|read| occurrences(read) == 0).collect();
+    let is_after_known = |read: &&&&Operation<'_>| Some(read.invoked_at) > first_confirmation.completed_at;
+    let last_present = reads_with_element.last().map(|read| read.invoked_at);
+    let last_missing = reads_without_element.last().map(|read| read.invoked_at);
     let is_settled = |read: &&&Operation<'_>| checker.settled_from.is_some_and(|from| read.index() >= from);
-    let is_stale = absent_from.iter().any(|read| is_after_known(&read));
-    let outcome = if absent_from.iter().any(|read| is_after_known(&read) && is_settled(read)) {
+    let is_stale = reads_without_element.iter().any(|read| is_after_known(&read));
+    let outcome = if reads_without_element.iter().any(|read| is_after_known(&read) && is_settled(read)) {
         ElementOutcome::Lost
     } else if last_present > last_missing {
         ElementOutcome::Stable
@@ -78,8 +79,14 @@ fn reference_summary(checker: SetFull, operations: &[Operation<'_>], element: &V
     } else {
         ElementOutcome::NeverRead
     };
-    let stale = outcome == ElementOutcome::Stable && is_stale;
-    (outcome, Some(known.index()), absent_from.last().map(|read| read.index()), stale, duplicated_in)
+    let is_stable_but_stale = outcome == ElementOutcome::Stable && is_stale;
+    (
+        outcome,
+        Some(first_confirmation.index()),
+        reads_without_element.last().map(|read| read.index()),
+        is_stable_but_stale,
+        duplicated_in,
+    )
 }
 
 #[test]
@@ -90,17 +97,17 @@ fn element_summaries_match_the_reference_implementation() {
         let settled_from = (seed % 3 == 0).then_some(seed % 20);
         let checker = SetFull { linearizable: false, settled_from };
         let operations = history.operations().expect("all are paired");
-        for reported in checker.report(&history).expect("all are paired").elements {
-            let element = Value::Int(reported.element.parse().expect("a number"));
+        for reported_element in checker.report(&history).expect("all are paired").elements {
+            let element = Value::Int(reported_element.element.parse().expect("a number"));
             let summary = (
-                reported.fate,
-                reported.known,
-                reported.last_absent,
-                reported.stale_for.is_some(),
-                reported.duplicated_in,
+                reported_element.fate,
+                reported_element.known,
+                reported_element.last_absent,
+                reported_element.stale_for.is_some(),
+                reported_element.duplicated_in,
             );
             assert_eq!(summary, reference_summary(checker, &operations, &element), "seed {seed}: {element}");
-            *outcome_counts.entry(format!("{:?}", reported.fate)).or_insert(0_u32) += 1;
+            *outcome_counts.entry(format!("{:?}", reported_element.fate)).or_insert(0_u32) += 1;
         }
     }
     assert!(

@@ -10,7 +10,7 @@ pub(super) enum EdgeReason {
     /// The same process performed both writes, in this order.
     ProcessOrder,
     /// The later write replaced the older write.
-    Replaced,
+    Overwrote,
     /// The later write's process had already observed the older write in this read.
     ReadBefore { read: usize },
     /// This read had to include the older write, and it returned the later write.
@@ -31,16 +31,16 @@ pub(super) fn shortest_cycle(edges: &[Edge]) -> Option<Vec<Edge>> {
     for edge in edges {
         outgoing.entry(edge.from).or_default().push(edge);
     }
-    let remaining = remove_acyclic_writes(edges, &outgoing);
-    let mut best: Option<Vec<Edge>> = None;
-    for &start in remaining.keys() {
-        if let Some(cycle) = shortest_cycle_through(start, &outgoing, &remaining)
-            && best.as_ref().is_none_or(|best| cycle.len() < best.len())
+    let remaining_writes = remove_acyclic_writes(edges, &outgoing);
+    let mut shortest: Option<Vec<Edge>> = None;
+    for &start in remaining_writes.keys() {
+        if let Some(cycle) = shortest_cycle_through(start, &outgoing, &remaining_writes)
+            && shortest.as_ref().is_none_or(|shortest| cycle.len() < shortest.len())
         {
-            best = Some(cycle);
+            shortest = Some(cycle);
         }
     }
-    best
+    shortest
 }
 
 /// Repeatedly removes the writes that have no predecessor (Kahn 1962). Returns the remaining writes with their
@@ -64,16 +64,17 @@ fn remove_acyclic_writes(edges: &[Edge], outgoing: &BTreeMap<usize, Vec<&Edge>>)
     in_degree
 }
 
-/// Returns a shortest path from `start` back to itself, using only the writes in `remaining`.
+/// Returns a shortest path from `start` back to itself, using only the writes in `remaining_writes`.
 fn shortest_cycle_through(
     start: usize,
     outgoing: &BTreeMap<usize, Vec<&Edge>>,
-    remaining: &BTreeMap<usize, usize>,
+    remaining_writes: &BTreeMap<usize, usize>,
 ) -> Option<Vec<Edge>> {
     let mut parent_edges: BTreeMap<usize, Edge> = BTreeMap::new();
     let mut queue = VecDeque::from([start]);
     while let Some(write) = queue.pop_front() {
-        for &&edge in outgoing.get(&write).into_iter().flatten().filter(|edge| remaining.contains_key(&edge.to)) {
+        for &&edge in outgoing.get(&write).into_iter().flatten().filter(|edge| remaining_writes.contains_key(&edge.to))
+        {
             if edge.to == start {
                 let mut path = vec![edge];
                 while path[path.len() - 1].from != start {

@@ -2,7 +2,7 @@
 //! with a brute-force check.
 
 use super::*;
-use crate::history::notation::{anomalies, expand_register_ops, parse_history};
+use crate::history::notation::{check_and_summarize, expand_register_ops, parse_history};
 use crate::history::random;
 use crate::registers::access::{decode_accesses, drop_unobserved_writes, find_source_writes};
 
@@ -56,15 +56,16 @@ fn unwritten_values_are_invalid_and_duplicate_values_are_unknown() {
     assert_eq!(violated_guarantees("1rx7"), "ryw mr mw wfr");
     let duplicate_writes = "1 invoke write x=1\n1 ok write x=1\n2 invoke write x=1\n2 ok write x=1";
     for guarantee in Guarantee::ALL {
-        assert_eq!(anomalies(&Session::new(guarantee), duplicate_writes), "unknown");
-        assert_eq!(anomalies(&Session::new(guarantee), "1 invoke write x=1\n1 ok write x=1"), "vacuous");
+        assert_eq!(check_and_summarize(&Session::new(guarantee), duplicate_writes), "unknown");
+        assert_eq!(check_and_summarize(&Session::new(guarantee), "1 invoke write x=1\n1 ok write x=1"), "vacuous");
     }
 }
 
 #[test]
 fn successful_and_refused_claims_count_as_reads() {
     let claims = "1 invoke claim x=1\n1 ok claim x=1\n2 invoke claim x=2\n2 ok claim x={refused 1}\n";
-    let check = |lines: &str| anomalies(&Session::new(Guarantee::MonotonicReads), &format!("{claims}{lines}"));
+    let check =
+        |lines: &str| check_and_summarize(&Session::new(Guarantee::MonotonicReads), &format!("{claims}{lines}"));
     assert_eq!(check("2 invoke read x=nil\n2 ok read x=1"), "valid");
     assert_eq!(check("2 invoke read x=nil\n2 ok read x=nil"), "not-monotonic-reads");
     assert_eq!(check("2 invoke claim x=3\n2 ok claim x=3"), "not-monotonic-reads");
@@ -76,7 +77,7 @@ fn an_indeterminate_write_may_take_effect_after_later_operations_of_its_process(
                 2 invoke read x=nil\n2 ok read x=1\n1 invoke write y=2\n1 ok write y=2\n\
                 3 invoke read y=nil\n3 ok read y=2\n3 invoke read x=nil\n3 ok read x=nil\n";
     for guarantee in Guarantee::ALL {
-        assert_eq!(anomalies(&Session::new(guarantee), late_write).replace("vacuous", "valid"), "valid");
+        assert_eq!(check_and_summarize(&Session::new(guarantee), late_write).replace("vacuous", "valid"), "valid");
     }
 }
 
@@ -130,23 +131,23 @@ impl BruteForce<'_, '_> {
                 observed_writes().flat_map(|write| self.completed_writes_before(write)).collect()
             }
             Guarantee::WritesFollowReads => {
-                let mut reachable: Vec<usize> = observed_writes().collect();
-                let mut required = Vec::new();
+                let mut reachable_writes: Vec<usize> = observed_writes().collect();
+                let mut required_writes = Vec::new();
                 let mut cursor = 0;
-                while cursor < reachable.len() {
+                while cursor < reachable_writes.len() {
                     for source in self
-                        .earlier_in_session(reachable[cursor])
-                        .chain([reachable[cursor]])
+                        .earlier_in_session(reachable_writes[cursor])
+                        .chain([reachable_writes[cursor]])
                         .filter_map(|index| self.sources[index])
                     {
-                        required.push(source);
-                        if !reachable.contains(&source) {
-                            reachable.push(source);
+                        required_writes.push(source);
+                        if !reachable_writes.contains(&source) {
+                            reachable_writes.push(source);
                         }
                     }
                     cursor += 1;
                 }
-                required
+                required_writes
             }
         }
     }
@@ -170,18 +171,18 @@ impl BruteForce<'_, '_> {
         })
     }
 
-    fn holds(&self) -> bool {
+    fn is_satisfied(&self) -> bool {
         let writes_to = |key: &Value| -> Vec<usize> {
             let matches_key =
                 |access: &usize| self.accesses[*access].key == key && self.accesses[*access].written_value().is_some();
             (0..self.accesses.len()).filter(matches_key).collect()
         };
         self.accesses.iter().all(|access| {
-            let reads = |read: &usize| {
+            let is_session_read = |read: &usize| {
                 let read = &self.accesses[*read];
-                read.incarnation == access.incarnation && read.key == access.key && read.observed().is_some()
+                read.incarnation == access.incarnation && read.key == access.key && read.observed_value().is_some()
             };
-            let reads: Vec<usize> = (0..self.accesses.len()).filter(reads).collect();
+            let session_reads: Vec<usize> = (0..self.accesses.len()).filter(is_session_read).collect();
             any_permutation(&mut writes_to(access.key), 0, &mut |order| {
                 let position_of = |write: usize| order.iter().position(|&access| access == write);
                 let is_consistent = |&read: &usize| {
@@ -193,7 +194,7 @@ impl BruteForce<'_, '_> {
                         .filter(matches_key)
                         .all(|write| position_of(write) <= observed_position)
                 };
-                self.satisfies_shared_constraints(order) && reads.iter().all(is_consistent)
+                self.satisfies_shared_constraints(order) && session_reads.iter().all(is_consistent)
             })
         })
     }
@@ -206,21 +207,21 @@ fn any_permutation(items: &mut Vec<usize>, fixed_len: usize, predicate: &mut dyn
     }
     (fixed_len..items.len()).any(|next| {
         items.swap(fixed_len, next);
-        let accepted = any_permutation(items, fixed_len + 1, predicate);
+        let is_accepted = any_permutation(items, fixed_len + 1, predicate);
         items.swap(fixed_len, next);
-        accepted
+        is_accepted
     })
 }
 
 #[test]
 fn agrees_with_brute_force_on_random_histories() {
-    let mut counts = [[0_u64; 2]; 4];
+    let mut verdict_counts = [[0_u64; 2]; 4];
     for seed in 0..random::history_count() {
         let history = random::register_history(seed);
         let all_accesses = drop_unobserved_writes(decode_accesses(&history, &Value::Nil).unwrap());
         let Ok(sources) = find_source_writes(&all_accesses, &Value::Nil) else { continue };
-        for (guarantee, counts) in Guarantee::ALL.into_iter().zip(&mut counts) {
-            let expected_valid = BruteForce { accesses: &all_accesses, sources: &sources, guarantee }.holds();
+        for (guarantee, verdict_counts) in Guarantee::ALL.into_iter().zip(&mut verdict_counts) {
+            let expected_valid = BruteForce { accesses: &all_accesses, sources: &sources, guarantee }.is_satisfied();
             let verdict = Session::new(guarantee).check(&history);
             assert_eq!(
                 verdict.is_invalid(),
@@ -228,13 +229,13 @@ fn agrees_with_brute_force_on_random_histories() {
                 "{guarantee:?}, seed {seed}: {verdict:?} {}",
                 all_accesses.iter().map(Access::describe).collect::<Vec<_>>().join("\n")
             );
-            counts[usize::from(expected_valid)] += 1;
+            verdict_counts[usize::from(expected_valid)] += 1;
         }
     }
-    println!("(violated, satisfied) for each guarantee: {counts:?}");
+    println!("(violated, satisfied) for each guarantee: {verdict_counts:?}");
     assert!(
         random::history_count() < 20_000
-            || counts.iter().all(|[violated, satisfied]| *violated > 100 && *satisfied > 100),
-        "{counts:?}"
+            || verdict_counts.iter().all(|[violated, satisfied]| *violated > 100 && *satisfied > 100),
+        "{verdict_counts:?}"
     );
 }

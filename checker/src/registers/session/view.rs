@@ -14,15 +14,15 @@ use crate::{Cause, Value};
 pub(super) struct RequiredWrite {
     pub(super) write: usize,
     /// The access of this process that created the requirement.
-    pub(super) since: usize,
+    pub(super) caused_by: usize,
     /// The write whose visibility implies that `write` is visible too, or `None` if the requirement is direct.
-    pub(super) through: Option<usize>,
+    pub(super) implied_by: Option<usize>,
 }
 
 /// The way in which a session guarantee is violated.
 pub(super) enum Violation {
     /// A read returned the initial value, although a write had to be visible to it.
-    ReadInitialValue { read: usize, required: RequiredWrite },
+    ReadInitialValue { read: usize, requirement: RequiredWrite },
     /// The ordering constraints on a key's writes form a cycle.
     Cycle(Vec<Edge>),
 }
@@ -30,17 +30,17 @@ pub(super) enum Violation {
 impl Violation {
     /// Returns the indices of the accesses that are involved in the violation.
     pub(super) fn operations(&self) -> Vec<usize> {
-        let involved_accesses = |read: usize, required: &RequiredWrite| {
-            let indices = [Some(read), Some(required.write), Some(required.since), required.through];
+        let involved_accesses = |read: usize, requirement: &RequiredWrite| {
+            let indices = [Some(read), Some(requirement.write), Some(requirement.caused_by), requirement.implied_by];
             indices.into_iter().flatten().collect::<Vec<_>>()
         };
         match self {
-            Violation::ReadInitialValue { read, required } => involved_accesses(*read, required),
+            Violation::ReadInitialValue { read, requirement } => involved_accesses(*read, requirement),
             Violation::Cycle(edges) => {
                 let supporting_accesses = |edge: &Edge| match &edge.reason {
-                    EdgeReason::ProcessOrder | EdgeReason::Replaced => Vec::new(),
+                    EdgeReason::ProcessOrder | EdgeReason::Overwrote => Vec::new(),
                     EdgeReason::ReadBefore { read } => vec![*read],
-                    EdgeReason::ObservedByRead { read, requirement: required } => involved_accesses(*read, required),
+                    EdgeReason::ObservedByRead { read, requirement } => involved_accesses(*read, requirement),
                 };
                 edges.iter().flat_map(|edge| [vec![edge.from, edge.to], supporting_accesses(edge)].concat()).collect()
             }
@@ -52,7 +52,7 @@ impl Violation {
 pub(super) enum CheckResult {
     Satisfied {
         /// Whether at least one read was required to see a write. If not, the result is vacuous.
-        tested: bool,
+        any_read_constrained: bool,
     },
     Violated(Violation),
     Unknown(Cause),
@@ -66,16 +66,18 @@ fn exceeded_limit(budget: &Budget, total_pairs: usize, process_pairs: usize) -> 
     // Each pair becomes an edge. The factor of 4 covers the vector's growth by doubling, and the copy made for the
     // cycle search.
     state_limit_exceeded
-        .or_else(|| budget.out_of_memory(4 * process_pairs * size_of::<Edge>()))
-        .or_else(|| budget.out_of_time())
+        .or_else(|| budget.memory_limit_cause(4 * process_pairs * size_of::<Edge>()))
+        .or_else(|| budget.time_limit_cause())
 }
 
 /// A register history grouped by process.
 pub(super) struct Sessions<'a, 'h> {
     accesses: &'a [Access<'h>],
-    sources: &'a [Option<usize>],
+    /// For each access, the write that it observed.
+    source_writes: &'a [Option<usize>],
     guarantee: Guarantee,
-    processes: BTreeMap<usize, Vec<usize>>,
+    /// The indices of each process's accesses, in order.
+    accesses_by_process: BTreeMap<usize, Vec<usize>>,
     /// The position of each access within its process.
     position_in_process: Vec<usize>,
     /// The ordering constraints on each key's writes that apply to every process.
@@ -84,9 +86,9 @@ pub(super) struct Sessions<'a, 'h> {
 
 /// The state of one process after the accesses that have been checked so far.
 #[derive(Default)]
-struct View<'h> {
+struct ProcessView<'h> {
     /// The writes that must be visible to the process, by key.
-    required: BTreeMap<&'h Value, Vec<RequiredWrite>>,
+    required_writes: BTreeMap<&'h Value, Vec<RequiredWrite>>,
     required_indices: BTreeSet<usize>,
     /// For each process, the number of its accesses that have already been scanned for required writes.
     scanned_len: BTreeMap<usize, usize>,
@@ -107,43 +109,53 @@ impl<'a, 'h> Sessions<'a, 'h> {
             position_in_process.push(session.len());
             session.push(index);
         }
-        let mut sessions =
-            Sessions { accesses, sources, guarantee, processes, position_in_process, shared_edges: BTreeMap::new() };
+        let mut sessions = Sessions {
+            accesses,
+            source_writes: sources,
+            guarantee,
+            accesses_by_process: processes,
+            position_in_process,
+            shared_edges: BTreeMap::new(),
+        };
         sessions.shared_edges = sessions.build_shared_edges();
         sessions
     }
 
     fn build_shared_edges(&self) -> BTreeMap<&'h Value, Vec<Edge>> {
         let mut edges_by_key: BTreeMap<&Value, Vec<Edge>> = BTreeMap::new();
-        for session in self.processes.values() {
+        for session in self.accesses_by_process.values() {
             let mut last_write: BTreeMap<&Value, usize> = BTreeMap::new();
-            let mut earlier_reads: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
-            for &to in session {
-                let access = &self.accesses[to];
+            let mut reads_by_key: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
+            for &index in session {
+                let access = &self.accesses[index];
                 let edges = edges_by_key.entry(access.key).or_default();
                 if access.written_value().is_some() {
                     edges.extend(last_write.get(access.key).map(|&from| Edge {
                         from,
-                        to,
+                        to: index,
                         reason: EdgeReason::ProcessOrder,
                     }));
-                    edges.extend(self.sources[to].map(|from| Edge { from, to, reason: EdgeReason::Replaced }));
-                    let edge_from_read = |&earlier_reads: &usize| {
+                    edges.extend(self.source_writes[index].map(|from| Edge {
+                        from,
+                        to: index,
+                        reason: EdgeReason::Overwrote,
+                    }));
+                    let edge_from_read = |&read: &usize| {
                         Some(Edge {
-                            from: self.sources[earlier_reads]?,
-                            to,
-                            reason: EdgeReason::ReadBefore { read: earlier_reads },
+                            from: self.source_writes[read]?,
+                            to: index,
+                            reason: EdgeReason::ReadBefore { read },
                         })
                     };
                     if self.guarantee == Guarantee::WritesFollowReads {
-                        edges.extend(earlier_reads.remove(access.key).iter().flatten().filter_map(edge_from_read));
+                        edges.extend(reads_by_key.remove(access.key).iter().flatten().filter_map(edge_from_read));
                     }
                     // An indeterminate write may take effect after the process's next write.
                     if !access.is_pending() {
-                        last_write.insert(access.key, to);
+                        last_write.insert(access.key, index);
                     }
                 }
-                earlier_reads.entry(access.key).or_default().push(to);
+                reads_by_key.entry(access.key).or_default().push(index);
             }
         }
         edges_by_key
@@ -154,15 +166,15 @@ impl<'a, 'h> Sessions<'a, 'h> {
         if let Some(edges) = self.shared_edges.values().find_map(|edges| shortest_cycle(edges)) {
             return CheckResult::Violated(Violation::Cycle(edges));
         }
-        let mut pairs = 0;
-        for session in self.processes.values() {
-            let (mut view, pairs_at_start) = (View::default(), pairs);
+        let mut pair_count = 0;
+        for session in self.accesses_by_process.values() {
+            let (mut view, pairs_at_start) = (ProcessView::default(), pair_count);
             for &index in session {
                 match self.apply_access(&mut view, index) {
-                    Ok(new_pairs) => pairs += new_pairs,
+                    Ok(new_pairs) => pair_count += new_pairs,
                     Err(violation) => return CheckResult::Violated(violation),
                 }
-                if let Some(cause) = exceeded_limit(budget, pairs, pairs - pairs_at_start) {
+                if let Some(cause) = exceeded_limit(budget, pair_count, pair_count - pairs_at_start) {
                     return CheckResult::Unknown(cause);
                 }
             }
@@ -174,68 +186,75 @@ impl<'a, 'h> Sessions<'a, 'h> {
                 return CheckResult::Violated(Violation::Cycle(edges));
             }
         }
-        CheckResult::Satisfied { tested: pairs > 0 }
+        CheckResult::Satisfied { any_read_constrained: pair_count > 0 }
     }
 
     /// Advances `view` past the access at `index`, and returns the number of version pairs that were compared.
-    fn apply_access(&self, view: &mut View<'h>, index: usize) -> Result<usize, Violation> {
+    fn apply_access(&self, view: &mut ProcessView<'h>, index: usize) -> Result<usize, Violation> {
         let access = &self.accesses[index];
-        let pair_count = if access.observed().is_some() { self.apply_read(view, index)? } else { 0 };
+        let pair_count = if access.observed_value().is_some() { self.apply_read(view, index)? } else { 0 };
         let new_requirement = match self.guarantee {
             Guarantee::ReadYourWrites => {
                 Some(index).filter(|_| access.written_value().is_some() && !access.is_pending())
             }
-            Guarantee::MonotonicReads => self.sources[index],
+            Guarantee::MonotonicReads => self.source_writes[index],
             Guarantee::MonotonicWrites | Guarantee::WritesFollowReads => None,
         };
         if let Some(write) = new_requirement {
-            self.require(view, RequiredWrite { write, since: index, through: None });
+            self.add_requirement(view, RequiredWrite { write, caused_by: index, implied_by: None });
         }
         Ok(pair_count)
     }
 
-    fn apply_read(&self, view: &mut View<'h>, read: usize) -> Result<usize, Violation> {
-        let (key, observed_write) = (self.accesses[read].key, self.sources[read]);
+    fn apply_read(&self, view: &mut ProcessView<'h>, read: usize) -> Result<usize, Violation> {
+        let (key, observed_write) = (self.accesses[read].key, self.source_writes[read]);
         if let Some(write) = observed_write {
             self.require_predecessors(view, read, write);
         }
-        let required = view.required.get(key).map_or(&[][..], Vec::as_slice);
-        match (observed_write, required.first()) {
-            (None, Some(&required)) => return Err(Violation::ReadInitialValue { read, required }),
+        let required_writes = view.required_writes.get(key).map_or(&[][..], Vec::as_slice);
+        match (observed_write, required_writes.first()) {
+            (None, Some(&requirement)) => return Err(Violation::ReadInitialValue { read, requirement }),
             (None, None) => {}
             (Some(to), _) => {
-                let older = required.iter().filter(|required| required.write != to);
-                let edges = older.map(|&required| Edge {
-                    from: required.write,
+                let older_writes = required_writes.iter().filter(|requirement| requirement.write != to);
+                let edges = older_writes.map(|&requirement| Edge {
+                    from: requirement.write,
                     to,
-                    reason: EdgeReason::ObservedByRead { read, requirement: required },
+                    reason: EdgeReason::ObservedByRead { read, requirement },
                 });
                 view.edges.entry(key).or_default().extend(edges);
             }
         }
-        Ok(required.len())
+        Ok(required_writes.len())
     }
 
-    /// Adds the writes that must be visible because the read `since` observed the write `observed_write`. They come
-    /// from the earlier accesses of the writer.
-    fn require_predecessors(&self, view: &mut View<'h>, since: usize, observed_write: usize) {
+    /// Adds the writes that must be visible because the read `read` observed the write `observed_write`. They come from
+    /// the earlier accesses of the writer.
+    fn require_predecessors(&self, view: &mut ProcessView<'h>, read: usize, observed_write: usize) {
         let mut stack = vec![observed_write];
-        while let Some(through) = stack.pop() {
-            let process = self.accesses[through].incarnation;
-            let from = view.scanned_len.get(&process).copied().unwrap_or(0);
+        while let Some(visible_write) = stack.pop() {
+            let process = self.accesses[visible_write].incarnation;
+            let scan_start = view.scanned_len.get(&process).copied().unwrap_or(0);
             // The range includes the write itself for writes-follow-reads, because a compare-and-set also reads the
             // value that it replaces.
-            let to = self.position_in_process[through] + usize::from(self.guarantee == Guarantee::WritesFollowReads);
-            view.scanned_len.insert(process, from.max(to));
-            for &index in self.processes[&process].get(from..to).into_iter().flatten() {
-                match (self.guarantee, self.sources[index]) {
+            let scan_end =
+                self.position_in_process[visible_write] + usize::from(self.guarantee == Guarantee::WritesFollowReads);
+            view.scanned_len.insert(process, scan_start.max(scan_end));
+            for &index in self.accesses_by_process[&process].get(scan_start..scan_end).into_iter().flatten() {
+                match (self.guarantee, self.source_writes[index]) {
                     (Guarantee::MonotonicWrites, _)
                         if self.accesses[index].written_value().is_some() && !self.accesses[index].is_pending() =>
                     {
-                        self.require(view, RequiredWrite { write: index, since, through: Some(through) });
+                        self.add_requirement(
+                            view,
+                            RequiredWrite { write: index, caused_by: read, implied_by: Some(visible_write) },
+                        );
                     }
                     (Guarantee::WritesFollowReads, Some(write)) => {
-                        self.require(view, RequiredWrite { write, since, through: Some(through) });
+                        self.add_requirement(
+                            view,
+                            RequiredWrite { write, caused_by: read, implied_by: Some(visible_write) },
+                        );
                         stack.push(write);
                     }
                     _ => {}
@@ -244,9 +263,9 @@ impl<'a, 'h> Sessions<'a, 'h> {
         }
     }
 
-    fn require(&self, view: &mut View<'h>, required: RequiredWrite) {
-        if view.required_indices.insert(required.write) {
-            view.required.entry(self.accesses[required.write].key).or_default().push(required);
+    fn add_requirement(&self, view: &mut ProcessView<'h>, requirement: RequiredWrite) {
+        if view.required_indices.insert(requirement.write) {
+            view.required_writes.entry(self.accesses[requirement.write].key).or_default().push(requirement);
         }
     }
 }

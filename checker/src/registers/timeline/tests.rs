@@ -4,14 +4,14 @@
 use std::fmt::Write;
 
 use super::*;
-use crate::history::notation::{anomalies, parse_history};
+use crate::history::notation::{check_and_summarize, parse_history};
 use crate::history::random::{self, SplitMix};
 
 const TWO_WRITES: &str =
     "1 invoke write x=1\n1 ok write x=1\n1 invoke write x=2\n1 ok write x=2\n2 invoke read x=nil\n2 ok read x=1\n";
 
 fn check(lines: &str) -> String {
-    anomalies(&Timeline { settled_from: 6 }, lines)
+    check_and_summarize(&Timeline { settled_from: 6 }, lines)
 }
 
 #[test]
@@ -45,12 +45,15 @@ const OBSERVED_INDETERMINATE_WRITE: &str = "1 invoke write x=1\n1 info write x=1
 fn a_read_proves_that_an_indeterminate_write_took_effect() {
     // The later write must win, even though the outcome of the first write is unknown.
     let overwritten = format!("{OBSERVED_INDETERMINATE_WRITE}2 invoke write x=2\n2 ok write x=2\n");
-    let read = |value: &str| format!("3 invoke read x=nil\n3 ok read x={value}");
-    assert_eq!(check(&format!("{overwritten}{}", read("2"))), "valid");
-    assert_eq!(check(&format!("{overwritten}{}", read("1"))), "stale-read");
+    let read_returning = |value: &str| format!("3 invoke read x=nil\n3 ok read x={value}");
+    assert_eq!(check(&format!("{overwritten}{}", read_returning("2"))), "valid");
+    assert_eq!(check(&format!("{overwritten}{}", read_returning("1"))), "stale-read");
     // If no early read observes the indeterminate write, that write may take effect last.
     let unobserved_write = "1 invoke write x=1\n1 info write x=1\n2 invoke read x=nil\n2 ok read x=nil\n";
-    assert_eq!(check(&format!("{unobserved_write}2 invoke write x=2\n2 ok write x=2\n{}", read("1"))), "valid");
+    assert_eq!(
+        check(&format!("{unobserved_write}2 invoke write x=2\n2 ok write x=2\n{}", read_returning("1"))),
+        "valid"
+    );
     // Responses to writes must reflect the latest state, no matter which node handles them.
     assert_eq!(check(&format!("{OBSERVED_INDETERMINATE_WRITE}2 invoke claim x=2\n2 ok claim x=2")), "stale-read");
     assert_eq!(
@@ -59,7 +62,7 @@ fn a_read_proves_that_an_indeterminate_write_took_effect() {
     );
     // A replica may be stale, and may lag behind another replica.
     assert_eq!(
-        check(&format!("{OBSERVED_INDETERMINATE_WRITE}2 invoke read x=nil\n2 ok read x=nil\n{}", read("1"))),
+        check(&format!("{OBSERVED_INDETERMINATE_WRITE}2 invoke read x=nil\n2 ok read x=nil\n{}", read_returning("1"))),
         "valid"
     );
 }
@@ -96,7 +99,7 @@ struct BruteForce<'a, 'h> {
 }
 
 impl BruteForce<'_, '_> {
-    fn holds(&self, placed_mask: u32, past_states: &mut Vec<Value>) -> bool {
+    fn has_valid_order(&self, placed_mask: u32, past_states: &mut Vec<Value>) -> bool {
         let is_unplaced = |index: &usize| placed_mask >> index & 1 == 0;
         if (0..self.accesses.len()).filter(is_unplaced).all(|index| self.accesses[index].0.is_pending()) {
             return true;
@@ -108,14 +111,14 @@ impl BruteForce<'_, '_> {
             let ((access, .., is_early_read), placed_mask) = (&self.accesses[index], placed_mask | 1 << index);
             let current = past_states.last().expect("the register starts empty").clone();
             if *is_early_read {
-                return access.observed().is_some_and(|value| past_states.contains(value))
-                    && self.holds(placed_mask, past_states);
+                return access.observed_value().is_some_and(|value| past_states.contains(value))
+                    && self.has_valid_order(placed_mask, past_states);
             }
             if !access.is_legal_in(&current) {
                 return false;
             }
             past_states.push(access.written_value().cloned().unwrap_or(current));
-            let is_valid = self.holds(placed_mask, past_states);
+            let is_valid = self.has_valid_order(placed_mask, past_states);
             past_states.pop();
             is_valid
         })
@@ -126,7 +129,7 @@ impl BruteForce<'_, '_> {
 fn random_concurrent_history(seed: u64) -> String {
     let mut rng = SplitMix(seed);
     let (mut lines, mut in_flight): (String, [Option<(&str, String)>; 3]) = (String::new(), Default::default());
-    let mut processes = [0, 1, 2];
+    let mut process_ids = [0, 1, 2];
     for step in 0..(6 + rng.below(9)) {
         let client = usize::try_from(rng.below(3)).unwrap();
         let random_value =
@@ -140,7 +143,7 @@ fn random_concurrent_history(seed: u64) -> String {
                 "cas" => format!("[{} {new_value}]", random_value(&mut rng)),
                 _ => new_value.to_string(),
             };
-            writeln!(lines, "{} invoke {f} x={argument}", processes[client]).unwrap();
+            writeln!(lines, "{} invoke {f} x={argument}", process_ids[client]).unwrap();
             in_flight[client] = Some((f, argument));
             continue;
         };
@@ -150,15 +153,15 @@ fn random_concurrent_history(seed: u64) -> String {
             (_, "read") => ("ok", random_value(&mut rng)),
             _ => ("ok", argument),
         };
-        writeln!(lines, "{} {kind} {f} x={response}", processes[client]).unwrap();
-        processes[client] += if kind == "info" { 3 } else { 0 };
+        writeln!(lines, "{} {kind} {f} x={response}", process_ids[client]).unwrap();
+        process_ids[client] += if kind == "info" { 3 } else { 0 };
     }
     lines
 }
 
 #[test]
 fn agrees_with_brute_force_on_random_histories() {
-    let mut counts = [0_u64; 2];
+    let mut verdict_counts = [0_u64; 2];
     for seed in 0..random::history_count() {
         let lines = random_concurrent_history(seed);
         let history = parse_history(&lines);
@@ -178,7 +181,7 @@ fn agrees_with_brute_force_on_random_histories() {
                 )
             })
             .collect();
-        let expected_valid = BruteForce { accesses: &timed_accesses }.holds(0, &mut vec![Value::Nil]);
+        let expected_valid = BruteForce { accesses: &timed_accesses }.has_valid_order(0, &mut vec![Value::Nil]);
         let verdict = Timeline { settled_from }.check(&history);
         assert_eq!(
             verdict.is_invalid(),
@@ -186,8 +189,8 @@ fn agrees_with_brute_force_on_random_histories() {
             "seed {seed}, settled from {settled_from}: {verdict:?}\n{lines}"
         );
         assert!(!matches!(verdict, Verdict::Unknown(_)), "seed {seed}: {verdict:?}");
-        counts[usize::from(expected_valid)] += 1;
+        verdict_counts[usize::from(expected_valid)] += 1;
     }
-    println!("(violated, satisfied): {counts:?}");
-    assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 100), "{counts:?}");
+    println!("(violated, satisfied): {verdict_counts:?}");
+    assert!(random::history_count() < 20_000 || verdict_counts.iter().all(|count| *count > 100), "{verdict_counts:?}");
 }

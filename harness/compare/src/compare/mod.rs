@@ -69,7 +69,7 @@ pub struct ComparedSystem {
 
 /// The purpose of a run, which determines the metrics that are taken from it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Purpose {
+enum RunPurpose {
     /// Measures latency without faults.
     Baseline,
     /// Looks for anomalies under one nemesis.
@@ -82,7 +82,7 @@ enum Purpose {
 
 /// One planned run.
 struct PlannedRun {
-    purpose: Purpose,
+    purpose: RunPurpose,
     /// The settings that `netsplit run` needs to repeat the run.
     config: Config,
     case: Case,
@@ -92,16 +92,16 @@ struct PlannedRun {
 
 /// The planned runs of one system.
 pub struct Experiment {
-    subject: ComparedSystem,
+    compared_system: ComparedSystem,
     runs: Vec<PlannedRun>,
 }
 
 impl Experiment {
     /// Plans all runs, so that invalid settings are reported before any run starts.
-    pub fn plan(subject: ComparedSystem, settings: &Settings) -> Result<Experiment, BadConfig> {
-        let ComparedSystem { system, registry, .. } = &subject;
+    pub fn plan(compared_system: ComparedSystem, settings: &Settings) -> Result<Experiment, BadConfig> {
+        let ComparedSystem { system, registry, .. } = &compared_system;
         let workloads = comparison::workloads(system, registry);
-        let base = Config {
+        let base_config = Config {
             system: system.name.to_owned(),
             nodes: settings.nodes.unwrap_or_else(|| Config::default_nodes(registry)),
             time_limit: settings.duration,
@@ -116,37 +116,39 @@ impl Experiment {
         for (index, workload) in workloads.into_iter().enumerate() {
             let has_main_workload = index == 0;
             let with_nemesis =
-                |nemesis: &str| Config { workload: workload.into(), nemesis: nemesis.into(), ..base.clone() };
+                |nemesis: &str| Config { workload: workload.into(), nemesis: nemesis.into(), ..base_config.clone() };
             let mut add_run = |purpose, config: &Config, case| {
                 runs.push(PlannedRun { purpose, config: config.clone(), case, has_main_workload });
             };
-            let healthy = with_nemesis(NONE.name);
+            let fault_free_config = with_nemesis(NONE.name);
             if has_main_workload {
-                add_run(Purpose::Baseline, &healthy, Case::generate(0, &healthy, registry)?);
+                add_run(RunPurpose::Baseline, &fault_free_config, Case::generate(0, &fault_free_config, registry)?);
             }
             for config in settings.nemeses.iter().map(|nemesis| with_nemesis(nemesis)) {
                 for seed in 0..settings.seeds {
-                    add_run(Purpose::RandomFaults, &config, Case::generate(seed, &config, registry)?);
+                    add_run(RunPurpose::RandomFaults, &config, Case::generate(seed, &config, registry)?);
                 }
             }
-            if let Some((config, case)) = long_partition::plan(&healthy, settings.fault_length(), registry)? {
-                add_run(Purpose::LongPartition, &config, case);
+            if let Some((config, case)) =
+                long_partition::plan_run(&fault_free_config, settings.fault_length(), registry)?
+            {
+                add_run(RunPurpose::LongPartition, &config, case);
             }
         }
-        for case in costs::host_failures(&base, settings.fault_length(), registry)? {
+        for case in costs::plan_host_failures(&base_config, settings.fault_length(), registry)? {
             runs.push(PlannedRun {
-                purpose: Purpose::HostFailure,
-                config: base.clone(),
+                purpose: RunPurpose::HostFailure,
+                config: base_config.clone(),
                 case,
                 has_main_workload: false,
             });
         }
-        Ok(Experiment { subject, runs })
+        Ok(Experiment { compared_system, runs })
     }
 
     /// Returns the heading of the system's column.
     pub fn label(&self) -> &str {
-        &self.subject.label
+        &self.compared_system.label
     }
 
     /// Returns the number of planned runs.
@@ -157,6 +159,6 @@ impl Experiment {
     /// Executes the runs. The result does not depend on the number of jobs.
     pub fn run(&self, jobs: &Jobs<'_>) -> Result<Profile, JobsError<SimulationError>> {
         let observations = jobs.try_map(&self.runs, Observation::measure)?;
-        Ok(Profile::new(&self.subject, self.runs.iter().zip(observations)))
+        Ok(Profile::new(&self.compared_system, self.runs.iter().zip(observations)))
     }
 }

@@ -7,7 +7,7 @@ use netsplit_runtime::system::{Level, System};
 use serde::Serialize;
 
 use super::freshness::{self, Freshness, ObjectKind};
-use super::{ComparedSystem, PlannedRun, Purpose};
+use super::{ComparedSystem, PlannedRun, RunPurpose};
 use crate::comparison::aggregate::Aggregate;
 use crate::comparison::long_partition::{self, Availability};
 use crate::comparison::measure::{Measurement, Ratio, service_stats, with_writes_for_creations};
@@ -30,7 +30,7 @@ pub(super) struct CheckedRun {
     verdict: Overall,
     /// The reason why the run was inconclusive.
     inconclusive_reason: Option<String>,
-    measure: Measurement,
+    measurement: Measurement,
     freshness: Freshness,
     /// The operations on a key that had a stale read, and the model that rejects them.
     stale_history: Option<(History, &'static str)>,
@@ -40,38 +40,39 @@ pub(super) struct CheckedRun {
 impl Observation {
     pub(super) fn measure(run: &PlannedRun) -> Result<Observation, SimulationError> {
         let case = &run.case;
-        if run.purpose == Purpose::HostFailure {
-            return Ok(Observation::Downtime(costs::downtime(case, &simulate::run(case)?.history)));
+        if run.purpose == RunPurpose::HostFailure {
+            return Ok(Observation::Downtime(costs::compute_downtime(case, &simulate::run(case)?.history)));
         }
         let trial = Trial::run(case.clone())?;
         let history = &trial.recording.history;
         let (mut freshness, mut stale_history) = (Freshness::default(), None);
-        if let Some(object) = ObjectKind::from_workload(case.workload.name).filter(|_| trial.results.was_checked()) {
+        if let Some(object_kind) = ObjectKind::from_workload(case.workload.name).filter(|_| trial.results.was_checked())
+        {
             let mut history = with_writes_for_creations(history);
-            freshness = freshness::count_anomalies(object, &history, Duration::from_millis(case.settled_ms()));
+            freshness = freshness::count_anomalies(object_kind, &history, Duration::from_millis(case.settled_ms()));
             stale_history = freshness.stale_key.as_ref().map(|key| {
                 history.events.retain(|event| event.key == *key);
-                (history, object.strict_model())
+                (history, object_kind.strict_model())
             });
         }
         // If the test setup is wrong, for example because no write was ever read back, the history proves nothing.
-        let mut measure =
+        let mut measurement =
             if trial.results.was_checked() { Measurement::from_trial(&trial) } else { Measurement::default() };
-        if run.purpose == Purpose::Baseline {
+        if run.purpose == RunPurpose::Baseline {
             // The first requests wait for a leader election or for new connections, which would dominate the p99.
             let warmup_end = Duration::from_millis(case.start_ms) + run.config.time_limit / 5;
             let mut operations = history.operations().unwrap_or_default();
             operations.retain(|operation| operation.invocation.time >= warmup_end);
-            measure.service = service_stats(case, &operations);
+            measurement.service = service_stats(case, &operations);
         }
-        let measures_availability = run.purpose == Purpose::LongPartition && run.has_main_workload;
+        let measures_availability = run.purpose == RunPurpose::LongPartition && run.has_main_workload;
         Ok(Observation::Checked(Box::new(CheckedRun {
             verdict: trial.results.overall,
             inconclusive_reason: trial.results.vacuous.clone(),
-            measure,
+            measurement,
             freshness,
             stale_history,
-            availability: measures_availability.then(|| long_partition::availability(case, history)),
+            availability: measures_availability.then(|| long_partition::compute_availability(case, history)),
         })))
     }
 }
@@ -79,6 +80,7 @@ impl Observation {
 /// The strongest consistency model that held in every run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Consistency {
+    /// This model held in every run.
     Held(Level),
     /// The runs violated every model that was checked, or lost acknowledged writes.
     None,
@@ -110,15 +112,15 @@ pub struct Anomaly {
     /// The nemesis of the first run that had the anomaly, or `None` if that run was the long partition.
     pub nemesis: Option<String>,
     /// How the anomaly relates to the guarantee.
-    pub status: Status,
+    pub status: AnomalyStatus,
     /// The run or history that shows the anomaly.
-    pub source: Source,
+    pub source: AnomalySource,
 }
 
 /// How an anomaly relates to the system's guarantee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Status {
+pub enum AnomalyStatus {
     /// The anomaly violates the guarantee.
     Violation,
     /// The system does not claim to tolerate the faults of the run.
@@ -129,7 +131,7 @@ pub enum Status {
 
 /// The input of the command that shows an anomaly.
 #[derive(Clone, Debug)]
-pub enum Source {
+pub enum AnomalySource {
     /// The arguments of `netsplit run`, its seed, and its schedule file if the faults were not random.
     Run {
         /// The program that knows the system.
@@ -150,15 +152,16 @@ pub enum Source {
     },
 }
 
-impl Source {
-    fn from_run(run: &PlannedRun) -> Source {
+impl AnomalySource {
+    fn from_run(run: &PlannedRun) -> AnomalySource {
         let PlannedRun { config, case, .. } = run;
-        let schedule = (run.purpose == Purpose::LongPartition)
+        let schedule = (run.purpose == RunPurpose::LongPartition)
             .then(|| schedule::write(&ScheduleFile { schedule: case.schedule.clone(), ..ScheduleFile::default() }));
-        let nemesis = if schedule.is_some() { String::new() } else { format!(" --nemesis {}", config.nemesis) };
-        let (system, flags) = (case.system_flags(case.system.name), config.flags(&case.registry));
-        let arguments = format!("{system} --workload {}{nemesis}{flags}", config.workload);
-        Source::Run { caller: Launcher::for_system(case.system.name), arguments, seed: case.seed, schedule }
+        let nemesis_flag = if schedule.is_some() { String::new() } else { format!(" --nemesis {}", config.nemesis) };
+        let (system_flags, config_flags) =
+            (case.system_flags(case.system.name), config.non_default_flags(&case.registry));
+        let arguments = format!("{system_flags} --workload {}{nemesis_flag}{config_flags}", config.workload);
+        AnomalySource::Run { caller: Launcher::for_system(case.system.name), arguments, seed: case.seed, schedule }
     }
 }
 
@@ -186,21 +189,21 @@ pub struct Profile {
     /// The first occurrence of each anomaly.
     pub anomalies: Vec<Anomaly>,
     /// The checked runs, combined as the matrix combines them.
-    checked: Aggregate,
+    checked_runs: Aggregate,
     /// The weakest model that any valid run was checked for.
-    weakest_passed: Option<Level>,
+    weakest_passed_level: Option<Level>,
     /// The weakest model that any run violated.
-    weakest_violated: Option<Level>,
+    weakest_violated_level: Option<Level>,
 }
 
 impl Profile {
     pub(super) fn new<'a>(
-        subject: &ComparedSystem,
+        compared_system: &ComparedSystem,
         runs: impl Iterator<Item = (&'a PlannedRun, Observation)>,
     ) -> Profile {
         let mut profile = Profile {
-            label: subject.label.clone(),
-            system: subject.system,
+            label: compared_system.label.clone(),
+            system: compared_system.system,
             nodes: 0,
             valid_runs: Ratio::default(),
             failed_runs: 0,
@@ -211,14 +214,14 @@ impl Profile {
             downtime: None,
             baseline: Aggregate::default(),
             anomalies: Vec::new(),
-            checked: Aggregate::default(),
-            weakest_passed: None,
-            weakest_violated: None,
+            checked_runs: Aggregate::default(),
+            weakest_passed_level: None,
+            weakest_violated_level: None,
         };
         let mut downtimes = Vec::new();
         for (run, observation) in runs {
             match observation {
-                Observation::Checked(checked) => profile.add(run, *checked),
+                Observation::Checked(checked_run) => profile.add_run(run, *checked_run),
                 Observation::Downtime(downtime) => downtimes.push(downtime),
             }
         }
@@ -226,46 +229,50 @@ impl Profile {
         profile.downtime =
             downtimes.into_iter().collect::<Option<Vec<_>>>().and_then(|measured| measured.into_iter().max());
         // A set shows every write. A register shows only the latest, so it is the fallback for systems without a set.
-        if profile.checked.lost.all > 0 {
-            profile.lost_writes = profile.checked.lost;
+        if profile.checked_runs.lost.all > 0 {
+            profile.lost_writes = profile.checked_runs.lost;
         }
         profile
     }
 
-    fn add(&mut self, run: &PlannedRun, checked: CheckedRun) {
-        let CheckedRun { verdict, inconclusive_reason, measure, freshness, stale_history, availability } = checked;
+    fn add_run(&mut self, run: &PlannedRun, checked_run: CheckedRun) {
+        let CheckedRun { verdict, inconclusive_reason, measurement, freshness, stale_history, availability } =
+            checked_run;
         self.nodes = run.config.nodes;
         self.valid_runs.record(verdict == Overall::Valid);
         self.failed_runs += u64::from(matches!(verdict, Overall::Invalid | Overall::Liveness));
         self.inconclusive_reason = self.inconclusive_reason.take().or(inconclusive_reason);
         let level = Some(run.case.applicable_claim().level);
         match verdict {
-            Overall::Valid => self.weakest_passed = self.weakest_passed.max(level),
-            Overall::Invalid => self.weakest_violated = self.weakest_violated.max(level),
+            Overall::Valid => self.weakest_passed_level = self.weakest_passed_level.max(level),
+            Overall::Invalid => self.weakest_violated_level = self.weakest_violated_level.max(level),
             Overall::Vacuous | Overall::Unknown | Overall::Liveness => {}
         }
         self.stale_reads.add(freshness.stale_reads);
         self.lost_writes.add(freshness.lost_writes);
         self.availability = availability.unwrap_or(self.availability);
-        self.add_anomalies(run, &measure.signatures, stale_history.filter(|_| verdict == Overall::Valid));
-        if run.purpose == Purpose::Baseline {
-            self.baseline.add(run.case.workload.name, run.case.seed, measure.clone());
+        self.add_anomalies(run, &measurement.signatures, stale_history.filter(|_| verdict == Overall::Valid));
+        if run.purpose == RunPurpose::Baseline {
+            self.baseline.add(run.case.workload.name, run.case.seed, measurement.clone());
         }
-        self.checked.add(run.case.workload.name, run.case.seed, measure);
+        self.checked_runs.add(run.case.workload.name, run.case.seed, measurement);
     }
 
     fn add_anomalies(
         &mut self,
         run: &PlannedRun,
         signatures: &[Signature],
-        allowed_stale: Option<(History, &'static str)>,
+        allowed_stale_history: Option<(History, &'static str)>,
     ) {
-        let nemesis = (run.purpose != Purpose::LongPartition).then(|| run.config.nemesis.clone());
-        let status = if run.case.has_unclaimed_faults() { Status::UntoleratedFault } else { Status::Violation };
-        let violations = signatures.iter().map(|signature| (signature.anomaly.clone(), status, Source::from_run(run)));
-        let allowed = allowed_stale
-            .map(|(history, model)| ("stale-read".to_owned(), Status::Allowed, Source::History { history, model }));
-        for (name, status, source) in violations.chain(allowed) {
+        let nemesis = (run.purpose != RunPurpose::LongPartition).then(|| run.config.nemesis.clone());
+        let status =
+            if run.case.has_unclaimed_faults() { AnomalyStatus::UntoleratedFault } else { AnomalyStatus::Violation };
+        let violations =
+            signatures.iter().map(|signature| (signature.anomaly.clone(), status, AnomalySource::from_run(run)));
+        let allowed_anomaly = allowed_stale_history.map(|(history, model)| {
+            ("stale-read".to_owned(), AnomalyStatus::Allowed, AnomalySource::History { history, model })
+        });
+        for (name, status, source) in violations.chain(allowed_anomaly) {
             if !self.anomalies.iter().any(|existing| existing.name == name && existing.status == status) {
                 self.anomalies.push(Anomaly { name, nemesis: nemesis.clone(), status, source });
             }
@@ -277,22 +284,23 @@ impl Profile {
         if self.lost_writes.hits > 0 {
             return Consistency::None;
         }
-        let register_level = match self.checked.rungs.strongest_rank() {
+        let register_level = match self.checked_runs.rungs.strongest_rank() {
             Some(4) => Some(Level::Linearizable),
             Some(3) => Some(Level::Sequential),
             Some(2) => Some(Level::Causal),
             _ => None,
         };
         // A few short runs can satisfy a stronger model than the system provides, so the guarantee is the upper limit.
-        let confirmed = match (self.weakest_passed, self.weakest_violated) {
+        let confirmed_level = match (self.weakest_passed_level, self.weakest_violated_level) {
             (None, None) => return Consistency::Unknown,
-            (passed, None) => passed,
-            (_, Some(violated)) => {
-                let (converged, _) = self.checked.converged;
-                let eventual = (self.stale_reads.all > 0 && converged.hits == converged.all).then_some(Level::Eventual);
-                register_level.or(eventual).filter(|weaker| *weaker > violated)
+            (passed_level, None) => passed_level,
+            (_, Some(violated_level)) => {
+                let (converged_runs, _) = self.checked_runs.converged;
+                let eventual_level =
+                    (self.stale_reads.all > 0 && converged_runs.hits == converged_runs.all).then_some(Level::Eventual);
+                register_level.or(eventual_level).filter(|weaker| *weaker > violated_level)
             }
         };
-        confirmed.map_or(Consistency::None, Consistency::Held)
+        confirmed_level.map_or(Consistency::None, Consistency::Held)
     }
 }

@@ -3,13 +3,13 @@
 use netsplit_runtime::system::Level;
 
 use super::Settings;
-use super::profile::{Anomaly, Consistency, Profile, Status};
-use crate::comparison::choice::ASSUMPTIONS;
+use super::profile::{Anomaly, AnomalyStatus, Consistency, Profile};
 use crate::comparison::describe::{format_number, fraction, to_ms};
+use crate::comparison::design_table::LATENCY_METHOD;
 use crate::comparison::long_partition;
-use crate::comparison::summary::{Entry, Metric, Summary};
+use crate::comparison::summary::{Metric, Summary, TableCell};
 use crate::costs;
-use crate::report::count;
+use crate::report::format_count;
 use netsplit_report::table::Table;
 
 const METRICS: [Metric<Profile>; 8] = [
@@ -17,49 +17,52 @@ const METRICS: [Metric<Profile>; 8] = [
         name: "Consistency",
         method: "The system's own guarantee, if every run kept it. Otherwise, the strongest weaker model that held in every \
                  run. A system that lost acknowledged writes gets “none”.",
-        entry: |profile| {
+        compute_cell: |profile| {
             let consistency = profile.consistency();
             let is_strong = matches!(consistency, Consistency::Held(Level::Linearizable | Level::Serializable));
-            Entry::new(consistency.name(), !is_strong)
+            TableCell::new(consistency.name(), !is_strong)
         },
     },
     Metric {
         name: "Valid runs",
         method: "The runs in which the system kept its own guarantee and recovered after the faults.",
-        entry: |profile| {
-            Entry::new(format!("{} of {}", profile.valid_runs.hits, profile.valid_runs.all), profile.failed_runs > 0)
+        compute_cell: |profile| {
+            TableCell::new(
+                format!("{} of {}", profile.valid_runs.hits, profile.valid_runs.all),
+                profile.failed_runs > 0,
+            )
         },
     },
     Metric {
         name: "Lost writes",
         method: "Acknowledged writes that were missing after all faults had ended.",
-        entry: |profile| Entry::anomalies(profile.lost_writes),
+        compute_cell: |profile| TableCell::anomalies(profile.lost_writes),
     },
     Metric {
         name: "Stale reads",
         method: "Reads that missed a write that had been acknowledged before the read began.",
-        entry: |profile| Entry::anomalies(profile.stale_reads),
+        compute_cell: |profile| TableCell::anomalies(profile.stale_reads),
     },
     Metric {
         name: "Majority availability",
-        method: long_partition::METHOD,
-        entry: |profile| Entry::availability(profile.availability.majority),
+        method: long_partition::METHOD_DESCRIPTION,
+        compute_cell: |profile| TableCell::availability(profile.availability.majority),
     },
     Metric {
         name: "Minority availability",
         method: "The share of successful requests on the other side of the same partition.",
-        entry: |profile| Entry::availability(profile.availability.minority),
+        compute_cell: |profile| TableCell::availability(profile.availability.minority),
     },
     Metric {
         name: "Node failure downtime",
         method: costs::DOWNTIME_METHOD,
-        entry: |profile| Entry::downtime(profile.downtime),
+        compute_cell: |profile| TableCell::downtime(profile.downtime),
     },
     Metric {
         name: "Latency p50 / p99",
-        method: ASSUMPTIONS,
-        entry: |profile| {
-            Entry::latency(profile.baseline.latency_percentile(50), profile.baseline.latency_percentile(99))
+        method: LATENCY_METHOD,
+        compute_cell: |profile| {
+            TableCell::latency(profile.baseline.latency_percentile(50), profile.baseline.latency_percentile(99))
         },
     },
 ];
@@ -71,19 +74,19 @@ pub fn summary(profiles: &[Profile]) -> Summary {
 
 /// Describes the conditions of the comparison, as in `4 systems with 5 nodes each, under partitions and crashes`.
 pub fn title(profiles: &[Profile], settings: &Settings) -> String {
-    let nodes = match profiles {
-        [only] => format!(" with {}", count(only.nodes, "node")),
+    let nodes_clause = match profiles {
+        [only_profile] => format!(" with {}", format_count(only_profile.nodes, "node")),
         [first, rest @ ..] if rest.iter().all(|profile| profile.nodes == first.nodes) => {
-            format!(" with {} each", count(first.nodes, "node"))
+            format!(" with {} each", format_count(first.nodes, "node"))
         }
         _ => String::new(),
     };
-    let faults = if settings.nemeses == ["partition", "crash"] {
+    let faults_clause = if settings.nemeses == ["partition", "crash"] {
         "partitions and crashes".to_owned()
     } else {
         format!("these faults: {}", settings.nemeses.join(", "))
     };
-    format!("{}{nodes}, under {faults}", count(profiles.len(), "system"))
+    format!("{}{nodes_clause}, under {faults_clause}", format_count(profiles.len(), "system"))
 }
 
 /// Describes an anomaly in one line, as in `crdt: stale read without faults (allowed by its guarantee)`.
@@ -94,7 +97,7 @@ pub fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
         "stuck" => "failure to recover",
         other => other,
     };
-    let faults = match anomaly.nemesis.as_deref() {
+    let faults_clause = match anomaly.nemesis.as_deref() {
         None => "during a partition".to_owned(),
         Some("none") => "without faults".to_owned(),
         Some("partition") => "under partitions".to_owned(),
@@ -102,50 +105,52 @@ pub fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
         Some(nemesis) => format!("under {nemesis} faults"),
     };
     let status = match anomaly.status {
-        Status::Violation => "violates its guarantee",
-        Status::UntoleratedFault => "it does not claim to tolerate this fault",
-        Status::Allowed => "allowed by its guarantee",
+        AnomalyStatus::Violation => "violates its guarantee",
+        AnomalyStatus::UntoleratedFault => "it does not claim to tolerate this fault",
+        AnomalyStatus::Allowed => "allowed by its guarantee",
     };
-    format!("{}: {name} {faults} ({status})", profile.label)
+    format!("{}: {name} {faults_clause} ({status})", profile.label)
 }
 
 /// Explains why some runs of a system were inconclusive, if any were.
 pub fn describe_inconclusive(profile: &Profile) -> Option<String> {
-    let runs = profile.valid_runs.all - profile.valid_runs.hits - profile.failed_runs;
+    let inconclusive_runs = profile.valid_runs.all - profile.valid_runs.hits - profile.failed_runs;
     let reason = profile.inconclusive_reason.as_deref().unwrap_or("a checker reached its search limit");
-    (runs > 0).then(|| format!("{}: {runs} of {} runs inconclusive: {reason}", profile.label, profile.valid_runs.all))
+    (inconclusive_runs > 0).then(|| {
+        format!("{}: {inconclusive_runs} of {} runs inconclusive: {reason}", profile.label, profile.valid_runs.all)
+    })
 }
 
-type Field = (&'static str, fn(&Profile) -> String);
+type CsvColumn = (&'static str, fn(&Profile) -> String);
 
-const FIELDS: [Field; 15] = [
+const CSV_COLUMNS: [CsvColumn; 15] = [
     ("system", |profile| profile.label.clone()),
     ("nodes", |profile| profile.nodes.to_string()),
     ("consistency", |profile| profile.consistency().name().to_owned()),
     ("runs", |profile| profile.valid_runs.all.to_string()),
     ("runs_valid", |profile| profile.valid_runs.hits.to_string()),
     ("runs_failed", |profile| profile.failed_runs.to_string()),
-    ("writes_acknowledged", |profile| if_measured(profile.lost_writes.all, profile.lost_writes.all)),
-    ("writes_lost", |profile| if_measured(profile.lost_writes.hits, profile.lost_writes.all)),
-    ("reads", |profile| if_measured(profile.stale_reads.all, profile.stale_reads.all)),
-    ("reads_stale", |profile| if_measured(profile.stale_reads.hits, profile.stale_reads.all)),
+    ("writes_acknowledged", |profile| format_if_measured(profile.lost_writes.all, profile.lost_writes.all)),
+    ("writes_lost", |profile| format_if_measured(profile.lost_writes.hits, profile.lost_writes.all)),
+    ("reads", |profile| format_if_measured(profile.stale_reads.all, profile.stale_reads.all)),
+    ("reads_stale", |profile| format_if_measured(profile.stale_reads.hits, profile.stale_reads.all)),
     ("available_majority", |profile| format_number(fraction(profile.availability.majority))),
     ("available_minority", |profile| format_number(fraction(profile.availability.minority))),
     ("downtime_ms", |profile| {
-        profile.downtime.map(|downtime| downtime.gap.as_millis().to_string()).unwrap_or_default()
+        profile.downtime.map(|downtime| downtime.longest_gap.as_millis().to_string()).unwrap_or_default()
     }),
     ("p50_ms", |profile| format_number(profile.baseline.latency_percentile(50).map(to_ms))),
     ("p99_ms", |profile| format_number(profile.baseline.latency_percentile(99).map(to_ms))),
 ];
 
 /// Formats a count, or returns an empty cell if nothing was counted.
-fn if_measured(value: u64, total: u64) -> String {
+fn format_if_measured(value: u64, total: u64) -> String {
     if total == 0 { String::new() } else { value.to_string() }
 }
 
 /// Returns the machine-readable table, with one row per system. An empty cell means that the value was not measured.
-pub fn csv(profiles: &[Profile]) -> Table {
-    let mut table = Table::new(&FIELDS.map(|(name, _)| name));
-    table.rows = profiles.iter().map(|profile| FIELDS.iter().map(|(_, cell)| cell(profile)).collect()).collect();
+pub fn csv_table(profiles: &[Profile]) -> Table {
+    let mut table = Table::new(&CSV_COLUMNS.map(|(name, _)| name));
+    table.rows = profiles.iter().map(|profile| CSV_COLUMNS.iter().map(|(_, cell)| cell(profile)).collect()).collect();
     table
 }

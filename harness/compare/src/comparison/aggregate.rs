@@ -6,7 +6,7 @@ use netsplit_runtime::system::Level;
 
 use super::counterexamples::{self, GALLERY_DIR};
 use super::measure::{Measurement, Ratio, ServiceStats};
-use super::rungs::ModelResults;
+use super::model_results::ModelResults;
 use crate::judge::signature::Signature;
 
 /// The combined measurements of one system under one nemesis.
@@ -48,28 +48,28 @@ impl Aggregate {
     }
 
     /// Adds the measurements of one run. Only runs of the first workload count toward availability and latency.
-    pub fn add(&mut self, workload: &str, seed: u64, measure: Measurement) {
+    pub fn add(&mut self, workload: &str, seed: u64, measurement: Measurement) {
         if !self.workloads.iter().any(|existing| existing == workload) {
             self.workloads.push(workload.to_owned());
         }
-        self.claim = measure.claim;
-        self.broken.record(!measure.signatures.is_empty());
-        if let (None, Some(signature)) = (&self.first, measure.signatures.first()) {
+        self.claim = measurement.claim;
+        self.broken.record(!measurement.signatures.is_empty());
+        if let (None, Some(signature)) = (&self.first, measurement.signatures.first()) {
             self.first = Some((workload.to_owned(), seed, signature.clone()));
         }
         let matches_first_finding = |(first_workload, _, signature): &(String, u64, Signature)| {
-            first_workload == workload && measure.signatures.contains(signature)
+            first_workload == workload && measurement.signatures.contains(signature)
         };
         self.alike += u64::from(self.first.as_ref().is_some_and(matches_first_finding));
-        self.unknown += u64::from(measure.is_unknown);
-        self.vacuous.record(measure.is_vacuous);
-        self.rungs.add(&measure.rungs);
-        self.lost.add(measure.lost);
-        let (share, longest) = &mut self.converged;
-        share.record(measure.converged.is_some());
-        *longest = (*longest).max(measure.converged.unwrap_or_default());
+        self.unknown += u64::from(measurement.is_unknown);
+        self.vacuous.record(measurement.is_vacuous);
+        self.rungs.add(&measurement.rungs);
+        self.lost.add(measurement.lost);
+        let (converged_runs, max_convergence_time) = &mut self.converged;
+        converged_runs.record(measurement.converged.is_some());
+        *max_convergence_time = (*max_convergence_time).max(measurement.converged.unwrap_or_default());
         if self.workloads[0] == workload {
-            self.merge_service(measure.service);
+            self.merge_service(measurement.service);
         }
     }
 

@@ -37,13 +37,13 @@ struct SystemRow<'a> {
 }
 
 /// Renders both charts without the buggy variants, followed by a collapsed copy that includes them.
-pub(super) fn charts(aggregates: &[Aggregate]) -> Markup {
-    let (buggy, correct): (Vec<&Aggregate>, Vec<&Aggregate>) =
+pub(super) fn render_charts(aggregates: &[Aggregate]) -> Markup {
+    let (buggy_aggregates, correct_aggregates): (Vec<&Aggregate>, Vec<&Aggregate>) =
         aggregates.iter().partition(|aggregate| is_buggy_variant(&aggregate.system, aggregates));
     let all_aggregates: Vec<&Aggregate> = aggregates.iter().collect();
     html! {
-        div.charts { (render_chart_pair(&correct)) }
-        @if !buggy.is_empty() {
+        div.charts { (render_chart_pair(&correct_aggregates)) }
+        @if !buggy_aggregates.is_empty() {
             details { summary { "Show these charts with the buggy variants" } div.charts { (render_chart_pair(&all_aggregates)) } }
         }
     }
@@ -61,19 +61,19 @@ fn is_buggy_variant(system: &str, aggregates: &[Aggregate]) -> bool {
 
 /// Renders the availability chart and the latency chart. A chart is omitted if its nemesis has no runs.
 fn render_chart_pair(aggregates: &[&Aggregate]) -> Markup {
-    let rows_for_nemesis = |nemesis: &str, line: fn(&Aggregate) -> Option<SystemRow<'_>>| -> Vec<SystemRow<'_>> {
+    let rows_for_nemesis = |nemesis: &str, make_row: fn(&Aggregate) -> Option<SystemRow<'_>>| -> Vec<SystemRow<'_>> {
         let is_included =
             |aggregate: &&Aggregate| aggregate.nemesis == nemesis && aggregate.rungs.strongest_rank().is_some();
-        aggregates.iter().copied().filter(is_included).filter_map(line).collect()
+        aggregates.iter().copied().filter(is_included).filter_map(make_row).collect()
     };
     let mut availability_rows = rows_for_nemesis("partition", availability_row);
     availability_rows
         .sort_by(|a, b| (b.hollow_dot, b.filled_dot).partial_cmp(&(a.hollow_dot, a.filled_dot)).expect("numbers"));
-    availability_rows.sort_by_key(|line| line.aggregate.violates_claim());
+    availability_rows.sort_by_key(|row| row.aggregate.violates_claim());
     let mut latency_rows = rows_for_nemesis("none", latency_row);
     latency_rows
         .sort_by(|a, b| (a.filled_dot, a.hollow_dot).partial_cmp(&(b.filled_dot, b.hollow_dot)).expect("numbers"));
-    latency_rows.sort_by_key(|line| line.aggregate.violates_claim());
+    latency_rows.sort_by_key(|row| row.aggregate.violates_claim());
     html! {
         @if !availability_rows.is_empty() {
             (render_chart(PARTITION_CHART_TITLE, &["0%", "25%", "50%", "75%", "100%"], &availability_rows, &html! {
@@ -94,13 +94,13 @@ fn render_chart_pair(aggregates: &[&Aggregate]) -> Markup {
 }
 
 fn availability_row(aggregate: &Aggregate) -> Option<SystemRow<'_>> {
-    let majority = fraction(aggregate.service.majority)?;
-    let minority = fraction(aggregate.service.minority)?;
+    let majority_availability = fraction(aggregate.service.majority)?;
+    let minority_availability = fraction(aggregate.service.minority)?;
     Some(SystemRow {
         aggregate,
-        filled_dot: majority,
-        hollow_dot: minority,
-        label: format!("{:.0}% / {:.0}%", 100.0 * majority, 100.0 * minority),
+        filled_dot: majority_availability,
+        hollow_dot: minority_availability,
+        label: format!("{:.0}% / {:.0}%", 100.0 * majority_availability, 100.0 * minority_availability),
     })
 }
 
@@ -115,13 +115,13 @@ fn latency_row(aggregate: &Aggregate) -> Option<SystemRow<'_>> {
     })
 }
 
-fn render_chart(title: &str, ticks: &[&str], lines: &[SystemRow<'_>], caption: &Markup) -> Markup {
-    let rows = group_by_model(lines);
+fn render_chart(title: &str, ticks: &[&str], system_rows: &[SystemRow<'_>], caption: &Markup) -> Markup {
+    let rows = group_by_model(system_rows);
     let marks = html! {
         @for (y, row) in (ROW_HEIGHT..).step_by(ROW_HEIGHT as usize).zip(&rows) {
             @match row {
                 Row::Model(name) => text.model x="2" y=(y) { (name) },
-                Row::System(line) => (render_system_row(y, line)),
+                Row::System(system_row) => (render_system_row(y, system_row)),
             }
         }
     };
@@ -130,17 +130,17 @@ fn render_chart(title: &str, ticks: &[&str], lines: &[SystemRow<'_>], caption: &
 
 /// Renders the frame of a chart that has `row_count` rows and an axis labeled with `ticks`.
 pub(super) fn render_frame(title: &str, ticks: &[&str], row_count: usize, marks: &Markup, caption: &Markup) -> Markup {
-    let bottom = ROW_HEIGHT * u32::try_from(row_count).expect("there are few systems") + ROW_HEIGHT / 2;
-    let steps = u32::try_from(ticks.len() - 1).expect("there are few ticks");
+    let bottom_y = ROW_HEIGHT * u32::try_from(row_count).expect("there are few systems") + ROW_HEIGHT / 2;
+    let tick_intervals = u32::try_from(ticks.len() - 1).expect("there are few ticks");
     html! {
         figure {
             h3 { (title) }
             div.scroll tabindex="0" role="group" aria-label="Scrollable chart" {
-                svg viewBox=(format!("0 0 {SVG_WIDTH} {}", bottom + 24)) role="img" aria-label=(title) {
+                svg viewBox=(format!("0 0 {SVG_WIDTH} {}", bottom_y + 24)) role="img" aria-label=(title) {
                     @for (index, tick) in (0..).zip(ticks) {
-                        @let x = PLOT_LEFT + PLOT_WIDTH * index / steps;
-                        line.grid x1=(x) y1="4" x2=(x) y2=(bottom) {}
-                        text.tick x=(x) y=(bottom + 16) text-anchor="middle" { (tick) }
+                        @let x = PLOT_LEFT + PLOT_WIDTH * index / tick_intervals;
+                        line.grid x1=(x) y1="4" x2=(x) y2=(bottom_y) {}
+                        text.tick x=(x) y=(bottom_y + 16) text-anchor="middle" { (tick) }
                     }
                     (marks)
                 }
@@ -157,11 +157,11 @@ enum Row<'a> {
     System(&'a SystemRow<'a>),
 }
 
-fn group_by_model<'a>(lines: &'a [SystemRow<'a>]) -> Vec<Row<'a>> {
+fn group_by_model<'a>(all_rows: &'a [SystemRow<'a>]) -> Vec<Row<'a>> {
     let mut rows = Vec::new();
-    for (height, name) in MODELS {
+    for (rank, name) in MODELS {
         let system_rows =
-            lines.iter().filter(|line| line.aggregate.rungs.strongest_rank() == Some(height)).map(Row::System);
+            all_rows.iter().filter(|row| row.aggregate.rungs.strongest_rank() == Some(rank)).map(Row::System);
         let group_start = rows.len();
         rows.extend(system_rows);
         if rows.len() > group_start {
@@ -172,16 +172,16 @@ fn group_by_model<'a>(lines: &'a [SystemRow<'a>]) -> Vec<Row<'a>> {
 }
 
 fn render_system_row(y: u32, line: &SystemRow<'_>) -> Markup {
-    let SystemRow { aggregate, filled_dot: full, hollow_dot: hollow, label: value } = line;
+    let SystemRow { aggregate, filled_dot: filled_position, hollow_dot: hollow_position, label: label_text } = line;
     let x = |fraction: f64| format!("{:.1}", f64::from(PLOT_LEFT) + f64::from(PLOT_WIDTH) * fraction);
-    let middle = y - 4;
+    let center_y = y - 4;
     html! {
         g.dot.broken[aggregate.violates_claim()] data-system=(aggregate.system) data-faults=(aggregate.nemesis) {
             text.lanelabel x=(PLOT_LEFT - 10) y=(y) text-anchor="end" { (aggregate.system) }
-            line x1=(x(*hollow)) y1=(middle) x2=(x(*full)) y2=(middle) {}
-            circle.hollow cx=(x(*hollow)) cy=(middle) r="4.5" {}
-            circle cx=(x(*full)) cy=(middle) r="4.5" {}
-            text.tick x=(PLOT_RIGHT + 12) y=(y) { (value) @if aggregate.violates_claim() { ", violated" } }
+            line x1=(x(*hollow_position)) y1=(center_y) x2=(x(*filled_position)) y2=(center_y) {}
+            circle.hollow cx=(x(*hollow_position)) cy=(center_y) r="4.5" {}
+            circle cx=(x(*filled_position)) cy=(center_y) r="4.5" {}
+            text.tick x=(PLOT_RIGHT + 12) y=(y) { (label_text) @if aggregate.violates_claim() { ", violated" } }
         }
     }
 }

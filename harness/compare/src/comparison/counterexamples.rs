@@ -8,7 +8,7 @@ use crate::judge::signature::Signature;
 use crate::planted_bugs::bugs::{BUGS, Bug};
 use crate::registry::Registry;
 use crate::report::Frequency;
-use crate::shrink::{Shrunk, Size};
+use crate::shrink::{ShrinkResult, Size};
 use netsplit_campaign::cell::Cell;
 use netsplit_campaign::counterexamples;
 use netsplit_report::table::{Row, Table};
@@ -37,28 +37,28 @@ pub struct Counterexample {
 
 /// Returns the gallery directory name for a system's anomaly. The name does not depend on which run was found.
 pub fn dir_name(system: &str, anomaly: &str) -> String {
-    let sanitize = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
-    format!("{system}-{anomaly}").chars().map(sanitize).collect()
+    let sanitize_char = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
+    format!("{system}-{anomaly}").chars().map(sanitize_char).collect()
 }
 
 /// Collects one counterexample per system and anomaly from the first finding of each aggregate.
 ///
 /// Aggregates without a claim are skipped, because an anomaly under faults that the system does not tolerate says
 /// little about the system.
-pub fn from_aggregates(aggregates: &[Aggregate], seeds: u64) -> Vec<Counterexample> {
+pub fn from_aggregates(aggregates: &[Aggregate], seed_count: u64) -> Vec<Counterexample> {
     let mut counterexamples: Vec<Counterexample> = Vec::new();
     for aggregate in aggregates.iter().filter(|aggregate| aggregate.claim.is_some()) {
         let Some((workload, seed, signature)) = &aggregate.first else { continue };
-        let is_same = |existing: &Counterexample| {
+        let has_same_anomaly = |existing: &Counterexample| {
             existing.signature.system == signature.system && existing.signature.anomaly == signature.anomaly
         };
-        if !counterexamples.iter().any(is_same) {
+        if !counterexamples.iter().any(has_same_anomaly) {
             counterexamples.push(Counterexample {
                 signature: signature.clone(),
                 workload: workload.clone(),
                 nemesis: aggregate.nemesis.clone(),
                 seed: *seed,
-                frequency: Frequency { alike: aggregate.alike, runs: seeds },
+                frequency: Frequency { alike: aggregate.alike, runs: seed_count },
             });
         }
     }
@@ -105,7 +105,7 @@ impl Counterexample {
     /// Returns the command that repeats the batch of runs in which the counterexample was found.
     pub fn command(&self, scope: &Scope) -> String {
         let cell = Cell::new(&self.signature.system, &self.workload, &self.nemesis);
-        scope.run_params(&cell, 0).command_for(&format!("0..{}", self.frequency.runs))
+        scope.run_params(&cell, 0).rerun_command_for_seeds(&format!("0..{}", self.frequency.runs))
     }
 
     /// Shrinks the counterexample's run, trying at most `max_candidates` candidate plans.
@@ -114,7 +114,7 @@ impl Counterexample {
         scope: &Scope,
         max_candidates: usize,
         should_stop: &(dyn Fn() -> bool + Sync),
-    ) -> Result<Shrunk, SweepError> {
+    ) -> Result<ShrinkResult, SweepError> {
         let cell = Cell::new(&self.signature.system, &self.workload, &self.nemesis);
         let trial = scope.run_params(&cell, self.seed).run(&scope.registry)?;
         Ok(counterexamples::shrink_bounded(trial, &self.signature, max_candidates, should_stop)?)
@@ -155,7 +155,8 @@ pub fn data_table(counterexamples: &[(Counterexample, Size)]) -> Table {
 /// Returns `true` if the row's system claims any guarantee under the row's nemesis. The row is untrusted, and unknown
 /// names yield `true`.
 fn has_guarantee(row: &Row<'_>, registry: &Registry) -> bool {
-    let (Ok(system), Ok(nemeses)) = (registry.system(row.text("system")), registry.nemeses_named(row.text("nemesis")))
+    let (Ok(system), Ok(nemeses)) =
+        (registry.system(row.text("system")), registry.parse_nemesis_list(row.text("nemesis")))
     else {
         return true;
     };
@@ -164,20 +165,24 @@ fn has_guarantee(row: &Row<'_>, registry: &Registry) -> bool {
 }
 
 /// Formats the machine-readable gallery table as a Markdown page.
-pub fn markdown(data: &Table, registry: &Registry) -> String {
+pub fn render_markdown(gallery_table: &Table, registry: &Registry) -> String {
     let mut table = Table::new(&["Anomaly", "System", "Workload, checker", "Faults", "Shrunk to", "Frequency"]);
-    for row in data.rows() {
-        let text = |column| row.text(column);
+    for row in gallery_table.rows() {
+        let cell_text = |column| row.text(column);
         let format_count =
-            |column, noun| format!("{} {noun}{}", text(column), if text(column) == "1" { "" } else { "s" });
+            |column, noun| format!("{} {noun}{}", cell_text(column), if cell_text(column) == "1" { "" } else { "s" });
         table.rows.push(vec![
-            format!("[{}]({}/report.md)", crate::report::escaped_for_markdown(text("anomaly")), text("exhibit")),
-            text("system").to_owned(),
-            format!("{}, {}", text("workload"), text("checker")),
-            format!("{}{}", text("nemesis"), if has_guarantee(&row, registry) { "" } else { " (not tolerated)" }),
+            format!(
+                "[{}]({}/report.md)",
+                crate::report::escaped_for_markdown(cell_text("anomaly")),
+                cell_text("exhibit")
+            ),
+            cell_text("system").to_owned(),
+            format!("{}, {}", cell_text("workload"), cell_text("checker")),
+            format!("{}{}", cell_text("nemesis"), if has_guarantee(&row, registry) { "" } else { " (not tolerated)" }),
             [format_count("faults", "fault"), format_count("operations", "operation"), format_count("nodes", "node")]
                 .join(", "),
-            format!("{} of {} runs", text("alike"), text("runs")),
+            format!("{} of {} runs", cell_text("alike"), cell_text("runs")),
         ]);
     }
     table.rows.sort();
@@ -200,7 +205,7 @@ mod tests {
     #[test]
     fn comparing_one_system_includes_only_its_own_buggy_variants() {
         let registry = Registry::builtin();
-        let scope = |systems| Scope {
+        let scope_for = |systems| Scope {
             registry: registry.clone(),
             systems,
             nemeses: vec!["none".into()],
@@ -209,11 +214,11 @@ mod tests {
             cluster: None,
         };
         let redis = registry.system("redis").expect("it is registered");
-        let bugs = uncovered_bugs(&scope(vec![redis]), &[]);
+        let bugs = uncovered_bugs(&scope_for(vec![redis]), &[]);
         let names: Vec<&str> = bugs.iter().map(|bug| bug.system).collect();
         assert!(names.contains(&"redis-cas-race") && bugs.iter().all(|bug| bug.twin == "redis"), "{names:?}");
         assert!(!names.contains(&"redis-stale-cache"), "this listed system was not selected: {names:?}");
-        assert_eq!(uncovered_bugs(&scope(registry.systems().to_vec()), &[]).len(), BUGS.len());
+        assert_eq!(uncovered_bugs(&scope_for(registry.systems().to_vec()), &[]).len(), BUGS.len());
     }
 
     #[test]
@@ -223,8 +228,8 @@ mod tests {
             let row = ["x", system, "set-full", "lost", "set", nemesis, "0", "1", "2", "1", "1", "3"];
             gallery.rows.push(row.map(str::to_owned).to_vec());
         }
-        let description = markdown(&gallery, &Registry::builtin());
-        assert!(description.contains("| redis | set, set-full | amnesia (not tolerated) |"), "{description}");
-        assert_eq!(description.matches(" (not tolerated) |").count(), 1, "{description}");
+        let page = render_markdown(&gallery, &Registry::builtin());
+        assert!(page.contains("| redis | set, set-full | amnesia (not tolerated) |"), "{page}");
+        assert_eq!(page.matches(" (not tolerated) |").count(), 1, "{page}");
     }
 }

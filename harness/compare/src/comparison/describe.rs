@@ -5,10 +5,10 @@ use std::time::Duration;
 use netsplit_runtime::system::Level;
 
 use super::aggregate::Aggregate;
-use super::choice;
+use super::design_table;
 use super::literature::check_expectations;
 use super::measure::Ratio;
-use super::summary::Entry;
+use super::summary::TableCell;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_describe::*;
 use crate::registry::Registry;
@@ -44,9 +44,9 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
                 guarantees nothing under these faults, so it was checked against its strongest guarantee.",
         text: |aggregate| {
             if aggregate.claim.is_some() {
-                format_share(aggregate.broken)
+                format_ratio(aggregate.broken)
             } else {
-                format!("({})", format_share(aggregate.broken))
+                format!("({})", format_ratio(aggregate.broken))
             }
         },
         key: Some(|aggregate| fraction(aggregate.broken)),
@@ -104,7 +104,10 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     Column {
         name: "Messages per operation",
         about: "Network messages per client operation, including messages between clients and nodes.",
-        text: |aggregate| messages_per_operation(aggregate).map_or_else(placeholder, |each| format!("{each:.1}")),
+        text: |aggregate| {
+            messages_per_operation(aggregate)
+                .map_or_else(placeholder, |messages_per_op| format!("{messages_per_op:.1}"))
+        },
         key: Some(messages_per_operation),
     },
     Column {
@@ -139,13 +142,13 @@ fn format_percent(share: Option<f64>) -> String {
     share.map_or_else(placeholder, |share| format!("{:.1}%", 100.0 * share))
 }
 
-fn format_share(Ratio { hits, all }: Ratio) -> String {
+fn format_ratio(Ratio { hits, all }: Ratio) -> String {
     format!("{hits} of {all}")
 }
 
 fn format_lost_writes(aggregate: &Aggregate) -> String {
     let Some((low, high)) = wilson_interval(aggregate.lost.hits, aggregate.lost.all) else { return placeholder() };
-    format!("{} ({:.1}–{:.1}%)", format_share(aggregate.lost), 100.0 * low, 100.0 * high)
+    format!("{} ({:.1}–{:.1}%)", format_ratio(aggregate.lost), 100.0 * low, 100.0 * high)
 }
 
 /// Converts a duration to fractional milliseconds.
@@ -162,17 +165,17 @@ fn messages_per_operation(aggregate: &Aggregate) -> Option<f64> {
 }
 
 fn format_convergence(aggregate: &Aggregate) -> String {
-    let (runs, longest) = aggregate.converged;
-    if runs.hits == 0 {
-        format_share(runs)
+    let (converged_runs, max_convergence_time) = aggregate.converged;
+    if converged_runs.hits == 0 {
+        format_ratio(converged_runs)
     } else {
-        format!("{}, {}", format_share(runs), format_duration(Some(longest)))
+        format!("{}, {}", format_ratio(converged_runs), format_duration(Some(max_convergence_time)))
     }
 }
 
 /// Returns the path of a counterexample's HTML report, relative to the page.
-pub fn report_path(counterexample: &str) -> String {
-    format!("{counterexample}/report.html")
+pub fn report_path(counterexample_dir: &str) -> String {
+    format!("{counterexample_dir}/report.html")
 }
 
 /// Returns the human-readable table: the detailed columns and a link to each counterexample.
@@ -194,14 +197,14 @@ fn escaped_anomaly(aggregate: &Aggregate) -> String {
 }
 
 /// A column of the machine-readable table: its name and the function that formats its cell.
-type Field = (&'static str, fn(&Aggregate) -> String);
+type CsvColumn = (&'static str, fn(&Aggregate) -> String);
 
-const FIELDS: &[Field] = &[
+const CSV_COLUMNS: &[CsvColumn] = &[
     ("system", |aggregate| aggregate.system.clone()),
     ("nemesis", |aggregate| aggregate.nemesis.clone()),
     ("workloads", |aggregate| aggregate.workloads.join("+")),
     ("claim", |aggregate| aggregate.claim.map(|(level, _)| level.description().to_owned()).unwrap_or_default()),
-    ("weakened", |aggregate| aggregate.claim.is_some_and(|(_, weakened)| weakened).to_string()),
+    ("weakened", |aggregate| aggregate.claim.is_some_and(|(_, is_buggy)| is_buggy).to_string()),
     ("strongest", |aggregate| aggregate.rungs.describe().unwrap_or_default()),
     ("runs", |aggregate| aggregate.broken.all.to_string()),
     ("broken", |aggregate| aggregate.broken.hits.to_string()),
@@ -239,9 +242,12 @@ pub(crate) fn format_number(value: Option<f64>) -> String {
 /// Returns the machine-readable table. Fractions range from 0 to 1, times are in milliseconds, and an empty cell means
 /// unknown.
 pub fn data_table(aggregates: &[Aggregate]) -> Table {
-    let names: Vec<&str> = FIELDS.iter().map(|(name, _)| *name).collect();
+    let names: Vec<&str> = CSV_COLUMNS.iter().map(|(name, _)| *name).collect();
     let mut table = Table::new(&names);
-    table.rows = aggregates.iter().map(|aggregate| FIELDS.iter().map(|(_, text)| text(aggregate)).collect()).collect();
+    table.rows = aggregates
+        .iter()
+        .map(|aggregate| CSV_COLUMNS.iter().map(|(_, format_cell)| format_cell(aggregate)).collect())
+        .collect();
     table
 }
 
@@ -258,14 +264,20 @@ pub fn parse_command(page: &str) -> Option<&str> {
 pub fn terminal_table(aggregates: &[Aggregate]) -> Table {
     let mut table = Table::new(&["System", "Faults", "Failed runs", "Lost writes", "Availability"]);
     for aggregate in aggregates {
-        let failed = if aggregate.claim.is_some() {
-            format_share(aggregate.broken)
+        let failed_runs = if aggregate.claim.is_some() {
+            format_ratio(aggregate.broken)
         } else {
-            format!("({})", format_share(aggregate.broken))
+            format!("({})", format_ratio(aggregate.broken))
         };
-        let (lost, available) =
-            (Entry::anomalies(aggregate.lost).text, format_percent(fraction(aggregate.service.answered)));
-        table.rows.push(vec![aggregate.system.clone(), aggregate.nemesis.clone(), failed, lost, available]);
+        let (lost_writes, availability) =
+            (TableCell::anomalies(aggregate.lost).text, format_percent(fraction(aggregate.service.answered)));
+        table.rows.push(vec![
+            aggregate.system.clone(),
+            aggregate.nemesis.clone(),
+            failed_runs,
+            lost_writes,
+            availability,
+        ]);
     }
     table
 }
@@ -282,22 +294,22 @@ fn guarantees_table(aggregates: &[Aggregate]) -> Table {
     ]);
     for rows in aggregates.chunk_by(|a, b| a.system == b.system) {
         let tolerated_rows: Vec<&Aggregate> = rows.iter().filter(|row| row.claim.is_some()).collect();
-        let (mut failed, mut lost) = (Ratio::default(), Ratio::default());
+        let (mut failed_runs, mut lost_writes) = (Ratio::default(), Ratio::default());
         for row in &tolerated_rows {
-            failed.add(row.broken);
-            lost.add(row.lost);
+            failed_runs.add(row.broken);
+            lost_writes.add(row.lost);
         }
-        let strongest = tolerated_rows.iter().filter_map(|row| row.claim).map(|(level, _)| level).min();
-        let is_buggy = tolerated_rows.iter().any(|row| row.claim.is_some_and(|(_, weakened)| weakened));
+        let strongest_level = tolerated_rows.iter().filter_map(|row| row.claim).map(|(level, _)| level).min();
+        let is_buggy = tolerated_rows.iter().any(|row| row.claim.is_some_and(|(_, is_overclaimed)| is_overclaimed));
         let link = tolerated_rows
             .iter()
             .find_map(|row| Some(format!("[{}]({}/report.md)", escaped_anomaly(row), row.counterexample_dir()?)));
         table.rows.push(vec![
             rows[0].system.clone(),
-            format_claim(strongest.map(|level| (level, is_buggy))),
+            format_claim(strongest_level.map(|level| (level, is_buggy))),
             format!("{} of {}", tolerated_rows.len(), rows.len()),
-            Entry::anomalies(failed).text,
-            Entry::anomalies(lost).text,
+            TableCell::anomalies(failed_runs).text,
+            TableCell::anomalies(lost_writes).text,
             link.unwrap_or_else(placeholder),
         ]);
     }
@@ -305,17 +317,17 @@ fn guarantees_table(aggregates: &[Aggregate]) -> Table {
 }
 
 /// Renders `matrix.md`: the designs side by side, and one row per system.
-pub fn markdown(aggregates: &[Aggregate], command: &str, registry: &Registry) -> String {
+pub fn render_markdown(aggregates: &[Aggregate], command: &str, registry: &Registry) -> String {
     let mut sections = vec![format!(
         "# Comparison of all systems\n\nThis page summarizes how each system behaves under each fault family. The results \
          for every combination are in [matrix.html](matrix.html) and [matrix.csv](matrix.csv).\n\n{}{command}`.\n",
         COMMAND_PREFIXES[0]
     )];
-    let designs = choice::summary(aggregates, registry);
+    let designs = design_table::summary(aggregates, registry);
     if !designs.is_empty() {
         let methods: Vec<String> =
             designs.methods().map(|(name, method)| format!("- **{name}.** {method}\n")).collect();
-        let (table, note) = (designs.by_metric().markdown(), choice::note(aggregates));
+        let (table, note) = (designs.table_by_metric().markdown(), design_table::table_footnote(aggregates));
         sections.push(format!("## Choosing a design\n\n{table}\n{note}\n\n{}", methods.concat()));
     }
     sections.push(format!(

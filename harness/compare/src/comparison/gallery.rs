@@ -6,6 +6,8 @@ use super::Scope;
 use super::aggregate::Aggregate;
 use super::counterexamples::{self, Counterexample};
 use crate::capsule;
+#[doc(hidden)]
+pub use crate::compat::in_comparison_gallery::*;
 use crate::pipeline::Trial;
 use crate::shrink::{Size, with_experiments};
 use netsplit_campaign::SweepError;
@@ -15,7 +17,7 @@ use netsplit_campaign::jobs::{Jobs, JobsError};
 ///
 /// If `include_buggy_variants` is `true`, also runs the buggy variants with their own workloads, and adds those that
 /// produce an anomaly that is not yet covered.
-pub fn find(
+pub fn find_counterexamples(
     scope: &Scope,
     aggregates: &[Aggregate],
     include_buggy_variants: bool,
@@ -36,7 +38,7 @@ pub fn find(
 
 /// Shrinks each counterexample, trying at most `max_candidates` candidates, and writes it under `dir`. Deletes the
 /// previous contents of `dir`. Returns the size of each shrunk run.
-pub fn write(
+pub fn write_gallery(
     scope: &Scope,
     counterexamples: &[Counterexample],
     max_candidates: usize,
@@ -52,7 +54,7 @@ pub fn write(
         let trial = with_experiments(shrunk_trial, &example.signature)?;
         let dir = dir.join(example.dir_name());
         let files = trial.files_with_frequency(&dir, example.frequency, &example.command(scope));
-        files.and_then(|files| capsule::write(&dir, &files)).map_err(SweepError::write_error(&dir))?;
+        files.and_then(|files| capsule::write_run_dir(&dir, &files)).map_err(SweepError::write_error(&dir))?;
         Ok(Size::from_plan(&trial.case))
     })?;
     // Interrupted shrinking leaves runs that are larger than necessary, so do not report success.

@@ -31,9 +31,9 @@ fn has_sound_claim(row: &Row<'_>) -> bool {
     !row.text("claim").is_empty() && row.text("weakened") == "false"
 }
 
-fn has_only_families(row: &Row<'_>, allowed: &[&str]) -> bool {
+fn has_only_families(row: &Row<'_>, allowed_families: &[&str]) -> bool {
     let nemesis = registry::NEMESES.iter().find(|nemesis| nemesis.name == row.text("nemesis"));
-    nemesis.is_some_and(|nemesis| nemesis.families.iter().all(|family| allowed.contains(family)))
+    nemesis.is_some_and(|nemesis| nemesis.families.iter().all(|family| allowed_families.contains(family)))
 }
 
 /// Returns `true` if the row's only faults are partitions and minority-side availability was measured.
@@ -172,12 +172,12 @@ impl ExpectationResult {
     /// Formats the claim, its source and the result as text.
     pub fn describe(&self) -> String {
         let Expectation { says: claim, source, system, note, .. } = self.expectation;
-        let rows = self.rows;
-        let confirming_rows = rows - self.differs.len();
-        let result = match (rows, self.is_met(), note.is_empty()) {
+        let row_count = self.rows;
+        let confirming_rows = row_count - self.differs.len();
+        let result = match (row_count, self.is_met(), note.is_empty()) {
             (0, ..) => "Not tested in this comparison".to_owned(),
             (_, true, _) => {
-                format!("Confirmed for `{system}` under {confirming_rows} of {rows} relevant fault families")
+                format!("Confirmed for `{system}` under {confirming_rows} of {row_count} relevant fault families")
             }
             (_, false, true) => format!("NOT confirmed under {}", self.differs.join(", ")),
             (_, false, false) => format!("The results differ under {}: {note}", self.differs.join(", ")),

@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_checker::ladder::Ladder;
 use netsplit_checker::linearizable::Limits;
-use netsplit_checker::set_full::SetFull;
+use netsplit_checker::objects::set_full::SetFull;
+use netsplit_checker::registers::hierarchy::ModelVerdicts;
 use netsplit_checker::{Actor, History, Operation, Outcome, Value, Verdict};
 use netsplit_nemesis::Fault;
 use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_runtime::system::Level;
 
-use super::rungs::{ModelResult, ModelStatus};
+use super::model_results::{ModelResult, ModelStatus};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_measure::*;
 use crate::judge::convergence;
@@ -115,14 +115,14 @@ fn is_in_main_phase(plan: &Plan, time: Duration) -> bool {
 
 /// The search limits for each model. Only the state and memory limits are meant to apply. The time limit is effectively
 /// unbounded, because a slow machine must produce the same table.
-const LIMITS: Limits = Limits { states: 300_000, bytes: 256 << 20, time: Duration::from_hours(24) };
+const SEARCH_LIMITS: Limits = Limits { states: 300_000, bytes: 256 << 20, time: Duration::from_hours(24) };
 
 fn check_models(plan: &Plan, history: &History) -> Vec<ModelResult> {
     if !super::REGISTER_WORKLOADS.contains(&plan.workload.as_str()) {
         return Vec::new();
     }
-    let ladder = Ladder::from_history(&with_writes_for_creations(history), &Value::Nil, &LIMITS);
-    ladder.rungs.iter().map(|rung| (rung.model.clone(), ModelStatus::from_verdict(&rung.verdict))).collect()
+    let hierarchy = ModelVerdicts::from_history(&with_writes_for_creations(history), &Value::Nil, &SEARCH_LIMITS);
+    hierarchy.rungs.iter().map(|level| (level.model.clone(), ModelStatus::from_verdict(&level.verdict))).collect()
 }
 
 /// Rewrites each link's `create` operations as a single `write`, because the whole-history models support only reads
@@ -135,18 +135,19 @@ pub(crate) fn with_writes_for_creations(history: &History) -> History {
     let creations: Vec<Operation<'_>> = history.operations().unwrap_or_default();
     let creations = || creations.iter().filter(|operation| operation.f() == "create");
     let mut creation_by_key: BTreeMap<&Value, &Operation<'_>> = BTreeMap::new();
-    let acknowledged = creations().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
-    for operation in acknowledged.chain(creations().filter(|operation| operation.outcome() == Outcome::Info)) {
+    let acknowledged_creations = creations().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
+    for operation in acknowledged_creations.chain(creations().filter(|operation| operation.outcome() == Outcome::Info))
+    {
         creation_by_key.entry(&operation.invocation.key).or_insert(operation);
     }
-    let retained: BTreeSet<usize> = creation_by_key
+    let retained_indices: BTreeSet<usize> = creation_by_key
         .values()
         .flat_map(|creation| [Some(creation.invoked_at), creation.completed_at])
         .flatten()
         .collect();
     let events = history.events.iter().enumerate();
     let events = events.filter(|(index, event)| {
-        matches!(event.process, Actor::Process(_)) && (&*event.f != "create" || retained.contains(index))
+        matches!(event.process, Actor::Process(_)) && (&*event.f != "create" || retained_indices.contains(index))
     });
     let events = events.map(|(_, event)| {
         let mut event = event.clone();
@@ -223,7 +224,7 @@ mod tests {
     use crate::plan::case::Case;
     use crate::registry::Registry;
 
-    fn case(workload: &str, nemesis: &str) -> Case {
+    fn generate_case(workload: &str, nemesis: &str) -> Case {
         let config = Config {
             workload: workload.into(),
             nemesis: nemesis.into(),
@@ -241,29 +242,33 @@ mod tests {
     #[test]
     fn a_run_without_faults_is_available_converges_and_loses_nothing() {
         for workload in ["retarget", "register", "set"] {
-            let measure = run_and_measure(case(workload, "none"));
-            let Ratio { hits, all } = measure.service.answered;
+            let measurement = run_and_measure(generate_case(workload, "none"));
+            let Ratio { hits, all } = measurement.service.answered;
             assert!(hits == all && all > 0, "{workload}: {hits} of {all}");
-            assert_eq!(measure.service.latencies.len() as u64, all);
-            assert!(measure.service.messages >= 2 * all && measure.converged.is_some(), "{workload}");
-            assert_eq!((measure.lost.hits, measure.lost.all > 0), (0, workload == "set"));
-            assert_eq!(measure.rungs.first().map(|(_, held)| *held), (workload != "set").then_some(ModelStatus::Holds));
+            assert_eq!(measurement.service.latencies.len() as u64, all);
+            assert!(measurement.service.messages >= 2 * all && measurement.converged.is_some(), "{workload}");
+            assert_eq!((measurement.lost.hits, measurement.lost.all > 0), (0, workload == "set"));
+            assert_eq!(
+                measurement.rungs.first().map(|(_, status)| *status),
+                (workload != "set").then_some(ModelStatus::Holds)
+            );
         }
     }
 
     #[test]
     fn partition_side_depends_on_the_reachable_nodes() {
-        let mut case = case("set", "none");
+        let mut case = generate_case("set", "none");
         let sides = vec![vec!["n1".into(), "n2".into(), "redis".into()], vec!["n3".into(), "n4".into(), "n5".into()]];
         let fault = Fault::Cut { kind: CutKind::Drop, sides };
         case.plan.schedule = vec![Step { id: 0, at_ms: 1000, lasts_ms: 1000, mid_sync: false, fault }];
         let reaches_majority_at = |node, ms| reaches_majority(&case, node, Duration::from_millis(ms));
         assert_eq!((reaches_majority_at("n1", 1500), reaches_majority_at("n4", 1500)), (Some(false), Some(true)));
         assert_eq!((reaches_majority_at("n1", 500), reaches_majority_at("n4", 2000)), (None, None));
-        let mut clients_isolated = case.plan.clone();
+        let mut isolated_clients_plan = case.plan.clone();
         let (client_side, far_side) = (vec!["n4".into(), CLIENTS.into()], vec!["n1".into(), "n2".into(), "n3".into()]);
-        clients_isolated.schedule[0].fault = Fault::Cut { kind: CutKind::Drop, sides: vec![client_side, far_side] };
-        let reaches_majority_at = |node| reaches_majority(&clients_isolated, node, Duration::from_millis(1500));
+        isolated_clients_plan.schedule[0].fault =
+            Fault::Cut { kind: CutKind::Drop, sides: vec![client_side, far_side] };
+        let reaches_majority_at = |node| reaches_majority(&isolated_clients_plan, node, Duration::from_millis(1500));
         assert_eq!(
             (reaches_majority_at("n1"), reaches_majority_at("n4")),
             (None, Some(false)),
@@ -271,7 +276,7 @@ mod tests {
         );
         // Drop requests sent shortly before the partition heals, because they could succeed by waiting.
         for script in &mut case.plan.scripts {
-            script.retain(|planned| !(1400..2000).contains(&planned.at_ms));
+            script.retain(|planned_op| !(1400..2000).contains(&planned_op.at_ms));
         }
         let service = run_and_measure(case).service;
         assert!(service.minority.hits > 0 && service.majority.all > 0 && service.majority.hits == 0, "{service:?}");

@@ -7,38 +7,40 @@ use maud::{Markup, html};
 use super::chart::{PLOT_LEFT, PLOT_RIGHT, PLOT_WIDTH, ROW_HEIGHT, render_frame};
 use super::measure::Measurement;
 use super::{Scope, workloads};
+#[doc(hidden)]
+pub use crate::compat::in_comparison_messages::*;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::{Cell, RunParams, RunSize};
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_report::table::Table;
 
 /// The file name of the table, in the comparison's directory.
-pub const FILE: &str = "messages.csv";
+pub const CSV_FILE: &str = "messages.csv";
 
 /// The cluster sizes to measure.
-pub const NODES: [usize; 3] = [5, 25, 50];
+pub const CLUSTER_SIZES: [usize; 3] = [5, 25, 50];
 
 /// The length of each run, in milliseconds of simulated time. A short run is enough because nodes repeat their
 /// background messages several times per second.
-const LENGTH_MS: u64 = 5000;
+const RUN_DURATION_MS: u64 = 5000;
 
 const COLUMNS: [&str; 4] = ["system", "nodes", "operations", "messages"];
 
 /// Returns one run per cluster size for each system that is not a buggy variant.
-fn plan_runs(scope: &Scope, cluster_sizes: &[usize]) -> Vec<RunParams> {
+fn plan_runs(scope: &Scope, node_counts: &[usize]) -> Vec<RunParams> {
     let correct_systems = scope.systems.iter().filter(|system| system.claims.iter().any(|claim| !claim.weakened));
     let cells = correct_systems.filter_map(|system| {
         let workload = *workloads(system, &scope.registry).first()?;
         Some(Cell::new(system.name, workload, "none"))
     });
     let runs_for_cell = |cell: Cell| {
-        let run_with_size = move |cluster_sizes: &usize| RunParams {
+        let run_with_size = move |node_count: &usize| RunParams {
             cell: cell.clone(),
-            size: RunSize { nodes: *cluster_sizes, length_ms: LENGTH_MS, ..scope.size },
+            size: RunSize { nodes: *node_count, length_ms: RUN_DURATION_MS, ..scope.size },
             seed: 0,
             cluster: None,
         };
-        cluster_sizes.iter().map(run_with_size).collect::<Vec<_>>()
+        node_counts.iter().map(run_with_size).collect::<Vec<_>>()
     };
     cells.flat_map(runs_for_cell).collect()
 }
@@ -46,11 +48,12 @@ fn plan_runs(scope: &Scope, cluster_sizes: &[usize]) -> Vec<RunParams> {
 /// Measures each system in `scope` at each of the given cluster sizes.
 pub fn measure(scope: &Scope, cluster_sizes: &[usize], jobs: &Jobs<'_>) -> Result<Table, JobsError<SweepError>> {
     let runs = plan_runs(scope, cluster_sizes);
-    let services = jobs.try_map(&runs, |params| Ok(Measurement::from_trial(&params.run(&scope.registry)?).service))?;
+    let all_service_stats =
+        jobs.try_map(&runs, |params| Ok(Measurement::from_trial(&params.run(&scope.registry)?).service))?;
     let mut table = Table::new(&COLUMNS);
     table.rows = runs
         .iter()
-        .zip(services)
+        .zip(all_service_stats)
         .map(|(params, service)| {
             let numbers = [params.size.nodes as u64, service.answered.all, service.messages];
             std::iter::once(params.cell.system.clone()).chain(numbers.map(|number| number.to_string())).collect()
@@ -68,29 +71,29 @@ struct Series {
 fn parse_series(table: &Table) -> Vec<Series> {
     let mut all_series: Vec<Series> = Vec::new();
     for row in table.rows() {
-        let number = |column| row.text(column).parse::<f64>().unwrap_or_default();
-        let per_operation = number("messages") / number("operations").max(1.0);
-        match all_series.last_mut().filter(|line| line.system == row.text("system")) {
-            Some(line) => line.messages_per_op.push(per_operation),
+        let parse_cell = |column| row.text(column).parse::<f64>().unwrap_or_default();
+        let per_operation = parse_cell("messages") / parse_cell("operations").max(1.0);
+        match all_series.last_mut().filter(|series| series.system == row.text("system")) {
+            Some(series) => series.messages_per_op.push(per_operation),
             None => {
                 all_series.push(Series { system: row.text("system").to_owned(), messages_per_op: vec![per_operation] });
             }
         }
     }
-    let at_largest_size = |line: &Series| line.messages_per_op.last().copied().unwrap_or_default();
+    let at_largest_size = |series: &Series| series.messages_per_op.last().copied().unwrap_or_default();
     all_series.sort_by(|a, b| at_largest_size(a).total_cmp(&at_largest_size(b)));
     all_series
 }
 
 /// Renders the chart, or nothing if the table is empty.
-pub(super) fn chart(table: &Table) -> Markup {
-    let lines = parse_series(table);
+pub(super) fn render_chart(table: &Table) -> Markup {
+    let all_series = parse_series(table);
     let title = "Messages per operation as the cluster grows";
-    let marks = html! { @for (y, line) in (ROW_HEIGHT..).step_by(ROW_HEIGHT as usize).zip(&lines) { (render_series(y, line)) } };
+    let marks = html! { @for (y, line) in (ROW_HEIGHT..).step_by(ROW_HEIGHT as usize).zip(&all_series) { (render_series(y, line)) } };
     html! {
-        @if !lines.is_empty() {
+        @if !all_series.is_empty() {
             div.charts {
-                (render_frame(title, &["1", "10", "100", "1,000", "10,000"], lines.len(), &marks, &html! {
+                (render_frame(title, &["1", "10", "100", "1,000", "10,000"], all_series.len(), &marks, &html! {
                     "The dots show clusters of 5, 25 and 50 nodes at the same request rate, without faults, on a "
                     "logarithmic scale. Traffic grows quadratically when every node monitors every other node, and "
                     "linearly when a leader replicates a log."
@@ -104,13 +107,13 @@ fn render_series(y: u32, line: &Series) -> Markup {
     let x = |per_operation: f64| {
         format!("{:.1}", f64::from(PLOT_LEFT) + f64::from(PLOT_WIDTH) * (per_operation.max(1.0).log10() / 4.0).min(1.0))
     };
-    let middle = y - 4;
+    let center_y = y - 4;
     let values: Vec<String> = line.messages_per_op.iter().map(|per_operation| format!("{per_operation:.0}")).collect();
     html! {
         g.dot {
             text.lanelabel x=(PLOT_LEFT - 10) y=(y) text-anchor="end" { (line.system) }
-            @for pair in line.messages_per_op.windows(2) { line x1=(x(pair[0])) y1=(middle) x2=(x(pair[1])) y2=(middle) {} }
-            @for per_operation in &line.messages_per_op { circle cx=(x(*per_operation)) cy=(middle) r="3.5" {} }
+            @for pair in line.messages_per_op.windows(2) { line x1=(x(pair[0])) y1=(center_y) x2=(x(pair[1])) y2=(center_y) {} }
+            @for per_operation in &line.messages_per_op { circle cx=(x(*per_operation)) cy=(center_y) r="3.5" {} }
             text.tick x=(PLOT_RIGHT + 12) y=(y) { (values.join(", ")) }
         }
     }
@@ -124,8 +127,8 @@ mod tests {
     fn sorts_systems_by_traffic_at_the_largest_cluster_size() {
         let csv = "system,nodes,operations,messages\nmesh,5,100,900\nmesh,50,100,90000\none,5,100,400\none,50,50,200\n";
         let table = Table::from_csv(csv).expect("it is a table");
-        let page = chart(&table).into_string();
+        let page = render_chart(&table).into_string();
         assert!(page.find("one") < page.find("mesh") && page.contains("9, 900") && page.contains("4, 4"), "{page}");
-        assert_eq!(chart(&Table::new(&COLUMNS)).into_string(), "");
+        assert_eq!(render_chart(&Table::new(&COLUMNS)).into_string(), "");
     }
 }

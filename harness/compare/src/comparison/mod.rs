@@ -3,7 +3,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`measure`] | Extracts the measurements from one run. |
-//! | [`rungs`] | Finds the strongest consistency model that held in all runs. |
+//! | [`model_results`] | Finds the strongest consistency model that held in all runs. |
 //! | [`aggregate`] | Combines the runs of one system under one nemesis. |
 //! | [`counterexamples`], [`gallery`] | Produce a shrunk run for every anomaly. |
 //! | [`literature`] | Checks the results against published claims. |
@@ -11,7 +11,7 @@
 //! | [`messages`] | Measures messages per operation in larger clusters. |
 //! | `long_partition` | Measures availability on each side of one long partition. |
 //! | `summary` | Renders the side-by-side table, which `netsplit compare` also uses. |
-//! | [`choice`], [`page`], [`chart`] | Render the HTML page, which starts with a comparison of six designs. |
+//! | [`design_table`], [`page`], [`chart`] | Render the HTML page, which starts with a comparison of six designs. |
 //!
 //! Each system runs two workloads. A register workload measures consistency, availability and latency, and a set
 //! workload measures lost writes. The output is deterministic: it is the same for any number of jobs and on any
@@ -19,16 +19,16 @@
 
 pub mod aggregate;
 mod chart;
-pub mod choice;
 pub mod counterexamples;
 pub mod describe;
+pub mod design_table;
 pub mod gallery;
 pub mod literature;
 pub(crate) mod long_partition;
 pub mod measure;
 pub mod messages;
+pub mod model_results;
 pub mod page;
-pub mod rungs;
 pub mod stored;
 pub(crate) mod summary;
 
@@ -86,17 +86,17 @@ pub fn workloads(system: &System, registry: &Registry) -> Vec<&'static str> {
     let is_linearizable = system.claims.iter().any(|claim| claim.level == Level::Linearizable);
     let is_supported =
         |name: &&&str| registry.workload(name).is_ok_and(|workload| registry.check_supported(workload, system).is_ok());
-    let registers = REGISTER_WORKLOADS
+    let register_workload = REGISTER_WORKLOADS
         .iter()
         .filter(|name| is_linearizable || **name != "register")
         .find(|name| is_supported(name));
-    let supported: Vec<&str> =
-        registers.into_iter().chain([&SET_WORKLOAD].into_iter().filter(is_supported)).copied().collect();
-    if !supported.is_empty() {
-        return supported;
+    let supported_workloads: Vec<&str> =
+        register_workload.into_iter().chain([&SET_WORKLOAD].into_iter().filter(is_supported)).copied().collect();
+    if !supported_workloads.is_empty() {
+        return supported_workloads;
     }
     // A system that is not a link shortener uses its own workload.
-    registry.workload_for(system).map(|workload| workload.name).into_iter().collect()
+    registry.first_supported_workload(system).map(|workload| workload.name).into_iter().collect()
 }
 
 impl Scope {
@@ -139,12 +139,12 @@ impl Scope {
     /// Runs the cells and combines the measurements for each system and nemesis.
     pub fn measure(&self, cells: &[Cell], jobs: &Jobs<'_>) -> Result<Vec<Aggregate>, JobsError<SweepError>> {
         let mut aggregates: Vec<Aggregate> = Vec::new();
-        for (RunParams { cell, seed, .. }, measure) in self.run(cells, jobs, Measurement::from_trial)? {
-            let is_same = |last: &Aggregate| last.system == cell.system && last.nemesis == cell.nemesis;
-            if !aggregates.last().is_some_and(is_same) {
+        for (RunParams { cell, seed, .. }, measurement) in self.run(cells, jobs, Measurement::from_trial)? {
+            let is_same_group = |last: &Aggregate| last.system == cell.system && last.nemesis == cell.nemesis;
+            if !aggregates.last().is_some_and(is_same_group) {
                 aggregates.push(Aggregate::new(&cell.system, &cell.nemesis));
             }
-            aggregates.last_mut().expect("the list is not empty after the push").add(&cell.workload, seed, measure);
+            aggregates.last_mut().expect("the list is not empty after the push").add(&cell.workload, seed, measurement);
         }
         Ok(aggregates)
     }

@@ -7,7 +7,7 @@ use netsplit_runtime::system::Level;
 
 use super::aggregate::Aggregate;
 use super::measure::{Ratio, ServiceStats};
-use super::rungs::ModelResults;
+use super::model_results::ModelResults;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_stored::*;
 use crate::judge::signature::Signature;
@@ -32,13 +32,14 @@ pub fn parse_aggregates(table: &Table) -> Vec<Aggregate> {
 }
 
 fn parse_aggregate(row: &Row<'_>) -> Aggregate {
-    let count = |column: &str| row.text(column).parse::<u64>().unwrap_or_default();
-    let runs = count("runs");
-    let ratio_of_runs = |column: &str| Ratio { hits: count(column), all: runs };
+    let parse_count = |column: &str| row.text(column).parse::<u64>().unwrap_or_default();
+    let run_count = parse_count("runs");
+    let ratio_of_runs = |column: &str| Ratio { hits: parse_count(column), all: run_count };
     let level = LEVELS.into_iter().find(|level| level.description() == row.text("claim"));
     let (system, anomaly) = (row.text("system").to_owned(), row.text("anomaly").to_owned());
-    let first_finding = (!anomaly.is_empty())
-        .then(|| (String::new(), count("seed"), Signature { system: system.clone(), checker: String::new(), anomaly }));
+    let first_finding = (!anomaly.is_empty()).then(|| {
+        (String::new(), parse_count("seed"), Signature { system: system.clone(), checker: String::new(), anomaly })
+    });
     Aggregate {
         system,
         nemesis: row.text("nemesis").to_owned(),
@@ -47,29 +48,29 @@ fn parse_aggregate(row: &Row<'_>) -> Aggregate {
         broken: ratio_of_runs("broken"),
         first: first_finding,
         alike: 0,
-        unknown: count("unknown"),
+        unknown: parse_count("unknown"),
         vacuous: ratio_of_runs("vacuous"),
         rungs: ModelResults::parse(row.text("strongest")),
-        lost: Ratio { hits: count("writes_lost"), all: count("writes_acknowledged") },
+        lost: Ratio { hits: parse_count("writes_lost"), all: parse_count("writes_acknowledged") },
         service: parse_service(row),
         converged: (ratio_of_runs("converged"), parse_duration(row, "converged_ms").unwrap_or_default()),
     }
 }
 
 fn parse_service(row: &Row<'_>) -> ServiceStats {
-    let share = |column: &str| {
+    let parse_ratio = |column: &str| {
         let ratio = row
             .number(column)
-            .map(|share| Ratio { hits: round_to_u64(share * RATIO_SCALE), all: round_to_u64(RATIO_SCALE) });
+            .map(|fraction| Ratio { hits: round_to_u64(fraction * RATIO_SCALE), all: round_to_u64(RATIO_SCALE) });
         ratio.unwrap_or_default()
     };
     let (p50, p99) = (parse_duration(row, "p50_ms"), parse_duration(row, "p99_ms"));
     // Construct 100 latencies whose 50th and 99th values match the percentiles in the table.
     let latencies = p50.zip(p99).map(|(p50, p99)| [vec![p50; 50], vec![p99; 50]].concat());
     ServiceStats {
-        answered: share("available"),
-        majority: share("available_majority"),
-        minority: share("available_minority"),
+        answered: parse_ratio("available"),
+        majority: parse_ratio("available_majority"),
+        minority: parse_ratio("available_minority"),
         latencies: latencies.unwrap_or_default(),
         messages: round_to_u64(row.number("messages_per_operation").unwrap_or_default() * RATIO_SCALE),
     }

@@ -6,13 +6,13 @@ use std::time::Duration;
 use console::{measure_text_width, truncate_str};
 use maud::{Markup, html};
 
-use super::choice::format_thousands;
 use super::describe::to_ms;
+use super::design_table::format_thousands;
 use super::measure::Ratio;
 use crate::costs::Downtime;
 use netsplit_report::table::Table;
 
-/// The width that [`Summary::terminal`] stays within.
+/// The width that [`Summary::to_terminal_text`] stays within.
 const TERMINAL_COLUMNS: usize = 80;
 
 /// The space that [`Table::to_plain_text`] leaves between columns.
@@ -20,55 +20,56 @@ const COLUMN_GAP: usize = 2;
 
 /// One cell of the table.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Entry {
+pub(crate) struct TableCell {
     pub(crate) text: String,
     /// Whether the value is a weakness of the system, which the HTML page highlights.
     pub(crate) is_weakness: bool,
 }
 
-impl Entry {
+impl TableCell {
     /// The text of a cell whose metric does not apply to the system.
     pub(crate) const NOT_MEASURED: &str = "–";
 
-    pub(crate) fn new(text: impl Into<String>, is_weakness: bool) -> Entry {
-        Entry { text: text.into(), is_weakness }
+    pub(crate) fn new(text: impl Into<String>, is_weakness: bool) -> TableCell {
+        TableCell { text: text.into(), is_weakness }
     }
 
-    pub(crate) fn plain(text: impl Into<String>) -> Entry {
-        Entry::new(text, false)
+    pub(crate) fn plain(text: impl Into<String>) -> TableCell {
+        TableCell::new(text, false)
     }
 
-    pub(crate) fn not_measured() -> Entry {
-        Entry::plain(Entry::NOT_MEASURED)
+    pub(crate) fn not_measured() -> TableCell {
+        TableCell::plain(TableCell::NOT_MEASURED)
     }
 
     /// Formats a count of anomalies exactly, as in `2 of 7,295`, so that rounding never hides one.
-    pub(crate) fn anomalies(Ratio { hits, all }: Ratio) -> Entry {
+    pub(crate) fn anomalies(Ratio { hits, all }: Ratio) -> TableCell {
         if all == 0 {
-            Entry::not_measured()
+            TableCell::not_measured()
         } else {
-            Entry::new(format!("{} of {}", format_thousands(hits), format_thousands(all)), hits > 0)
+            TableCell::new(format!("{} of {}", format_thousands(hits), format_thousands(all)), hits > 0)
         }
     }
 
     /// Formats a success rate. `0%` appears only if no request succeeded, and `100%` only if every request succeeded.
-    pub(crate) fn availability(Ratio { hits, all }: Ratio) -> Entry {
+    pub(crate) fn availability(Ratio { hits, all }: Ratio) -> TableCell {
         let percent = match hits {
-            _ if all == 0 => return Entry::not_measured(),
+            _ if all == 0 => return TableCell::not_measured(),
             0 => 0,
             _ => (100 * hits / all).max(1),
         };
-        Entry::new(format!("{percent}%"), percent < 50)
+        TableCell::new(format!("{percent}%"), percent < 50)
     }
 
-    pub(crate) fn downtime(downtime: Option<Downtime>) -> Entry {
-        downtime
-            .map_or_else(Entry::not_measured, |downtime| Entry::new(downtime.label(), downtime.lasts_until_restart()))
+    pub(crate) fn downtime(downtime: Option<Downtime>) -> TableCell {
+        downtime.map_or_else(TableCell::not_measured, |downtime| {
+            TableCell::new(downtime.label(), downtime.lasts_until_restart())
+        })
     }
 
-    pub(crate) fn latency(p50: Option<Duration>, p99: Option<Duration>) -> Entry {
-        let format = |(p50, p99)| Entry::plain(format!("{:.0} / {:.0} ms", to_ms(p50), to_ms(p99)));
-        p50.zip(p99).map_or_else(Entry::not_measured, format)
+    pub(crate) fn latency(p50: Option<Duration>, p99: Option<Duration>) -> TableCell {
+        let format_latencies = |(p50, p99)| TableCell::plain(format!("{:.0} / {:.0} ms", to_ms(p50), to_ms(p99)));
+        p50.zip(p99).map_or_else(TableCell::not_measured, format_latencies)
     }
 }
 
@@ -77,7 +78,8 @@ pub(crate) struct Metric<T> {
     pub(crate) name: &'static str,
     /// How the metric is measured, in complete sentences. Empty if the name is self-explanatory.
     pub(crate) method: &'static str,
-    pub(crate) entry: fn(&T) -> Entry,
+    /// Computes the metric's cell from one system's measurements.
+    pub(crate) compute_cell: fn(&T) -> TableCell,
 }
 
 /// A table of systems and metrics.
@@ -85,15 +87,15 @@ pub struct Summary {
     /// The name and the method of each metric.
     metrics: Vec<(&'static str, &'static str)>,
     /// The name of each system, and its entry for each metric.
-    systems: Vec<(String, Vec<Entry>)>,
+    systems: Vec<(String, Vec<TableCell>)>,
 }
 
 impl Summary {
     pub(crate) fn new<'a, T: 'a>(metrics: &[Metric<T>], systems: impl Iterator<Item = (String, &'a T)>) -> Summary {
-        let entries = |measured| metrics.iter().map(|metric| (metric.entry)(measured)).collect();
+        let entries_for = |measurements| metrics.iter().map(|metric| (metric.compute_cell)(measurements)).collect();
         Summary {
             metrics: metrics.iter().map(|metric| (metric.name, metric.method)).collect(),
-            systems: systems.map(|(name, measured)| (name, entries(measured))).collect(),
+            systems: systems.map(|(name, measurements)| (name, entries_for(measurements))).collect(),
         }
     }
 
@@ -107,35 +109,35 @@ impl Summary {
     }
 
     /// Returns the table with one column per system.
-    pub(crate) fn by_metric(&self) -> Table {
+    pub(crate) fn table_by_metric(&self) -> Table {
         self.table_for(&self.systems)
     }
 
     /// Returns the table with one row per system. `heading` names the first column.
-    pub(crate) fn by_system(&self, heading: &str) -> Table {
-        let row = |(name, entries): &(String, Vec<Entry>)| {
+    pub(crate) fn table_by_system(&self, heading: &str) -> Table {
+        let make_row = |(name, entries): &(String, Vec<TableCell>)| {
             std::iter::once(name.clone()).chain(entries.iter().map(|entry| entry.text.clone())).collect()
         };
-        let head = std::iter::once(heading).chain(self.metrics.iter().map(|(name, _)| *name));
-        Table { head: head.map(str::to_owned).collect(), rows: self.systems.iter().map(row).collect() }
+        let headings = std::iter::once(heading).chain(self.metrics.iter().map(|(name, _)| *name));
+        Table { head: headings.map(str::to_owned).collect(), rows: self.systems.iter().map(make_row).collect() }
     }
 
-    fn table_for(&self, systems: &[(String, Vec<Entry>)]) -> Table {
-        let row = |(index, (metric, _)): (usize, &(&str, &str))| {
+    fn table_for(&self, systems: &[(String, Vec<TableCell>)]) -> Table {
+        let make_row = |(index, (metric, _)): (usize, &(&str, &str))| {
             let cells = systems.iter().map(|(_, entries)| entries[index].text.clone());
             std::iter::once((*metric).to_owned()).chain(cells).collect()
         };
         Table {
             head: std::iter::once(String::new()).chain(systems.iter().map(|(name, _)| name.clone())).collect(),
-            rows: self.metrics.iter().enumerate().map(row).collect(),
+            rows: self.metrics.iter().enumerate().map(make_row).collect(),
         }
     }
 
     /// Formats the table for 80 columns. Systems that do not fit continue in another block below.
-    pub fn terminal(&self) -> String {
+    pub fn to_terminal_text(&self) -> String {
         let label_width = self.metrics.iter().map(|(name, _)| measure_text_width(name)).max().unwrap_or(0);
         let available_width = TERMINAL_COLUMNS - label_width;
-        let mut blocks: Vec<Vec<(String, Vec<Entry>)>> = Vec::new();
+        let mut blocks: Vec<Vec<(String, Vec<TableCell>)>> = Vec::new();
         let mut used_width = available_width;
         for (name, entries) in &self.systems {
             let name = truncate_str(name, available_width - COLUMN_GAP, "…").into_owned();
@@ -153,7 +155,7 @@ impl Summary {
 
     /// Renders a table for wide screens, and one card per system for narrow screens. The page must include
     /// `summary.css`.
-    pub fn html(&self) -> Markup {
+    pub fn render_html(&self) -> Markup {
         html! {
             div.scroll.side-by-side tabindex="0" role="group" aria-label="Systems side by side" {
                 table {
@@ -196,19 +198,22 @@ mod tests {
 
     #[test]
     fn rounding_hides_neither_a_success_nor_a_failure() {
-        let availability = |hits| Entry::availability(Ratio { hits, all: 1000 });
-        assert_eq!([0, 1, 999, 1000].map(|hits| availability(hits).text), ["0%", "1%", "99%", "100%"]);
-        assert!(availability(0).is_weakness && !availability(1000).is_weakness);
-        assert_eq!(Entry::availability(Ratio::default()), Entry::not_measured());
-        assert_eq!(Entry::anomalies(Ratio { hits: 2, all: 7295 }), Entry::new("2 of 7,295", true));
+        let availability_cell = |hits| TableCell::availability(Ratio { hits, all: 1000 });
+        assert_eq!([0, 1, 999, 1000].map(|hits| availability_cell(hits).text), ["0%", "1%", "99%", "100%"]);
+        assert!(availability_cell(0).is_weakness && !availability_cell(1000).is_weakness);
+        assert_eq!(TableCell::availability(Ratio::default()), TableCell::not_measured());
+        assert_eq!(TableCell::anomalies(Ratio { hits: 2, all: 7295 }), TableCell::new("2 of 7,295", true));
     }
 
     #[test]
     fn any_number_of_systems_fits_80_columns() {
-        let metrics =
-            [Metric { name: "Availability (minority)", method: "", entry: |(): &()| Entry::plain("until restart") }];
+        let metrics = [Metric {
+            name: "Availability (minority)",
+            method: "",
+            compute_cell: |(): &()| TableCell::plain("until restart"),
+        }];
         let names = (1..=70).step_by(3).map(|length| "x".repeat(length));
-        let text = Summary::new(&metrics, names.clone().map(|name| (name, &()))).terminal();
+        let text = Summary::new(&metrics, names.clone().map(|name| (name, &()))).to_terminal_text();
         assert!(text.lines().all(|line| measure_text_width(line) <= 80), "{text}");
         assert_eq!(text.matches("until restart").count(), names.count());
     }

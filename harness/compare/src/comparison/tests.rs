@@ -6,7 +6,7 @@ use netsplit_runtime::system::Level;
 
 use super::aggregate::Aggregate;
 use super::measure::Ratio;
-use super::rungs::{ModelResults, ModelStatus};
+use super::model_results::{ModelResults, ModelStatus};
 use super::*;
 use netsplit_report::table::Table;
 
@@ -63,16 +63,16 @@ fn every_committed_gallery_anomaly_has_an_explanation() {
         std::fs::read_to_string(format!("{dir}/{counterexample}/report.md")).expect("every counterexample has a report")
     };
     let counterexamples = gallery.rows().map(|row| row.text("exhibit"));
-    let unexplained: Vec<&str> =
+    let unexplained_examples: Vec<&str> =
         counterexamples.filter(|counterexample| read_report(counterexample).contains("this may be a bug")).collect();
-    assert!(unexplained.is_empty(), "no explanation for {unexplained:?}");
+    assert!(unexplained_examples.is_empty(), "no explanation for {unexplained_examples:?}");
 }
 
 #[test]
 fn reports_a_row_that_contradicts_the_literature() {
-    let contradictions = |strongest: &str, lost: &str| {
+    let contradictions_for = |strongest_model: &str, lost_writes: &str| {
         let mut table = Table::new(&["system", "nemesis", "claim", "weakened", "strongest", "broken", "writes_lost"]);
-        let cells = ["redis", "partition", "linearizable", "false", strongest, "0", lost];
+        let cells = ["redis", "partition", "linearizable", "false", strongest_model, "0", lost_writes];
         table.rows.push(cells.map(str::to_owned).to_vec());
         let results = literature::check_expectations(&table);
         results
@@ -81,13 +81,16 @@ fn reports_a_row_that_contradicts_the_literature() {
             .map(literature::ExpectationResult::describe)
             .collect::<Vec<_>>()
     };
-    assert!(contradictions("linearizable", "0").is_empty());
-    for description in [
-        contradictions("sequential", "0"),
-        contradictions("linearizable", "3"),
-        contradictions("linearizable (unknown: causal)", "0"),
+    assert!(contradictions_for("linearizable", "0").is_empty());
+    for contradictions in [
+        contradictions_for("sequential", "0"),
+        contradictions_for("linearizable", "3"),
+        contradictions_for("linearizable (unknown: causal)", "0"),
     ] {
-        assert!(description.len() == 1 && description[0].contains("NOT confirmed under partition"), "{description:?}");
+        assert!(
+            contradictions.len() == 1 && contradictions[0].contains("NOT confirmed under partition"),
+            "{contradictions:?}"
+        );
     }
 }
 
@@ -105,16 +108,19 @@ fn every_system_is_compared_with_a_supported_workload() {
 
 #[test]
 fn page_escapes_hostile_names_and_allows_only_its_own_scripts() {
-    let hostile = "\"><script>alert(1)</script><img src=x onerror=alert(1)>";
-    let mut aggregate = Aggregate::new(hostile, hostile);
-    let signature =
-        crate::judge::signature::Signature { system: hostile.into(), checker: "c".into(), anomaly: hostile.into() };
+    let hostile_name = "\"><script>alert(1)</script><img src=x onerror=alert(1)>";
+    let mut aggregate = Aggregate::new(hostile_name, hostile_name);
+    let signature = crate::judge::signature::Signature {
+        system: hostile_name.into(),
+        checker: "c".into(),
+        anomaly: hostile_name.into(),
+    };
     aggregate.first = Some(("set".into(), 0, signature));
-    let page = page::html(std::slice::from_ref(&aggregate), hostile, &Registry::builtin());
+    let page = page::render_html(std::slice::from_ref(&aggregate), hostile_name, &Registry::builtin());
     assert_eq!(page.matches("<script").count(), 2);
     assert!(!page.contains("<img") && page.contains("&lt;script&gt;"));
     assert!(page.contains("default-src 'none'"));
-    let markdown = describe::markdown(&[aggregate], "netsplit matrix", &Registry::builtin());
+    let markdown = describe::render_markdown(&[aggregate], "netsplit matrix", &Registry::builtin());
     assert!(!markdown.contains("<script") && !markdown.contains("<img"));
 }
 
@@ -130,13 +136,13 @@ fn partition_aggregate(system: &str, status: ModelStatus, minority_successes: u6
 
 #[test]
 fn the_chart_lists_each_system_under_the_strongest_model_that_held() {
-    let mut violating = partition_aggregate("tells-lies", ModelStatus::Broken, 4);
-    violating.claim = Some((Level::Linearizable, true));
-    violating.broken = Ratio { hits: 1, all: 2 };
+    let mut violating_aggregate = partition_aggregate("tells-lies", ModelStatus::Broken, 4);
+    violating_aggregate.claim = Some((Level::Linearizable, true));
+    violating_aggregate.broken = Ratio { hits: 1, all: 2 };
     let without_registers =
         Aggregate { rungs: ModelResults::default(), ..partition_aggregate("mails", ModelStatus::Holds, 4) };
-    let aggregates = [violating, partition_aggregate("waits", ModelStatus::Holds, 1), without_registers];
-    let page = page::html(&aggregates, "netsplit matrix", &Registry::builtin());
+    let aggregates = [violating_aggregate, partition_aggregate("waits", ModelStatus::Holds, 1), without_registers];
+    let page = page::render_html(&aggregates, "netsplit matrix", &Registry::builtin());
     let chart = &page[page.rfind("<svg").expect("there is a chart")..page.rfind("</svg>").expect("which ends")];
     let positions = ["linearizable<", "waits<", "100% / 25%<", "none of these models<", "tells-lies<"];
     let positions = positions.map(|text| chart.find(text).unwrap_or_else(|| panic!("no {text} in {chart}")));

@@ -10,7 +10,7 @@ pub(super) const LESSON: Lesson = Lesson {
         "This system stores one fact: what is for lunch. The value is kept in Redis, a shared database. Two servers, n1 and n2, handle requests in front of Redis. Each server is called a *node*. Ann and Ben are *clients*. A client sends a *read* to get the value, or a *write* to change it.",
         "Querying Redis takes time, so n1 keeps a copy of the value and answers later reads from that copy. The copy is called a *cache*.",
     ],
-    plan: include_str!("plans/cache.json"),
+    plan_json: include_str!("plans/cache.json"),
     start_ms: 450,
     host_positions: &[("Ann", 22, 12), ("Ben", 78, 12), ("n1", 22, 50), ("n2", 78, 50), ("Redis", 50, 87)],
     shows_last_received: true,

@@ -5,50 +5,52 @@ use netsplit_checker::{Operation, Outcome};
 use super::events::Event;
 use super::lesson::Lesson;
 use super::playback::{HostView, StoredValue, to_millis};
-use crate::report::flights::{Flight, host};
-use crate::report::story::ReportContext;
-use crate::report::words;
+use crate::report::context::ReportContext;
+use crate::report::formatting;
+use crate::report::message_trace::{TracedMessage, host_name};
 
 /// The text shown for a read that finds no value.
 const NO_LUNCH: &str = "there is no lunch";
 
 /// Returns the name of the client that owns `process`. A client that gets no response continues under a new process ID,
 /// so several processes can map to one client.
-pub(super) fn client_name(lesson: &Lesson, run: &ReportContext<'_>, process: u64) -> &'static str {
-    let script_count = run.case.scripts.len().max(1) as u64;
+pub(super) fn client_name(lesson: &Lesson, context: &ReportContext<'_>, process: u64) -> &'static str {
+    let script_count = context.case.scripts.len().max(1) as u64;
     let client_index = usize::try_from(process % script_count).unwrap_or_default();
     lesson.clients[client_index.min(lesson.clients.len() - 1)]
 }
 
-/// Returns the operation whose request or response is carried by the message `flight`.
+/// Returns the operation whose request or response is carried by the message `message`.
 pub(super) fn operation_for_message<'s, 'a>(
-    run: &'s ReportContext<'a>,
-    flight: &Flight<'_>,
+    context: &'s ReportContext<'a>,
+    message: &TracedMessage<'_>,
 ) -> Option<&'s Operation<'a>> {
-    let endpoints = [host(run, flight.from), host(run, flight.to)];
-    run.operations.iter().rev().find(|operation| {
+    let endpoints = [host_name(context, message.from), host_name(context, message.to)];
+    context.operations.iter().rev().find(|operation| {
         let node = operation.invocation.node.as_deref();
-        operation.invocation.time <= flight.sent && node.is_some_and(|node| endpoints.contains(&node))
+        operation.invocation.time <= message.sent_at && node.is_some_and(|node| endpoints.contains(&node))
     })
 }
 
 /// Returns the label of an operation's request (if `is_request`) or response. The label is either an index into the
 /// lesson's values or a short text.
 pub(super) fn message_label(lesson: &Lesson, operation: &Operation<'_>, is_request: bool) -> (Option<usize>, String) {
-    let word = |word: &str| (None, word.to_owned());
+    let text_label = |text_label: &str| (None, text_label.to_owned());
     match (operation.f(), operation.outcome()) {
-        ("read", _) if is_request => word("read"),
-        ("delete", _) if is_request => word("delete"),
-        ("swap", _) if is_request => word("swap"),
+        ("read", _) if is_request => text_label("read"),
+        ("delete", _) if is_request => text_label("delete"),
+        ("swap", _) if is_request => text_label("swap"),
         _ if is_request => (lesson.written_value(&operation.invocation.value), String::new()),
         ("read", Outcome::Ok(_)) => match response_values(lesson, operation).as_slice() {
-            [] => word("nothing"),
+            [] => text_label("nothing"),
             [single_value] => (Some(single_value.value), String::new()),
-            values => word(&values.iter().map(|held| lesson.values[held.value]).collect::<Vec<&str>>().join(", ")),
+            values => text_label(
+                &values.iter().map(|stored_value| lesson.values[stored_value.value]).collect::<Vec<&str>>().join(", "),
+            ),
         },
-        (_, Outcome::Ok(_)) => word("ok"),
-        (_, Outcome::Fail) => word("error"),
-        _ => word("unknown"),
+        (_, Outcome::Ok(_)) => text_label("ok"),
+        (_, Outcome::Fail) => text_label("error"),
+        _ => text_label("unknown"),
     }
 }
 
@@ -59,8 +61,8 @@ fn response_values(lesson: &Lesson, operation: &Operation<'_>) -> Vec<StoredValu
 }
 
 /// Returns the event for an operation's request and, if the operation completed, the event for its response.
-pub(super) fn operation_events(lesson: &Lesson, run: &ReportContext<'_>, operation: &Operation<'_>) -> Vec<Event> {
-    let client = client_name(lesson, run, operation.process());
+pub(super) fn operation_events(lesson: &Lesson, context: &ReportContext<'_>, operation: &Operation<'_>) -> Vec<Event> {
+    let client = client_name(lesson, context, operation.process());
     let node = operation.invocation.node.as_deref().unwrap_or_default();
     let value = lesson.written_value(&operation.invocation.value).map(|value| lesson.values[value]);
     let request_sentence = match (operation.f(), value) {
@@ -80,22 +82,23 @@ pub(super) fn operation_events(lesson: &Lesson, run: &ReportContext<'_>, operati
     let response_sentence = match (operation.f(), operation.outcome()) {
         ("read", Outcome::Ok(_)) => match response_values(lesson, operation).as_slice() {
             [] => format!("{node} answers {client}: {NO_LUNCH}."),
-            held => format!("{node} answers {client}: {}.", lesson.format_values(held)),
+            stored_values => format!("{node} answers {client}: {}.", lesson.format_values(stored_values)),
         },
         (_, Outcome::Ok(_)) => format!("{node} acknowledges {client}’s {request_kind}."),
         (_, Outcome::Fail) => format!("{node} rejects {client}’s {request_kind}."),
         _ => format!("{client} does not learn whether the {request_kind} succeeded."),
     };
-    let is_read = operation.f() == "read" && words::is_ok(operation);
-    let read_values = is_read.then(|| response_values(lesson, operation).iter().map(|held| held.value).collect());
+    let is_successful_read = operation.f() == "read" && formatting::is_ok(operation);
+    let read_values = is_successful_read
+        .then(|| response_values(lesson, operation).iter().map(|stored_value| stored_value.value).collect());
     vec![request_event, Event { at: to_millis(completion.time), says: response_sentence, read: read_values }]
 }
 
 /// Returns each client's name and its views. Each view is paired with its start time in milliseconds.
-pub(super) fn client_views(lesson: &Lesson, run: &ReportContext<'_>) -> Vec<(String, Vec<(u64, HostView)>)> {
+pub(super) fn client_views(lesson: &Lesson, context: &ReportContext<'_>) -> Vec<(String, Vec<(u64, HostView)>)> {
     let views_of_client = |client: &&'static str| {
         let client_ops =
-            run.operations.iter().filter(|operation| client_name(lesson, run, operation.process()) == *client);
+            context.operations.iter().filter(|operation| client_name(lesson, context, operation.process()) == *client);
         ((*client).to_owned(), client_ops.flat_map(|operation| operation_views(lesson, operation)).collect())
     };
     lesson.clients.iter().map(views_of_client).collect()
@@ -103,7 +106,8 @@ pub(super) fn client_views(lesson: &Lesson, run: &ReportContext<'_>) -> Vec<(Str
 
 /// Returns the client's view while `operation` is pending and, if it completed, the view that shows its outcome.
 fn operation_views(lesson: &Lesson, operation: &Operation<'_>) -> Vec<(u64, HostView)> {
-    let make_view = |role: &str, holds| HostView { role: role.to_owned(), holds, ..HostView::default() };
+    let make_view =
+        |role: &str, held_values| HostView { role: role.to_owned(), holds: held_values, ..HostView::default() };
     let value = lesson.written_value(&operation.invocation.value);
     let value = value.map(|value| StoredValue { value, ..StoredValue::default() }).into_iter().collect();
     let request_view = match operation.f() {

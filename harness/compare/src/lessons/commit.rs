@@ -10,7 +10,7 @@ pub(super) const LESSON: Lesson = Lesson {
         "n2 stores Monday’s lunch, and n3 stores Tuesday’s lunch. Ann wants to swap them. A group of changes like this is called a *transaction*. A transaction must be *atomic*: either both nodes make their change, or neither does.",
         "In *two-phase commit*, n1 is the *coordinator*, and n2 and n3 are *participants*. First, the coordinator asks each participant to *prepare*. A participant that votes yes guarantees that it can make its change. If both vote yes, the coordinator tells them to *commit*, which applies the changes. Otherwise it tells them to *abort*, which discards the changes.",
     ],
-    plan: include_str!("plans/commit.json"),
+    plan_json: include_str!("plans/commit.json"),
     start_ms: 3300,
     host_positions: &[("Ann", 22, 12), ("Ben", 78, 12), ("n1", 22, 50), ("n2", 22, 87), ("n3", 78, 68)],
     clients: &["Ann", "Ben"],

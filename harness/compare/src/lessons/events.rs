@@ -12,8 +12,8 @@ use super::lesson::Lesson;
 use super::messages::Message;
 use super::playback::{HostView, StoredValue, to_millis};
 use crate::recording::log;
-use crate::report::story::ReportContext;
-use crate::report::words;
+use crate::report::context::ReportContext;
+use crate::report::formatting;
 
 /// Identical changes or messages on several nodes are merged into one event if they happen within this many
 /// milliseconds.
@@ -56,13 +56,13 @@ struct StateChange<'a> {
 /// client operations.
 pub(super) fn collect_events(
     lesson: &Lesson,
-    run: &ReportContext<'_>,
+    context: &ReportContext<'_>,
     hosts: &[(String, Vec<(u64, HostView)>)],
     messages: &[Message],
 ) -> Vec<Event> {
-    let mut events = fault_events(run);
+    let mut events = fault_events(context);
     events.extend(message_events(lesson, messages));
-    events.extend(log_events(lesson, run));
+    events.extend(log_events(lesson, context));
     for change in collect_state_changes(lesson, hosts) {
         let sentences = [describe_role_change(&change), describe_value_change(lesson, &change)];
         let description = sentences.into_iter().flatten().collect::<Vec<String>>().join(" ");
@@ -70,7 +70,8 @@ pub(super) fn collect_events(
             events.push(Event::new(change.last_at_ms, description));
         }
     }
-    events.extend(run.operations.iter().flat_map(|operation| clients::operation_events(lesson, run, operation)));
+    events
+        .extend(context.operations.iter().flat_map(|operation| clients::operation_events(lesson, context, operation)));
     events.sort_by_key(|event| event.at);
     events
 }
@@ -94,9 +95,9 @@ fn message_events(lesson: &Lesson, messages: &[Message]) -> Vec<Event> {
         match matching_group {
             Some((arrival_ms, senders, receivers, _)) => {
                 *arrival_ms = message.ends;
-                for (names, name) in [(senders, from), (receivers, to)] {
-                    if !names.contains(&name) {
-                        names.push(name);
+                for (group_hosts, name) in [(senders, from), (receivers, to)] {
+                    if !group_hosts.contains(&name) {
+                        group_hosts.push(name);
                     }
                 }
             }
@@ -105,38 +106,41 @@ fn message_events(lesson: &Lesson, messages: &[Message]) -> Vec<Event> {
     }
     let group_to_event = |(arrival_ms, from, to, label): (u64, Vec<&str>, Vec<&str>, &str)| {
         let verb = if from.len() == 1 { "tells" } else { "tell" };
-        Event::new(arrival_ms, format!("{} {verb} {}: {label}.", words::format_list(&from), words::format_list(&to)))
+        Event::new(
+            arrival_ms,
+            format!("{} {verb} {}: {label}.", formatting::format_list(&from), formatting::format_list(&to)),
+        )
     };
     groups.into_iter().map(group_to_event).collect()
 }
 
 /// Returns an event for each node log line that matches an entry of `Lesson::log_descriptions`.
-fn log_events(lesson: &Lesson, run: &ReportContext<'_>) -> Vec<Event> {
-    let lines = log::lines(&run.recording.log);
+fn log_events(lesson: &Lesson, context: &ReportContext<'_>) -> Vec<Event> {
+    let lines = log::parse_lines(&context.recording.log);
     let events = lines.filter_map(|line| {
         let (_, action) = lesson.log_descriptions.iter().find(|(pattern, _)| line.text.contains(pattern))?;
-        Some(Event::new(to_millis(line.at), format!("{} {action}.", line.host)))
+        Some(Event::new(to_millis(line.time), format!("{} {action}.", line.host)))
     });
     events.collect()
 }
 
 /// Returns an event for the start and for the end of each fault.
-fn fault_events(run: &ReportContext<'_>) -> Vec<Event> {
+fn fault_events(context: &ReportContext<'_>) -> Vec<Event> {
     let step_events = |step: &netsplit_nemesis::Step| -> Vec<Event> {
         let start_and_end_events = |start_text: String, end_text: &str| {
             vec![Event::new(step.at_ms, start_text), Event::new(step.ends_ms(), end_text.to_owned())]
         };
         match &step.fault {
             Fault::Cut { sides, .. } => {
-                let sides: Vec<String> = sides.iter().map(|side| words::format_list(side)).collect();
+                let sides: Vec<String> = sides.iter().map(|side| formatting::format_list(side)).collect();
                 start_and_end_events(
                     format!("A partition begins: {}.", sides.join(" cannot reach ")),
                     "The partition heals.",
                 )
             }
             Fault::Skew { clock: Skew::Jump(offset_ms), .. } => {
-                let nodes = words::format_list(&crate::report::flights::target_hosts(run, step));
-                let offset = words::format_duration(Duration::from_millis(offset_ms.unsigned_abs()));
+                let nodes = formatting::format_list(&crate::report::message_trace::target_hosts(context, step));
+                let offset = formatting::format_duration(Duration::from_millis(offset_ms.unsigned_abs()));
                 let direction = if *offset_ms < 0 { "behind" } else { "ahead" };
                 start_and_end_events(
                     format!("The clock of {nodes} is now {offset} {direction}."),
@@ -146,7 +150,7 @@ fn fault_events(run: &ReportContext<'_>) -> Vec<Event> {
             _ => start_and_end_events(format!("A {} fault begins.", step.fault.family()), "The fault ends."),
         }
     };
-    run.case.schedule.iter().flat_map(step_events).collect()
+    context.case.schedule.iter().flat_map(step_events).collect()
 }
 
 /// Returns the state changes of all nodes. Identical changes that happen at about the same time are merged.
@@ -189,7 +193,7 @@ fn describe_role_change(change: &StateChange<'_>) -> Option<String> {
         [_] => "is now a",
         _ => "each become a",
     };
-    Some(format!("{} {verb} {role}.", words::format_list(&change.nodes)))
+    Some(format!("{} {verb} {role}.", formatting::format_list(&change.nodes)))
 }
 
 /// Describes a change of the stored values, such as `n1 replaces soup with pizza.` Returns `None` if the values are
@@ -199,16 +203,20 @@ fn describe_value_change(lesson: &Lesson, change: &StateChange<'_>) -> Option<St
     if before == after || change.after.is_inferred {
         return None;
     }
-    let verb = |singular: &'static str, plural| if change.nodes.len() == 1 { singular } else { plural };
-    let nodes = words::format_list(&change.nodes);
+    let verb = |singular_form: &'static str, plural| if change.nodes.len() == 1 { singular_form } else { plural };
+    let nodes = formatting::format_list(&change.nodes);
     Some(match (before.as_slice(), after.as_slice()) {
         (_, []) => format!("{nodes} {} {}.", verb("deletes", "delete"), lesson.format_values(before)),
         ([], _) => format!("{nodes} {} {}.", verb("stores", "store"), lesson.format_values(after)),
         _ => {
             let is_same_link = before.len() == after.len()
-                && before.iter().zip(after).all(|(singular, new_value)| singular.of == new_value.of);
-            let omit_repeated_link_name = |held: &StoredValue| {
-                if is_same_link { StoredValue { of: String::new(), ..held.clone() } } else { held.clone() }
+                && before.iter().zip(after).all(|(old_value, new_value)| old_value.of == new_value.of);
+            let omit_repeated_link_name = |stored_value: &StoredValue| {
+                if is_same_link {
+                    StoredValue { of: String::new(), ..stored_value.clone() }
+                } else {
+                    stored_value.clone()
+                }
             };
             let before: Vec<StoredValue> = before.iter().map(omit_repeated_link_name).collect();
             let (after, before) = (lesson.format_values(after), lesson.format_values(&before));

@@ -10,7 +10,7 @@ pub(super) const LESSON: Lesson = Lesson {
         "Three nodes store what is for lunch. n1 is the *primary*, which handles all writes. n2 and n3 are *replicas*. The primary sends them a copy of each write, so that the data survives if the primary crashes.",
         "The primary *acknowledges* a write by telling the client that the write succeeded. To keep writes fast, n1 acknowledges each write immediately, without waiting for the replicas.",
     ],
-    plan: include_str!("plans/failover.json"),
+    plan_json: include_str!("plans/failover.json"),
     start_ms: 600,
     host_positions: &[("Ann", 22, 12), ("n1", 22, 60), ("n2", 78, 42), ("n3", 78, 84)],
     scenarios: &[

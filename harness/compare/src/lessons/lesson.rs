@@ -14,7 +14,7 @@ pub(super) struct Lesson {
     /// The introductory paragraphs. A term in `*asterisks*` is marked up as a definition.
     pub(super) introduction: &'static [&'static str],
     /// The plan of the original run, as JSON.
-    pub(super) plan: &'static str,
+    pub(super) plan_json: &'static str,
     /// The time at which playback starts, in milliseconds since the start of the run.
     pub(super) start_ms: u64,
     /// The position of each host in the diagram, as percentages of the width and height.
@@ -51,7 +51,7 @@ impl Lesson {
         title: "",
         teaser: "",
         introduction: &[],
-        plan: "",
+        plan_json: "",
         start_ms: 0,
         host_positions: &[],
         shows_last_received: false,
@@ -202,11 +202,13 @@ impl Lesson {
     }
 
     /// Formats values as English, such as `soup` or `pizza for Monday and soup for Tuesday`.
-    pub(super) fn format_values(&self, stored: &[StoredValue]) -> String {
-        let link_suffix =
-            |stored: &StoredValue| if stored.of.is_empty() { String::new() } else { format!(" for {}", stored.of) };
-        let format_value = |stored: &StoredValue| format!("{}{}", self.values[stored.value], link_suffix(stored));
-        crate::report::words::format_list(&stored.iter().map(format_value).collect::<Vec<String>>())
+    pub(super) fn format_values(&self, stored_values: &[StoredValue]) -> String {
+        let link_suffix = |stored_value: &StoredValue| {
+            if stored_value.of.is_empty() { String::new() } else { format!(" for {}", stored_value.of) }
+        };
+        let format_value =
+            |stored_value: &StoredValue| format!("{}{}", self.values[stored_value.value], link_suffix(stored_value));
+        crate::report::formatting::format_list(&stored_values.iter().map(format_value).collect::<Vec<String>>())
     }
 }
 

@@ -11,7 +11,7 @@ pub(super) const LESSON: Lesson = Lesson {
         "A *conflict-free replicated data type* (CRDT) is a data structure whose copies end up equal, regardless of the order of the merges.",
         "Deletes make merging difficult. Suppose that one node stores soup and another node stores nothing. Was the soup just added, or was it just deleted?",
     ],
-    plan: include_str!("plans/merge.json"),
+    plan_json: include_str!("plans/merge.json"),
     start_ms: 1400,
     host_positions: &[("Ann", 22, 12), ("n1", 78, 30), ("n2", 22, 64), ("n3", 78, 85)],
     values: &["soup"],

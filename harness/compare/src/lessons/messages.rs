@@ -6,8 +6,8 @@ use super::clients;
 use super::lesson::Lesson;
 use super::playback::{display_name, to_millis};
 use crate::plan::CLIENTS;
-use crate::report::flights::{self, DeliveryOutcome, Flight, host};
-use crate::report::story::ReportContext;
+use crate::report::context::ReportContext;
+use crate::report::message_trace::{self, DeliveryOutcome, TracedMessage, host_name};
 
 /// Substrings of the messages that count how often a link was followed. All of these systems keep such a count, but no
 /// lesson shows it.
@@ -18,6 +18,7 @@ const REDIRECT_COUNTER_PATTERNS: [&str; 2] = ["INCR redirects:", "redirects afte
 pub(super) struct Message {
     pub(super) from: String,
     pub(super) to: String,
+    /// The time at which the message was sent.
     pub(super) sent: u64,
     /// The time at which the message arrived, or would have arrived if it had been delivered.
     pub(super) ends: u64,
@@ -28,91 +29,92 @@ pub(super) struct Message {
     pub(super) lost: bool,
     /// The index of the lesson value that the message carries. If this is `None`, the message is labeled with `word`.
     pub(super) value: Option<usize>,
+    /// The text label of the message. Empty if the message carries a lesson value.
     pub(super) word: String,
 }
 
 impl Message {
-    pub(super) fn from_flight(lesson: &Lesson, run: &ReportContext<'_>, flight: &Flight<'_>) -> Message {
-        let [from, to] = [flight.from, flight.to].map(|endpoint| host(run, endpoint));
+    pub(super) fn from_trace(lesson: &Lesson, context: &ReportContext<'_>, trace: &TracedMessage<'_>) -> Message {
+        let [from, to] = [trace.from, trace.to].map(|endpoint| host_name(context, endpoint));
         let involves_client = [from, to].contains(&CLIENTS);
-        let client_operation = clients::operation_for_message(run, flight).filter(|_| involves_client);
+        let client_operation = clients::operation_for_message(context, trace).filter(|_| involves_client);
         let client = client_operation
-            .map_or(lesson.clients[0], |operation| clients::client_name(lesson, run, operation.process()));
+            .map_or(lesson.clients[0], |operation| clients::client_name(lesson, context, operation.process()));
         let endpoint_name = |host| if host == CLIENTS { client.to_owned() } else { display_name(host) };
-        let (value, word) = match client_operation {
+        let (value, label) = match client_operation {
             Some(operation) => clients::message_label(lesson, operation, from == CLIENTS),
-            None => node_message_label(lesson, &flight.text()),
+            None => node_message_label(lesson, &trace.text()),
         };
-        let latency = flights::latency(run, flight.from, flight.to);
+        let latency = message_trace::latency(context, trace.from, trace.to);
         Message {
             from: endpoint_name(from),
             to: endpoint_name(to),
-            sent: to_millis(flight.sent),
-            ends: to_millis(flight.arrived().unwrap_or(flight.sent + latency)),
+            sent: to_millis(trace.sent_at),
+            ends: to_millis(trace.arrival_time().unwrap_or(trace.sent_at + latency)),
             takes: to_millis(latency),
-            lost: matches!(flight.fate, DeliveryOutcome::Lost),
+            lost: matches!(trace.outcome, DeliveryOutcome::Lost),
             value,
-            word,
+            word: label,
         }
     }
 }
 
 /// Returns the messages to show between the times `start_ms` and `end_ms`: client requests and responses, messages that
 /// are relevant to the lesson, and the replies to those messages.
-pub(super) fn visible_flights<'a>(
+pub(super) fn visible_messages<'a>(
     lesson: &Lesson,
-    run: &ReportContext<'a>,
+    context: &ReportContext<'a>,
     start_ms: u64,
     end_ms: u64,
-) -> Vec<Flight<'a>> {
-    let mut all_flights = flights::collect(run, |_, _| true);
-    all_flights.retain(|flight| !flight.is_opening());
-    let relevance_flags: Vec<bool> = all_flights.iter().map(|flight| is_relevant(lesson, run, flight)).collect();
-    let replies = |request: &Flight<'_>| {
-        let arrival_time = request.arrived().filter(|_| !request.text().starts_with('→'))?;
-        all_flights.iter().position(|flight| {
-            let is_reverse_direction = flight.from == request.to && flight.to == request.from;
-            is_reverse_direction && flight.connection.0 == request.connection.0 && flight.sent >= arrival_time
+) -> Vec<TracedMessage<'a>> {
+    let mut all_traces = message_trace::trace_messages(context, |_, _| true);
+    all_traces.retain(|trace| !trace.is_connection_attempt());
+    let relevance_flags: Vec<bool> = all_traces.iter().map(|trace| is_relevant(lesson, context, trace)).collect();
+    let find_reply = |request: &TracedMessage<'_>| {
+        let arrival_time = request.arrival_time().filter(|_| !request.text().starts_with('→'))?;
+        all_traces.iter().position(|trace| {
+            let is_reverse_direction = trace.from == request.to && trace.to == request.from;
+            is_reverse_direction && trace.connection.0 == request.connection.0 && trace.sent_at >= arrival_time
         })
     };
-    let replies: Vec<usize> = all_flights
+    let reply_indices: Vec<usize> = all_traces
         .iter()
         .zip(&relevance_flags)
         .filter(|(_, flag)| **flag)
-        .filter_map(|(flight, _)| replies(flight))
+        .filter_map(|(trace, _)| find_reply(trace))
         .collect();
     // Messages that nodes send after the last response to a client are not part of the lesson.
-    let is_to_client = |flight: &Flight<'_>| host(run, flight.to) == CLIENTS;
-    let client_responses = all_flights.iter().filter(|flight| is_to_client(flight) && to_millis(flight.sent) <= end_ms);
-    let last_response_time = client_responses.map(|flight| flight.sent).max().unwrap_or_default();
+    let is_to_client = |trace: &TracedMessage<'_>| host_name(context, trace.to) == CLIENTS;
+    let client_responses = all_traces.iter().filter(|trace| is_to_client(trace) && to_millis(trace.sent_at) <= end_ms);
+    let last_response_time = client_responses.map(|trace| trace.sent_at).max().unwrap_or_default();
     let is_visible = |index: usize| {
-        let flight = &all_flights[index];
+        let trace = &all_traces[index];
         let is_before_end =
-            flight.sent < last_response_time || (flight.sent == last_response_time && is_to_client(flight));
-        (relevance_flags[index] || replies.contains(&index))
+            trace.sent_at < last_response_time || (trace.sent_at == last_response_time && is_to_client(trace));
+        (relevance_flags[index] || reply_indices.contains(&index))
             && is_before_end
-            && to_millis(flight.arrived().unwrap_or(flight.sent)) >= start_ms
+            && to_millis(trace.arrival_time().unwrap_or(trace.sent_at)) >= start_ms
     };
-    (0..all_flights.len()).filter(|index| is_visible(*index)).map(|index| all_flights[index].clone()).collect()
+    (0..all_traces.len()).filter(|index| is_visible(*index)).map(|index| all_traces[index].clone()).collect()
 }
 
 /// Returns whether a message involves a client, mentions one of the lesson's links or values, or has a label. Hidden
 /// messages and redirect counter messages are never relevant.
-fn is_relevant(lesson: &Lesson, run: &ReportContext<'_>, flight: &Flight<'_>) -> bool {
-    let involves_client = [flight.from, flight.to].iter().any(|endpoint| host(run, *endpoint) == CLIENTS);
-    let text = flight.text();
+fn is_relevant(lesson: &Lesson, context: &ReportContext<'_>, trace: &TracedMessage<'_>) -> bool {
+    let involves_client = [trace.from, trace.to].iter().any(|endpoint| host_name(context, *endpoint) == CLIENTS);
+    let text = trace.text();
     if REDIRECT_COUNTER_PATTERNS.iter().any(|pattern| text.contains(pattern)) || lesson.message_label(&text) == Some("")
     {
         return false;
     }
-    involves_client || lesson.keywords().any(|name| text.contains(name)) || lesson.message_label(&text).is_some()
+    involves_client || lesson.keywords().any(|keyword| text.contains(keyword)) || lesson.message_label(&text).is_some()
 }
 
 /// Returns the label of a message between nodes: either an index into the lesson's values or a short text.
 fn node_message_label(lesson: &Lesson, text: &str) -> (Option<usize>, String) {
     let value = lesson.last_value_in(text);
     match lesson.message_label(text) {
-        Some(word) => (None, word.to_owned()),
+        Some(label) => (None, label.to_owned()),
         None if value.is_some() => (value, String::new()),
         None => (None, if text.starts_with('→') { "ok" } else { "?" }.to_owned()),
     }

@@ -6,18 +6,20 @@
 //! |---|---|
 //! | [`lesson`] | Defines the structure of a lesson. |
 //! | [`cache`], [`failover`], [`quorum`], [`merge`], [`raft`], [`commit`] | Contain the six lessons. |
-//! | [`take`] | Executes a lesson's runs and attaches notes and quiz questions to their events. |
+//! | [`lesson_run`] | Executes a lesson's runs and attaches notes and quiz questions to their events. |
 //! | [`playback`], [`nodes`], [`clients`], [`messages`] | Turn a recording into a timeline of states and messages. |
 //! | [`events`] | Describes each event in a sentence. |
-//! | [`stage`] | Draws the diagram for a point in time. |
+//! | [`diagram`] | Draws the diagram for a point in time. |
 //! | [`page`] | Renders the HTML page, which `player.js` animates. |
 
 mod cache;
 mod clients;
 mod commit;
+mod diagram;
 mod events;
 mod failover;
 mod lesson;
+mod lesson_run;
 mod merge;
 mod messages;
 mod nodes;
@@ -25,12 +27,10 @@ mod page;
 mod playback;
 mod quorum;
 mod raft;
-mod stage;
-mod take;
 
 use crate::registry::Registry;
 use lesson::Lesson;
-use take::LessonRun;
+use lesson_run::LessonRun;
 
 pub use page::SCRIPT;
 
@@ -45,7 +45,7 @@ static LESSONS: [Lesson; 6] =
     [cache::LESSON, failover::LESSON, quorum::LESSON, merge::LESSON, raft::LESSON, commit::LESSON];
 
 /// A lesson's entry on the index page.
-pub struct Entry {
+pub struct IndexEntry {
     /// The title of the lesson.
     pub title: &'static str,
     /// The summary that the index shows below the title.
@@ -55,13 +55,13 @@ pub struct Entry {
 }
 
 /// Returns the index entries of all lessons, in teaching order.
-pub fn all() -> impl Iterator<Item = Entry> {
-    let entry = |lesson: &Lesson| Entry {
+pub fn index_entries() -> impl Iterator<Item = IndexEntry> {
+    let to_entry = |lesson: &Lesson| IndexEntry {
         title: lesson.title,
         teaser: lesson.teaser,
         path: format!("{LESSONS_DIR}/{}.html", lesson.name),
     };
-    LESSONS.iter().map(entry)
+    LESSONS.iter().map(to_entry)
 }
 
 /// Generates the HTML pages of all lessons and the capsules of their runs. Returns each file's contents, paired with
@@ -76,7 +76,7 @@ pub fn generate_files(registry: &Registry) -> Result<Vec<(String, String)>, Stri
             .iter()
             .map(|scenario| LessonRun::execute(lesson, scenario, registry))
             .collect::<Result<Vec<LessonRun>, String>>()?;
-        files.push((format!("{}.html", lesson.name), page::html(&LESSONS, lesson_index, &runs)));
+        files.push((format!("{}.html", lesson.name), page::render_html(&LESSONS, lesson_index, &runs)));
         for run in &runs {
             let capsule = serde_json::to_string_pretty(&run.capsule).expect("a capsule serializes to JSON");
             files.push((format!("{RUNS_DIR}/{}.json", run.scenario.name), format!("{capsule}\n")));

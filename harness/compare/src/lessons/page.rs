@@ -8,11 +8,11 @@ use std::collections::BTreeSet;
 use maud::{Markup, PreEscaped, html};
 use serde_json::{Value, json};
 
+use super::diagram;
 use super::lesson::Lesson;
-use super::stage;
-use super::take::{LessonRun, QuizQuestion};
+use super::lesson_run::{LessonRun, QuizQuestion};
+use crate::report::formatting;
 use crate::report::layout::Page;
-use crate::report::words;
 
 /// The JavaScript source of the player that animates a lesson.
 pub const SCRIPT: &str = include_str!("player.js");
@@ -26,10 +26,10 @@ const MAX_IDLE_MS: u64 = 70;
 const SIMULTANEOUS_EVENT_SPACING: u64 = 5;
 
 /// Renders the HTML page of the lesson at index `lesson_index` in `lessons`.
-pub(crate) fn html(lessons: &[Lesson], lesson_index: usize, runs: &[LessonRun]) -> String {
+pub(crate) fn render_html(lessons: &[Lesson], lesson_index: usize, runs: &[LessonRun]) -> String {
     let lesson = &lessons[lesson_index];
     let title = format!("{}: a netsplit lesson", lesson.title);
-    let page = Page { title: &title, style: STYLE, scripts: &[SCRIPT], may_ask: false };
+    let page = Page { title: &title, style: STYLE, scripts: &[SCRIPT], allows_forms: false };
     let header = html! {
         p.run { a href="../index.html" { "Six lessons" } " · " (lesson_index + 1) " of " (lessons.len()) }
         h1 { (lesson.title) }
@@ -48,13 +48,13 @@ pub(crate) fn html(lessons: &[Lesson], lesson_index: usize, runs: &[LessonRun]) 
         section.idea { h2 { "Key points" } @for text in lesson.key_points { p { (render_with_definitions(text)) } } }
         (render_reproduction_steps(runs))
         nav.onward aria-label="Lessons" {
-            @if let Some(next) = lessons.get(lesson_index + 1) {
-                a href=(format!("{}.html", next.name)) { "Next: " (next.title) }
+            @if let Some(next_lesson) = lessons.get(lesson_index + 1) {
+                a href=(format!("{}.html", next_lesson.name)) { "Next: " (next_lesson.title) }
             } @else { a href="../index.html#exercises" { "Next: Exercises" } }
         }
         script #runs type="application/json" { (PreEscaped(player_json(lesson, runs))) }
     };
-    page.html(Some("lesson"), &header, &main)
+    page.render(Some("lesson"), &header, &main)
 }
 
 /// Renders a paragraph, marking each term in `*asterisks*` as a definition.
@@ -89,7 +89,7 @@ fn render_player(lesson: &Lesson, runs: &[LessonRun]) -> Markup {
                 }
             }
         }
-        @for run in runs { template.stage-of { (stage::at(lesson, &run.playback, run.playback.start_ms, true)) } }
+        @for run in runs { template.stage-of { (diagram::render_at(lesson, &run.playback, run.playback.start_ms, true)) } }
     }
 }
 
@@ -100,16 +100,16 @@ fn last_event_text(run: &LessonRun) -> &str {
 
 /// Renders a run as a list of steps, with a diagram at each quiz question and at the last event.
 fn render_transcript(lesson: &Lesson, run: &LessonRun) -> Markup {
-    let last_event = run.playback.events.len().saturating_sub(1);
+    let last_event_index = run.playback.events.len().saturating_sub(1);
     let events_with_diagram: BTreeSet<usize> =
-        run.questions.iter().map(|quiz_question| quiz_question.event).chain([last_event]).collect();
+        run.questions.iter().map(|quiz_question| quiz_question.event).chain([last_event_index]).collect();
     html! {
         ol.steps {
             @for (event_index, event) in run.playback.events.iter().enumerate() {
                 li {
                     (event.says) @if let Some(note) = run.notes[event_index] { " " span.note { (note) } }
                     @if events_with_diagram.contains(&event_index) {
-                        figure { (stage::at(lesson, &run.playback, event.at, false)) figcaption { (format_time(event.at)) } }
+                        figure { (diagram::render_at(lesson, &run.playback, event.at, false)) figcaption { (format_time(event.at)) } }
                     }
                     @for quiz_question in run.questions.iter().filter(|quiz_question| quiz_question.event == event_index) { (render_question(quiz_question)) }
                 }
@@ -127,7 +127,7 @@ fn render_question(quiz_question: &QuizQuestion) -> Markup {
 }
 
 fn format_time(ms: u64) -> String {
-    words::format_timestamp(std::time::Duration::from_millis(ms))
+    formatting::format_timestamp(std::time::Duration::from_millis(ms))
 }
 
 /// Renders the section that lists each run's verdict and explains how to reproduce the runs.
@@ -161,8 +161,8 @@ fn player_json(lesson: &Lesson, runs: &[LessonRun]) -> String {
 }
 
 fn run_to_json(run: &LessonRun) -> Value {
-    let SliderScale { points, event_positions: events } = SliderScale::from_run(run);
-    let annotated_events = run.playback.events.iter().zip(&run.notes).zip(events);
+    let SliderScale { points, event_positions } = SliderScale::from_run(run);
+    let annotated_events = run.playback.events.iter().zip(&run.notes).zip(event_positions);
     let annotated_events: Vec<Value> =
         annotated_events.map(|((event, note), slider_position)| json!([slider_position, event.says, note])).collect();
     json!({

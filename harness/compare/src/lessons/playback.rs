@@ -4,14 +4,14 @@
 use std::time::Duration;
 
 use netsplit_nemesis::Fault;
-use netsplit_runtime::node::REDIS;
+use netsplit_runtime::node::REDIS_HOST;
 use serde::Serialize;
 
 use super::events::{self, Event};
 use super::lesson::Lesson;
 use super::messages::{self, Message};
 use super::{clients, nodes};
-use crate::report::story::ReportContext;
+use crate::report::context::ReportContext;
 
 /// A lesson value that a host holds, with details such as its version.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -43,8 +43,11 @@ pub(super) struct HostView {
 /// A network partition: a period in which two groups of nodes cannot reach each other.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Partition {
+    /// The time at which the partition starts, in milliseconds.
     pub(super) from: u64,
+    /// The time at which the partition heals, in milliseconds.
     pub(super) to: u64,
+    /// The names of the hosts on each side of the partition.
     pub(super) sides: Vec<Vec<String>>,
 }
 
@@ -62,7 +65,7 @@ pub(super) struct Playback {
 
 /// Returns the name that the lesson shows for a host.
 pub(super) fn display_name(host: &str) -> String {
-    if host == REDIS { "Redis".to_owned() } else { host.to_owned() }
+    if host == REDIS_HOST { "Redis".to_owned() } else { host.to_owned() }
 }
 
 pub(super) fn to_millis(time: Duration) -> u64 {
@@ -70,14 +73,14 @@ pub(super) fn to_millis(time: Duration) -> u64 {
 }
 
 impl Playback {
-    pub(super) fn new(lesson: &Lesson, run: &ReportContext<'_>) -> Playback {
+    pub(super) fn new(lesson: &Lesson, context: &ReportContext<'_>) -> Playback {
         let start_ms = lesson.start_ms;
         let completion_times =
-            run.operations.iter().filter_map(|operation| operation.completion.map(|event| event.time));
+            context.operations.iter().filter_map(|operation| operation.completion.map(|event| event.time));
         let end_ms = completion_times.max().map_or(start_ms, to_millis);
-        let flights = messages::visible_flights(lesson, run, start_ms, end_ms);
-        let mut hosts = nodes::node_views(lesson, run, &flights);
-        hosts.extend(clients::client_views(lesson, run));
+        let traces = messages::visible_messages(lesson, context, start_ms, end_ms);
+        let mut hosts = nodes::node_views(lesson, context, &traces);
+        hosts.extend(clients::client_views(lesson, context));
         for (name, views) in &mut hosts {
             // A client's activity before the start time is not part of the lesson.
             if lesson.clients.contains(&name.as_str()) {
@@ -86,10 +89,10 @@ impl Playback {
             collapse_views_before(views, start_ms);
             views.retain(|(at_ms, _)| *at_ms <= end_ms);
         }
-        let messages: Vec<Message> = flights.iter().map(|flight| Message::from_flight(lesson, run, flight)).collect();
-        let mut events = events::collect_events(lesson, run, &hosts, &messages);
+        let messages: Vec<Message> = traces.iter().map(|trace| Message::from_trace(lesson, context, trace)).collect();
+        let mut events = events::collect_events(lesson, context, &hosts, &messages);
         events.retain(|event| event.at > start_ms && event.at <= end_ms);
-        Playback { start_ms, end_ms, hosts, messages, partitions: collect_partitions(run, end_ms), events }
+        Playback { start_ms, end_ms, hosts, messages, partitions: collect_partitions(context, end_ms), events }
     }
 
     /// Returns the view of the host `name` at time `at_ms`.
@@ -107,15 +110,15 @@ impl Playback {
 
 /// Replaces all views up to the time `start_ms` with a single initial view that starts at `start_ms`.
 fn collapse_views_before(views: &mut Vec<(u64, HostView)>, start_ms: u64) {
-    let initial_index = views.iter().rposition(|(at, _)| *at <= start_ms);
-    let initial_view = initial_index.map_or_else(HostView::default, |at| views[at].1.clone());
-    views.retain(|(at, _)| *at > start_ms);
+    let initial_index = views.iter().rposition(|(at_ms, _)| *at_ms <= start_ms);
+    let initial_view = initial_index.map_or_else(HostView::default, |index| views[index].1.clone());
+    views.retain(|(at_ms, _)| *at_ms > start_ms);
     views.insert(0, (start_ms, initial_view));
 }
 
 /// Returns the partitions that start no later than `end_ms`.
-fn collect_partitions(run: &ReportContext<'_>, end_ms: u64) -> Vec<Partition> {
-    let partitions = run.case.schedule.iter().filter_map(|step| match &step.fault {
+fn collect_partitions(context: &ReportContext<'_>, end_ms: u64) -> Vec<Partition> {
+    let partitions = context.case.schedule.iter().filter_map(|step| match &step.fault {
         Fault::Cut { sides, .. } => Some(Partition { from: step.at_ms, to: step.ends_ms(), sides: sides.clone() }),
         _ => None,
     });

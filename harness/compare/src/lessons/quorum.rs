@@ -11,7 +11,7 @@ pub(super) const LESSON: Lesson = Lesson {
         "Two of three nodes are a majority, also called a *quorum*. Any two majorities have a node in common, so every read reaches at least one node that has the latest write.",
         "The reader still has to decide which value is the latest. Each write carries a *timestamp* from the clock of the node that received it, and the highest timestamp wins. This rule is called *last writer wins*.",
     ],
-    plan: include_str!("plans/quorum.json"),
+    plan_json: include_str!("plans/quorum.json"),
     start_ms: 3400,
     host_positions: &[("Ann", 22, 12), ("Ben", 78, 12), ("n1", 50, 87), ("n2", 78, 50), ("n3", 22, 50)],
     shows_versions: true,

@@ -10,7 +10,7 @@ pub(super) const LESSON: Lesson = Lesson {
         "*Raft* is a *consensus* algorithm: it makes nodes agree on the order of writes. One node is the *leader*, and the other nodes are *followers*. The leader appends each write to an ordered list called the *log*, and sends the new entry to the followers.",
         "A write is *committed* when a majority of the nodes has it in the log. A committed write survives the failure of any single node. Only committed writes are applied to the data and acknowledged.",
     ],
-    plan: include_str!("plans/raft.json"),
+    plan_json: include_str!("plans/raft.json"),
     start_ms: 1400,
     host_positions: &[("Ann", 22, 12), ("n1", 78, 86), ("n2", 22, 60), ("n3", 78, 40)],
     scenarios: &[

@@ -2,7 +2,7 @@
 //! implementation. To add a bug, add one line to the list.
 
 use crate::judge::signature::Signature;
-use crate::registry::{Registry, Unknown};
+use crate::registry::{Registry, UnknownNameError};
 
 /// A deliberate bug, the conditions that trigger it and the anomalies that it causes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,11 +21,11 @@ pub struct Bug {
 
 impl Bug {
     /// Checks that `registry` contains the bug's systems, workload and nemeses.
-    pub fn check_registered(&self, registry: &Registry) -> Result<(), Unknown> {
+    pub fn check_registered(&self, registry: &Registry) -> Result<(), UnknownNameError> {
         registry.system(self.system)?;
         registry.system(self.twin)?;
         registry.workload(self.workload)?;
-        registry.nemeses_named(self.nemesis)?;
+        registry.parse_nemesis_list(self.nemesis)?;
         Ok(())
     }
 
@@ -35,47 +35,47 @@ impl Bug {
     }
 }
 
-const STALE: &[&str] = &["stale-read", "non-linearizable"];
-const STALE_OR_LOST_UPDATE: &[&str] = &["lost-update", "stale-read", "non-linearizable"];
-const LOST: &[&str] = &["lost"];
-const OVERCOUNTED: &[&str] = &["above-upper-bound", "inexact-final-read"];
+const STALE_READ_ANOMALIES: &[&str] = &["stale-read", "non-linearizable"];
+const STALE_OR_LOST_UPDATE_ANOMALIES: &[&str] = &["lost-update", "stale-read", "non-linearizable"];
+const LOST_WRITE_ANOMALIES: &[&str] = &["lost"];
+const OVERCOUNT_ANOMALIES: &[&str] = &["above-upper-bound", "inexact-final-read"];
 const SPLIT_BRAIN: &[&str] = &["two-leaders", "duplicated", "went-back"];
-const TORN: &[&str] = &["torn-swap", "fractured-read"];
+const TORN_TRANSACTION_ANOMALIES: &[&str] = &["torn-swap", "fractured-read"];
 const TWO_LOCK_HOLDERS: &[&str] = &["non-linearizable", "stale-read", "token-not-newer", "stale-token-accepted"];
 const LOST_APPENDS: &[&str] = &["incompatible-order", "G0-process", "G0-realtime", "G1c-realtime", "G-single-realtime"];
 const SKEWED_READS: &[&str] = &["G-single", "G-single-realtime", "G2-item", "incompatible-order"];
 
 /// All deliberate bugs.
 pub const BUGS: &[Bug] = &[
-    bug("redis-stale-cache", "redis", "register", "none", STALE),
-    bug("redis-everysec", "redis", "set", "power-loss", LOST),
-    bug("cache-fill-race", "redis-cache", "retarget", "none", STALE),
+    bug("redis-stale-cache", "redis", "register", "none", STALE_READ_ANOMALIES),
+    bug("redis-everysec", "redis", "set", "power-loss", LOST_WRITE_ANOMALIES),
+    bug("cache-fill-race", "redis-cache", "retarget", "none", STALE_READ_ANOMALIES),
     bug("ping-pong-volatile", "ping-pong-durable", "ping", "crash", &["below-lower-bound", "went-back"]),
-    bug("redis-failover", "redis", "set", "partition", LOST),
-    bug("redis-wait", "redis", "claim", "partition", STALE_OR_LOST_UPDATE),
-    bug("redis-wait-longest", "redis", "set", "partition", LOST),
-    bug("quorum-weak", "quorum", "retarget", "partition", STALE),
-    bug("quorum-no-write-back", "quorum", "retarget", "loss", STALE),
-    bug("quorum-lww", "quorum", "retarget", "skew", STALE),
-    bug("quorum-sloppy", "quorum", "retarget", "partition", STALE),
-    bug("quorum-sloppy-lww", "quorum", "retarget", "partition", STALE),
+    bug("redis-failover", "redis", "set", "partition", LOST_WRITE_ANOMALIES),
+    bug("redis-wait", "redis", "claim", "partition", STALE_OR_LOST_UPDATE_ANOMALIES),
+    bug("redis-wait-longest", "redis", "set", "partition", LOST_WRITE_ANOMALIES),
+    bug("quorum-weak", "quorum", "retarget", "partition", STALE_READ_ANOMALIES),
+    bug("quorum-no-write-back", "quorum", "retarget", "loss", STALE_READ_ANOMALIES),
+    bug("quorum-lww", "quorum", "retarget", "skew", STALE_READ_ANOMALIES),
+    bug("quorum-sloppy", "quorum", "retarget", "partition", STALE_READ_ANOMALIES),
+    bug("quorum-sloppy-lww", "quorum", "retarget", "partition", STALE_READ_ANOMALIES),
     bug("crdt-lossy", "crdt", "counter", "none", &["below-lower-bound", "inexact-final-read"]),
-    bug("raft-stale-read", "raft", "register", "none", STALE),
+    bug("raft-stale-read", "raft", "register", "none", STALE_READ_ANOMALIES),
     bug("raft-no-fsync", "raft", "register", "power-loss", &["lost", "stale-read", "non-linearizable"]),
-    bug("raft-reply-before-commit", "raft", "register", "partition,crash", STALE),
-    bug("redis-resend", "redis", "counter", "slow", OVERCOUNTED),
-    bug("redis-cas-race", "redis", "register", "none", STALE_OR_LOST_UPDATE),
-    bug("redis-cache-deaf", "redis-cache", "retarget", "partition", STALE),
-    bug("quorum-off-by-one", "quorum", "retarget", "flapping", STALE),
-    bug("quorum-no-fsync", "quorum", "retarget", "power-loss", STALE),
-    bug("quorum-tied", "quorum", "retarget", "none", STALE),
-    bug("quorum-sloppy-forgetful", "quorum-sloppy", "set", "partition", LOST),
-    bug("crdt-sum", "crdt", "counter", "none", OVERCOUNTED),
-    bug("crdt-no-fsync", "crdt", "set", "power-loss", LOST),
-    bug("raft-minority-commit", "raft", "register", "partition", STALE),
-    bug("raft-any-leader", "raft", "register", "partition,crash", STALE),
+    bug("raft-reply-before-commit", "raft", "register", "partition,crash", STALE_READ_ANOMALIES),
+    bug("redis-resend", "redis", "counter", "slow", OVERCOUNT_ANOMALIES),
+    bug("redis-cas-race", "redis", "register", "none", STALE_OR_LOST_UPDATE_ANOMALIES),
+    bug("redis-cache-deaf", "redis-cache", "retarget", "partition", STALE_READ_ANOMALIES),
+    bug("quorum-off-by-one", "quorum", "retarget", "flapping", STALE_READ_ANOMALIES),
+    bug("quorum-no-fsync", "quorum", "retarget", "power-loss", STALE_READ_ANOMALIES),
+    bug("quorum-tied", "quorum", "retarget", "none", STALE_READ_ANOMALIES),
+    bug("quorum-sloppy-forgetful", "quorum-sloppy", "set", "partition", LOST_WRITE_ANOMALIES),
+    bug("crdt-sum", "crdt", "counter", "none", OVERCOUNT_ANOMALIES),
+    bug("crdt-no-fsync", "crdt", "set", "power-loss", LOST_WRITE_ANOMALIES),
+    bug("raft-minority-commit", "raft", "register", "partition", STALE_READ_ANOMALIES),
+    bug("raft-any-leader", "raft", "register", "partition,crash", STALE_READ_ANOMALIES),
     bug("crdt-resurrects", "crdt", "lifecycle", "none", &["overwritten", "divergence"]),
-    bug("raft-repeats", "raft", "counter", "duplication", OVERCOUNTED),
+    bug("raft-repeats", "raft", "counter", "duplication", OVERCOUNT_ANOMALIES),
     bug(
         "redis-ring-twice",
         "redis-ring",
@@ -87,28 +87,34 @@ pub const BUGS: &[Bug] = &[
     bug("leader-wall-clock", "leader", "job", "pause,skew", SPLIT_BRAIN),
     bug("map-reduce-no-ids", "map-reduce", "words", "crash", &["double-counted", "under-counted"]),
     bug("registry-unresolved", "registry", "names", "partition", &["divergence"]),
-    bug("supervisor-no-handoff", "supervisor", "children", "partition", LOST),
-    bug("supervisor-replaces", "supervisor", "children", "partition", LOST),
-    bug("supervisor-no-resume", "supervisor", "children", "partition,crash", LOST),
+    bug("supervisor-no-handoff", "supervisor", "children", "partition", LOST_WRITE_ANOMALIES),
+    bug("supervisor-replaces", "supervisor", "children", "partition", LOST_WRITE_ANOMALIES),
+    bug("supervisor-no-resume", "supervisor", "children", "partition,crash", LOST_WRITE_ANOMALIES),
     bug("supervisor-both-stay", "supervisor", "children", "partition", &["runs-twice", "lost"]),
-    bug("supervisor-no-fsync", "supervisor", "children", "blackout", LOST),
+    bug("supervisor-no-fsync", "supervisor", "children", "blackout", LOST_WRITE_ANOMALIES),
     bug("mailbox-resend", "mailbox", "mail", "loss", &["reordered"]),
     bug("groups-no-monitor", "groups", "presence", "crash", &["dead-member"]),
-    bug("three-phase-commit", "two-phase-commit", "swap", "halves", TORN),
-    bug("two-phase-commit-forgetful", "two-phase-commit", "swap", "rolling-restart", TORN),
-    bug("two-phase-commit-broken-promise", "two-phase-commit", "swap", "power-loss", TORN),
-    bug("two-phase-commit-early-release", "two-phase-commit", "swap", "none", TORN),
-    bug("two-phase-commit-impatient", "two-phase-commit", "swap", "halves", TORN),
-    bug("two-phase-commit-torn-log", "two-phase-commit", "set", "slow-disk,power-loss,rolling-restart", LOST),
-    bug("tables-force-load", "tables", "set", "crash", LOST),
+    bug("three-phase-commit", "two-phase-commit", "swap", "halves", TORN_TRANSACTION_ANOMALIES),
+    bug("two-phase-commit-forgetful", "two-phase-commit", "swap", "rolling-restart", TORN_TRANSACTION_ANOMALIES),
+    bug("two-phase-commit-broken-promise", "two-phase-commit", "swap", "power-loss", TORN_TRANSACTION_ANOMALIES),
+    bug("two-phase-commit-early-release", "two-phase-commit", "swap", "none", TORN_TRANSACTION_ANOMALIES),
+    bug("two-phase-commit-impatient", "two-phase-commit", "swap", "halves", TORN_TRANSACTION_ANOMALIES),
+    bug(
+        "two-phase-commit-torn-log",
+        "two-phase-commit",
+        "set",
+        "slow-disk,power-loss,rolling-restart",
+        LOST_WRITE_ANOMALIES,
+    ),
+    bug("tables-force-load", "tables", "set", "crash", LOST_WRITE_ANOMALIES),
     bug("tables-dirty-read", "tables", "append", "none", SKEWED_READS),
-    bug("tables-local-lock", "tables", "swap", "none", TORN),
-    bug("tables-no-sync", "tables", "set", "power-loss", LOST),
-    bug("tables-early-start", "tables", "register", "crash", STALE),
+    bug("tables-local-lock", "tables", "swap", "none", TORN_TRANSACTION_ANOMALIES),
+    bug("tables-no-sync", "tables", "set", "power-loss", LOST_WRITE_ANOMALIES),
+    bug("tables-early-start", "tables", "register", "crash", STALE_READ_ANOMALIES),
     bug("leader-double-vote", "leader", "job", "crash", SPLIT_BRAIN),
     bug("redis-everysec", "redis", "lock", "power-loss", TWO_LOCK_HOLDERS),
     bug("raft-reply-before-commit", "raft", "append", "partition,crash", LOST_APPENDS),
-    bug("redis-torn-multi", "redis", "register", "power-loss", STALE),
+    bug("redis-torn-multi", "redis", "register", "power-loss", STALE_READ_ANOMALIES),
 ];
 
 const fn bug(

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::bugs::{BUGS, Bug};
-use super::{BugResult, ExampleSize, MAX_MEDIAN_FAULTS, MAX_MEDIAN_OPERATIONS, Medians};
+use super::{BugResult, ExampleSize, MAX_MEDIAN_FAULTS, MAX_MEDIAN_OPERATIONS, MedianExampleSize};
 #[doc(hidden)]
 pub use crate::compat::in_planted_bugs_describe::*;
 use netsplit_campaign::statistics::wilson_interval;
@@ -44,28 +44,28 @@ pub fn empty_table() -> Table {
 ///
 /// An empty cell means that the value is unknown or was not measured, or that detection took longer than one block of
 /// seeds.
-pub fn row(bug_result: &BugResult, example: Option<ExampleSize>) -> Vec<String> {
-    let or_empty = |value: Option<u64>| value.map(|value| value.to_string()).unwrap_or_default();
+pub fn data_row(bug_result: &BugResult, example: Option<ExampleSize>) -> Vec<String> {
+    let format_or_empty = |value: Option<u64>| value.map(|value| value.to_string()).unwrap_or_default();
     let bug = bug_result.bug;
-    let (low, high) = wilson_interval(bug_result.found, bug_result.seeds).unwrap_or((0.0, 1.0));
-    let (wait_low, wait_high) = bug_result.time_to_detection.interval.unwrap_or_default();
-    let first = bug_result.first.as_ref();
+    let (rate_low, rate_high) = wilson_interval(bug_result.found, bug_result.seeds).unwrap_or((0.0, 1.0));
+    let (seeds_needed_low, seeds_needed_high) = bug_result.time_to_detection.interval.unwrap_or_default();
+    let first_detection = bug_result.first.as_ref();
     let mut cells: Vec<String> = [bug.system, bug.twin, bug.workload, bug.nemesis].map(str::to_owned).to_vec();
     cells.extend([
-        first.map(|(_, item)| item.anomaly.clone()).unwrap_or_default(),
+        first_detection.map(|(_, signature)| signature.anomaly.clone()).unwrap_or_default(),
         bug_result.seeds.to_string(),
         bug_result.found.to_string(),
-        format!("{low:.4}"),
-        format!("{high:.4}"),
-        or_empty(first.map(|(seed, _)| *seed)),
+        format!("{rate_low:.4}"),
+        format!("{rate_high:.4}"),
+        format_or_empty(first_detection.map(|(seed, _)| *seed)),
         bug_result.time_to_detection.block.to_string(),
         bug_result.time_to_detection.blocks.to_string(),
-        or_empty(bug_result.time_to_detection.median),
-        or_empty(wait_low),
-        or_empty(wait_high),
-        or_empty(example.map(|item| item.faults as u64)),
-        or_empty(example.map(|item| item.operations as u64)),
-        example.map(|item| item.is_minimal.to_string()).unwrap_or_default(),
+        format_or_empty(bug_result.time_to_detection.median),
+        format_or_empty(seeds_needed_low),
+        format_or_empty(seeds_needed_high),
+        format_or_empty(example.map(|size| size.faults as u64)),
+        format_or_empty(example.map(|size| size.operations as u64)),
+        example.map(|size| size.is_minimal.to_string()).unwrap_or_default(),
         bug_result.alarms.0.to_string(),
         bug_result.passed().to_string(),
     ]);
@@ -77,15 +77,15 @@ pub fn is_row_for(row: Row<'_>, bug: &Bug) -> bool {
     [row.text("bug"), row.text("workload"), row.text("nemesis")] == [bug.system, bug.workload, bug.nemesis]
 }
 
-/// Merges two tables in the order of the bug list, preferring the rows of `newer`. Rows for bugs that no longer exist
-/// are dropped.
-pub fn merge_tables(older: &Table, newer: &Table) -> Table {
+/// Merges two tables in the order of the bug list, preferring the rows of `new_table`. Rows for bugs that no longer
+/// exist are dropped.
+pub fn merge_tables(old_table: &Table, new_table: &Table) -> Table {
     let find_row = |table: &Table, bug: &Bug| {
         let index = table.rows().position(|row| is_row_for(row, bug))?;
         (table.head == COLUMNS).then(|| table.rows[index].clone())
     };
     Table {
-        rows: BUGS.iter().filter_map(|bug| find_row(newer, bug).or_else(|| find_row(older, bug))).collect(),
+        rows: BUGS.iter().filter_map(|bug| find_row(new_table, bug).or_else(|| find_row(old_table, bug))).collect(),
         ..empty_table()
     }
 }
@@ -137,27 +137,27 @@ fn format_anomaly(row: Row<'_>) -> String {
     if !row.text("anomaly").is_empty() {
         return row.text("anomaly").to_owned();
     }
-    let expected =
+    let expected_anomalies =
         BUGS.iter().find(|bug| is_row_for(row, bug)).map_or_else(String::new, |bug| bug.anomalies.join(" or "));
-    format!("MISSED ({expected})")
+    format!("MISSED ({expected_anomalies})")
 }
 
 /// Formats the median number of seeds needed and its 95% confidence interval, as in `3 (2–5)`. The interval requires at
 /// least six blocks.
 fn format_seeds_needed(row: Row<'_>) -> String {
-    let cell = |column| match row.text(column) {
+    let format_cell = |column| match row.text(column) {
         "" => format!(">{}", row.text("block")),
-        wait => wait.to_owned(),
+        seed_count => seed_count.to_owned(),
     };
     if row.number("blocks").is_some_and(|blocks| blocks >= 6.0) {
-        return format!("{} ({}–{})", cell("wait_median"), cell("wait_low"), cell("wait_high"));
+        return format!("{} ({}–{})", format_cell("wait_median"), format_cell("wait_low"), format_cell("wait_high"));
     }
-    cell("wait_median")
+    format_cell("wait_median")
 }
 
 /// Formats one bug's result as a single progress line.
 pub fn progress_line(bug_result: &BugResult) -> String {
-    let table = Table { rows: vec![row(bug_result, None)], ..empty_table() };
+    let table = Table { rows: vec![data_row(bug_result, None)], ..empty_table() };
     let [.., anomaly, detections, _, _, false_positives] =
         table.rows().next().map(display_row).expect("the table has one row");
     let first_false_positive = bug_result
@@ -166,31 +166,35 @@ pub fn progress_line(bug_result: &BugResult) -> String {
         .as_ref()
         .map(|(seed, signature)| format!(" (first: {signature} in seed {seed})"))
         .unwrap_or_default();
-    let Bug { system, twin, workload, nemesis, .. } = bug_result.bug;
+    let Bug { system, twin: correct_system, workload, nemesis, .. } = bug_result.bug;
     format!(
-        "{system} ({workload}, {nemesis}): {anomaly} in {detections} seeds; false positives in {twin}: {false_positives}{first_false_positive}"
+        "{system} ({workload}, {nemesis}): {anomaly} in {detections} seeds; false positives in {correct_system}: {false_positives}{first_false_positive}"
     )
 }
 
 /// Returns one line with the counts of detected bugs, missed bugs and false positives, and a second line with the
 /// median size of the shrunk examples, if there are any.
-pub fn summary(table: &Table) -> Vec<String> {
-    let count = |column: &str, is_zero: bool| table.rows().filter(|row| (row.text(column) == "0") == is_zero).count();
-    let (total, missed, false_positives) = (table.rows.len(), count("found", true), count("alarms", false));
-    let detected = total - missed;
+pub fn summary_lines(table: &Table) -> Vec<String> {
+    let count_rows =
+        |column: &str, is_zero: bool| table.rows().filter(|row| (row.text(column) == "0") == is_zero).count();
+    let (row_count, missed_count, false_positives) =
+        (table.rows.len(), count_rows("found", true), count_rows("alarms", false));
+    let detected_count = row_count - missed_count;
     let variants: BTreeSet<&str> = table.rows().map(|row| row.text("bug")).collect();
-    let bugs = crate::report::count(variants.len(), "bug");
+    let bug_count_text = crate::report::format_count(variants.len(), "bug");
     // A variant has several rows if it is tested with several workloads.
-    let subject = if variants.len() == total { bugs } else { format!("{total} tests of {bugs}") };
-    let mut lines =
-        vec![format!("{subject}: {detected} found, {missed} missed, {false_positives} with false positives.")];
+    let subject =
+        if variants.len() == row_count { bug_count_text } else { format!("{row_count} tests of {bug_count_text}") };
+    let mut lines = vec![format!(
+        "{subject}: {detected_count} found, {missed_count} missed, {false_positives} with false positives."
+    )];
     let examples: Vec<ExampleSize> = table.rows().filter_map(parse_example_size).collect();
-    lines.extend(Medians::from_examples(&examples).map(|medians| {
+    lines.extend(MedianExampleSize::from_examples(&examples).map(|medians| {
         format!(
             "The median smallest example has {} and {}, which {} the target of at most {MAX_MEDIAN_FAULTS} faults and \
              {MAX_MEDIAN_OPERATIONS} operations. {} of {} examples are minimal.",
-            crate::report::count(medians.faults, "fault"),
-            crate::report::count(medians.operations, "operation"),
+            crate::report::format_count(medians.faults, "fault"),
+            crate::report::format_count(medians.operations, "operation"),
             if medians.meet_targets() { "meets" } else { "misses" },
             medians.minimal,
             medians.witnesses
@@ -200,21 +204,27 @@ pub fn summary(table: &Table) -> Vec<String> {
 }
 
 fn parse_example_size(row: Row<'_>) -> Option<ExampleSize> {
-    let size = |column| row.text(column).parse().ok();
+    let parse_size = |column| row.text(column).parse().ok();
     let is_minimal = row.text("witness_minimal") == "true";
-    Some(ExampleSize { faults: size("witness_faults")?, operations: size("witness_operations")?, is_minimal })
+    Some(ExampleSize {
+        faults: parse_size("witness_faults")?,
+        operations: parse_size("witness_operations")?,
+        is_minimal,
+    })
 }
 
 /// Renders the results as a Markdown page.
-pub fn markdown(table: &Table, skipped: &[String]) -> String {
+pub fn render_markdown(table: &Table, skip_messages: &[String]) -> String {
     let mut text = format!(
-        "{INTRODUCTION}\n{}\n\n{}\n## Columns\n\n{METHOD}",
-        summary(table).join("\n\n"),
+        "{INTRODUCTION}\n{}\n\n{}\n## Columns\n\n{METHOD_DESCRIPTION}",
+        summary_lines(table).join("\n\n"),
         display_table(table).markdown(),
     );
-    if !skipped.is_empty() {
+    if !skip_messages.is_empty() {
         text.push_str("\nNot run:\n\n");
-        text.extend(skipped.iter().map(|message| format!("- {}\n", crate::report::escaped_for_markdown(message))));
+        text.extend(
+            skip_messages.iter().map(|message| format!("- {}\n", crate::report::escaped_for_markdown(message))),
+        );
     }
     text
 }
@@ -230,7 +240,7 @@ deliberate bug. The correct implementation runs with the same seeds and must pas
 ";
 
 /// Explains how each column is measured.
-const METHOD: &str = "\
+const METHOD_DESCRIPTION: &str = "\
 - **anomaly**: The kind of violation in the first run that detected the bug.
 - **found in**: The number of seeds that detected the bug, out of all seeds run. Only the anomalies expected for that
   bug count.
@@ -258,19 +268,20 @@ mod tests {
     }
 
     /// Returns a table of missed bugs whose examples have the given numbers of faults and operations.
-    fn table(sizes: &[(usize, usize)]) -> Table {
-        let row = |(bug, &(faults, operations))| {
-            row(&missed_result(bug), Some(ExampleSize { faults, operations, is_minimal: true }))
+    fn table_with_sizes(sizes: &[(usize, usize)]) -> Table {
+        let make_row = |(bug_index, &(faults, operations))| {
+            data_row(&missed_result(bug_index), Some(ExampleSize { faults, operations, is_minimal: true }))
         };
-        Table { rows: sizes.iter().enumerate().map(row).collect(), ..empty_table() }
+        Table { rows: sizes.iter().enumerate().map(make_row).collect(), ..empty_table() }
     }
 
     #[test]
     fn missed_bug_line_lists_the_expected_anomalies() {
-        let start = "redis-stale-cache (register, none): MISSED (stale-read or non-linearizable) in 0 of 6 seeds";
+        let expected_prefix =
+            "redis-stale-cache (register, none): MISSED (stale-read or non-linearizable) in 0 of 6 seeds";
         let description = progress_line(&missed_result(0));
         assert!(
-            description.starts_with(start) && description.ends_with("; false positives in redis: none"),
+            description.starts_with(expected_prefix) && description.ends_with("; false positives in redis: none"),
             "{description}"
         );
     }
@@ -278,13 +289,16 @@ mod tests {
     #[test]
     fn summary_reports_missed_bugs_and_median_example_size() {
         let [counts_line, size_line] =
-            summary(&table(&[(1, 3), (2, 8), (0, 900)])).try_into().expect("there are two lines");
+            summary_lines(&table_with_sizes(&[(1, 3), (2, 8), (0, 900)])).try_into().expect("there are two lines");
         assert_eq!(counts_line, "3 bugs: 0 found, 3 missed, 0 with false positives.");
-        let description = "1 fault and 8 operations, which meets the target of at most 3 faults and 8 operations. 3 of 3 examples are minimal.";
-        assert_eq!(size_line, format!("The median smallest example has {description}"));
-        assert!(summary(&table(&[(4, 1)]))[1].contains("4 faults and 1 operation, which misses the target"));
+        let expected_suffix = "1 fault and 8 operations, which meets the target of at most 3 faults and 8 operations. 3 of 3 examples are minimal.";
+        assert_eq!(size_line, format!("The median smallest example has {expected_suffix}"));
+        assert!(
+            summary_lines(&table_with_sizes(&[(4, 1)]))[1]
+                .contains("4 faults and 1 operation, which misses the target")
+        );
         assert_eq!(
-            summary(&Table { rows: vec![row(&missed_result(0), None)], ..empty_table() }).len(),
+            summary_lines(&Table { rows: vec![data_row(&missed_result(0), None)], ..empty_table() }).len(),
             1,
             "nothing was shrunk"
         );
@@ -292,22 +306,27 @@ mod tests {
 
     #[test]
     fn a_variant_with_two_rows_counts_as_one_bug() {
-        let mut table = table(&[(1, 1), (2, 2), (3, 3)]);
+        let mut table = table_with_sizes(&[(1, 1), (2, 2), (3, 3)]);
         table.rows[1][0] = BUGS[0].system.into();
-        assert!(summary(&table)[0].starts_with("3 tests of 2 bugs: "));
+        assert!(summary_lines(&table)[0].starts_with("3 tests of 2 bugs: "));
     }
 
     #[test]
     fn newer_rows_replace_only_the_rows_of_the_same_bugs() {
-        let (older, second) = (table(&[(1, 1), (2, 2), (3, 3)]), table(&[(0, 0), (9, 9)]).rows.remove(1));
-        let mut with_unknown_bug = older.clone();
+        let (old_table, replacement_row) =
+            (table_with_sizes(&[(1, 1), (2, 2), (3, 3)]), table_with_sizes(&[(0, 0), (9, 9)]).rows.remove(1));
+        let mut with_unknown_bug = old_table.clone();
         with_unknown_bug.rows[0][0] = "no bug any more".into();
-        let faults = |older: &Table| {
-            let table = merge_tables(older, &Table { rows: vec![second.clone()], ..empty_table() });
+        let merged_fault_counts = |old_table: &Table| {
+            let table = merge_tables(old_table, &Table { rows: vec![replacement_row.clone()], ..empty_table() });
             table.rows().map(|row| row.text("witness_faults").to_owned()).collect::<Vec<_>>()
         };
-        assert_eq!(faults(&older), ["1", "9", "3"]);
-        assert_eq!(faults(&with_unknown_bug), ["9", "3"]);
-        assert_eq!(faults(&Table::new(&["bug", "workload"])), ["9"], "a table with different columns is ignored");
+        assert_eq!(merged_fault_counts(&old_table), ["1", "9", "3"]);
+        assert_eq!(merged_fault_counts(&with_unknown_bug), ["9", "3"]);
+        assert_eq!(
+            merged_fault_counts(&Table::new(&["bug", "workload"])),
+            ["9"],
+            "a table with different columns is ignored"
+        );
     }
 }

@@ -49,7 +49,7 @@ impl Bug {
     pub fn first_detection(&self, last_seed: u64, registry: &Registry) -> Result<Option<(u64, Signature)>, SweepError> {
         let [buggy_cell, _] = self.cells();
         for seed in 0..=last_seed {
-            if let Some(signature) = self.find_detection(&params(&buggy_cell, seed).run(registry)?.signatures()) {
+            if let Some(signature) = self.find_detection(&run_params(&buggy_cell, seed).run(registry)?.signatures()) {
                 return Ok(Some((seed, signature)));
             }
         }
@@ -57,23 +57,23 @@ impl Bug {
     }
 }
 
-fn params(cell: &Cell, seed: u64) -> RunParams {
+fn run_params(cell: &Cell, seed: u64) -> RunParams {
     RunParams { cell: cell.clone(), size: cell::RunSize::with_length(RUN_LENGTH), seed, cluster: None }
 }
 
-/// Runs the buggy variant and its correct implementation with `seeds` seeds each. Cells that are already in `runs` are
-/// not run again.
+/// Runs the buggy variant and its correct implementation with `seed_count` seeds each. Cells that are already in `runs`
+/// are not run again.
 pub fn test_bug(
     bug: Bug,
-    seeds: u64,
+    seed_count: u64,
     runs: &mut SignaturesByCell,
     registry: &Registry,
     jobs: &Jobs<'_>,
 ) -> Result<BugResult, JobsError<SweepError>> {
     for cell in bug.cells() {
-        if let Entry::Vacant(missing) = runs.entry(cell) {
-            let seed_runs: Vec<RunParams> = (0..seeds).map(|seed| params(missing.key(), seed)).collect();
-            missing.insert(jobs.try_map(&seed_runs, |draw| Ok(draw.run(registry)?.signatures()))?);
+        if let Entry::Vacant(vacant_entry) = runs.entry(cell) {
+            let seed_runs: Vec<RunParams> = (0..seed_count).map(|seed| run_params(vacant_entry.key(), seed)).collect();
+            vacant_entry.insert(jobs.try_map(&seed_runs, |params| Ok(params.run(registry)?.signatures()))?);
         }
     }
     Ok(BugResult::from_runs(bug, runs))
@@ -113,14 +113,14 @@ impl BugResult {
         let hits: Vec<bool> = detections.iter().map(Option::is_some).collect();
         let false_positives: Vec<Option<Signature>> =
             correct_runs.iter().map(|signatures| signatures.first().cloned()).collect();
-        let count = |detections: &[Option<Signature>]| detections.iter().flatten().count() as u64;
+        let count_findings = |detections: &[Option<Signature>]| detections.iter().flatten().count() as u64;
         BugResult {
             bug,
             seeds: buggy_runs.len() as u64,
-            found: count(&detections),
+            found: count_findings(&detections),
             first: first_finding(&detections),
             time_to_detection: time_to_detection(&hits),
-            alarms: (count(&false_positives), first_finding(&false_positives)),
+            alarms: (count_findings(&false_positives), first_finding(&false_positives)),
         }
     }
 
@@ -149,7 +149,7 @@ pub const MAX_MEDIAN_OPERATIONS: usize = 8;
 
 /// The median size of the shrunk examples of all bugs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Medians {
+pub struct MedianExampleSize {
     /// The number of examples.
     pub witnesses: usize,
     /// The number of examples that are known to be minimal.
@@ -160,16 +160,16 @@ pub struct Medians {
     pub operations: usize,
 }
 
-impl Medians {
+impl MedianExampleSize {
     /// Computes the medians, or returns `None` if there are no examples. For an even count, uses the larger of the two
     /// middle values.
-    pub fn from_examples(examples: &[ExampleSize]) -> Option<Medians> {
+    pub fn from_examples(examples: &[ExampleSize]) -> Option<MedianExampleSize> {
         let median = |size: fn(&ExampleSize) -> usize| {
             let mut sizes: Vec<usize> = examples.iter().map(size).collect();
             sizes.sort_unstable();
             sizes.get(sizes.len() / 2).copied()
         };
-        Some(Medians {
+        Some(MedianExampleSize {
             witnesses: examples.len(),
             minimal: examples.iter().filter(|example| example.is_minimal).count(),
             faults: median(|example| example.faults)?,
@@ -195,7 +195,7 @@ pub fn shrink_example(
     let Some((seed, signature)) = &bug_result.first else { return Ok(None) };
     let [buggy_cell, _] = bug_result.bug.cells();
     let shrunk = counterexamples::shrink_bounded(
-        params(&buggy_cell, *seed).run(registry)?,
+        run_params(&buggy_cell, *seed).run(registry)?,
         signature,
         MAX_CANDIDATES,
         should_stop,
@@ -210,7 +210,7 @@ mod tests {
 
     const BUG: Bug = Bug { system: "a", twin: "b", workload: "w", nemesis: "n", anomalies: &["lost"] };
 
-    fn signature(anomaly: &str) -> Vec<Signature> {
+    fn signatures_with(anomaly: &str) -> Vec<Signature> {
         vec![Signature { system: "a".into(), checker: "c".into(), anomaly: anomaly.into() }]
     }
 
@@ -222,24 +222,32 @@ mod tests {
     #[test]
     fn median_example_target_is_three_faults_and_eight_operations() {
         let example = |faults, operations, is_minimal| ExampleSize { faults, operations, is_minimal };
-        assert_eq!(Medians::from_examples(&[]), None);
-        let small = Medians::from_examples(&[example(0, 900, false), example(9, 1, true), example(3, 8, true)]);
-        assert_eq!(small, Some(Medians { witnesses: 3, minimal: 2, faults: 3, operations: 8 }));
-        assert!(small.is_some_and(|medians| medians.meet_targets()));
-        let large = Medians::from_examples(&[example(0, 8, true), example(0, 9, true)]);
-        assert_eq!(large.map(|medians| (medians.operations, medians.meet_targets())), Some((9, false)));
+        assert_eq!(MedianExampleSize::from_examples(&[]), None);
+        let small_medians =
+            MedianExampleSize::from_examples(&[example(0, 900, false), example(9, 1, true), example(3, 8, true)]);
+        assert_eq!(small_medians, Some(MedianExampleSize { witnesses: 3, minimal: 2, faults: 3, operations: 8 }));
+        assert!(small_medians.is_some_and(|medians| medians.meet_targets()));
+        let large_medians = MedianExampleSize::from_examples(&[example(0, 8, true), example(0, 9, true)]);
+        assert_eq!(large_medians.map(|medians| (medians.operations, medians.meet_targets())), Some((9, false)));
     }
 
     #[test]
     fn unexpected_anomaly_is_not_a_detection_but_is_a_false_positive() {
-        let unexpected = bug_result(vec![vec![], signature("stuck")], vec![vec![], vec![]]);
-        assert_eq!((unexpected.found, unexpected.first.clone(), unexpected.passed()), (0, None, false));
-        let detected = bug_result(vec![vec![], signature("lost")], vec![vec![], vec![]]);
+        let unexpected_anomaly_result = bug_result(vec![vec![], signatures_with("stuck")], vec![vec![], vec![]]);
         assert_eq!(
-            (detected.found, detected.first.as_ref().map(|(seed, _)| *seed), detected.passed()),
+            (
+                unexpected_anomaly_result.found,
+                unexpected_anomaly_result.first.clone(),
+                unexpected_anomaly_result.passed()
+            ),
+            (0, None, false)
+        );
+        let detected_result = bug_result(vec![vec![], signatures_with("lost")], vec![vec![], vec![]]);
+        assert_eq!(
+            (detected_result.found, detected_result.first.as_ref().map(|(seed, _)| *seed), detected_result.passed()),
             (1, Some(1), true)
         );
-        let false_positive = bug_result(vec![signature("lost"); 2], vec![vec![], signature("stuck")]);
+        let false_positive = bug_result(vec![signatures_with("lost"); 2], vec![vec![], signatures_with("stuck")]);
         assert_eq!((false_positive.alarms.0, false_positive.passed()), (1, false));
     }
 }

@@ -5,7 +5,7 @@ use std::fs;
 use std::time::Duration;
 
 /// The unit of the CPU times that Linux reports to user space, which is always 1/100 of a second.
-const TICK: Duration = Duration::from_millis(10);
+const CLOCK_TICK: Duration = Duration::from_millis(10);
 
 /// A snapshot of the CPU time used so far.
 #[derive(Clone, Copy)]
@@ -28,9 +28,9 @@ impl CpuInstant {
 /// contain spaces.
 fn parse_cpu_time(stat: &str) -> Option<Duration> {
     let (_, after_name) = stat.rsplit_once(')')?;
-    let times = after_name.split_whitespace().skip(11).take(4);
-    let ticks: u32 = times.map(|ticks| ticks.parse::<u32>().ok()).sum::<Option<u32>>()?;
-    Some(TICK * ticks)
+    let tick_fields = after_name.split_whitespace().skip(11).take(4);
+    let ticks: u32 = tick_fields.map(|ticks| ticks.parse::<u32>().ok()).sum::<Option<u32>>()?;
+    Some(CLOCK_TICK * ticks)
 }
 
 #[cfg(test)]

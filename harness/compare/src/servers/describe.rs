@@ -7,12 +7,12 @@ use maud::{Markup, html};
 use netsplit_checker::escape;
 
 use super::{SeedResults, ServerResult};
-use crate::cluster::ready_made::{BuiltInServer, Citation};
+use crate::cluster::built_in::{BuiltInServer, Citation};
 #[doc(hidden)]
 pub use crate::compat::in_servers_describe::*;
 use crate::costs::{self, Downtime};
 use crate::report::layout::render_inline_code;
-use crate::report::{count, escaped_for_markdown};
+use crate::report::{escaped_for_markdown, format_count};
 use crate::shrink::Size;
 use netsplit_report::table::{Row, Table};
 
@@ -25,68 +25,69 @@ pub const PAGE_FILE: &str = "servers.md";
 const COST_COLUMNS: [&str; 3] = ["machines", "outage", "far_write"];
 
 /// Returns a machine-readable table with the single row for one server. An empty cell means unknown.
-pub fn row(result: &ServerResult) -> Table {
-    let ServerResult { server, version, date, runs, smallest, holds, costs } = result;
-    let size = smallest.as_ref().map(|shrunk| Size::from_plan(&shrunk.trial.case));
-    let families = smallest.iter().flat_map(|shrunk| &shrunk.trial.case.schedule).map(|step| step.fault.family());
+pub fn single_row_table(result: &ServerResult) -> Table {
+    let ServerResult { server, version, date, runs, smallest: smallest_run, holds: stronger_setting, costs } = result;
+    let size = smallest_run.as_ref().map(|shrunk| Size::from_plan(&shrunk.trial.case));
+    let families = smallest_run.iter().flat_map(|shrunk| &shrunk.trial.case.schedule).map(|step| step.fault.family());
     let server_cells = [
         ("system", server.name.to_owned()),
         ("version", version.clone()),
         ("date", date.clone()),
         ("faults", families.collect::<Vec<_>>().join("+")),
-        ("operations", or_empty(size.map(|size| size.operations))),
-        ("minimal", or_empty(smallest.as_ref().map(|shrunk| shrunk.is_minimal))),
-        ("holds", or_empty(holds.as_ref().map(|(stronger, _)| stronger.name))),
+        ("operations", format_or_empty(size.map(|size| size.operations))),
+        ("minimal", format_or_empty(smallest_run.as_ref().map(|shrunk| shrunk.is_minimal))),
+        ("holds", format_or_empty(stronger_setting.as_ref().map(|(stronger_server, _)| stronger_server.name))),
     ];
     let server_cells = server_cells
         .into_iter()
         .chain(COST_COLUMNS.into_iter().zip(costs.clone()))
         .map(|(name, cell)| (name.to_owned(), cell));
-    let stronger_cells = run_cells("holds_", holds.as_ref().map(|(_, runs)| runs));
-    let (head, cells) = server_cells.chain(run_cells("", Some(runs))).chain(stronger_cells).unzip();
-    Table { head, rows: vec![cells] }
+    let stronger_cells = run_cells("holds_", stronger_setting.as_ref().map(|(_, runs)| runs));
+    let (headings, cells) = server_cells.chain(run_cells("", Some(runs))).chain(stronger_cells).unzip();
+    Table { head: headings, rows: vec![cells] }
 }
 
 fn run_cells(prefix: &str, runs: Option<&SeedResults>) -> [(String, String); 6] {
-    let first = runs.and_then(|runs| runs.first.as_ref());
+    let first_failure = runs.and_then(|runs| runs.first.as_ref());
     [
-        ("judged", or_empty(runs.map(|runs| runs.judged))),
-        ("broken", or_empty(runs.map(|runs| runs.broken))),
-        ("first_seed", or_empty(first.map(|(trial, _)| trial.case.seed))),
-        ("anomaly", or_empty(first.map(|(_, signature)| &signature.anomaly))),
-        ("cpu_seconds", or_empty(runs.map(|runs| runs.cpu.as_secs_f64().ceil()))),
-        ("not_run", or_empty(runs.and_then(|runs| runs.not_run.as_ref()))),
+        ("judged", format_or_empty(runs.map(|runs| runs.judged))),
+        ("broken", format_or_empty(runs.map(|runs| runs.broken))),
+        ("first_seed", format_or_empty(first_failure.map(|(trial, _)| trial.case.seed))),
+        ("anomaly", format_or_empty(first_failure.map(|(_, signature)| &signature.anomaly))),
+        ("cpu_seconds", format_or_empty(runs.map(|runs| runs.cpu.as_secs_f64().ceil()))),
+        ("not_run", format_or_empty(runs.and_then(|runs| runs.not_run.as_ref()))),
     ]
     .map(|(name, cell)| (format!("{prefix}{name}"), cell))
 }
 
-fn or_empty(value: Option<impl ToString>) -> String {
+fn format_or_empty(value: Option<impl ToString>) -> String {
     value.map(|value| value.to_string()).unwrap_or_default()
 }
 
-/// Merges two tables. A row in `newer` replaces the row in `older` for the same server and version. If the columns
-/// differ, `older` is discarded.
-pub fn merge_tables(older: &Table, newer: &Table) -> Table {
-    if older.head != newer.head {
-        return newer.clone();
+/// Merges two tables. A row in `new_table` replaces the row in `old_table` for the same server and version. If the
+/// columns differ, `old_table` is discarded.
+pub fn merge_tables(old_table: &Table, new_table: &Table) -> Table {
+    if old_table.head != new_table.head {
+        return new_table.clone();
     }
-    let retained_rows = older.rows.iter().filter(|row| !newer.rows.iter().any(|new_row| new_row[..2] == row[..2]));
-    let mut rows: Vec<_> = retained_rows.chain(&newer.rows).cloned().collect();
-    rows.sort_by_key(|row| (super::servers().position(|server| server.name == row[0]), row[1].clone()));
-    Table { head: newer.head.clone(), rows }
+    let retained_rows =
+        old_table.rows.iter().filter(|row| !new_table.rows.iter().any(|new_row| new_row[..2] == row[..2]));
+    let mut rows: Vec<_> = retained_rows.chain(&new_table.rows).cloned().collect();
+    rows.sort_by_key(|row| (super::servers_with_findings().position(|server| server.name == row[0]), row[1].clone()));
+    Table { head: new_table.head.clone(), rows }
 }
 
 /// A table row together with the definition of its server.
 struct ServerRow<'t> {
     row: Row<'t>,
     server: &'static BuiltInServer,
-    published: Citation,
+    published_finding: Citation,
 }
 
 fn server_rows(table: &Table) -> impl Iterator<Item = ServerRow<'_>> {
     table.rows().filter_map(|row| {
-        let server = super::servers().find(|server| server.name == row.text("system"))?;
-        Some(ServerRow { row, server, published: server.published? })
+        let server = super::servers_with_findings().find(|server| server.name == row.text("system"))?;
+        Some(ServerRow { row, server, published_finding: server.published? })
     })
 }
 
@@ -94,7 +95,7 @@ fn server_rows(table: &Table) -> impl Iterator<Item = ServerRow<'_>> {
 const RESULT_HEADINGS: [&str; 3] = ["result", "smallest failing run", "stronger setting"];
 const SOURCE_HEADINGS: [&str; 2] = ["documented guarantee", "published finding"];
 
-const METHOD: &str = "netsplit ran each unmodified server with the default faults, starting at seed 0, until the published anomaly \
+const METHOD_DESCRIPTION: &str = "netsplit ran each unmodified server with the default faults, starting at seed 0, until the published anomaly \
      appeared or the CPU budget ran out. It then shrank the failing run. A stronger setting is a configuration that should prevent the \
      anomaly. It was tested with the same seeds, and with more seeds while the budget lasted. A result of “no anomaly” applies only to \
      the seeds that were tested.";
@@ -107,31 +108,31 @@ pub fn display_table(table: &Table) -> Table {
     table_per_server(table, &RESULT_HEADINGS, |server| server.result_cells().to_vec())
 }
 
-fn table_per_server(table: &Table, headings: &[&str], cells: impl Fn(&ServerRow<'_>) -> Vec<String>) -> Table {
-    let rows = server_rows(table).map(|server| [vec![server.name()], cells(&server)].concat()).collect();
+fn table_per_server(table: &Table, headings: &[&str], cells_for: impl Fn(&ServerRow<'_>) -> Vec<String>) -> Table {
+    let rows = server_rows(table).map(|server| [vec![server.display_name()], cells_for(&server)].concat()).collect();
     Table { rows, ..Table::new(&[&["server"], headings].concat()) }
 }
 
 /// Renders the Markdown page: a summary, one section for each finding, the costs and the method.
-pub fn markdown(table: &Table) -> String {
-    let summary = table_per_server(table, &["result", "seed"], |server| server.summary().to_vec()).markdown();
-    let findings: String = server_rows(table).map(|server| server.section()).collect();
-    let costs = table_per_server(table, &costs::HEADINGS, |server| server.costs().to_vec());
+pub fn render_markdown(table: &Table) -> String {
+    let summary = table_per_server(table, &["result", "seed"], |server| server.summary_cells().to_vec()).markdown();
+    let findings: String = server_rows(table).map(|server| server.render_markdown_section()).collect();
+    let costs = table_per_server(table, &costs::HEADINGS, |server| server.cost_cells().to_vec());
     format!(
         "# Published findings in real servers\n\n\
          This page lists known anomalies in well-known servers, and whether netsplit reproduces them.\n\
          Many of these anomalies are documented behavior rather than bugs.\n\n\
-         {summary}\n{findings}## Downtime and latency\n\n{}\n{}\n\n## Method\n\n{METHOD}\n\n{CAVEATS}\n\n\
+         {summary}\n{findings}## Downtime and latency\n\n{}\n{}\n\n## Method\n\n{METHOD_DESCRIPTION}\n\n{CAVEATS}\n\n\
          `netsplit matrix --servers` runs the installed servers and writes `{TABLE_FILE}` and this page.\n\
          Add `--only NAME` to measure one server, using the version on your `PATH`.\n\
          `netsplit matrix --render-only` regenerates this page from `{TABLE_FILE}` without running any server.\n",
         costs.markdown(),
-        costs::METHOD,
+        costs::METHOD_DESCRIPTION,
     )
 }
 
 /// Explains an anomaly to a reader who does not know its name.
-fn explanation(anomaly: &str) -> &'static str {
+fn explain_anomaly(anomaly: &str) -> &'static str {
     match anomaly {
         "lost" => "An acknowledged write was lost.",
         "stale-read" => "A read returned an outdated value.",
@@ -144,84 +145,85 @@ fn explanation(anomaly: &str) -> &'static str {
 }
 
 /// Renders the real-servers section of the comparison page, or nothing if no server was measured.
-pub(crate) fn html(table: &Table) -> Markup {
+pub(crate) fn render_html(table: &Table) -> Markup {
     html! {
         @if !table.rows.is_empty() {
             h2 #servers { "Real servers" }
             div.scroll tabindex="0" role="group" aria-label="Real servers" {
                 table.choice {
                     thead { tr { @for name in [&["server"][..], &SOURCE_HEADINGS, &RESULT_HEADINGS, &costs::HEADINGS].concat() { th scope="col" { (name) } } } }
-                    tbody { @for server in server_rows(table) { (server.html()) } }
+                    tbody { @for server in server_rows(table) { (server.render_html_row()) } }
                 }
             }
-            p.note { (render_inline_code(METHOD)) " " (render_inline_code(CAVEATS)) " " a href=(PAGE_FILE) { "Installation and reproduction commands" } "." }
+            p.note { (render_inline_code(METHOD_DESCRIPTION)) " " (render_inline_code(CAVEATS)) " " a href=(PAGE_FILE) { "Installation and reproduction commands" } "." }
         }
     }
 }
 
 impl ServerRow<'_> {
-    fn html(&self) -> Markup {
+    fn render_html_row(&self) -> Markup {
         html! {
             tr {
-                th scope="row" { (self.name()) }
+                th scope="row" { (self.display_name()) }
                 @for (name, source) in SOURCE_HEADINGS.iter().zip(self.sources()) { td data-name=(name) { a href=(source.link) { (render_inline_code(source.says)) } } }
                 @for (name, cell) in RESULT_HEADINGS.iter().zip(self.result_cells()) { td data-name=(name) { (cell) } }
-                @for (name, cell) in costs::HEADINGS.iter().zip(self.costs()) { td data-name=(name) { (cell) } }
+                @for (name, cell) in costs::HEADINGS.iter().zip(self.cost_cells()) { td data-name=(name) { (cell) } }
             }
         }
     }
 
     /// Returns the cells under [`costs::HEADINGS`].
-    fn costs(&self) -> [String; 3] {
+    fn cost_cells(&self) -> [String; 3] {
         let [hosts, downtime, latency] = COST_COLUMNS.map(|column| self.row.text(column).to_owned());
         [hosts, Downtime::from_stored(&downtime).map_or(downtime, Downtime::label), latency]
     }
 
     /// Returns the result and the seed for the summary table.
-    fn summary(&self) -> [String; 2] {
+    fn summary_cells(&self) -> [String; 2] {
         match self.row.text("anomaly") {
             "" => [format!("Not reproduced: {}.", self.format_outcome("")), "–".to_owned()],
-            anomaly => [explanation(anomaly).to_owned(), self.row.text("first_seed").to_owned()],
+            anomaly => [explain_anomaly(anomaly).to_owned(), self.row.text("first_seed").to_owned()],
         }
     }
 
     /// Renders the Markdown section of one server: the result, the command that reproduces it, and the details.
-    fn section(&self) -> String {
-        let text = |column: &str| escaped_for_markdown(self.row.text(column));
+    fn render_markdown_section(&self) -> String {
+        let escaped_cell = |column: &str| escaped_for_markdown(self.row.text(column));
         let result = match self.row.text("anomaly") {
             "" => format!("**Not reproduced:** {}.", escaped_for_markdown(&self.format_outcome(""))),
             anomaly => format!(
                 "**{}** Seed {} reproduces this anomaly ({}).",
-                explanation(anomaly),
-                text("first_seed"),
-                text("anomaly"),
+                explain_anomaly(anomaly),
+                escaped_cell("first_seed"),
+                escaped_cell("anomaly"),
             ),
         };
         let link = |Citation { says, link }: Citation| format!("[{says}]({link})");
-        let [smallest, stronger] = self.optional_cells().map(|cell| cell.as_deref().map(escaped_for_markdown));
+        let [smallest_run, stronger_setting] =
+            self.optional_cells().map(|cell| cell.as_deref().map(escaped_for_markdown));
         let details = [
-            ("Published finding", Some(link(self.published))),
+            ("Published finding", Some(link(self.published_finding))),
             ("Documented guarantee", Some(link(self.server.promised))),
-            ("Smallest failing run", smallest),
-            ("Stronger setting", stronger),
-            ("Search time", Some(format!("{} s of CPU", text("cpu_seconds")))),
+            ("Smallest failing run", smallest_run),
+            ("Stronger setting", stronger_setting),
+            ("Search time", Some(format!("{} s of CPU", escaped_cell("cpu_seconds")))),
             ("Installation", Some(self.server.server.install.to_owned())),
         ];
         let details = details.into_iter().filter_map(|(name, value)| Some(format!("- {name}: {}", value?)));
         format!(
             "## {}\n\n{result}\n\n```sh\n{}\n```\n\n{}\n\n",
-            escaped_for_markdown(&self.name()),
-            escape::text(&self.command(), &[]),
+            escaped_for_markdown(&self.display_name()),
+            escape::text(&self.rerun_command(), &[]),
             details.collect::<Vec<_>>().join("\n"),
         )
     }
 
-    fn name(&self) -> String {
+    fn display_name(&self) -> String {
         format!("{} {} ({})", self.server.server.name, self.row.text("version"), self.server.name)
     }
 
     fn sources(&self) -> [Citation; 2] {
-        [self.server.promised, self.published]
+        [self.server.promised, self.published_finding]
     }
 
     fn result_cells(&self) -> [String; 3] {
@@ -240,14 +242,18 @@ impl ServerRow<'_> {
     }
 
     fn format_outcome(&self, prefix: &str) -> String {
-        let text = |column: &str| self.row.text(&format!("{prefix}{column}"));
-        let seeds = count(text("judged").parse::<usize>().unwrap_or_default(), "seed");
-        match (text("anomaly"), text("not_run")) {
-            ("", "") => format!("no anomaly in {seeds}"),
-            ("", reason) => format!("no anomaly in {seeds} (the next seed failed to run: {reason})"),
-            (anomaly, _) if prefix.is_empty() => format!("{anomaly} at seed {}", text("first_seed")),
+        let cell_text = |column: &str| self.row.text(&format!("{prefix}{column}"));
+        let seed_count_text = format_count(cell_text("judged").parse::<usize>().unwrap_or_default(), "seed");
+        match (cell_text("anomaly"), cell_text("not_run")) {
+            ("", "") => format!("no anomaly in {seed_count_text}"),
+            ("", reason) => format!("no anomaly in {seed_count_text} (the next seed failed to run: {reason})"),
+            (anomaly, _) if prefix.is_empty() => format!("{anomaly} at seed {}", cell_text("first_seed")),
             (anomaly, _) => {
-                format!("{} of {seeds} failed, first with {anomaly} at seed {}", text("broken"), text("first_seed"))
+                format!(
+                    "{} of {seed_count_text} failed, first with {anomaly} at seed {}",
+                    cell_text("broken"),
+                    cell_text("first_seed")
+                )
             }
         }
     }
@@ -257,15 +263,15 @@ impl ServerRow<'_> {
         let faults = match self.row.text("faults").split_terminator('+').collect::<Vec<_>>().as_slice() {
             [] => "no faults".to_owned(),
             [family] => format!("1 {family} fault"),
-            families => count(families.len(), "fault"),
+            families => format_count(families.len(), "fault"),
         };
         let minimality_note = if self.row.text("minimal") == "true" { "" } else { " (may not be minimal)" };
-        Some(format!("{faults}, {}{minimality_note}", count(operations, "operation")))
+        Some(format!("{faults}, {}{minimality_note}", format_count(operations, "operation")))
     }
 
     /// Returns the command that reproduces the result. It pins the date, because programs can read the date and may
     /// behave differently on another day.
-    fn command(&self) -> String {
+    fn rerun_command(&self) -> String {
         let seeds = match self.row.text("first_seed") {
             "" => format!("0..{}", self.row.text("judged")),
             seed => seed.to_owned(),
@@ -278,14 +284,14 @@ impl ServerRow<'_> {
 mod tests {
     use super::*;
 
-    fn table(rows: &str) -> Table {
-        let head = "system,version,judged,first_seed,anomaly,cpu_seconds,faults,operations,minimal";
-        Table::from_csv(&format!("{head}\n{rows}")).expect("the CSV is well formed")
+    fn table_from_rows(rows: &str) -> Table {
+        let header_line = "system,version,judged,first_seed,anomaly,cpu_seconds,faults,operations,minimal";
+        Table::from_csv(&format!("{header_line}\n{rows}")).expect("the CSV is well formed")
     }
 
     #[test]
     fn each_section_starts_with_its_result_and_command() {
-        let page = markdown(&table("postgres,12.3,4,3,G2-item,9,,3,true\npostgres,18.6,5,,,11,,,\n"));
+        let page = render_markdown(&table_from_rows("postgres,12.3,4,3,G2-item,9,,3,true\npostgres,18.6,5,,,11,,,\n"));
         for expected in [
             "| PostgreSQL 12.3 (postgres) | Committed transactions have no serial order. | 3 |",
             "## PostgreSQL 12.3 (postgres)\n\n**Committed transactions have no serial order.** Seed 3 reproduces this anomaly \
@@ -300,16 +306,16 @@ mod tests {
     #[test]
     fn stored_downtime_is_displayed_with_its_label() {
         let table = Table::from_csv("system,version,outage\npostgres,18.6,all 15 s\n").unwrap();
-        assert!(markdown(&table).contains("| until restart |"));
-        assert!(html(&table).into_string().contains(">until restart</td>"));
+        assert!(render_markdown(&table).contains("| until restart |"));
+        assert!(render_html(&table).into_string().contains(">until restart</td>"));
     }
 
     #[test]
     fn each_version_of_a_server_keeps_its_own_row() {
-        let older = table("postgres,12.3,4,3,G2-item,9,,3,true\npostgres,18.6,5,,,11,,,\n");
-        let displayed = display_table(&merge_tables(&older, &table("postgres,18.6,20,,,40,,,\n")));
+        let old_table = table_from_rows("postgres,12.3,4,3,G2-item,9,,3,true\npostgres,18.6,5,,,11,,,\n");
+        let displayed_table = display_table(&merge_tables(&old_table, &table_from_rows("postgres,18.6,20,,,40,,,\n")));
         assert_eq!(
-            displayed.rows,
+            displayed_table.rows,
             [
                 ["PostgreSQL 12.3 (postgres)", "G2-item at seed 3 (9 s of CPU)", "no faults, 3 operations", "–"],
                 ["PostgreSQL 18.6 (postgres)", "no anomaly in 20 seeds (40 s of CPU)", "–", "–"]

@@ -15,8 +15,8 @@ pub mod describe;
 use std::process::Command;
 use std::time::Duration;
 
+use crate::cluster::built_in::{BUILT_IN_CLUSTERS, BuiltInServer};
 use crate::cluster::find_installed_program;
-use crate::cluster::ready_made::{BUILT_IN_CLUSTERS, BuiltInServer};
 #[doc(hidden)]
 pub use crate::compat::in_servers::*;
 use crate::costs;
@@ -25,10 +25,10 @@ use crate::judge::Overall;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
-use crate::plan::default_mix::choose;
+use crate::plan::default_mix::choose_workload_and_nemeses;
 use crate::plan::{BadConfig, Config};
 use crate::registry::Registry;
-use crate::shrink::{Options, Shrunk, shrink};
+use crate::shrink::{Options, ShrinkResult, shrink};
 use cpu::CpuInstant;
 use netsplit_campaign::SweepError;
 
@@ -62,7 +62,7 @@ pub struct ServerResult {
     pub runs: SeedResults,
     /// The shrunk failing run. `None` if no run failed or if shrinking failed, for example because the run is not
     /// deterministic.
-    pub smallest: Option<Shrunk>,
+    pub smallest: Option<ShrinkResult>,
     /// The stronger setting that should prevent the anomaly, and its runs.
     pub holds: Option<(&'static BuiltInServer, SeedResults)>,
     /// The number of hosts, the write downtime when a host fails, and the write latency over a WAN.
@@ -81,7 +81,7 @@ pub struct Budget<'a> {
 }
 
 /// Returns the built-in servers that have a published finding.
-pub fn servers() -> impl Iterator<Item = &'static BuiltInServer> {
+pub fn servers_with_findings() -> impl Iterator<Item = &'static BuiltInServer> {
     BUILT_IN_CLUSTERS.iter().filter(|server| server.published.is_some())
 }
 
@@ -95,20 +95,20 @@ pub fn reproduce_finding(
     let registry_for = |server: &BuiltInServer| registry.with_cluster(&server.cluster().with_default_date(&date));
     let must_stop = |runs: &SeedResults| runs.made >= budget.seeds || (budget.stop)();
     let description = &server.story;
-    let is_published = |signature: &Signature| {
+    let is_published_finding = |signature: &Signature| {
         description.failures.is_empty() || description.best_explanation(&signature.anomaly).is_some()
     };
-    let runs = run_seeds(&registry_for(server), is_published, |runs| {
+    let runs = run_seeds(&registry_for(server), is_published_finding, |runs| {
         runs.broken > 0 || runs.cpu >= phase_budget || must_stop(runs)
     })?;
     let options = Options { jobs: 1, budget: phase_budget, stop: budget.stop, progress: &|_, _| () };
     let shrunk = runs.first.clone().and_then(|(trial, signature)| shrink(trial, &signature, &options).ok());
-    let is_enough = |stronger_runs: &SeedResults| {
+    let has_enough_runs = |stronger_runs: &SeedResults| {
         (stronger_runs.made >= runs.made && stronger_runs.cpu >= phase_budget) || must_stop(stronger_runs)
     };
-    let stronger = description.failures.first().and_then(|failure| server.variant(failure.variant?));
-    let stronger_result = stronger
-        .map(|variant| run_seeds(&registry_for(variant), |_| true, is_enough).map(|runs| (variant, runs)))
+    let stronger_variant = description.failures.first().and_then(|failure| server.variant(failure.variant?));
+    let stronger_result = stronger_variant
+        .map(|variant| run_seeds(&registry_for(variant), |_| true, has_enough_runs).map(|runs| (variant, runs)))
         .transpose()?;
     let costs =
         if (budget.stop)() { Default::default() } else { costs::measure_cells(server.name, &registry_for(server)) };
@@ -129,10 +129,10 @@ fn run_seeds(
     is_relevant: impl Fn(&Signature) -> bool,
     is_done: impl Fn(&SeedResults) -> bool,
 ) -> Result<SeedResults, SweepError> {
-    let (mut runs, start) = (SeedResults::default(), CpuInstant::now());
+    let (mut runs, start_time) = (SeedResults::default(), CpuInstant::now());
     while !is_done(&runs) {
         let trial = Trial::run(generate_case(runs.made, registry)?);
-        runs.cpu = start.elapsed();
+        runs.cpu = start_time.elapsed();
         let trial = match trial {
             Ok(trial) => trial,
             Err(reason) => return Ok(SeedResults { not_run: Some(reason.to_string()), ..runs }),
@@ -151,7 +151,8 @@ fn run_seeds(
 /// Returns the case that `netsplit run` generates for `seed`.
 fn generate_case(seed: u64, registry: &Registry) -> Result<Case, BadConfig> {
     let defaults = Config::for_first_system(registry).expect("a built-in server has a workload");
-    let (workload, nemesis) = choose(registry, registry.system(&defaults.system)?, seed, (None, None));
+    let (workload, nemesis) =
+        choose_workload_and_nemeses(registry, registry.system(&defaults.system)?, seed, (None, None));
     Case::generate(seed, &Config { workload, nemesis, ..defaults }.with_default_load(seed, registry), registry)
 }
 
@@ -189,7 +190,7 @@ mod tests {
 
     #[test]
     fn every_server_gets_long_tolerated_faults_and_varied_loads() {
-        for server in servers() {
+        for server in servers_with_findings() {
             let cluster = server.cluster();
             assert!(cluster.timeouts.is_some(), "`netsplit run` would generate different faults for {}", server.name);
             let registry = Registry::builtin().with_cluster(&cluster);

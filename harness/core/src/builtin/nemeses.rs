@@ -37,7 +37,7 @@ pub(crate) const NEMESIS_ENTRIES: &[NemesisEntry] = &[
     family_entry(netsplit_nemesis::message_faults::LOSS),
     family_entry(netsplit_nemesis::message_faults::DUPLICATION),
     family_entry(netsplit_nemesis::message_faults::REORDERING),
-    standalone_entry(netsplit_nemesis::message_faults::LATE),
+    standalone_entry(netsplit_nemesis::message_faults::LATE_MESSAGES),
     family_entry(netsplit_nemesis::message_faults::CORRUPTION),
     family_entry(netsplit_nemesis::disk::DISK_FULL),
     family_entry(netsplit_nemesis::disk::FAILED_SYNC),
@@ -46,7 +46,7 @@ pub(crate) const NEMESIS_ENTRIES: &[NemesisEntry] = &[
     family_entry(netsplit_nemesis::disk::BIT_FLIP),
     standalone_entry(netsplit_nemesis::uneven_disks::UNEVEN_DISKS),
     standalone_entry(netsplit_nemesis::uneven_disks::BUSY_DISKS),
-    standalone_entry(netsplit_nemesis::lull::LULL),
+    standalone_entry(netsplit_nemesis::idle_periods::IDLE_PERIODS),
 ];
 
 /// The built-in nemeses.

@@ -10,13 +10,13 @@ use std::{fs, io};
 
 use crate::untrusted;
 
-const LATEST: &str = "latest";
+const LATEST_NAME: &str = "latest";
 
 /// The maximum length of a file name on common file systems.
 const MAX_NAME_BYTES: u64 = 255;
 
 /// Points the `latest` next to a run's directory to that run.
-pub fn point_latest(dir: &Path) -> io::Result<()> {
+pub fn update_latest_link(dir: &Path) -> io::Result<()> {
     // On Windows, concurrent renames to one name can fail.
     static RENAME_LOCK: Mutex<()> = Mutex::new(());
 
@@ -26,7 +26,7 @@ pub fn point_latest(dir: &Path) -> io::Result<()> {
     let _ignored = fs::remove_file(&temp_path);
     symlink(name, &temp_path).or_else(|_| fs::write(&temp_path, name.as_encoded_bytes()))?;
     let _guard = RENAME_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
-    fs::rename(&temp_path, dir.with_file_name(LATEST))
+    fs::rename(&temp_path, dir.with_file_name(LATEST_NAME))
 }
 
 #[cfg(unix)]
@@ -42,24 +42,24 @@ fn symlink(_target: &OsStr, _link: &Path) -> io::Result<()> {
 /// Replaces a `latest` file in `path` with the run that it names. Other paths, including symbolic links, are returned
 /// unchanged.
 pub fn resolve_latest(path: &Path) -> PathBuf {
-    let resolved = path.ancestors().find_map(|ancestor| {
-        let mut run = named_run(ancestor)?;
-        run.extend(path.strip_prefix(ancestor).ok()?);
-        Some(run)
+    let resolved_path = path.ancestors().find_map(|ancestor| {
+        let mut run_dir = read_latest_file(ancestor)?;
+        run_dir.extend(path.strip_prefix(ancestor).ok()?);
+        Some(run_dir)
     });
-    resolved.unwrap_or_else(|| path.to_owned())
+    resolved_path.unwrap_or_else(|| path.to_owned())
 }
 
 /// Returns the sibling directory that `file` names, if `file` is a `latest` file.
-fn named_run(file: &Path) -> Option<PathBuf> {
-    if file.file_name()? != LATEST {
+fn read_latest_file(file: &Path) -> Option<PathBuf> {
+    if file.file_name()? != LATEST_NAME {
         return None;
     }
     // Collecting the components drops a trailing separator, which would make opening the file fail.
     let file: PathBuf = file.components().collect();
     let name = String::from_utf8(untrusted::read_bytes(&file, MAX_NAME_BYTES).ok()?).ok()?;
     let [Component::Normal(name)] = Path::new(&name).components().collect::<Vec<_>>()[..] else { return None };
-    Some(file.with_file_name(name)).filter(|run| run.is_dir())
+    Some(file.with_file_name(name)).filter(|run_dir| run_dir.is_dir())
 }
 
 #[cfg(test)]
@@ -68,30 +68,31 @@ mod tests {
 
     #[test]
     fn concurrent_runs_can_each_become_the_latest() {
-        let out = tempfile::tempdir().unwrap();
+        let out_dir = tempfile::tempdir().unwrap();
         let result = std::thread::scope(|scope| {
-            let update_latest =
-                |job: u32| (0..200).try_for_each(|run| point_latest(&out.path().join(format!("{job}-{run}"))));
+            let update_latest = |job: u32| {
+                (0..200).try_for_each(|run| update_latest_link(&out_dir.path().join(format!("{job}-{run}"))))
+            };
             let jobs: Vec<_> = (0..4).map(|job| scope.spawn(move || update_latest(job))).collect();
             jobs.into_iter().try_for_each(|job| job.join().expect("no job panics"))
         });
         result.expect("the jobs do not interfere");
-        assert!(fs::symlink_metadata(out.path().join(LATEST)).is_ok());
-        assert_eq!(fs::read_dir(out.path()).unwrap().count(), 1, "no temporary file is left");
+        assert!(fs::symlink_metadata(out_dir.path().join(LATEST_NAME)).is_ok());
+        assert_eq!(fs::read_dir(out_dir.path()).unwrap().count(), 1, "no temporary file is left");
     }
 
     #[test]
     fn a_latest_file_resolves_only_to_a_sibling_directory() {
-        let out = tempfile::tempdir().unwrap();
-        let (run, latest) = (out.path().join("run"), out.path().join(LATEST));
-        fs::create_dir_all(run.join("nested")).unwrap();
-        fs::write(&latest, "run").unwrap();
-        assert_eq!(resolve_latest(&latest), run);
-        assert_eq!(resolve_latest(&out.path().join("latest/")), run);
-        assert_eq!(resolve_latest(&latest.join("log.txt")), run.join("log.txt"));
-        for contents in ["", "missing", "..", "run/nested", run.to_str().unwrap(), "{\"index\": 0}\n"] {
-            fs::write(&latest, contents).unwrap();
-            assert_eq!(resolve_latest(&latest), latest, "{contents}");
+        let out_dir = tempfile::tempdir().unwrap();
+        let (run_dir, latest_path) = (out_dir.path().join("run"), out_dir.path().join(LATEST_NAME));
+        fs::create_dir_all(run_dir.join("nested")).unwrap();
+        fs::write(&latest_path, "run").unwrap();
+        assert_eq!(resolve_latest(&latest_path), run_dir);
+        assert_eq!(resolve_latest(&out_dir.path().join("latest/")), run_dir);
+        assert_eq!(resolve_latest(&latest_path.join("log.txt")), run_dir.join("log.txt"));
+        for contents in ["", "missing", "..", "run/nested", run_dir.to_str().unwrap(), "{\"index\": 0}\n"] {
+            fs::write(&latest_path, contents).unwrap();
+            assert_eq!(resolve_latest(&latest_path), latest_path, "{contents}");
         }
     }
 }

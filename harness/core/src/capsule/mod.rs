@@ -6,7 +6,7 @@ mod latest;
 
 pub use crate::recording::{digest, transcript};
 pub use bug::{Bug, RequiredOperation};
-pub use latest::{point_latest, resolve_latest};
+pub use latest::{resolve_latest, update_latest_link};
 
 use std::fs;
 use std::io;
@@ -82,7 +82,7 @@ pub enum CapsuleError {
     #[error("{0}")]
     Io(#[from] io::Error),
     /// The file is not valid JSON, or does not match the capsule schema.
-    #[error("line {line}: {reason}", line = .0.line(), reason = plain(.0))]
+    #[error("line {line}: {reason}", line = .0.line(), reason = format_json_error(.0))]
     Json(#[from] serde_json::Error),
     /// The file is not marked as a netsplit capsule.
     #[error("line 1: not a netsplit capsule; a capsule starts with `\"what\": \"{FILE_TYPE_MARKER}\"`")]
@@ -117,7 +117,7 @@ fn writer(version: &str) -> String {
 
 /// Returns the parser's error message without the position, which is printed separately. The message quotes the file,
 /// so it is sanitized for the terminal.
-fn plain(error: &serde_json::Error) -> String {
+fn format_json_error(error: &serde_json::Error) -> String {
     let text = error.to_string();
     let reason = text.rsplit_once(" at line ").map_or(text.as_str(), |(reason, _)| reason);
     sanitize(reason, 300)
@@ -127,7 +127,9 @@ fn plain(error: &serde_json::Error) -> String {
 #[derive(Deserialize)]
 #[serde(expecting = "a netsplit capsule")]
 struct Header {
+    /// The file type marker.
     what: Option<String>,
+    /// The version of netsplit that wrote the capsule.
     netsplit: Option<String>,
     plan: Option<PlanHeader>,
 }
@@ -248,7 +250,7 @@ pub fn run_dir_name(plan: &Plan) -> String {
 }
 
 /// The output files of a run, as pairs of file name and contents.
-pub type Files = Vec<(&'static str, Vec<u8>)>;
+pub type OutputFiles = Vec<(&'static str, Vec<u8>)>;
 
 /// Builds the output files of a run.
 pub fn output_files(
@@ -256,16 +258,16 @@ pub fn output_files(
     recording: &Recording,
     results: &Results,
     reports: Reports,
-) -> io::Result<Files> {
-    let history = |format| {
+) -> io::Result<OutputFiles> {
+    let serialize_history = |format| {
         let mut bytes = Vec::new();
         formats::write(format, &recording.history, &mut bytes).map(|()| bytes)
     };
     Ok(vec![
         ("capsule.json", untrusted::pretty_json(capsule).into_bytes()),
         ("results.json", untrusted::pretty_json(results).into_bytes()),
-        ("history.jsonl", history(Format::Jsonl)?),
-        ("history.csv", history(Format::Csv)?),
+        ("history.jsonl", serialize_history(Format::Jsonl)?),
+        ("history.csv", serialize_history(Format::Csv)?),
         (LOG_FILE, recording.log.as_bytes().to_vec()),
         ("report.html", reports.html.into_bytes()),
         ("report.md", reports.markdown.into_bytes()),
@@ -274,7 +276,7 @@ pub fn output_files(
 
 /// Writes a run's output files to `dir`, replacing its previous contents. The directory appears only after all files
 /// are written.
-pub fn write(dir: &Path, files: &Files) -> io::Result<()> {
+pub fn write_run_dir(dir: &Path, files: &OutputFiles) -> io::Result<()> {
     let temp_path = dir.with_extension("unfinished");
     if temp_path.exists() {
         fs::remove_dir_all(&temp_path)?;
@@ -293,13 +295,15 @@ pub fn write(dir: &Path, files: &Files) -> io::Result<()> {
 
 /// Creates an output directory and verifies that it is writable, so that a bad directory is reported before anything
 /// runs. The error message suggests a fix.
-pub fn create_output_dir(out: &Path) -> Result<(), String> {
+pub fn create_output_dir(dir: &Path) -> Result<(), String> {
     let error_message = |action: &str, error: &io::Error| {
-        format!("cannot {action} directory {}: {error}; choose another directory with --out", out.display())
+        format!("cannot {action} directory {}: {error}; choose another directory with --out", dir.display())
     };
-    fs::create_dir_all(out).map_err(|error| error_message("create", &error))?;
-    let probe = out.join(format!(".{}.unfinished", std::process::id()));
-    fs::write(&probe, "").and_then(|()| fs::remove_file(&probe)).map_err(|error| error_message("write to", &error))
+    fs::create_dir_all(dir).map_err(|error| error_message("create", &error))?;
+    let probe_path = dir.join(format!(".{}.unfinished", std::process::id()));
+    fs::write(&probe_path, "")
+        .and_then(|()| fs::remove_file(&probe_path))
+        .map_err(|error| error_message("write to", &error))
 }
 
 /// Atomically replaces a capsule file.

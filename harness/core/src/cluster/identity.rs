@@ -22,13 +22,13 @@ static DIGEST_CACHE: Mutex<BTreeMap<FileVersion, String>> = Mutex::new(BTreeMap:
 /// Lists the entry `name` of `base_dir` and, if it is a directory, everything below it. The paths are sorted and
 /// relative to `base_dir`. Devices and pipes are skipped.
 pub fn list_recursively(base_dir: &Path, name: &str) -> io::Result<Vec<PathBuf>> {
-    let (mut paths, mut pending) = (Vec::new(), vec![PathBuf::from(name)]);
-    while let Some(name) = pending.pop() {
+    let (mut paths, mut unvisited_paths) = (Vec::new(), vec![PathBuf::from(name)]);
+    while let Some(name) = unvisited_paths.pop() {
         // A cycle of symbolic links ends here with an error from the operating system.
         let metadata = base_dir.join(&name).metadata()?;
         if metadata.is_dir() {
             for entry in fs::read_dir(base_dir.join(&name))? {
-                pending.push(name.join(entry?.file_name()));
+                unvisited_paths.push(name.join(entry?.file_name()));
             }
         }
         paths.extend((metadata.is_dir() || metadata.is_file()).then_some(name));
@@ -47,14 +47,13 @@ pub fn file_digests<'p>(files: impl IntoIterator<Item = &'p Path>) -> ProgramDig
 /// Finds an installed program. Searches `PATH`, then the `bin` directory of the newest PostgreSQL version, then
 /// `/usr/sbin`, where Debian installs servers.
 pub fn find_installed_program(program: &str) -> Option<PathBuf> {
-    let postgres_dirs =
-        fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten().map(|version| version.path());
+    let postgres_dirs = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten().map(|entry| entry.path());
     let newest_postgres_dir = postgres_dirs.max_by_key(|dir| dir.file_name()?.to_str()?.parse::<u32>().ok());
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let search_dirs = std::env::split_paths(&path)
-        .chain(newest_postgres_dir.map(|version| version.join("bin")))
+    let path_var = std::env::var_os("PATH").unwrap_or_default();
+    let search_dirs = std::env::split_paths(&path_var)
+        .chain(newest_postgres_dir.map(|version_dir| version_dir.join("bin")))
         .chain(["/usr/sbin".into()]);
-    search_dirs.map(|dir| dir.join(program)).find(|path| path.is_file())
+    search_dirs.map(|dir| dir.join(program)).find(|candidate| candidate.is_file())
 }
 
 /// Returns the SHA-256 of a file. The result is cached until the size or the modification time of the file changes.
@@ -85,9 +84,9 @@ pub fn describe_program_changes(recorded: &ProgramDigests, current: &ProgramDige
             None => Some(format!("`{name}` is missing")),
         })
         .collect();
-    let remainder = changes.len().saturating_sub(MAX_LISTED_FILES);
-    let remainder = if remainder > 0 { format!(" and {remainder} more") } else { String::new() };
-    (!changes.is_empty()).then(|| changes[..changes.len().min(MAX_LISTED_FILES)].join(", ") + &remainder)
+    let omitted_count = changes.len().saturating_sub(MAX_LISTED_FILES);
+    let omitted_suffix = if omitted_count > 0 { format!(" and {omitted_count} more") } else { String::new() };
+    (!changes.is_empty()).then(|| changes[..changes.len().min(MAX_LISTED_FILES)].join(", ") + &omitted_suffix)
 }
 
 #[cfg(test)]

@@ -10,12 +10,13 @@
 //! | [`request`], [`request_config`] | A request and its serialized form |
 //! | [`clients`] | The workload tables, the client program and the retry settings |
 //! | [`maelstrom`] | The options for Maelstrom nodes |
-//! | [`ready_made`] | The description of a built-in server |
+//! | [`built_in`] | The description of a built-in server |
 //! | [`nodes`], [`node_program`] | The names, addresses and programs of the nodes |
 //! | `mounts` | The host directories that nodes see |
 //! | `identity` | The hashes of programs and files, which a capsule stores |
 //! | `version` | The client behavior of each plan format |
 
+pub mod built_in;
 pub mod clients;
 mod identity;
 pub mod maelstrom;
@@ -23,7 +24,6 @@ mod mounts;
 pub mod node_program;
 pub mod nodes;
 pub mod plugin;
-pub mod ready_made;
 pub mod request;
 pub mod request_config;
 pub mod template;
@@ -88,8 +88,8 @@ pub struct ProgramCluster {
     /// Overrides for individual nodes, keyed by node name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub node: BTreeMap<String, NodeOverride>,
-    /// The `services` key: supporting programs that get no client requests. `[services.guard]` runs on guard1, guard2,
-    /// ….
+    /// The `services` key: supporting programs that get no client requests. For example, `[services.guard]` runs on the
+    /// nodes guard1, guard2, and so on.
     #[serde(alias = "services", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub also: BTreeMap<String, ExtraNodes>,
     /// The template that formats each node in `{peers}` and `{cluster}`.
@@ -190,11 +190,11 @@ impl ProgramCluster {
         self.maelstrom.as_ref().map_or(1, |options| options.max_txn_length as u64)
     }
 
-    /// Sets the date to `day`, unless the config already has a date.
+    /// Sets the date to `date`, unless the config already has a date.
     #[must_use]
     #[doc(hidden)]
-    pub fn with_default_date(mut self, day: &str) -> ProgramCluster {
-        self.date.get_or_insert_with(|| day.to_owned());
+    pub fn with_default_date(mut self, date: &str) -> ProgramCluster {
+        self.date.get_or_insert_with(|| date.to_owned());
         self
     }
 

@@ -11,15 +11,16 @@ use super::{PROGRAMS_FORMAT, ProgramCluster};
 #[derive(Clone, Debug, Default)]
 pub struct Mounts {
     /// The directory that nodes see at [`PROJECT_DIRECTORY`].
-    project: Option<PathBuf>,
-    shared: Vec<PathBuf>,
+    project_dir: Option<PathBuf>,
+    /// The directories listed in `share`, in which a node's writes reach the host's file system.
+    shared_dirs: Vec<PathBuf>,
 }
 
 impl ProgramCluster {
     /// Returns the mounts for a plan of the given format.
     #[doc(hidden)]
     pub fn mounts(&self, plan_format: u32) -> Mounts {
-        let project = match (&self.file, &self.maelstrom) {
+        let project_dir = match (&self.file, &self.maelstrom) {
             // Real-time runs have no private file system.
             _ if self.real_time => None,
             // Older capsules were recorded with the host's path, and may only replay with that path.
@@ -32,9 +33,10 @@ impl ProgramCluster {
         Mounts {
             // A capsule can be replayed where its config file's directory does not exist, if the commands do not use
             // that directory.
-            project: project
-                .filter(|project| project.is_absolute() && project.is_dir() && !is_system_directory(project)),
-            shared: self.share.iter().map(|directory| self.config_dir().join(directory)).collect(),
+            project_dir: project_dir.filter(|project_dir| {
+                project_dir.is_absolute() && project_dir.is_dir() && !is_system_directory(project_dir)
+            }),
+            shared_dirs: self.share.iter().map(|directory| self.config_dir().join(directory)).collect(),
         }
     }
 }
@@ -49,8 +51,10 @@ fn is_system_directory(directory: &Path) -> bool {
 impl Mounts {
     /// Returns the path at which nodes see a host path.
     pub fn path_in_node(&self, host_path: PathBuf) -> PathBuf {
-        match self.project.as_ref().and_then(|project| host_path.strip_prefix(project).ok()) {
-            Some(relative) => Path::new(PROJECT_DIRECTORY).components().chain(relative.components()).collect(),
+        match self.project_dir.as_ref().and_then(|project| host_path.strip_prefix(project).ok()) {
+            Some(relative_path) => {
+                Path::new(PROJECT_DIRECTORY).components().chain(relative_path.components()).collect()
+            }
             None => host_path,
         }
     }
@@ -58,6 +62,6 @@ impl Mounts {
     /// Creates a `Program` for the executable at the host path `path`, with these directories mounted.
     pub fn program(&self, path: PathBuf) -> Program {
         let program = Program::new(self.path_in_node(path));
-        self.shared.iter().fold(self.project.iter().fold(program, Program::project), Program::share)
+        self.shared_dirs.iter().fold(self.project_dir.iter().fold(program, Program::project), Program::share)
     }
 }

@@ -11,7 +11,7 @@ pub const CLIENT_FACING_PREFIX: &str = "n";
 
 /// Splits a node name into its prefix and its number. For example, `guard2` becomes `guard` and `2`.
 pub fn split_node_name(node: &str) -> (&str, &str) {
-    node.split_at(node.trim_end_matches(|last: char| last.is_ascii_digit()).len())
+    node.split_at(node.trim_end_matches(|character: char| character.is_ascii_digit()).len())
 }
 
 impl ProgramCluster {

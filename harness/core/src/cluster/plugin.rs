@@ -13,19 +13,19 @@ use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::system::System;
 use netsplit_workloads::{Op, Workload};
 
+use super::built_in::BuiltInServer;
 use super::node_program::NodeProgram;
-use super::ready_made::BuiltInServer;
 use super::request::Request;
 use super::{ProgramCluster, ProgramDigests};
 
 /// Everything that `netsplit-programs` provides to the core.
 pub struct ProgramPlugin {
     /// The operations on a config.
-    pub support: &'static dyn ProgramSupport,
+    pub config_support: &'static dyn ProgramSupport,
     /// The built-in servers.
     pub servers: &'static [BuiltInServer],
     /// The protocol of client programs.
-    pub lines: LineProtocol,
+    pub line_protocol: LineProtocol,
 }
 
 /// The operations on a config for real programs.
@@ -43,13 +43,13 @@ pub trait ProgramSupport: Sync {
     fn node_programs(&self, cluster: &ProgramCluster, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram>;
 
     /// Returns the SHA-256 of each program and file that the config names.
-    fn identity(&self, cluster: &ProgramCluster) -> ProgramDigests;
+    fn program_digests(&self, cluster: &ProgramCluster) -> ProgramDigests;
 
     /// Allows the current process to run the config's programs.
-    fn allow(&self, cluster: &ProgramCluster);
+    fn allow_programs(&self, cluster: &ProgramCluster);
 
     /// Allows later processes of the same user to run the config's programs.
-    fn remember(&self, cluster: &ProgramCluster);
+    fn allow_persistently(&self, cluster: &ProgramCluster);
 
     /// Returns a reader that sends a request of the `[monotonic]` table to `node`.
     fn number_reader(
@@ -74,11 +74,11 @@ pub type ParsedResponse = Result<Result<Value, CallError>, String>;
 /// Encodes and decodes the lines that netsplit exchanges with a client program.
 pub struct LineProtocol {
     /// Returns the line that requests an operation.
-    pub request: fn(node: &str, address: &str, op: &Op) -> String,
+    pub format_request: fn(node: &str, address: &str, op: &Op) -> String,
     /// Parses the line that responds to an operation.
-    pub response: fn(workload: &str, op: &Op, line: &str) -> ParsedResponse,
+    pub parse_response: fn(workload: &str, op: &Op, line: &str) -> ParsedResponse,
     /// Returns the name or address of the node that served the operation, if the response has one.
-    pub responder: fn(line: &str) -> Option<String>,
+    pub parse_responder: fn(line: &str) -> Option<String>,
 }
 
 inventory::collect!(ProgramPlugin);
@@ -93,12 +93,12 @@ fn program_plugin() -> &'static ProgramPlugin {
 
 /// Returns the operations on configs. Panics if `netsplit-programs` is not linked.
 pub(crate) fn program_support() -> &'static dyn ProgramSupport {
-    program_plugin().support
+    program_plugin().config_support
 }
 
 /// Returns the protocol of client programs. Panics if `netsplit-programs` is not linked.
 pub(crate) fn line_protocol() -> &'static LineProtocol {
-    &program_plugin().lines
+    &program_plugin().line_protocol
 }
 
 /// Returns the built-in servers, or an empty list if `netsplit-programs` is not linked.
@@ -109,7 +109,7 @@ pub(crate) fn built_in_servers() -> &'static [BuiltInServer] {
 impl ProgramCluster {
     /// Allows the current process to run the config's programs.
     pub fn allow(&self) {
-        program_support().allow(self);
+        program_support().allow_programs(self);
     }
 
     /// Returns the program of each of `nodes` with its placeholders filled in. `{here}` is the config file's directory
@@ -121,13 +121,13 @@ impl ProgramCluster {
     /// Allows later processes of the same user to run the config's programs.
     #[doc(hidden)]
     pub fn allow_persistently(&self) {
-        program_support().remember(self);
+        program_support().allow_persistently(self);
     }
 
     /// Returns the SHA-256 of each program and file that the config names.
     #[doc(hidden)]
     pub fn program_digests(&self) -> ProgramDigests {
-        program_support().identity(self)
+        program_support().program_digests(self)
     }
 
     /// Returns the config's name and guarantees as a system under test.

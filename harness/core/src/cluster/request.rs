@@ -79,7 +79,7 @@ pub struct Request {
 
 /// The protocol of a request, with its path, command or statement.
 #[derive(Clone, Copy, Debug)]
-pub enum Call<'r> {
+pub enum ProtocolCall<'r> {
     /// An HTTP method and a path.
     Http(&'static str, &'r Template<RequestContext>),
     /// A Redis command and its arguments.
@@ -90,7 +90,7 @@ pub enum Call<'r> {
 
 impl Request {
     /// Returns a call for each protocol field that is set. A valid request has exactly one.
-    fn calls(&self) -> Vec<Call<'_>> {
+    fn protocol_calls(&self) -> Vec<ProtocolCall<'_>> {
         let methods = [
             ("GET", &self.get),
             ("PUT", &self.put),
@@ -98,15 +98,18 @@ impl Request {
             ("PATCH", &self.patch),
             ("DELETE", &self.delete),
         ];
-        let http = methods.into_iter().filter_map(|(method, path)| Some(Call::Http(method, path.as_ref()?)));
-        let sql = [(Dialect::Postgres, &self.sql), (Dialect::Mysql, &self.mysql)];
-        let sql = sql.into_iter().filter_map(|(dialect, text)| Some(Call::Sql(dialect, text.as_ref()?)));
-        http.chain(self.redis.as_deref().map(Call::Redis)).chain(sql).collect()
+        let http_calls =
+            methods.into_iter().filter_map(|(method, path)| Some(ProtocolCall::Http(method, path.as_ref()?)));
+        let sql_calls = [(Dialect::Postgres, &self.sql), (Dialect::Mysql, &self.mysql)];
+        let sql_calls = sql_calls
+            .into_iter()
+            .filter_map(|(dialect, statement)| Some(ProtocolCall::Sql(dialect, statement.as_ref()?)));
+        http_calls.chain(self.redis.as_deref().map(ProtocolCall::Redis)).chain(sql_calls).collect()
     }
 
     /// Returns the request's protocol with its path, command or statement. Panics if no protocol field is set.
-    pub fn call(&self) -> Call<'_> {
-        self.calls()[0]
+    pub fn call(&self) -> ProtocolCall<'_> {
+        self.protocol_calls()[0]
     }
 
     /// Returns the settings that are not public fields.
@@ -118,8 +121,8 @@ impl Request {
     /// Stores the settings in the template of the path, the statement or the command's first word.
     pub fn set_options(&mut self, options: RequestOptions) {
         let Request { get, put, post, patch, delete, redis, sql, mysql, .. } = self;
-        let texts = [get, put, post, patch, delete, sql, mysql].into_iter().flatten();
-        if let Some(template) = texts.chain(redis.as_mut().map(Words::first_mut)).next() {
+        let templates = [get, put, post, patch, delete, sql, mysql].into_iter().flatten();
+        if let Some(template) = templates.chain(redis.as_mut().map(Words::first_mut)).next() {
             template.set_request_options(options);
         }
     }
@@ -136,7 +139,7 @@ impl Request {
 
     /// Returns the dialect and the statement if this is a SQL request.
     pub fn statement(&self) -> Option<(Dialect, &Template<RequestContext>)> {
-        if let Call::Sql(dialect, text) = self.call() { Some((dialect, text)) } else { None }
+        if let ProtocolCall::Sql(dialect, text) = self.call() { Some((dialect, text)) } else { None }
     }
 
     /// Returns whether the request uses `{key}`, either in the data that it sends or in the location of the value.
@@ -146,36 +149,36 @@ impl Request {
 
     /// Returns whether the data that the request sends contains any placeholder.
     pub fn has_placeholder(&self) -> bool {
-        self.templates().any(|text| text.names().next().is_some())
+        self.templates().any(|template| template.placeholder_names().next().is_some())
     }
 
     /// Returns every template in the request: the path, command or statement, the body, and the header values.
     pub fn templates(&self) -> impl Iterator<Item = &Template<RequestContext>> {
-        let call_templates = self.calls().into_iter().flat_map(|call| match call {
-            Call::Http(_, text) | Call::Sql(_, text) => std::slice::from_ref(text).iter(),
-            Call::Redis(words) => words.iter(),
+        let call_templates = self.protocol_calls().into_iter().flat_map(|call| match call {
+            ProtocolCall::Http(_, text) | ProtocolCall::Sql(_, text) => std::slice::from_ref(text).iter(),
+            ProtocolCall::Redis(words) => words.iter(),
         });
         call_templates.chain(&self.body).chain(self.headers.values())
     }
 
     /// Returns whether any template in the request uses `placeholder`.
     pub fn uses_placeholder(&self, placeholder: &str) -> bool {
-        self.templates().any(|text| text.names().any(|name| name == placeholder))
+        self.templates().any(|template| template.placeholder_names().any(|name| name == placeholder))
     }
 
     /// Checks the request for invalid or contradictory settings. The error message describes the problem and how to fix
     /// it.
     pub fn validate(&self) -> Result<(), String> {
-        match self.calls().as_slice() {
-            [Call::Redis(_) | Call::Sql(..)] if self.body.is_some() || !self.headers.is_empty() => {
+        match self.protocol_calls().as_slice() {
+            [ProtocolCall::Redis(_) | ProtocolCall::Sql(..)] if self.body.is_some() || !self.headers.is_empty() => {
                 return Err(
                     "only HTTP has a `body` and `headers`; put the whole command in `redis`, `sql` or `mysql`".into()
                 );
             }
-            [Call::Redis(_) | Call::Sql(..)] if self.header.is_some() || !self.ok.is_empty() => {
+            [ProtocolCall::Redis(_) | ProtocolCall::Sql(..)] if self.header.is_some() || !self.ok.is_empty() => {
                 return Err("only HTTP has `header` and statuses in `ok`; remove them".into());
             }
-            [Call::Http(_, path)] if !path.as_str().starts_with('/') => {
+            [ProtocolCall::Http(_, path)] if !path.as_str().starts_with('/') => {
                 return Err(format!("the path `{}` must begin with `/`", path.as_str()));
             }
             [_] => {}
@@ -196,22 +199,24 @@ impl Request {
                 ));
             }
         }
-        let RequestOptions { ok_texts, refused_texts, extra_none: more_none, unknown, .. } = self.options();
-        let texts = [ok_texts, refused_texts, &unknown.texts, &more_none.texts];
-        if texts.into_iter().flatten().chain(&self.unavailable).any(String::is_empty) {
+        let RequestOptions { ok_texts, refused_texts, extra_none: more_none, unknown_outcome: unknown, .. } =
+            self.options();
+        let text_lists = [ok_texts, refused_texts, &unknown.texts, &more_none.texts];
+        if text_lists.into_iter().flatten().chain(&self.unavailable).any(String::is_empty) {
             return Err("an empty string would match every error and response; list the words to look for".into());
         }
-        let keys = ["ok", "refused", "unknown", "none"];
-        check_disjoint(&keys, &[&self.ok, &self.refused, &unknown.statuses])
-            .and_then(|()| check_disjoint(&keys, &texts))
+        let config_keys = ["ok", "refused", "unknown", "none"];
+        check_disjoint(&config_keys, &[&self.ok, &self.refused, &unknown.statuses])
+            .and_then(|()| check_disjoint(&config_keys, &text_lists))
     }
 }
 
-/// Returns an error if an entry appears in two of `lists`. `keys` holds the config key of each list, for the error
-/// message.
-fn check_disjoint<T: Ord + std::fmt::Debug>(keys: &[&str], lists: &[&Vec<T>]) -> Result<(), String> {
+/// Returns an error if an entry appears in two of `lists`. `config_keys` holds the config key of each list, for the
+/// error message.
+fn check_disjoint<T: Ord + std::fmt::Debug>(config_keys: &[&str], lists: &[&Vec<T>]) -> Result<(), String> {
     let mut key_by_entry = BTreeMap::new();
-    for (key, entry) in keys.iter().zip(lists).flat_map(|(key, list)| list.iter().map(move |entry| (key, entry))) {
+    for (key, entry) in config_keys.iter().zip(lists).flat_map(|(key, list)| list.iter().map(move |entry| (key, entry)))
+    {
         if let Some(other_key) = key_by_entry.insert(entry, key).filter(|other_key| *other_key != key) {
             return Err(format!("{entry:?} cannot be both `{other_key}` and `{key}`"));
         }

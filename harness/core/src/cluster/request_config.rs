@@ -24,7 +24,7 @@ pub struct RequestOptions {
     /// The entries of `none` except for its first status, which is stored in [`Request::none`].
     pub extra_none: Matchers,
     /// The responses that leave the outcome unknown.
-    pub unknown: Matchers,
+    pub unknown_outcome: Matchers,
     /// The credentials for Redis and SQL requests.
     pub login: Login,
 }
@@ -43,7 +43,7 @@ pub struct Login {
 impl Login {
     /// Fills the unset keys from `defaults`.
     #[must_use]
-    pub fn or(self, defaults: &Login) -> Login {
+    pub fn with_defaults(self, defaults: &Login) -> Login {
         let Login { user, password, database } = defaults.clone();
         Login { user: self.user.or(user), password: self.password.or(password), database: self.database.or(database) }
     }
@@ -65,6 +65,7 @@ impl Matchers {
     }
 }
 
+/// A request as it is written in a config file. See [`Request`] and [`RequestOptions`] for the meaning of each key.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields, expecting = "a request, such as { get = \"/kv/{key}\" }")]
 struct RequestConfig {
@@ -90,22 +91,31 @@ struct RequestConfig {
     body: Option<Template<RequestContext>>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     headers: BTreeMap<String, Template<RequestContext>>,
+    /// The responses that mean that no value exists.
     #[serde(skip_serializing_if = "Matchers::is_empty", serialize_with = "serialize_none")]
     none: Matchers,
+    /// The responses that indicate success, in addition to 2xx statuses.
     #[serde(skip_serializing_if = "Matchers::is_empty")]
     ok: Matchers,
+    /// Error texts that mean that the request had no effect and that another node may be able to serve it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unavailable: Vec<String>,
+    /// The location of the redirect target in a rejection.
     #[serde(skip_serializing_if = "Option::is_none")]
     redirect: Option<String>,
+    /// The response header to read the value from, instead of the body.
     #[serde(skip_serializing_if = "Option::is_none")]
     header: Option<String>,
+    /// The responses that mean that the request had no effect.
     #[serde(skip_serializing_if = "Matchers::is_empty")]
     refused: Matchers,
+    /// The responses that leave the outcome unknown.
     #[serde(skip_serializing_if = "Matchers::is_empty")]
     unknown: Matchers,
+    /// The location of the value in the response.
     #[serde(skip_serializing_if = "Option::is_none")]
     value: Option<String>,
+    /// Whether the value in the response is base64-encoded.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     base64: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -144,7 +154,7 @@ impl<'de> Deserialize<'de> for Request {
             ok_texts: config.ok.texts,
             refused_texts: config.refused.texts,
             extra_none: config.none,
-            unknown: config.unknown,
+            unknown_outcome: config.unknown,
             login: Login { user: config.user, password: config.password, database: config.database },
         });
         request.validate().map_err(Error::custom)?;
@@ -173,7 +183,7 @@ impl Serialize for Request {
             redirect: request.redirect,
             header: request.header,
             refused: Matchers { statuses: request.refused, texts: options.refused_texts },
-            unknown: options.unknown,
+            unknown: options.unknown_outcome,
             value: request.value,
             base64: request.base64,
             user: options.login.user,
@@ -184,11 +194,11 @@ impl Serialize for Request {
     }
 }
 
-/// Serializes `none`. A single status is written as a plain number, to match the format of stored capsules.
-fn serialize_none<S: Serializer>(none: &Matchers, serializer: S) -> Result<S::Ok, S::Error> {
-    match (none.statuses.as_slice(), none.texts.as_slice()) {
+/// Serializes `matchers`. A single status is written as a plain number, to match the format of stored capsules.
+fn serialize_none<S: Serializer>(matchers: &Matchers, serializer: S) -> Result<S::Ok, S::Error> {
+    match (matchers.statuses.as_slice(), matchers.texts.as_slice()) {
         ([status], []) => serializer.serialize_u16(*status),
-        _ => none.serialize(serializer),
+        _ => matchers.serialize(serializer),
     }
 }
 

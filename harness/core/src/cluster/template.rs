@@ -13,7 +13,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::request_config::RequestOptions;
 #[doc(hidden)]
 pub use crate::compat::in_cluster_template::*;
-use crate::unknown::did_you_mean;
+use crate::suggestions::did_you_mean;
 
 /// The context in which a template is used. The context determines which placeholders are valid.
 pub trait TemplateContext {
@@ -87,27 +87,27 @@ const BASE64_SUFFIX: &str = ":base64";
 fn parse_segments(mut text: &str) -> Vec<Segment<'_>> {
     let mut segments = Vec::new();
     let mut search_start = 0;
-    while let Some(open) = text[search_start..].find('{').map(|offset| search_start + offset) {
-        let after_brace = &text[open + 1..];
+    while let Some(open_brace) = text[search_start..].find('{').map(|offset| search_start + offset) {
+        let after_brace = &text[open_brace + 1..];
         let is_escaped = after_brace.starts_with('{');
         let after_brace = after_brace.strip_prefix('{').unwrap_or(after_brace);
-        let end = after_brace
-            .find(['{', '}'])
-            .filter(|end| after_brace[*end..].starts_with('}') && is_placeholder_name(&after_brace[..*end]));
-        let is_closed = end.is_some_and(|end| !is_escaped || after_brace[end..].starts_with("}}"));
-        let Some(end) = end.filter(|_| is_closed) else {
-            search_start = open + 1;
+        let name_end = after_brace.find(['{', '}']).filter(|name_end| {
+            after_brace[*name_end..].starts_with('}') && is_placeholder_name(&after_brace[..*name_end])
+        });
+        let is_closed = name_end.is_some_and(|name_end| !is_escaped || after_brace[name_end..].starts_with("}}"));
+        let Some(name_end) = name_end.filter(|_| is_closed) else {
+            search_start = open_brace + 1;
             continue;
         };
         if is_escaped {
-            segments.extend([Segment::Text(&text[..=open]), Segment::Text(&after_brace[..=end])]);
+            segments.extend([Segment::Text(&text[..=open_brace]), Segment::Text(&after_brace[..=name_end])]);
         } else {
-            let name = &after_brace[..end];
+            let name = &after_brace[..name_end];
             let is_base64 = name.ends_with(BASE64_SUFFIX);
             let name = name.strip_suffix(BASE64_SUFFIX).unwrap_or(name);
-            segments.extend([Segment::Text(&text[..open]), Segment::Placeholder { name, is_base64 }]);
+            segments.extend([Segment::Text(&text[..open_brace]), Segment::Placeholder { name, is_base64 }]);
         }
-        text = &after_brace[end + 1 + usize::from(is_escaped)..];
+        text = &after_brace[name_end + 1 + usize::from(is_escaped)..];
         search_start = 0;
     }
     segments.push(Segment::Text(text));
@@ -120,25 +120,25 @@ fn is_placeholder_name(text: &str) -> bool {
         return true;
     }
     let is_name_byte = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
-    name.starts_with(|first: char| first.is_ascii_lowercase()) && name.bytes().all(is_name_byte)
+    name.starts_with(|first_char: char| first_char.is_ascii_lowercase()) && name.bytes().all(is_name_byte)
 }
 
 /// Returns whether `name` ends in a digit and so could be a node name, such as `n1` or `sentinel2`.
 fn looks_like_node_name(name: &str) -> bool {
-    name.ends_with(|last: char| last.is_ascii_digit())
+    name.ends_with(|last_char: char| last_char.is_ascii_digit())
 }
 
 impl<P: TemplateContext> Template<P> {
     /// Creates a template that expands to exactly `text`, by escaping any placeholders.
     pub fn literal(text: &str) -> Template<P> {
-        let segment = |segment| match segment {
+        let escape_segment = |escape_segment| match escape_segment {
             Segment::Text(text) => text.to_owned(),
             Segment::Placeholder { name, is_base64 } => {
                 format!("{{{{{name}{}}}}}", if is_base64 { BASE64_SUFFIX } else { "" })
             }
         };
         Template {
-            text: parse_segments(text).into_iter().map(segment).collect(),
+            text: parse_segments(text).into_iter().map(escape_segment).collect(),
             context: PhantomData,
             request_options: None,
         }
@@ -147,8 +147,9 @@ impl<P: TemplateContext> Template<P> {
     /// Parses a template. Returns an error that names the first placeholder that is not valid in this context.
     pub fn new(text: impl Into<String>) -> Result<Template<P>, String> {
         let template = Template { text: text.into(), context: PhantomData, request_options: None };
-        let unknown_name =
-            template.names().find(|name| !(P::NAMES.contains(name) || P::HAS_NODES && looks_like_node_name(name)));
+        let unknown_name = template
+            .placeholder_names()
+            .find(|name| !(P::NAMES.contains(name) || P::HAS_NODES && looks_like_node_name(name)));
         match unknown_name {
             None => Ok(template),
             Some(name) => Err(format!(
@@ -160,16 +161,16 @@ impl<P: TemplateContext> Template<P> {
     }
 
     /// Returns the names of the placeholders in the template.
-    pub fn names(&self) -> impl Iterator<Item = &str> {
-        parse_segments(&self.text).into_iter().filter_map(|part| match part {
+    pub fn placeholder_names(&self) -> impl Iterator<Item = &str> {
+        parse_segments(&self.text).into_iter().filter_map(|segment| match segment {
             Segment::Placeholder { name, .. } => Some(name),
             Segment::Text(_) => None,
         })
     }
 
     /// Returns the names of the nodes whose addresses the template uses.
-    pub fn nodes(&self) -> impl Iterator<Item = &str> {
-        self.names().filter(|name| !P::NAMES.contains(name))
+    pub fn referenced_nodes(&self) -> impl Iterator<Item = &str> {
+        self.placeholder_names().filter(|name| !P::NAMES.contains(name))
     }
 
     /// Returns the template's source text, with its placeholders unexpanded.
@@ -178,7 +179,7 @@ impl<P: TemplateContext> Template<P> {
     }
 
     /// Expands the template, calling `lookup` to get the value of each placeholder.
-    pub fn fill(&self, lookup: impl Fn(&str) -> String) -> String {
+    pub fn expand(&self, lookup: impl Fn(&str) -> String) -> String {
         let pieces = parse_segments(&self.text).into_iter().map(|segment| match segment {
             Segment::Text(text) => text.to_owned(),
             Segment::Placeholder { name, is_base64: false } => lookup(name),
@@ -223,7 +224,7 @@ mod tests {
     #[track_caller]
     fn assert_expands_to(text: &str, expected: &str) {
         let template = Template::<RequestContext>::new(text).expect("the placeholders are valid");
-        assert_eq!(template.fill(|name| format!("<{name}>")), expected);
+        assert_eq!(template.expand(|name| format!("<{name}>")), expected);
     }
 
     #[test]
@@ -241,7 +242,7 @@ mod tests {
         assert!(error.starts_with("unknown placeholder `{adress}` (did you mean `address`?)"), "{error}");
         assert!(error.ends_with("`{{adress}}` for literal braces"), "{error}");
         let template = Template::<NodeContext>::new("{n1}").expect("a node's address");
-        assert_eq!(template.nodes().collect::<Vec<_>>(), ["n1"]);
+        assert_eq!(template.referenced_nodes().collect::<Vec<_>>(), ["n1"]);
         assert!(Template::<RequestContext>::new("{n1}").is_err());
     }
 }

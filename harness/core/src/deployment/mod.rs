@@ -21,17 +21,17 @@ use futures::future::LocalBoxFuture;
 use netsplit_checker::{Checker, Evidence, Value};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
-use netsplit_runtime::node::dice::labeled_rng;
-use netsplit_runtime::system::Fsync;
+use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::system::FsyncPolicy;
 use netsplit_workloads::load::KeyDistribution;
-use netsplit_workloads::{Client, ConsistencyGuarantee, Script, Shape, Workload};
+use netsplit_workloads::{Client, ConsistencyGuarantee, Script, Workload, WorkloadShape};
 use turmoil::Sim;
 
 use crate::cluster::node_program::NodeProgram;
 use crate::cluster::{Mounts, ProgramCluster, ProgramsNotAllowedError};
 use crate::recording::error_kinds::ErrorKinds;
-use crate::recording::{Mistake, Panicked, Recording};
-use crate::stdio_protocol::Protocol;
+use crate::recording::{EarlyTermination, NodeFailure, Recording};
+use crate::stdio_protocol::StdioProtocol;
 use crate::untrusted::shell_quote;
 use rust_nodes::RustNodes;
 pub use settings::Settings;
@@ -40,18 +40,19 @@ pub use settings::Settings;
 pub const DEFAULT_TICK_MS: u64 = 5;
 
 /// The function that returns the deployment for a config. `netsplit-programs` registers it at link time.
-pub struct ProgramDeployments(pub fn(&ProgramCluster) -> Box<dyn Deployment + '_>);
+pub struct DeploymentFactory(pub fn(&ProgramCluster) -> Box<dyn Deployment + '_>);
 
-inventory::collect!(ProgramDeployments);
+inventory::collect!(DeploymentFactory);
 
 /// Returns the deployment for `cluster`, or the deployment for Rust nodes if `cluster` is `None`.
 pub fn for_cluster(cluster: Option<&ProgramCluster>) -> Box<dyn Deployment + '_> {
     match cluster {
         None => Box::new(RustNodes),
         Some(cluster) => {
-            let registration = inventory::iter::<ProgramDeployments>.into_iter().next();
-            let ProgramDeployments(deploy) = registration.expect("a crate that runs configs links `netsplit-programs`");
-            deploy(cluster)
+            let registration = inventory::iter::<DeploymentFactory>.into_iter().next();
+            let DeploymentFactory(create_deployment) =
+                registration.expect("a crate that runs configs links `netsplit-programs`");
+            create_deployment(cluster)
         }
     }
 }
@@ -71,11 +72,13 @@ pub fn client_facing_nodes(cluster: Option<&ProgramCluster>, nodes: &[String]) -
 
 /// Returns the command-line arguments that select the system named `system`.
 pub fn format_system_flags(cluster: Option<&ProgramCluster>, system: &str) -> String {
-    let Some(ProgramCluster { file, date, real_time, .. }) = cluster else { return system.to_owned() };
-    let system_arg = file.as_ref().map_or_else(|| system.to_owned(), |file| format!("--config {}", shell_quote(file)));
-    let date = date.as_ref().map(|date| format!(" --date {date}"));
-    let real_time = real_time.then(|| " --real-time".to_owned());
-    [Some(system_arg), date, real_time].into_iter().flatten().collect()
+    let Some(ProgramCluster { file, date: date_flag, real_time: real_time_flag, .. }) = cluster else {
+        return system.to_owned();
+    };
+    let system_flag = file.as_ref().map_or_else(|| system.to_owned(), |file| format!("--config {}", shell_quote(file)));
+    let date_flag = date_flag.as_ref().map(|date_flag| format!(" --date {date_flag}"));
+    let real_time_flag = real_time_flag.then(|| " --real-time".to_owned());
+    [Some(system_flag), date_flag, real_time_flag].into_iter().flatten().collect()
 }
 
 /// A kind of system under test. The default methods implement the behavior that most kinds share.
@@ -84,30 +87,30 @@ pub trait Deployment {
     fn settings(&self) -> Settings;
 
     /// Validates the deployment's config. Returns an error message if the config is invalid.
-    fn flaw(&self) -> Option<String> {
+    fn validation_error(&self) -> Option<String> {
         None
     }
 
     /// Returns the reason if the deployment does not support this fault family.
-    fn spared(&self, family: &str) -> Option<String>;
+    fn unsupported_reason(&self, family: &str) -> Option<String>;
 
     /// Returns the durations of a run's phases for the given request rate and number of clients. `has_setup` is true if
     /// a setup phase precedes the main phase.
-    fn timing(&self, rate: u32, clients: usize, has_setup: bool) -> Timing;
+    fn timing(&self, rate: u32, client_count: usize, has_setup: bool) -> Timing;
 
     /// Generates the script of operations for each client.
-    fn scripts(&self, workload: &Workload, seed: u64, shape: &Shape) -> Vec<Script> {
+    fn generate_scripts(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Vec<Script> {
         (workload.generate)(&mut labeled_rng(seed, workload.name), shape)
     }
 
-    /// Creates a client that applies the timeout `deadline` to each call.
-    fn client(
+    /// Creates a client that applies the timeout `timeout` to each call.
+    fn create_client(
         &self,
         workload: &Workload,
         nodes: &[String],
         plan_format: u32,
         net: Net,
-        deadline: Duration,
+        timeout: Duration,
     ) -> Box<dyn Client>;
 
     /// Returns the checkers to run on the history.
@@ -145,57 +148,57 @@ pub trait Server {
     /// Returns the number of clients and the request rate to use for this seed when the user specifies neither.
     fn clients_and_rate(&self, seed: u64, defaults: (usize, u32)) -> (usize, u32);
 
-    /// Returns the key configuration for this seed, or `None` if it is not randomly generated.
-    fn keys(&self, workload: &Workload, seed: u64) -> Option<KeyDistribution>;
+    /// Returns the key distribution for this seed, or `None` if the distribution is not randomly generated.
+    fn key_distribution(&self, workload: &Workload, seed: u64) -> Option<KeyDistribution>;
 
     /// Checks once whether a node is ready for clients.
-    fn try_ready<'a>(&'a self, net: &'a Net, node: &'a Arc<str>, deadline: Duration) -> Attempt<'a>;
+    fn probe_readiness<'a>(&'a self, net: &'a Net, node: &'a Arc<str>, timeout: Duration) -> CallAttempt<'a>;
 
     /// Queries `node` for the current leader. Returns `None` if the node does not report a leader.
-    fn ask_leader<'a>(
+    fn query_leader<'a>(
         &'a self,
         net: &'a Net,
         nodes: &'a [String],
         node: &'a Arc<str>,
-        deadline: Duration,
+        timeout: Duration,
     ) -> LocalBoxFuture<'a, Option<Arc<str>>>;
 }
 
 /// Nodes that exchange messages in a format that netsplit understands.
 pub trait MessageProtocol {
     /// Returns the command line that generates `runs`, if the deployment has a dedicated command.
-    fn command(&self, runs: &RunSelection<'_>) -> Option<String>;
+    fn command_line(&self, runs: &RunSelection<'_>) -> Option<String>;
 
     /// Starts the auxiliary services that the nodes can call.
-    fn start_services(&self, sim: &mut Sim<'_>, seed: u64, net: &dyn Fn(&str) -> Net);
+    fn start_services(&self, sim: &mut Sim<'_>, seed: u64, net_for_host: &dyn Fn(&str) -> Net);
 
     /// Returns the node error that ended the run early, or `None` if the run ended because of a panic in the
     /// simulation's own code.
-    fn mistake(&self, end: &Panicked, at: Duration) -> Option<Mistake>;
+    fn node_error(&self, panic: &EarlyTermination, time: Duration) -> Option<NodeFailure>;
 
     /// Adds details to `evidence` that require parsing the nodes' messages.
-    fn explain(&self, evidence: &mut Evidence, recording: &Recording);
+    fn add_message_details(&self, evidence: &mut Evidence, recording: &Recording);
 
     /// Returns the strings that represent a written value in messages, for values that are not strings themselves.
-    fn in_messages(&self, value: &Value) -> Vec<String>;
+    fn message_encodings(&self, value: &Value) -> Vec<String>;
 
     /// Returns whether a log line only repeats a message that was also sent over the network.
-    fn is_message(&self, log_line: &str) -> bool;
+    fn is_message_echo(&self, log_line: &str) -> bool;
 }
 
 /// A future for a single attempt to call a node.
-pub type Attempt<'a> = LocalBoxFuture<'a, Result<(), CallError>>;
+pub type CallAttempt<'a> = LocalBoxFuture<'a, Result<(), CallError>>;
 
 /// The durations of a run's phases, its timeouts and its simulation step.
 pub struct Timing {
     /// The time that nodes have to start before the main phase.
-    pub start: Duration,
+    pub startup_time: Duration,
     /// The quiet period between the last fault and the final reads.
-    pub quiet: Duration,
+    pub settle_time: Duration,
     /// The time that nodes have to respond to the final reads after the quiet period.
-    pub recovery: Duration,
+    pub recovery_time: Duration,
     /// The client's timeout for a request.
-    pub deadline: Duration,
+    pub request_timeout: Duration,
     /// The length of a simulation step, in milliseconds.
     pub tick_ms: u64,
     /// The latency of each link to the clients, or `None` if it is generated from the seed.
@@ -214,7 +217,7 @@ pub struct RunParams<'p> {
     /// The names of all nodes.
     pub nodes: &'p [String],
     /// The number of clients.
-    pub clients: usize,
+    pub client_count: usize,
     /// The seed of the run.
     pub seed: u64,
     /// The length of a simulation step, in milliseconds.
@@ -222,13 +225,13 @@ pub struct RunParams<'p> {
     /// The format of the plan.
     pub plan_format: u32,
     /// The fsync policy of the real Redis server that backs the nodes, or `None` if there is no such server.
-    pub redis: Option<Fsync>,
+    pub redis_fsync: Option<FsyncPolicy>,
 }
 
 /// The set of runs that a command line generates.
 pub struct RunSelection<'p> {
     /// The duration of a run, the total request rate and the number of clients. This is `None` for a shrunk plan.
-    pub size: Option<(Duration, u32, usize)>,
+    pub load_params: Option<(Duration, u32, usize)>,
     /// The names of the nemeses, separated by commas.
     pub nemesis: &'p str,
     /// The seed or the range of seeds.
@@ -238,9 +241,9 @@ pub struct RunSelection<'p> {
 /// The programs of a run, ready to start.
 pub struct InstalledPrograms {
     /// The program of each host that runs a program, keyed by host name.
-    pub nodes: BTreeMap<String, NodeProgram>,
+    pub node_programs: BTreeMap<String, NodeProgram>,
     /// The command line of each client program. This is empty if the run uses netsplit's built-in clients.
-    pub clients: Vec<Vec<String>>,
+    pub client_commands: Vec<Vec<String>>,
     /// The port that clients connect to.
     pub port: u16,
     /// The ports on which the programs may connect to each other in real-time mode, or `None` in simulated time.
@@ -248,7 +251,7 @@ pub struct InstalledPrograms {
     /// The wall-clock time of the hosts at the start of the run, measured from the Unix epoch.
     pub initial_clock_time: Option<Duration>,
     /// The protocol that the programs use on standard input and output, if any.
-    pub protocol: Option<Rc<dyn Protocol>>,
+    pub protocol: Option<Rc<dyn StdioProtocol>>,
     /// The host directories that are mounted specially for the programs.
     pub mounts: Mounts,
 }

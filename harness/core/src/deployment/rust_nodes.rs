@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use netsplit_nemesis::interleave::INTERLEAVE;
 use netsplit_runtime::net::Net;
-use netsplit_runtime::node::{REDIS, REDIS_PORT};
-use netsplit_runtime::system::Fsync;
+use netsplit_runtime::node::{REDIS_HOST, REDIS_PORT};
+use netsplit_runtime::system::FsyncPolicy;
 use netsplit_workloads::{Client, Workload};
 
 use super::{DEFAULT_TICK_MS, Deployment, InstalledPrograms, RunParams, Settings, Timing};
@@ -24,19 +24,19 @@ impl Deployment for RustNodes {
         Settings::RUST_NODES
     }
 
-    fn spared(&self, family: &str) -> Option<String> {
+    fn unsupported_reason(&self, family: &str) -> Option<String> {
         let is_interleave = INTERLEAVE.families.contains(&family);
         is_interleave.then(|| {
             "`interleave` only applies to real programs, because a simulated node has a single thread".to_owned()
         })
     }
 
-    fn timing(&self, _rate: u32, _clients: usize, has_setup: bool) -> Timing {
+    fn timing(&self, _rate: u32, _client_count: usize, has_setup: bool) -> Timing {
         Timing {
-            start: if has_setup { SETUP_DURATION } else { Duration::ZERO },
-            quiet: Duration::from_secs(1),
-            recovery: super::MIN_RECOVERY_TIME,
-            deadline: Duration::from_secs(1),
+            startup_time: if has_setup { SETUP_DURATION } else { Duration::ZERO },
+            settle_time: Duration::from_secs(1),
+            recovery_time: super::MIN_RECOVERY_TIME,
+            request_timeout: Duration::from_secs(1),
             tick_ms: DEFAULT_TICK_MS,
             client_link_ms: None,
             node_link_ms: None,
@@ -45,8 +45,8 @@ impl Deployment for RustNodes {
 
     /// Returns the `redis-server` program if the nodes use a real Redis server.
     fn programs(&self, run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
-        let Some(fsync) = run.redis else { return Ok(None) };
-        let appendfsync = if fsync == Fsync::EverySecond { "everysec" } else { "always" };
+        let Some(fsync) = run.redis_fsync else { return Ok(None) };
+        let appendfsync = if fsync == FsyncPolicy::EverySecond { "everysec" } else { "always" };
         let port = REDIS_PORT.to_string();
         let command = [
             &["redis-server", "--port", &port, "--protected-mode", "no", "--databases", "1", "--loglevel", "warning"][..],
@@ -54,8 +54,8 @@ impl Deployment for RustNodes {
         ];
         let command = command.concat().into_iter().map(str::to_owned).collect();
         Ok(Some(InstalledPrograms {
-            nodes: BTreeMap::from([(REDIS.to_owned(), NodeProgram { command, ..NodeProgram::default() })]),
-            clients: Vec::new(),
+            node_programs: BTreeMap::from([(REDIS_HOST.to_owned(), NodeProgram { command, ..NodeProgram::default() })]),
+            client_commands: Vec::new(),
             port: REDIS_PORT,
             real_time_ports: None,
             initial_clock_time: None,
@@ -64,14 +64,14 @@ impl Deployment for RustNodes {
         }))
     }
 
-    fn client(
+    fn create_client(
         &self,
         workload: &Workload,
         _nodes: &[String],
         _plan_format: u32,
         net: Net,
-        deadline: Duration,
+        timeout: Duration,
     ) -> Box<dyn Client> {
-        (workload.client)(net, deadline)
+        (workload.client)(net, timeout)
     }
 }

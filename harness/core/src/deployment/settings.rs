@@ -14,7 +14,7 @@ pub struct Settings {
     /// Nemeses that replace the registered nemeses of the same name.
     pub nemesis_overrides: &'static [Nemesis],
     /// The length of the fault-free intervals between faults, in thousandths of the default length.
-    pub calm_permille: u32,
+    pub fault_gap_permille: u32,
     /// Whether the default nemeses are the set that was chosen for servers.
     pub uses_server_fault_mix: bool,
     /// Connections survive a partition and retransmit with exponential backoff, as they do on Linux.
@@ -23,8 +23,8 @@ pub struct Settings {
     pub no_replay_reason: Option<&'static str>,
     /// The nodes run in the engine. A capsule records the engine's version, and a report lists the engine's limits.
     pub uses_engine: bool,
-    /// A run needs much more CPU time than its recording shows, so shrinking and campaigns use larger, real-time
-    /// limits.
+    /// A run needs much more CPU time than its recording suggests, so shrinking and campaigns use larger limits that
+    /// are measured in wall-clock time.
     pub has_expensive_runs: bool,
     /// The nodes need the time before the main phase to start, so shrinking does not remove that time.
     pub needs_startup_time: bool,
@@ -53,7 +53,7 @@ impl Settings {
     pub const RUST_NODES: Settings = Settings {
         default_nodes: 5,
         nemesis_overrides: &[],
-        calm_permille: 1000,
+        fault_gap_permille: 1000,
         uses_server_fault_mix: false,
         has_tcp_backoff: false,
         no_replay_reason: None,

@@ -37,14 +37,15 @@ impl<'h> Accesses<'h> {
             let response = if let Outcome::Ok(value) = operation.outcome() { Some(value) } else { None };
             let access = |key, value| Access { operation, key, value };
             match operation.f() {
-                "write" | "cas" | "add" | "enqueue" => accesses.writes.push(access(key, items(request).last())),
+                "write" | "cas" | "add" | "enqueue" => accesses.writes.push(access(key, list_items(request).last())),
                 "increment" => accesses.writes.push(access(key, None)),
                 "read" | "dequeue" | "drain" => accesses.reads.push(access(key, response)),
                 "txn" => {
-                    for micro_op in items(response.unwrap_or(request)) {
-                        let [f, key, value] = items(micro_op) else { continue };
-                        let list = if f.as_text() == Some("r") { &mut accesses.reads } else { &mut accesses.writes };
-                        list.push(access(key, Some(value)));
+                    for micro_op in list_items(response.unwrap_or(request)) {
+                        let [op_name, key, value] = list_items(micro_op) else { continue };
+                        let target_list =
+                            if op_name.as_text() == Some("r") { &mut accesses.reads } else { &mut accesses.writes };
+                        target_list.push(access(key, Some(value)));
                     }
                 }
                 _ => {}
@@ -56,13 +57,12 @@ impl<'h> Accesses<'h> {
     /// Returns pairs of a write and a read that observed it. A counter value above 0 counts as observing an increment.
     pub(super) fn observed_writes(&self) -> impl Iterator<Item = (&Access<'h>, &Access<'h>)> {
         let writes: BTreeMap<_, _> = self.writes.iter().map(|write| ((write.key, write.value), write)).collect();
-        let read_items = self
-            .reads
-            .iter()
-            .flat_map(|read_items| read_items.value.into_iter().flat_map(items).map(move |item| (read_items, item)));
+        let read_items = self.reads.iter().flat_map(|read_items| {
+            read_items.value.into_iter().flat_map(list_items).map(move |item| (read_items, item))
+        });
         read_items.filter_map(move |(read_items, item)| {
-            let increment = || writes.get(&(read_items.key, None)).filter(|_| item.as_int() > Some(0));
-            Some((*writes.get(&(read_items.key, Some(item))).or_else(increment)?, read_items))
+            let find_increment = || writes.get(&(read_items.key, None)).filter(|_| item.as_int() > Some(0));
+            Some((*writes.get(&(read_items.key, Some(item))).or_else(find_increment)?, read_items))
         })
     }
 
@@ -78,6 +78,7 @@ impl<'h> Accesses<'h> {
     }
 }
 
-fn items(value: &Value) -> &[Value] {
+/// Returns the elements of a list. Any other value is treated as a list with a single element.
+fn list_items(value: &Value) -> &[Value] {
     value.as_list().unwrap_or(std::slice::from_ref(value))
 }

@@ -1,7 +1,7 @@
-//! Checks that a run answered enough requests to count as a pass.
+//! Checks that enough requests succeeded for a run to count as a pass.
 //!
-//! A consistency checker only sees successful operations, so a system that hardly responds never contradicts it. Only
-//! the main phase counts here, because setup operations and final reads are retried until they succeed.
+//! A consistency checker only sees successful operations, so a system that rarely responds never violates consistency.
+//! Only the main phase counts here, because setup operations and final reads are retried until they succeed.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -28,57 +28,63 @@ const MIN_FAULT_FREE_READ_PERCENT: usize = 50;
 /// The operations of a run's main phase.
 pub(super) struct MainPhase<'h> {
     operations: Vec<Operation<'h>>,
-    deadline: Duration,
-    conditions: Conditions,
+    request_timeout: Duration,
+    conditions: RunConditions,
 }
 
 /// The circumstances that can excuse a failed request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Conditions {
+enum RunConditions {
     /// No fault was injected and the links are fast, so requests should not fail.
     Ideal,
     /// No fault was injected, but slow links or a busy host can cause timeouts.
     Slow,
+    /// At least one fault was injected.
     Faults,
 }
 
 impl<'h> MainPhase<'h> {
     pub(super) fn new(case: &Case, history: &'h History) -> MainPhase<'h> {
-        let phase = Duration::from_millis(case.start_ms)..Duration::from_millis(case.length_ms);
+        let main_phase_range = Duration::from_millis(case.start_ms)..Duration::from_millis(case.length_ms);
         let mut operations = history.operations().unwrap_or_default();
-        operations.retain(|operation| phase.contains(&operation.invocation.time));
+        operations.retain(|operation| main_phase_range.contains(&operation.invocation.time));
         let conditions = if !unanswered::is_fault_free(case) {
-            Conditions::Faults
+            RunConditions::Faults
         } else if unanswered::has_fast_links(case) && !case.is_nondeterministic() {
-            Conditions::Ideal
+            RunConditions::Ideal
         } else {
-            Conditions::Slow
+            RunConditions::Slow
         };
-        MainPhase { operations, deadline: Duration::from_millis(case.deadline_ms), conditions }
+        MainPhase { operations, request_timeout: Duration::from_millis(case.deadline_ms), conditions }
     }
 
-    /// Returns a finding if most operations of one type timed out although nothing was wrong.
-    pub(super) fn finding(&self) -> Option<CheckerResult> {
-        let (f, total, timeouts) = self.mostly_timed_out().filter(|_| self.conditions == Conditions::Ideal)?;
-        let (first, deadline) = (timeouts[0].index(), humantime::format_duration(self.deadline));
+    /// Returns a finding if most operations of one type timed out under ideal conditions.
+    pub(super) fn timeout_finding(&self) -> Option<CheckerResult> {
+        let (op_name, total, timeouts) =
+            self.find_mostly_timed_out_type().filter(|_| self.conditions == RunConditions::Ideal)?;
+        let (first_timeout_index, request_timeout) =
+            (timeouts[0].index(), humantime::format_duration(self.request_timeout));
         let evidence = Evidence {
             anomaly: "unanswered".into(),
-            summary: format!("{} of {total} `{f}` requests timed out, although no fault was injected", timeouts.len()),
+            summary: format!(
+                "{} of {total} `{op_name}` requests timed out, although no fault was injected",
+                timeouts.len()
+            ),
             operations: timeouts.iter().take(10).map(Operation::index).collect(),
-            culprit: Some(first),
+            culprit: Some(first_timeout_index),
             steps: vec![
-                format!("#{first} is the first request that got no response within {deadline}."),
+                format!("#{first_timeout_index} is the first request that got no response within {request_timeout}."),
                 "The system drops these requests, is blocked, or needs more time than `request_timeout` allows."
                     .to_owned(),
             ],
             ..Evidence::default()
         };
-        Some(CheckerResult { checker: unanswered::CHECKER.into(), verdict: Verdict::Invalid(vec![evidence]) })
+        Some(CheckerResult { checker: unanswered::CHECKER_NAME.into(), verdict: Verdict::Invalid(vec![evidence]) })
     }
 
     /// Returns the reason if too few requests succeeded to conclude anything from a pass.
     pub(super) fn inconclusive_reason(&self) -> Option<String> {
-        let has_faults = self.conditions == Conditions::Faults;
+        let has_faults = self.conditions == RunConditions::Faults;
         let requests: Vec<&Operation<'_>> = self.operations.iter().collect();
         let reads: Vec<&Operation<'_>> = self.operations.iter().filter(|operation| operation.f() == "read").collect();
         let min_read_percent = if has_faults { MIN_SUCCESS_PERCENT } else { MIN_FAULT_FREE_READ_PERCENT };
@@ -88,37 +94,37 @@ impl<'h> MainPhase<'h> {
             return shortfall.map(|reason| format!("{reason}. Try fewer or shorter faults, or a longer run"));
         }
         shortfall.or_else(|| {
-            let (f, total, timeouts) = self.mostly_timed_out()?;
-            Some(format!("{} of {total} `{f}` requests timed out", timeouts.len()))
+            let (op_name, total, timeouts) = self.find_mostly_timed_out_type()?;
+            Some(format!("{} of {total} `{op_name}` requests timed out", timeouts.len()))
         })
     }
 
     /// Returns the first operation type that timed out more often than not, with its number of operations and its
     /// timeouts.
-    fn mostly_timed_out(&self) -> Option<(&str, usize, Vec<Operation<'h>>)> {
+    fn find_mostly_timed_out_type(&self) -> Option<(&str, usize, Vec<Operation<'h>>)> {
         let mut by_type: BTreeMap<&str, (usize, Vec<Operation<'h>>)> = BTreeMap::new();
         for operation in &self.operations {
             let (total, timeouts) = by_type.entry(operation.f()).or_default();
             *total += 1;
-            timeouts.extend(unanswered::timed_out(operation, self.deadline).then_some(*operation));
+            timeouts.extend(unanswered::timed_out(operation, self.request_timeout).then_some(*operation));
         }
-        let mut types = by_type.into_iter().map(|(f, (total, timeouts))| (f, total, timeouts));
-        types.find(|(_, total, timeouts)| timeouts.len() >= MIN_TIMEOUTS && 2 * timeouts.len() > *total)
+        let mut type_stats = by_type.into_iter().map(|(op_name, (total, timeouts))| (op_name, total, timeouts));
+        type_stats.find(|(_, total, timeouts)| timeouts.len() >= MIN_TIMEOUTS && 2 * timeouts.len() > *total)
     }
 }
 
 /// Describes `operations` if fewer than `min_percent` of them succeeded.
 fn describe_low_success_rate(noun: &str, operations: &[&Operation<'_>], min_percent: usize) -> Option<String> {
     let total = operations.len();
-    let succeeded = operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_))).count();
-    if total < MIN_REQUESTS || succeeded * 100 >= total * min_percent {
+    let success_count = operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_))).count();
+    if total < MIN_REQUESTS || success_count * 100 >= total * min_percent {
         return None;
     }
     let error = operations.iter().find_map(|operation| operation.completion?.error.as_deref());
     let error = error.map(|error| format!(". The first error was: {}", sanitize(error, 200))).unwrap_or_default();
     Some(format!(
-        "only {succeeded} of {total} {noun} succeeded ({}%), and a conclusive run needs {min_percent}%{error}",
-        succeeded * 100 / total
+        "only {success_count} of {total} {noun} succeeded ({}%), and a conclusive run needs {min_percent}%{error}",
+        success_count * 100 / total
     ))
 }
 
@@ -128,14 +134,14 @@ mod tests {
 
     use super::*;
 
-    const DEADLINE: Duration = Duration::from_secs(1);
+    const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 
     /// A group of identical operations: their count, type, outcome and duration.
-    type Group = (usize, &'static str, Kind, Duration);
+    type OperationGroup = (usize, &'static str, Kind, Duration);
 
-    fn verdict(conditions: Conditions, groups: &[Group]) -> &'static str {
+    fn verdict_for(conditions: RunConditions, groups: &[OperationGroup]) -> &'static str {
         let mut history = History::default();
-        for &(_, f, outcome, duration) in groups.iter().flat_map(|group| std::iter::repeat_n(group, group.0)) {
+        for &(_, op_name, outcome, duration) in groups.iter().flat_map(|group| std::iter::repeat_n(group, group.0)) {
             let process = Actor::Process(history.events.len() as u64);
             for (kind, time) in [(Kind::Invoke, Duration::ZERO), (outcome, duration)] {
                 let (index, process) = (history.events.len() as u64, process.clone());
@@ -146,15 +152,16 @@ mod tests {
                     process,
                     node: None,
                     kind,
-                    f: f.into(),
+                    f: op_name.into(),
                     key,
                     value,
                     error: None,
                 });
             }
         }
-        let phase = MainPhase { operations: history.operations().unwrap(), deadline: DEADLINE, conditions };
-        match (phase.finding(), phase.inconclusive_reason()) {
+        let phase =
+            MainPhase { operations: history.operations().unwrap(), request_timeout: REQUEST_TIMEOUT, conditions };
+        match (phase.timeout_finding(), phase.inconclusive_reason()) {
             (Some(_), _) => "finding",
             (None, Some(_)) => "inconclusive",
             (None, None) => "pass",
@@ -163,9 +170,10 @@ mod tests {
 
     #[test]
     fn verdict_depends_on_failure_rate_and_conditions() {
-        let ok = |count, f| (count, f, Kind::Ok, Duration::ZERO);
-        let error = |count, f| (count, f, Kind::Fail, Duration::ZERO);
-        let timeout = |count, f| (count, f, if f == "read" { Kind::Fail } else { Kind::Info }, DEADLINE);
+        let ok = |count, op_name| (count, op_name, Kind::Ok, Duration::ZERO);
+        let error = |count, op_name| (count, op_name, Kind::Fail, Duration::ZERO);
+        let timeout =
+            |count, op_name| (count, op_name, if op_name == "read" { Kind::Fail } else { Kind::Info }, REQUEST_TIMEOUT);
         for (groups, expected) in [
             (vec![ok(90, "write"), ok(10, "read"), timeout(11, "read")], ["finding", "inconclusive", "pass"]),
             (vec![ok(90, "read"), ok(2, "write"), timeout(3, "write")], ["finding", "inconclusive", "pass"]),
@@ -178,8 +186,8 @@ mod tests {
             // Shrunk runs are too small for a failure rate to be meaningful.
             (vec![timeout(2, "write"), error(5, "read")], ["pass"; 3]),
         ] {
-            let actual = [Conditions::Ideal, Conditions::Slow, Conditions::Faults]
-                .map(|conditions| verdict(conditions, &groups));
+            let actual = [RunConditions::Ideal, RunConditions::Slow, RunConditions::Faults]
+                .map(|conditions| verdict_for(conditions, &groups));
             assert_eq!(actual, expected, "{groups:?}");
         }
     }

@@ -26,7 +26,7 @@ pub enum Agreement {
 
 /// A read from the final phase of a run, after all faults have healed.
 #[derive(Clone, Copy, Debug)]
-pub struct Read<'a> {
+pub struct FinalRead<'a> {
     /// The node that received the request.
     pub node: &'a str,
     /// The key and value of the request.
@@ -38,7 +38,7 @@ pub struct Read<'a> {
 }
 
 /// Returns the final reads of a run, in invocation order.
-pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<Read<'a>> {
+pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<FinalRead<'a>> {
     let settle_time = Duration::from_millis(plan.settled_ms());
     let final_ops: Vec<&Operation<'a>> =
         operations.iter().filter(|operation| operation.invocation.time >= settle_time).collect();
@@ -52,7 +52,7 @@ pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<Read<'a
             Outcome::Fail | Outcome::Info => Agreement::Unanswered,
         };
         let node = operation.invocation.node.as_deref().unwrap_or_default();
-        Some(Read { node, asked: request, at: completion.time, agreement })
+        Some(FinalRead { node, asked: request, at: completion.time, agreement })
     };
     final_ops.iter().filter_map(to_read).collect()
 }
@@ -75,14 +75,14 @@ fn most_common_responses<'a>(operations: &[&Operation<'a>]) -> BTreeMap<(&'a Val
             *counts.entry(request_of(operation)).or_default().entry(response).or_default() += 1;
         }
     }
-    let most_common =
+    let pick_most_common =
         |responses: BTreeMap<&'a Value, usize>| responses.into_iter().rev().max_by_key(|(_, count)| *count);
-    counts.into_iter().filter_map(|(request, responses)| Some((request, most_common(responses)?.0))).collect()
+    counts.into_iter().filter_map(|(request, responses)| Some((request, pick_most_common(responses)?.0))).collect()
 }
 
 /// Returns the time from healing the faults until every node had responded to every final read. Returns `None` if the
 /// responses disagree or any response is missing.
-pub fn convergence_time(plan: &Plan, reads: &[Read<'_>]) -> Option<Duration> {
+pub fn convergence_time(plan: &Plan, reads: &[FinalRead<'_>]) -> Option<Duration> {
     let successful_reads = || reads.iter().filter(|read| read.agreement != Agreement::Unanswered);
     if successful_reads().any(|read| read.agreement == Agreement::Differs) {
         return None;

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use netsplit_checker::{Actor, Kind};
 use netsplit_nemesis::Fault;
-use netsplit_runtime::node::REDIS;
+use netsplit_runtime::node::REDIS_HOST;
 
 use crate::plan::Plan;
 use crate::plan::case::Case;
@@ -54,13 +54,14 @@ impl Goal {
         }
     }
 
-    /// Returns the probability that a random bipartition of `hosts` hosts covers a given goal of this kind. Returns
+    /// Returns the probability that a random bipartition of `host_count` hosts covers a given goal of this kind.
+    /// Returns
     /// `None` if the goal does not concern partitions.
-    fn hit_probability(self, hosts: usize) -> Option<f64> {
-        let bipartitions = || 2_f64.powi(i32::try_from(hosts).unwrap_or(i32::MAX) - 1) - 1.0;
+    fn hit_probability(self, host_count: usize) -> Option<f64> {
+        let bipartition_count = || 2_f64.powi(i32::try_from(host_count).unwrap_or(i32::MAX) - 1) - 1.0;
         match self {
-            Goal::Split => Some(2_f64.powi(i32::try_from(hosts).unwrap_or(i32::MAX) - 2) / bipartitions()),
-            Goal::Isolated | Goal::Bipartition => Some(1.0 / bipartitions()),
+            Goal::Split => Some(2_f64.powi(i32::try_from(host_count).unwrap_or(i32::MAX) - 2) / bipartition_count()),
+            Goal::Isolated | Goal::Bipartition => Some(1.0 / bipartition_count()),
             _ => None,
         }
     }
@@ -70,6 +71,7 @@ impl Goal {
 #[derive(Clone, Debug, Default)]
 pub struct Coverage {
     host_count: usize,
+    /// For each kind of goal, maps the name of each goal to whether the goal was covered.
     goals: BTreeMap<Goal, BTreeMap<String, bool>>,
 }
 
@@ -80,7 +82,7 @@ impl Coverage {
         let mut coverage = Coverage { host_count: hosts.len(), goals: BTreeMap::new() };
         let families: BTreeSet<&str> = case.families().into_iter().collect();
         let has_any_family = |names: &[&str]| names.iter().any(|name| families.contains(name));
-        let network = Network::from_run(case, recording, &hosts);
+        let network = NetworkActivity::from_run(case, recording, &hosts);
         if has_any_family(&["partition", "flapping"]) {
             coverage.record_partitions(&network, &hosts);
         }
@@ -97,11 +99,11 @@ impl Coverage {
     }
 
     /// Merges the coverage of another run into this coverage.
-    pub fn add(&mut self, other: &Coverage) {
+    pub fn merge(&mut self, other: &Coverage) {
         self.host_count = self.host_count.max(other.host_count);
-        for (goal, names) in &other.goals {
-            for (name, covered) in names {
-                self.record_goal(*goal, name.clone(), *covered);
+        for (goal, coverage_by_name) in &other.goals {
+            for (name, is_covered) in coverage_by_name {
+                self.record_goal(*goal, name.clone(), *is_covered);
             }
         }
     }
@@ -109,44 +111,47 @@ impl Coverage {
     /// Returns one summary line per kind of goal. Each line shows the covered and total counts and, where applicable,
     /// the number of random partitions needed to cover all goals.
     pub fn summary_lines(&self) -> Vec<String> {
-        let counts = self.goals.iter().filter(|(_, names)| !names.is_empty()).map(|(goal, names)| {
-            let covered = names.values().filter(|covered| **covered).count();
-            let estimate = goal
-                .hit_probability(self.host_count)
-                .filter(|probability| *probability < 1.0)
-                .map(|probability| partitions_needed(names.len(), probability));
-            let estimate = estimate
-                .map(|partitions| {
-                    format!("; {partitions} random partitions would cover all of them with 95% probability")
-                })
-                .unwrap_or_default();
-            format!("{covered}/{} {}{estimate}", names.len(), goal.label())
-        });
-        counts.collect()
+        let lines = self.goals.iter().filter(|(_, coverage_by_name)| !coverage_by_name.is_empty()).map(
+            |(goal, coverage_by_name)| {
+                let covered_count = coverage_by_name.values().filter(|covered_count| **covered_count).count();
+                let estimate = goal
+                    .hit_probability(self.host_count)
+                    .filter(|probability| *probability < 1.0)
+                    .map(|probability| partitions_needed(coverage_by_name.len(), probability));
+                let estimate = estimate
+                    .map(|partitions| {
+                        format!("; {partitions} random partitions would cover all of them with 95% probability")
+                    })
+                    .unwrap_or_default();
+                format!("{covered_count}/{} {}{estimate}", coverage_by_name.len(), goal.label())
+            },
+        );
+        lines.collect()
     }
 
     /// Returns a description of each goal that was not reached.
-    pub fn missing(&self) -> Vec<String> {
+    pub fn uncovered_goals(&self) -> Vec<String> {
         let goals =
             self.goals.iter().flat_map(|(goal, names)| names.iter().map(move |(name, covered)| (goal, name, covered)));
         goals.filter(|(.., covered)| !**covered).map(|(goal, name, _)| format!("{}: {name}", goal.label())).collect()
     }
 
-    fn record_goal(&mut self, goal: Goal, name: String, covered: bool) {
-        *self.goals.entry(goal).or_default().entry(name).or_default() |= covered;
+    fn record_goal(&mut self, goal: Goal, name: String, is_covered: bool) {
+        *self.goals.entry(goal).or_default().entry(name).or_default() |= is_covered;
     }
 
-    fn record_partitions(&mut self, network: &Network, hosts: &[String]) {
-        for (a, name) in hosts.iter().enumerate() {
-            let peers: Vec<usize> = (0..hosts.len()).filter(|b| network.communicate(a, *b)).collect();
-            for b in peers.iter().copied().filter(|b| a < *b) {
-                let split = network.intervals.iter().any(|interval| interval.blocks_traffic(a, b));
-                self.record_goal(Goal::Split, format!("{name}–{}", hosts[b]), split);
+    fn record_partitions(&mut self, network: &NetworkActivity, hosts: &[String]) {
+        for (host_index, name) in hosts.iter().enumerate() {
+            let peers: Vec<usize> =
+                (0..hosts.len()).filter(|peer_index| network.hosts_communicate(host_index, *peer_index)).collect();
+            for peer_index in peers.iter().copied().filter(|peer_index| host_index < *peer_index) {
+                let is_split = network.intervals.iter().any(|interval| interval.blocks_traffic(host_index, peer_index));
+                self.record_goal(Goal::Split, format!("{name}–{}", hosts[peer_index]), is_split);
             }
             if !peers.is_empty() {
                 let is_isolated = |interval: &Interval| {
-                    peers.iter().all(|b| interval.is_partitioned(a, *b))
-                        && peers.iter().any(|b| interval.blocks_traffic(a, *b))
+                    peers.iter().all(|peer_index| interval.is_partitioned(host_index, *peer_index))
+                        && peers.iter().any(|peer_index| interval.blocks_traffic(host_index, *peer_index))
                 };
                 self.record_goal(Goal::Isolated, name.clone(), network.intervals.iter().any(is_isolated));
             }
@@ -158,43 +163,43 @@ impl Coverage {
 
     /// Records the bipartition goals. Each side is a bit set of hosts, and the side that contains the first host
     /// identifies the bipartition.
-    fn record_bipartitions(&mut self, network: &Network, hosts: &[String]) {
+    fn record_bipartitions(&mut self, network: &NetworkActivity, hosts: &[String]) {
         let all_hosts_mask = (1_usize << hosts.len()) - 1;
-        for side in (1..all_hosts_mask).filter(|side| side & 1 == 1) {
-            let is_on_side = |host: usize| side >> host & 1 == 1;
-            let pairs = || (0..hosts.len()).flat_map(|a| (a + 1..hosts.len()).map(move |b| (a, b)));
-            let covered = network.intervals.iter().any(|interval| {
-                pairs().all(|(a, b)| interval.is_partitioned(a, b) == (is_on_side(a) != is_on_side(b)))
-                    && pairs().any(|(a, b)| interval.blocks_traffic(a, b))
+        for side_mask in (1..all_hosts_mask).filter(|side_mask| side_mask & 1 == 1) {
+            let is_on_side = |host: usize| side_mask >> host & 1 == 1;
+            let host_pairs = || (0..hosts.len()).flat_map(|a| (a + 1..hosts.len()).map(move |b| (a, b)));
+            let is_covered = network.intervals.iter().any(|interval| {
+                host_pairs().all(|(a, b)| interval.is_partitioned(a, b) == (is_on_side(a) != is_on_side(b)))
+                    && host_pairs().any(|(a, b)| interval.blocks_traffic(a, b))
             });
-            let format_side = |inside: bool| {
+            let format_side = |is_first_side: bool| {
                 let members =
-                    (0..hosts.len()).filter(|host| is_on_side(*host) == inside).map(|host| hosts[host].as_str());
+                    (0..hosts.len()).filter(|host| is_on_side(*host) == is_first_side).map(|host| hosts[host].as_str());
                 members.collect::<Vec<_>>().join(" ")
             };
-            self.record_goal(Goal::Bipartition, format!("{} | {}", format_side(true), format_side(false)), covered);
+            self.record_goal(Goal::Bipartition, format!("{} | {}", format_side(true), format_side(false)), is_covered);
         }
     }
 
-    fn record_one_way_links(&mut self, network: &Network, hosts: &[String]) {
+    fn record_one_way_links(&mut self, network: &NetworkActivity, hosts: &[String]) {
         for (from, name) in hosts.iter().enumerate() {
-            for to in (0..hosts.len()).filter(|to| network.communicate(from, *to)) {
-                let covered = network.intervals.iter().any(|interval| interval.blocks_one_way(from, to));
-                self.record_goal(Goal::OneWay, format!("{name}→{}", hosts[to]), covered);
+            for to in (0..hosts.len()).filter(|to| network.hosts_communicate(from, *to)) {
+                let is_covered = network.intervals.iter().any(|interval| interval.blocks_one_way(from, to));
+                self.record_goal(Goal::OneWay, format!("{name}→{}", hosts[to]), is_covered);
             }
         }
     }
 
     fn record_crashes(&mut self, plan: &Plan, recording: &Recording, hosts: &[String]) {
         for host in hosts {
-            let stops = plan
+            let stop_steps = plan
                 .schedule
                 .iter()
                 .filter(|step| step.fault.stops_processes())
                 .filter(|step| recording.impacts.get(&step.id).is_some_and(|impact| impact.hosts.contains(host)));
-            let mut stop_times = stops.map(|step| Duration::from_millis(recording.resolve_step(step).at_ms));
-            let covered = stop_times.any(|stop_times| write_in_flight(recording, host, stop_times));
-            self.record_goal(Goal::Crash, host.clone(), covered);
+            let mut stop_times = stop_steps.map(|step| Duration::from_millis(recording.resolve_step(step).at_ms));
+            let is_covered = stop_times.any(|stop_times| has_write_in_flight(recording, host, stop_times));
+            self.record_goal(Goal::Crash, host.clone(), is_covered);
         }
     }
 
@@ -220,34 +225,35 @@ impl Coverage {
     }
 }
 
-/// Returns whether an operation named `f` can read data. A transaction can include reads.
-fn is_read(f: &str) -> bool {
-    matches!(f, "read" | "txn")
+/// Returns whether an operation named `op_name` can read data. A transaction can include reads.
+fn is_read(op_name: &str) -> bool {
+    matches!(op_name, "read" | "txn")
 }
 
-/// Returns the number of random partitions needed to cover `goals` goals, if each goal is hit with probability
+/// Returns the number of random partitions needed to cover `goal_count` goals, if each goal is hit with probability
 /// `probability`.
-fn partitions_needed(goals: usize, probability: f64) -> f64 {
+fn partitions_needed(goal_count: usize, probability: f64) -> f64 {
     #[expect(clippy::cast_precision_loss, reason = "there are few goals")]
-    let goals = goals as f64;
-    ((goals / MISS_PROBABILITY).ln() / -(1.0 - probability).ln()).ceil()
+    let goal_count = goal_count as f64;
+    ((goal_count / MISS_PROBABILITY).ln() / -(1.0 - probability).ln()).ceil()
 }
 
-/// Returns whether `host` was processing a client's write at time `at`. The Redis host takes part in every write.
-fn write_in_flight(recording: &Recording, host: &str, at: Duration) -> bool {
-    let earlier_events = recording.history.events.iter().take_while(|event| event.time < at);
+/// Returns whether `host` was processing a client's write at time `time`. The Redis host takes part in every write.
+fn has_write_in_flight(recording: &Recording, host: &str, time: Duration) -> bool {
+    let earlier_events = recording.history.events.iter().take_while(|event| event.time < time);
     let mut has_pending_write = BTreeMap::new();
     for event in earlier_events.filter(|event| matches!(event.process, Actor::Process(_))) {
         let Actor::Process(process) = event.process else { continue };
-        let involves_host = host == REDIS || event.node.as_deref() == Some(host);
+        let involves_host = host == REDIS_HOST || event.node.as_deref() == Some(host);
         has_pending_write.insert(process, event.kind == Kind::Invoke && &*event.f != "read" && involves_host);
     }
     has_pending_write.values().any(|write| *write)
 }
 
 /// The network activity of a run: which hosts communicated, and the intervals between partition changes.
-struct Network {
+struct NetworkActivity {
     host_count: usize,
+    /// Whether each link ever carried a message, indexed by `from * host_count + to`.
     has_traffic: Vec<bool>,
     intervals: Vec<Interval>,
 }
@@ -258,45 +264,55 @@ type Partition<'r> = (&'r Fault, &'r [String], Vec<(u64, u64)>);
 /// A time interval during which the active partitions did not change.
 struct Interval {
     host_count: usize,
-    blocked: Vec<bool>,
+    /// Whether each link was blocked, indexed by `from * host_count + to`.
+    is_link_blocked: Vec<bool>,
+    /// The number of messages sent on each link, with the same indexing.
     sent_counts: Vec<u64>,
 }
 
-impl Network {
-    fn from_run(plan: &Plan, recording: &Recording, hosts: &[String]) -> Network {
+impl NetworkActivity {
+    fn from_run(plan: &Plan, recording: &Recording, hosts: &[String]) -> NetworkActivity {
         let partitions: Vec<Partition<'_>> = plan
             .schedule
             .iter()
             .filter(|step| step.fault.partition_kind().is_some())
             .map(|step| {
                 let targets = recording.impacts.get(&step.id).map_or(&[][..], |impact| &impact.hosts);
-                (&step.fault, targets, step.pulses(plan.length_ms))
+                (&step.fault, targets, step.active_intervals(plan.length_ms))
             })
             .collect();
-        let change_times_ms: BTreeSet<u64> =
-            partitions.iter().flat_map(|(.., pulses)| pulses).flat_map(|(from, to)| [*from, *to]).collect();
+        let change_times_ms: BTreeSet<u64> = partitions
+            .iter()
+            .flat_map(|(.., active_intervals)| active_intervals)
+            .flat_map(|(from, to)| [*from, *to])
+            .collect();
         let change_times_ms: Vec<u64> = change_times_ms.into_iter().collect();
         let (has_traffic, sent_counts) = count_traffic(recording, hosts, &change_times_ms);
         let intervals = change_times_ms.iter().zip(sent_counts).map(|(at_ms, sent_counts)| {
-            let is_active = |pulses: &[(u64, u64)]| pulses.iter().any(|(from, to)| (*from..*to).contains(at_ms));
-            let active: Vec<_> = partitions.iter().filter(|(.., pulses)| is_active(pulses)).collect();
-            let blocks =
-                |from: &str, to: &str| active.iter().any(|(fault, targets, _)| fault.blocks(targets, from, to));
-            let blocked = hosts.iter().flat_map(|from| hosts.iter().map(|to| blocks(from, to)).collect::<Vec<_>>());
-            Interval { host_count: hosts.len(), blocked: blocked.collect(), sent_counts }
+            let is_active = |active_intervals: &[(u64, u64)]| {
+                active_intervals.iter().any(|(from, to)| (*from..*to).contains(at_ms))
+            };
+            let active_partitions: Vec<_> =
+                partitions.iter().filter(|(.., active_intervals)| is_active(active_intervals)).collect();
+            let is_blocked = |from: &str, to: &str| {
+                active_partitions.iter().any(|(fault, targets, _)| fault.blocks(targets, from, to))
+            };
+            let blocked_links =
+                hosts.iter().flat_map(|from| hosts.iter().map(|to| is_blocked(from, to)).collect::<Vec<_>>());
+            Interval { host_count: hosts.len(), is_link_blocked: blocked_links.collect(), sent_counts }
         });
-        Network { host_count: hosts.len(), has_traffic, intervals: intervals.collect() }
+        NetworkActivity { host_count: hosts.len(), has_traffic, intervals: intervals.collect() }
     }
 
     /// Returns whether either host ever sent a message to the other.
-    fn communicate(&self, a: usize, b: usize) -> bool {
+    fn hosts_communicate(&self, a: usize, b: usize) -> bool {
         self.has_traffic[a * self.host_count + b] || self.has_traffic[b * self.host_count + a]
     }
 }
 
 impl Interval {
     fn is_partitioned(&self, a: usize, b: usize) -> bool {
-        self.blocked[a * self.host_count + b] && self.blocked[b * self.host_count + a]
+        self.is_link_blocked[a * self.host_count + b] && self.is_link_blocked[b * self.host_count + a]
     }
 
     /// Returns whether the two hosts were partitioned and at least one message was sent between them.
@@ -306,8 +322,8 @@ impl Interval {
     }
 
     fn blocks_one_way(&self, from: usize, to: usize) -> bool {
-        let (forward, reverse) = (from * self.host_count + to, to * self.host_count + from);
-        self.blocked[forward] && !self.blocked[reverse] && self.sent_counts[forward] > 0
+        let (forward_link, reverse_link) = (from * self.host_count + to, to * self.host_count + from);
+        self.is_link_blocked[forward_link] && !self.is_link_blocked[reverse_link] && self.sent_counts[forward_link] > 0
     }
 }
 
@@ -317,10 +333,10 @@ fn count_traffic(recording: &Recording, hosts: &[String], change_times_ms: &[u64
     let link_count = hosts.len() * hosts.len();
     let (mut has_traffic, mut sent_counts) =
         (vec![false; link_count], vec![vec![0; link_count]; change_times_ms.len()]);
-    let record = &recording.record;
+    let message_log = &recording.record;
     let host_indices: Vec<Option<usize>> =
-        record.hosts.iter().map(|name| hosts.iter().position(|host| host.as_str() == &**name)).collect();
-    for message in record.messages.iter().filter(|message| message.what.is_departure()) {
+        message_log.hosts.iter().map(|name| hosts.iter().position(|host| host.as_str() == &**name)).collect();
+    for message in message_log.messages.iter().filter(|message| message.what.is_departure()) {
         let (Some(from), Some(to)) = (host_indices[usize::from(message.from)], host_indices[usize::from(message.to)])
         else {
             continue;
@@ -371,9 +387,9 @@ mod tests {
         assert_eq!(coverage.goals[&Goal::Bipartition].len(), 7, "4 hosts have 2^3 - 1 bipartitions");
         assert_eq!(covered_goals(&coverage, Goal::ReadAfter), ["n1", "n2", "n3"]);
         assert!(
-            coverage.missing().contains(&"host pairs partitioned: n2–redis".to_owned()),
+            coverage.uncovered_goals().contains(&"host pairs partitioned: n2–redis".to_owned()),
             "{:?}",
-            coverage.missing()
+            coverage.uncovered_goals()
         );
     }
 

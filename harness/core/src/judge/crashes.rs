@@ -10,8 +10,8 @@ use netsplit_checker::Kind;
 
 use super::disturbances::Disturbances;
 use crate::plan::case::Case;
-use crate::recording::node_errors::{CRASHED, describe_crash};
-use crate::recording::{Exit, Mistake, Recording, log};
+use crate::recording::node_errors::{CRASH_ERROR_KIND, describe_crash};
+use crate::recording::{Exit, NodeFailure, Recording, log};
 
 /// SIGILL, SIGBUS, SIGFPE and SIGSEGV. SIGABRT is excluded because some servers exit deliberately by calling `abort`.
 const CRASH_SIGNALS: [i32; 4] = [4, 7, 8, 11];
@@ -38,33 +38,40 @@ const CRASH_MARKERS: &[&str] = &[
 const EXIT_WINDOW: Duration = Duration::from_millis(100);
 
 /// Returns the first crash of each node.
-pub fn find(case: &Case, recording: &Recording) -> Vec<Mistake> {
+pub fn find_crashes(case: &Case, recording: &Recording) -> Vec<NodeFailure> {
     let disturbances = Disturbances::from_run(case, recording);
-    let mut crashes: Vec<Mistake> = Vec::new();
+    let mut crashes: Vec<NodeFailure> = Vec::new();
     for Exit { at_ms, host, .. } in recording.exits.iter().filter(|exit| exit.at_ms >= case.start_ms) {
-        let at = Duration::from_millis(*at_ms);
-        let has_responded_since = |since| {
+        let exited_at = Duration::from_millis(*at_ms);
+        let has_responded_since = |start_time| {
             let mut responses = recording.history.events.iter().filter(|event| event.kind == Kind::Ok);
-            responses.any(|event| event.node.as_deref() == Some(host) && (since..=at).contains(&event.time))
+            responses.any(|event| event.node.as_deref() == Some(host) && (start_time..=exited_at).contains(&event.time))
         };
-        let was_up = || {
-            if let Some(end) = disturbances.last_exit_time(host, at) {
+        let had_started = || {
+            if let Some(previous_exit_time) = disturbances.last_exit_time(host, exited_at) {
                 // A response from the previous process may still have been in flight.
-                return has_responded_since(end + EXIT_WINDOW);
+                return has_responded_since(previous_exit_time + EXIT_WINDOW);
             }
             let is_first_exit = !recording.exits.iter().any(|exit| exit.host == *host && exit.at_ms < *at_ms);
             case.start_ms > 0 && is_first_exit || has_responded_since(Duration::ZERO)
         };
         let exit_statuses = recording.statuses.get(host).into_iter().flatten();
-        let Some(&(_, status)) = exit_statuses.min_by_key(|(exit_time, _)| exit_time.abs_diff(at)) else { continue };
-        let last_lines =
-            log::lines(&recording.log).filter(|line| line.host == host && line.at.abs_diff(at) <= EXIT_WINDOW);
+        let Some(&(_, status)) = exit_statuses.min_by_key(|(exit_time, _)| exit_time.abs_diff(exited_at)) else {
+            continue;
+        };
+        let last_lines = log::parse_lines(&recording.log)
+            .filter(|line| line.host == host && line.time.abs_diff(exited_at) <= EXIT_WINDOW);
         if !crashes.iter().any(|crash| crash.node == *host)
-            && !disturbances.may_see_storage_failure(host, at)
-            && was_up()
+            && !disturbances.may_see_storage_failure(host, exited_at)
+            && had_started()
             && is_crash(status, last_lines.map(|line| line.text))
         {
-            crashes.push(Mistake { at, node: host.clone(), kind: CRASHED, text: describe_crash(status) });
+            crashes.push(NodeFailure {
+                at: exited_at,
+                node: host.clone(),
+                kind: CRASH_ERROR_KIND,
+                text: describe_crash(status),
+            });
         }
     }
     crashes

@@ -45,12 +45,12 @@ impl Disturbances {
         self.0.iter().filter(move |disturbance| disturbance.start < time)
     }
 
-    pub(super) fn none_until(&self, time: Duration) -> bool {
+    pub(super) fn is_undisturbed_until(&self, time: Duration) -> bool {
         self.started_before(time).next().is_none()
     }
 
     /// Returns whether no fault was active at the time of the write or the read, and no process exited between them.
-    pub(super) fn is_undisturbed(&self, write_time: Duration, read_time: Duration) -> bool {
+    pub(super) fn is_undisturbed_between(&self, write_time: Duration, read_time: Duration) -> bool {
         self.started_before(read_time).all(|disturbance| {
             disturbance.end < write_time
                 || write_time < disturbance.start && disturbance.end < read_time && !disturbance.ends_processes()

@@ -9,7 +9,7 @@ use netsplit_nemesis::class::FaultClass;
 use netsplit_nemesis::inject::FaultImpact;
 use netsplit_nemesis::{CLIENTS, Step};
 use netsplit_runtime::net::message_log::{Message, MessageEvent, MessageLog};
-use netsplit_runtime::node::REDIS;
+use netsplit_runtime::node::REDIS_HOST;
 use serde::{Deserialize, Serialize};
 
 use crate::plan::Plan;
@@ -44,11 +44,11 @@ pub(crate) fn measure_effects(plan: &Plan, recording: &Recording) -> Vec<Effect>
             let impact = recording.impacts.get(&step.id).unwrap_or(&no_impact);
             let step = &recording.resolve_step(step);
             let window_ms = (step.at_ms.min(plan.length_ms), step.ends_ms().min(plan.length_ms));
-            let pulses = step.pulses(plan.length_ms);
-            let context = StepContext { recording, nodes: &plan.nodes, step, impact, pulses, window_ms };
-            let mut hits = context.count_hits();
-            hits.retain(|_, count| *count > 0);
-            Effect { step: step.id, fault: step.fault.describe(&impact.hosts), window_ms, hits }
+            let active_intervals_ms = step.active_intervals(plan.length_ms);
+            let context = StepContext { recording, nodes: &plan.nodes, step, impact, active_intervals_ms, window_ms };
+            let mut effect_counts = context.count_effects();
+            effect_counts.retain(|_, count| *count > 0);
+            Effect { step: step.id, fault: step.fault.describe(&impact.hosts), window_ms, hits: effect_counts }
         })
         .collect()
 }
@@ -60,51 +60,51 @@ struct StepContext<'r> {
     step: &'r Step,
     impact: &'r FaultImpact,
     /// The intervals during which the fault was active, in milliseconds.
-    pulses: Vec<(u64, u64)>,
+    active_intervals_ms: Vec<(u64, u64)>,
     window_ms: (u64, u64),
 }
 
 impl StepContext<'_> {
     #[deny(clippy::wildcard_enum_match_arm)]
-    fn count_hits(&self) -> BTreeMap<String, u64> {
-        let mut hits: BTreeMap<String, u64> =
+    fn count_effects(&self) -> BTreeMap<String, u64> {
+        let mut effect_counts: BTreeMap<String, u64> =
             self.impact.counts.iter().map(|(label, count)| ((*label).to_owned(), *count)).collect();
-        let mut add_hits = |label: &str, count: u64| *hits.entry(label.to_owned()).or_default() += count;
+        let mut add_count = |label: &str, count: u64| *effect_counts.entry(label.to_owned()).or_default() += count;
         let is_to_target = |_: &str, to: &str| self.is_target(to);
         let fault = &self.step.fault;
         match fault.class() {
             FaultClass::Partition => {
-                let blocked = |from: &str, to: &str| fault.blocks(&self.impact.hosts, from, to);
-                add_hits("messages blocked", self.count_sent(|_| true, blocked));
+                let is_blocked = |from: &str, to: &str| fault.blocks(&self.impact.hosts, from, to);
+                add_count("messages blocked", self.count_sent(|_| true, is_blocked));
                 // Traffic on turmoil's own sockets is not recorded, so count the client requests to partitioned nodes
                 // instead.
                 if self.recording.record.messages.is_empty() {
-                    add_hits("operations during the cut", self.count_invocations(|node| self.is_partitioned(node)));
+                    add_count("operations during the cut", self.count_invocations(|node| self.is_partitioned(node)));
                 }
             }
             FaultClass::Kill | FaultClass::PowerOff => {
-                let interrupted = self.count_in_flight();
-                let refused = self.count_sent(|message| message.what == MessageEvent::Connect, is_to_target);
-                add_hits("operations interrupted", interrupted);
-                add_hits("connections refused", refused);
+                let interrupted_count = self.count_in_flight();
+                let refused_count = self.count_sent(|message| message.what == MessageEvent::Connect, is_to_target);
+                add_count("operations interrupted", interrupted_count);
+                add_count("connections refused", refused_count);
                 // Killing an idle process still has an effect, because the process loses its in-memory state.
-                if interrupted + refused == 0 {
-                    add_hits("processes killed", self.impact.hosts.len() as u64);
+                if interrupted_count + refused_count == 0 {
+                    add_count("processes killed", self.impact.hosts.len() as u64);
                 }
             }
             FaultClass::Pause => {
-                add_hits("operations interrupted", self.count_in_flight());
-                add_hits("messages kept waiting", self.count_sent(|_| true, is_to_target));
+                add_count("operations interrupted", self.count_in_flight());
+                add_count("messages kept waiting", self.count_sent(|_| true, is_to_target));
             }
             FaultClass::Latency => {
                 let involves_target = |from: &str, to: &str| self.is_target(from) || self.is_target(to);
-                add_hits("messages delayed", self.count_sent(|_| true, involves_target));
+                add_count("messages delayed", self.count_sent(|_| true, involves_target));
             }
-            FaultClass::Clock => add_hits("operations under a wrong clock", self.count_overlapping()),
+            FaultClass::Clock => add_count("operations under a wrong clock", self.count_overlapping()),
             // The simulation has already counted the effects of the remaining faults.
             FaultClass::Messages | FaultClass::ThreadOrder | FaultClass::Disk => {}
         }
-        hits
+        effect_counts
     }
 
     fn is_target(&self, host: &str) -> bool {
@@ -114,8 +114,8 @@ impl StepContext<'_> {
     /// Returns whether the fault partitions `node` from another node or from the clients.
     fn is_partitioned(&self, node: &str) -> bool {
         let (fault, hosts) = (&self.step.fault, &self.impact.hosts);
-        let mut others = self.nodes.iter().map(String::as_str).chain([CLIENTS]).filter(|other| *other != node);
-        others.any(|other| fault.blocks(hosts, node, other) || fault.blocks(hosts, other, node))
+        let mut other_hosts = self.nodes.iter().map(String::as_str).chain([CLIENTS]).filter(|other| *other != node);
+        other_hosts.any(|other| fault.blocks(hosts, node, other) || fault.blocks(hosts, other, node))
     }
 
     /// Counts the operations that clients invoked while the fault was active, on nodes that match `node_filter`.
@@ -130,16 +130,19 @@ impl StepContext<'_> {
     /// Counts the messages and connection attempts that were sent while the fault was active and that match both
     /// filters.
     fn count_sent(&self, message_filter: impl Fn(&Message) -> bool, link_filter: impl Fn(&str, &str) -> bool) -> u64 {
-        let record: &MessageLog = &self.recording.record;
-        let host_count = record.hosts.len();
-        let link_matches: Vec<bool> =
-            record.hosts.iter().flat_map(|from| record.hosts.iter().map(|to| link_filter(from, to))).collect();
+        let message_log: &MessageLog = &self.recording.record;
+        let host_count = message_log.hosts.len();
+        let link_matches: Vec<bool> = message_log
+            .hosts
+            .iter()
+            .flat_map(|from| message_log.hosts.iter().map(|to| link_filter(from, to)))
+            .collect();
         let mut count = 0;
-        for (from_ms, to_ms) in &self.pulses {
-            let start_index = record.messages.partition_point(|message| message.time_ns < from_ms * 1_000_000);
-            let messages_in_pulse =
-                record.messages[start_index..].iter().take_while(|message| message.time_ns < to_ms * 1_000_000);
-            count += messages_in_pulse
+        for (from_ms, to_ms) in &self.active_intervals_ms {
+            let start_index = message_log.messages.partition_point(|message| message.time_ns < from_ms * 1_000_000);
+            let messages_in_interval =
+                message_log.messages[start_index..].iter().take_while(|message| message.time_ns < to_ms * 1_000_000);
+            count += messages_in_interval
                 .filter(|message| message.what.is_departure() && message_filter(message))
                 .filter(|message| link_matches[usize::from(message.from) * host_count + usize::from(message.to)])
                 .count() as u64;
@@ -149,23 +152,23 @@ impl StepContext<'_> {
 
     /// Counts the operations that were in flight on the target hosts when the fault started.
     fn count_in_flight(&self) -> u64 {
-        let at = Duration::from_millis(self.window_ms.0);
-        self.invoked_before(at) - self.completed_before(at)
+        let fault_start = Duration::from_millis(self.window_ms.0);
+        self.count_invoked_before(fault_start) - self.count_completed_before(fault_start)
     }
 
     /// Counts the operations that were in flight on the target hosts at any time during the fault.
     fn count_overlapping(&self) -> u64 {
         let (from, to) = (Duration::from_millis(self.window_ms.0), Duration::from_millis(self.window_ms.1));
-        self.invoked_before(to) - self.completed_before(from)
+        self.count_invoked_before(to) - self.count_completed_before(from)
     }
 
-    fn invoked_before(&self, at: Duration) -> u64 {
-        self.target_events().take_while(|event| event.time < at).filter(|event| event.kind == Kind::Invoke).count()
+    fn count_invoked_before(&self, time: Duration) -> u64 {
+        self.target_events().take_while(|event| event.time < time).filter(|event| event.kind == Kind::Invoke).count()
             as u64
     }
 
-    fn completed_before(&self, at: Duration) -> u64 {
-        self.target_events().take_while(|event| event.time < at).filter(|event| event.kind != Kind::Invoke).count()
+    fn count_completed_before(&self, time: Duration) -> u64 {
+        self.target_events().take_while(|event| event.time < time).filter(|event| event.kind != Kind::Invoke).count()
             as u64
     }
 
@@ -173,7 +176,7 @@ impl StepContext<'_> {
     /// operation uses Redis.
     fn target_events(&self) -> impl Iterator<Item = &Event> {
         let history: &History = &self.recording.history;
-        let targets_redis = self.is_target(REDIS);
+        let targets_redis = self.is_target(REDIS_HOST);
         history.events.iter().filter(move |event| {
             matches!(event.process, Actor::Process(_))
                 && (targets_redis || event.node.as_ref().is_some_and(|node| self.is_target(node)))

@@ -18,7 +18,7 @@ const SPLIT_BRAIN_NOTE: &str = "Two nodes can now lead in the same term and comm
      not happen in this run.";
 
 /// Converts an invariant violation into a checker result.
-pub fn report_violation(violation: &Violation) -> CheckerResult {
+pub fn violation_to_result(violation: &Violation) -> CheckerResult {
     let Violation { invariant, first, second } = violation;
     let (checker, anomaly, summary, steps) = match invariant {
         Invariant::Leader(term) => (
@@ -52,13 +52,15 @@ pub fn report_violation(violation: &Violation) -> CheckerResult {
                 SPLIT_BRAIN_NOTE.to_owned(),
             ],
         ),
-        Invariant::Majority(majority) => (
+        Invariant::Majority(majority_size) => (
             "election-safety",
             "leader-without-majority",
-            format!("{} became leader in term {} with fewer than {majority} votes", first.node, first.term),
+            format!("{} became leader in term {} with fewer than {majority_size} votes", first.node, first.term),
             [
                 format!("{} became leader in term {} at {}.", first.node, first.term, format_timestamp(first.at)),
-                format!("At that time, fewer than {majority} nodes (including itself) had voted for it in that term."),
+                format!(
+                    "At that time, fewer than {majority_size} nodes (including itself) had voted for it in that term."
+                ),
                 QUORUM_INTERSECTION_NOTE.to_owned(),
                 SPLIT_BRAIN_NOTE.to_owned(),
             ],

@@ -10,11 +10,11 @@ pub mod crashes;
 mod disturbances;
 pub mod effects;
 pub mod experiment;
-pub mod hint;
 pub mod invariants;
+mod misconfiguration;
+pub mod misconfiguration_hint;
 pub mod monotonic;
 mod node_errors;
-mod setup;
 pub mod signature;
 pub mod stack_trace;
 mod unanswered;
@@ -22,9 +22,10 @@ mod unanswered;
 use std::time::Duration;
 
 use netsplit_checker::finding::Finding;
-use netsplit_checker::stats::{Stats, Summary};
+use netsplit_checker::history::lint;
+use netsplit_checker::history::stats::{Stats, Summary};
 use netsplit_checker::verdict::catch_panic;
-use netsplit_checker::{Cause, Checker, Evidence, History, Kind, Verdict, lint};
+use netsplit_checker::{Cause, Checker, Evidence, History, Kind, Verdict};
 use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_workloads::ConsistencyGuarantee;
 use serde::{Deserialize, Serialize};
@@ -35,7 +36,7 @@ use crate::judge::experiment::Experiment;
 use crate::judge::signature::Signature;
 use crate::plan::case::Case;
 use crate::recording::error_kinds::ErrorKinds;
-use crate::recording::{EarlyEnd, Mistake, Panicked, Recording, Stuck, digest};
+use crate::recording::{EarlyEnd, EarlyTermination, NodeFailure, Recording, StuckNode, digest};
 
 /// The pseudo-checker name that replaces all checker results when the test is misconfigured.
 const SETUP_CHECKER: &str = "test-setup";
@@ -90,8 +91,8 @@ impl Overall {
 }
 
 /// Returns the total number of operations. The sum saturates because the counts may come from an untrusted file.
-pub fn total_operations(group: &Summary) -> u64 {
-    group.ok.saturating_add(group.fail).saturating_add(group.info)
+pub fn total_operations(summary: &Summary) -> u64 {
+    summary.ok.saturating_add(summary.fail).saturating_add(summary.info)
 }
 
 /// The result of a single checker.
@@ -114,7 +115,7 @@ pub struct Results {
     /// The reason that a pass would be inconclusive, if any.
     pub vacuous: Option<String>,
     /// The nodes that did not respond after all faults had healed.
-    pub stuck: Vec<Stuck>,
+    pub stuck: Vec<StuckNode>,
     /// The measured effect of each fault.
     pub effects: Vec<Effect>,
     /// Availability and latency statistics.
@@ -159,20 +160,25 @@ impl Results {
 
 /// Checks the `recording` of a run of `case`, and returns the results.
 pub fn check_run(case: &Case, recording: &Recording) -> Results {
-    let effects = measure_effects(case, recording);
+    let fault_effects = measure_effects(case, recording);
     let mut verdicts = run_checkers(case, &recording.history, &recording.contents.annotations.errors);
     let deployment = case.deployment();
     let (settings, protocol) = (deployment.settings(), deployment.message_protocol());
     let has_violation = verdicts.iter().any(|result| result.verdict.is_invalid());
-    let crash_loops = if settings.checks_exits { crash_loops::find(case, recording) } else { Vec::new() };
-    let oversized_reason = settings.diagnoses_config.then(|| setup::oversized_response(case, recording)).flatten();
-    let setup_error = oversized_reason
+    let crash_loops = if settings.checks_exits { crash_loops::find_crash_loops(case, recording) } else { Vec::new() };
+    let oversized_response_reason =
+        settings.diagnoses_config.then(|| misconfiguration::find_oversized_response(case, recording)).flatten();
+    let setup_error = oversized_response_reason
         .clone()
         .or_else(|| no_success_reason(case, recording))
-        .or_else(|| settings.diagnoses_config.then(|| setup::find_misconfiguration(case, recording, has_violation))?)
+        .or_else(|| {
+            settings
+                .diagnoses_config
+                .then(|| misconfiguration::find_misconfiguration(case, recording, has_violation))?
+        })
         .map(|reason| match crash_loops.first() {
-            Some(Mistake { node, text, .. }) => format!("{reason}. Node {node} {text}"),
-            None => reason + &setup::most_frequent_log_error(&recording.log),
+            Some(NodeFailure { node, text, .. }) => format!("{reason}. Node {node} {text}"),
+            None => reason + &misconfiguration::most_frequent_log_error(&recording.log),
         });
     if let Some(reason) = setup_error.as_ref().filter(|_| settings.diagnoses_config) {
         verdicts = vec![CheckerResult {
@@ -183,61 +189,63 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
     if setup_error.is_none() {
         verdicts.extend(monotonic::check_readings(&recording.readings));
     }
-    if settings.checks_exits && oversized_reason.is_none() {
-        let mut crashes = if case.has_unclaimed_faults() { Vec::new() } else { crashes::find(case, recording) };
+    if settings.checks_exits && oversized_response_reason.is_none() {
+        let mut crashes = if case.has_unclaimed_faults() { Vec::new() } else { crashes::find_crashes(case, recording) };
         // The report of a crash or of a stuck node already shows why the program exits.
         if crashes.is_empty() && setup_error.is_none() && recording.stuck.is_empty() {
             crashes = crash_loops;
         }
-        let result = node_errors::report(&Vec::from_iter(&crashes), &recording.log);
+        let result = node_errors::to_checker_result(&Vec::from_iter(&crashes), &recording.log);
         verdicts.extend(result.map(|result| CheckerResult { checker: "no-panic".into(), ..result }));
     }
-    let fatal_error = recording.panicked.as_ref().and_then(|end| protocol?.mistake(end, recording.simulated));
+    let fatal_error = recording.panicked.as_ref().and_then(|panic| protocol?.node_error(panic, recording.simulated));
     if let Some(panicked) = recording.panicked.as_ref().filter(|_| fatal_error.is_none()) {
         verdicts.push(CheckerResult { checker: "no-panic".into(), verdict: early_end_verdict(panicked) });
     }
     // Invariants between nodes are only required to hold under faults that the system claims to tolerate.
     if !case.has_unclaimed_faults() {
-        verdicts.extend(recording.contradictions.iter().map(invariants::report_violation));
+        verdicts.extend(recording.contradictions.iter().map(invariants::violation_to_result));
     }
     // A panic leaves requests unanswered and has already been reported, so skip the availability check after a panic.
     let main_phase = availability::MainPhase::new(case, &recording.history);
     if recording.panicked.is_none() {
-        let timeout_finding = || main_phase.finding().filter(|_| setup_error.is_none() && recording.stuck.is_empty());
+        let timeout_finding =
+            || main_phase.timeout_finding().filter(|_| setup_error.is_none() && recording.stuck.is_empty());
         verdicts.extend(unanswered::check_unanswered_requests(case, &recording.history).or_else(timeout_finding));
     }
-    let errors: Vec<&Mistake> = fatal_error.iter().chain(&recording.mistakes).collect();
-    verdicts.splice(0..0, node_errors::report(&errors, &recording.log));
+    let node_error_list: Vec<&NodeFailure> = fatal_error.iter().chain(&recording.mistakes).collect();
+    verdicts.splice(0..0, node_errors::to_checker_result(&node_error_list, &recording.log));
     for result in &mut verdicts {
         if let (Verdict::Invalid(all), Some(protocol)) = (&mut result.verdict, protocol) {
             for evidence in all {
-                protocol.explain(evidence, recording);
+                protocol.add_message_details(evidence, recording);
             }
         }
     }
     let stuck_nodes = if setup_error.is_some() { Vec::new() } else { recording.stuck.clone() };
-    let vacuous_reason = setup_error
-        .clone()
-        .or_else(|| find_vacuous_reason(&verdicts, if settings.requires_effective_fault { &effects } else { &[] }));
+    let vacuous_reason = setup_error.clone().or_else(|| {
+        find_vacuous_reason(&verdicts, if settings.requires_effective_fault { &fault_effects } else { &[] })
+    });
     // A checker cannot decide anything about a misconfigured run, so its `Unknown` verdict is ignored.
     let is_ignored = |verdict: &Overall| setup_error.is_some() && *verdict == Overall::Unknown;
     let all = verdicts.iter().map(|result| overall_verdict(&result.verdict)).filter(|verdict| !is_ignored(verdict));
-    let worst = all.max().unwrap_or(Overall::Valid);
-    let liveness = if stuck_nodes.is_empty() { Overall::Valid } else { Overall::Liveness };
-    let vacuous_reason =
-        vacuous_reason.or_else(|| main_phase.inconclusive_reason().filter(|_| worst.max(liveness) == Overall::Valid));
-    let vacuity = if vacuous_reason.is_some() { Overall::Vacuous } else { Overall::Valid };
-    let windows: Vec<(Duration, Duration)> = effects
+    let worst_checker_verdict = all.max().unwrap_or(Overall::Valid);
+    let liveness_verdict = if stuck_nodes.is_empty() { Overall::Valid } else { Overall::Liveness };
+    let vacuous_reason = vacuous_reason.or_else(|| {
+        main_phase.inconclusive_reason().filter(|_| worst_checker_verdict.max(liveness_verdict) == Overall::Valid)
+    });
+    let vacuity_verdict = if vacuous_reason.is_some() { Overall::Vacuous } else { Overall::Valid };
+    let fault_windows: Vec<(Duration, Duration)> = fault_effects
         .iter()
         .map(|effect| (Duration::from_millis(effect.window_ms.0), Duration::from_millis(effect.window_ms.1)))
         .collect();
     Results {
-        overall: worst.max(liveness).max(vacuity),
+        overall: worst_checker_verdict.max(liveness_verdict).max(vacuity_verdict),
         verdicts,
         vacuous: vacuous_reason,
         stuck: stuck_nodes,
-        stats: Stats::from_history(&recording.history, &windows).unwrap_or_default(),
-        effects,
+        stats: Stats::from_history(&recording.history, &fault_windows).unwrap_or_default(),
+        effects: fault_effects,
         messages: recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send).count() as u64,
         simulated: recording.simulated,
         digest: digest::compute(recording),
@@ -246,12 +254,12 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
 }
 
 /// Runs the checkers on `history`. If the history is malformed, no checker runs and the only result is the lint error.
-pub fn run_checkers(case: &Case, history: &History, errors: &ErrorKinds) -> Vec<CheckerResult> {
+pub fn run_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) -> Vec<CheckerResult> {
     if let Some(finding) = lint::lint_native(history).errors.first() {
         let verdict = Verdict::Unknown(Cause::Undecided(format!("the history is malformed: {finding}")));
         return vec![CheckerResult { checker: "lint".into(), verdict }];
     }
-    let checkers = build_checkers(case, history, errors);
+    let checkers = build_checkers(case, history, error_kinds);
     let run_checker = |checker: &dyn Checker| CheckerResult {
         checker: checker.name().into(),
         verdict: catch_panic(|| checker.check(history)),
@@ -259,14 +267,17 @@ pub fn run_checkers(case: &Case, history: &History, errors: &ErrorKinds) -> Vec<
     checkers.iter().map(|checker| run_checker(&**checker)).collect()
 }
 
-fn build_checkers(case: &Case, history: &History, errors: &ErrorKinds) -> Vec<Box<dyn Checker>> {
+fn build_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) -> Vec<Box<dyn Checker>> {
     let settle_time = Duration::from_millis(case.settled_ms());
-    let settled_from = history.events.partition_point(|event| event.time < settle_time) as u64;
-    case.checkers(ConsistencyGuarantee { level: case.applicable_claim().level, settled_from }, errors)
+    let first_settled_index = history.events.partition_point(|event| event.time < settle_time) as u64;
+    case.checkers(
+        ConsistencyGuarantee { level: case.applicable_claim().level, settled_from: first_settled_index },
+        error_kinds,
+    )
 }
 
 /// Runs the checkers that found a violation again, and returns their typed findings. [`Results`] does not store them.
-pub fn findings(case: &Case, recording: &Recording, results: &Results) -> Vec<Finding> {
+pub fn collect_findings(case: &Case, recording: &Recording, results: &Results) -> Vec<Finding> {
     let (history, mut findings) = (&recording.history, Vec::new());
     for checker in build_checkers(case, history, &recording.contents.annotations.errors) {
         if results.evidence().any(|(name, _)| name == checker.name()) {
@@ -283,7 +294,7 @@ pub const EXIT_HARNESS_FAILURE: u8 = 70;
 /// vacuous, valid.
 pub fn worst_exit_code(codes: impl Iterator<Item = u8>) -> u8 {
     const SEVERITY_ORDER: [u8; 5] = [0, 2, 3, 1, EXIT_HARNESS_FAILURE];
-    codes.max_by_key(|code| SEVERITY_ORDER.iter().position(|known| known == code)).unwrap_or(0)
+    codes.max_by_key(|code| SEVERITY_ORDER.iter().position(|ranked_code| ranked_code == code)).unwrap_or(0)
 }
 
 /// Maps a single checker's verdict to an overall verdict.
@@ -301,12 +312,12 @@ pub fn overall_verdict(verdict: &Verdict) -> Overall {
 #[doc(hidden)]
 pub fn no_success_reason(case: &Case, recording: &Recording) -> Option<String> {
     let any_succeeded = recording.history.events.iter().any(|event| event.kind == Kind::Ok);
-    let last_stuck = recording.stuck.last().filter(|_| case.settings().may_be_misconfigured && !any_succeeded)?;
+    let last_stuck_node = recording.stuck.last().filter(|_| case.settings().may_be_misconfigured && !any_succeeded)?;
     Some(format!(
         "no request succeeded. The last request to {} failed: {}. Look for errors in log.txt, then check the \
          requests, `startup_timeout` and `request_timeout` in the config file",
-        last_stuck.node,
-        last_stuck.reason.trim_end()
+        last_stuck_node.node,
+        last_stuck_node.reason.trim_end()
     ))
 }
 
@@ -317,52 +328,52 @@ fn find_vacuous_reason(verdicts: &[CheckerResult], effects: &[Effect]) -> Option
         Verdict::Valid { vacuous: Some(reason) } => Some(format!("{}: {reason}", result.checker)),
         _ => None,
     });
-    let all_faults_missed = !effects.is_empty() && !effects.iter().any(Effect::is_effective);
+    let no_fault_had_effect = !effects.is_empty() && !effects.iter().any(Effect::is_effective);
     checker_reason.or_else(|| {
-        all_faults_missed.then(|| "none of the planned faults affected a message or an operation".to_owned())
+        no_fault_had_effect.then(|| "none of the planned faults affected a message or an operation".to_owned())
     })
 }
 
 /// Returns the verdict for a run that ended early. A panic or an exceeded limit is a finding, and an aborted run is
 /// undecided.
-fn early_end_verdict(panicked: &Panicked) -> Verdict {
-    if panicked.end == EarlyEnd::CutOff {
-        return Verdict::Unknown(Cause::Undecided(format!("the run was aborted: {}", panicked.message)));
+fn early_end_verdict(early_end: &EarlyTermination) -> Verdict {
+    if early_end.end == EarlyEnd::CutOff {
+        return Verdict::Unknown(Cause::Undecided(format!("the run was aborted: {}", early_end.message)));
     }
-    if let EarlyEnd::Excess(excess) = &panicked.end {
+    if let EarlyEnd::Excess(excess) = &early_end.end {
         let summary = format!("a limit was exceeded: {excess}");
         return Verdict::Invalid(vec![Evidence { anomaly: "panic".into(), summary, ..Evidence::default() }]);
     }
     Verdict::Invalid(vec![Evidence {
         anomaly: "panic".into(),
-        summary: format!("node code panicked: {}", panicked.message),
-        steps: vec![format!("The panic occurred at {}. The backtrace is in log.txt.", panicked.location)],
+        summary: format!("node code panicked: {}", early_end.message),
+        steps: vec![format!("The panic occurred at {}. The backtrace is in log.txt.", early_end.location)],
         ..Evidence::default()
     }])
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{EarlyEnd, Overall, Panicked, early_end_verdict, worst_exit_code};
+    use super::{EarlyEnd, EarlyTermination, Overall, early_end_verdict, worst_exit_code};
 
     #[test]
     fn each_exit_code_has_one_label_and_stored_values_are_unchanged() {
-        for (overall, label, stored, exit_code) in [
+        for (overall, label, serialized_name, exit_code) in [
             (Overall::Valid, "valid", "valid", 0),
             (Overall::Invalid, "invalid", "invalid", 1),
             (Overall::Vacuous, "inconclusive", "vacuous", 2),
             (Overall::Unknown, "inconclusive", "unknown", 2),
             (Overall::Liveness, "failed to recover", "liveness", 3),
         ] {
-            assert_eq!((overall.label(), overall.as_str(), overall.exit_code()), (label, stored, exit_code));
-            assert_eq!(serde_json::to_value(overall).unwrap(), stored);
+            assert_eq!((overall.label(), overall.as_str(), overall.exit_code()), (label, serialized_name, exit_code));
+            assert_eq!(serde_json::to_value(overall).unwrap(), serialized_name);
         }
     }
 
     #[test]
     fn panic_is_invalid_and_aborted_run_is_undecided() {
         let verdict_for = |end: EarlyEnd| {
-            early_end_verdict(&Panicked {
+            early_end_verdict(&EarlyTermination {
                 message: "why".into(),
                 location: "where".into(),
                 backtrace: String::new(),

@@ -6,20 +6,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use netsplit_checker::{Evidence, Verdict};
 
 use super::CheckerResult;
-use crate::recording::{Reading, format_timestamp};
+use crate::recording::{MonotonicReading, format_timestamp};
 
 /// The name of this checker in the results.
-pub const CHECKER: &str = "monotonic-numbers";
+pub const CHECKER_NAME: &str = "monotonic-numbers";
 
 /// A counter value, and the reading that it came from.
-type Sample<'r> = (i128, &'r Reading);
+type Sample<'r> = (i128, &'r MonotonicReading);
 
 /// Checks that no counter decreased. Returns `None` if there are no readings.
-pub(super) fn check_readings(readings: &[Reading]) -> Option<CheckerResult> {
-    let names: BTreeSet<&str> = readings.iter().map(|reading| reading.name.as_str()).collect();
+pub(super) fn check_readings(readings: &[MonotonicReading]) -> Option<CheckerResult> {
+    let counter_names: BTreeSet<&str> = readings.iter().map(|reading| reading.name.as_str()).collect();
     let (mut violations, mut vacuous_reason) = (Vec::new(), None);
-    for name in &names {
-        let counter_readings: Vec<&Reading> = readings.iter().filter(|reading| reading.name == *name).collect();
+    for name in &counter_names {
+        let counter_readings: Vec<&MonotonicReading> =
+            readings.iter().filter(|reading| reading.name == *name).collect();
         let pairs = consecutive_pairs(&counter_readings);
         if pairs.is_empty() {
             let error = counter_readings.iter().rev().find_map(|reading| reading.answer.as_ref().err());
@@ -31,27 +32,30 @@ pub(super) fn check_readings(readings: &[Reading]) -> Option<CheckerResult> {
     }
     let verdict =
         if violations.is_empty() { Verdict::Valid { vacuous: vacuous_reason } } else { Verdict::Invalid(violations) };
-    (!names.is_empty()).then(|| CheckerResult { checker: CHECKER.into(), verdict })
+    (!counter_names.is_empty()).then(|| CheckerResult { checker: CHECKER_NAME.into(), verdict })
 }
 
 /// Returns each pair of consecutive values that were reported by the same process.
-fn consecutive_pairs<'r>(readings: &[&'r Reading]) -> Vec<[Sample<'r>; 2]> {
+fn consecutive_pairs<'r>(readings: &[&'r MonotonicReading]) -> Vec<[Sample<'r>; 2]> {
     let mut previous_by_process = BTreeMap::new();
-    let pair = |&reading: &&'r Reading| {
+    let pair_with_previous = |&reading: &&'r MonotonicReading| {
         let sample = (*reading.answer.as_ref().ok()?, reading);
         Some([previous_by_process.insert((&reading.node, reading.incarnation), sample)?, sample])
     };
-    readings.iter().filter_map(pair).collect()
+    readings.iter().filter_map(pair_with_previous).collect()
 }
 
-fn decrease_evidence([(high, before), (low, after)]: [Sample<'_>; 2]) -> Evidence {
-    let Reading { name, node, .. } = after;
+fn decrease_evidence([(previous_value, earlier_reading), (current_value, later_reading)]: [Sample<'_>; 2]) -> Evidence {
+    let MonotonicReading { name, node, .. } = later_reading;
     Evidence {
         anomaly: "number-went-down".into(),
-        summary: format!("`{name}` decreased from {high} to {low} on {node}"),
+        summary: format!("`{name}` decreased from {previous_value} to {current_value} on {node}"),
         steps: vec![
-            format!("{node} reported {high} for `{name}` at {}.", format_timestamp(before.at)),
-            format!("It reported {low} in response to a later request, at {}.", format_timestamp(after.at)),
+            format!("{node} reported {previous_value} for `{name}` at {}.", format_timestamp(earlier_reading.at)),
+            format!(
+                "It reported {current_value} in response to a later request, at {}.",
+                format_timestamp(later_reading.at)
+            ),
             format!("{node} did not restart in between."),
         ],
         ..Evidence::default()
@@ -66,14 +70,15 @@ mod tests {
     use crate::judge::{Overall, overall_verdict};
 
     /// Checks whitespace-separated readings of the form `NAME:NODE:INCARNATION:RESPONSE`.
-    fn check(readings: &str) -> Option<Overall> {
-        let reading = |text: &str| {
-            let [name, node, incarnation, answer] = text.split(':').collect::<Vec<_>>()[..] else { panic!("{text}") };
-            let (incarnation, answer) = (incarnation.parse().unwrap(), answer.parse().map_err(|_| answer.to_owned()));
-            Reading { name: name.into(), node: node.into(), incarnation, at: Duration::ZERO, answer }
+    fn check_encoded_readings(readings: &str) -> Option<Overall> {
+        let parse_reading = |text: &str| {
+            let [name, node, incarnation, response] = text.split(':').collect::<Vec<_>>()[..] else { panic!("{text}") };
+            let (incarnation, response) =
+                (incarnation.parse().unwrap(), response.parse().map_err(|_| response.to_owned()));
+            MonotonicReading { name: name.into(), node: node.into(), incarnation, at: Duration::ZERO, answer: response }
         };
-        check_readings(&readings.split_whitespace().map(reading).collect::<Vec<_>>())
-            .map(|judged| overall_verdict(&judged.verdict))
+        check_readings(&readings.split_whitespace().map(parse_reading).collect::<Vec<_>>())
+            .map(|result| overall_verdict(&result.verdict))
     }
 
     #[test]
@@ -88,8 +93,8 @@ mod tests {
             ("a:n1:1:5 a:n1:1:5 b:n1:1:lost b:n1:1:lost", Overall::Vacuous),
             ("a:n1:1:5 a:n1:2:5", Overall::Vacuous),
         ] {
-            assert_eq!(check(readings), Some(expected), "{readings}");
+            assert_eq!(check_encoded_readings(readings), Some(expected), "{readings}");
         }
-        assert_eq!(check(""), None);
+        assert_eq!(check_encoded_readings(""), None);
     }
 }

@@ -5,11 +5,11 @@ use netsplit_checker::{Evidence, Verdict};
 
 use super::CheckerResult;
 use super::stack_trace::{LOG_DELAY, StackTrace, looks_like_error};
-use crate::recording::node_errors::CRASHED;
-use crate::recording::{Mistake, format_timestamp, log};
+use crate::recording::node_errors::CRASH_ERROR_KIND;
+use crate::recording::{NodeFailure, format_timestamp, log};
 
 /// The checker name under which these errors appear in the results.
-const CHECKER: &str = "protocol";
+const CHECKER_NAME: &str = "protocol";
 
 /// The number of log lines that are shown for the node.
 const LOG_TAIL_LINES: usize = 6;
@@ -25,53 +25,57 @@ const ERROR_SEARCH_LINES: usize = 80;
 const MAX_LINE_CHARS: usize = 300;
 
 /// Returns an invalid verdict with one piece of evidence per kind of error, or `None` if `errors` is empty.
-pub(super) fn report(errors: &[&Mistake], run_log: &str) -> Option<CheckerResult> {
+pub(super) fn to_checker_result(errors: &[&NodeFailure], run_log: &str) -> Option<CheckerResult> {
     let mut seen_kinds: Vec<&str> = Vec::new();
     let mut evidence = Vec::new();
     for error in errors {
-        let other_count = errors.iter().filter(|other| other.kind == error.kind).count() - 1;
+        let other_node_count = errors.iter().filter(|other_error| other_error.kind == error.kind).count() - 1;
         if !seen_kinds.contains(&error.kind) {
             seen_kinds.push(error.kind);
-            evidence.push(build_evidence(error, other_count, run_log));
+            evidence.push(build_evidence(error, other_node_count, run_log));
         }
     }
-    (!evidence.is_empty()).then(|| CheckerResult { checker: CHECKER.into(), verdict: Verdict::Invalid(evidence) })
+    (!evidence.is_empty()).then(|| CheckerResult { checker: CHECKER_NAME.into(), verdict: Verdict::Invalid(evidence) })
 }
 
-fn build_evidence(error: &Mistake, other_count: usize, run_log: &str) -> Evidence {
-    let Mistake { at: time, node, kind, text } = error;
+fn build_evidence(error: &NodeFailure, other_node_count: usize, run_log: &str) -> Evidence {
+    let NodeFailure { at: time, node, kind, text } = error;
     let mut steps = vec![format!("This happened on {node} at {}.", format_timestamp(*time))];
-    if other_count > 0 {
+    if other_node_count > 0 {
         steps.push(format!(
-            "The same happened on {other_count} other {}.",
-            if other_count == 1 { "node" } else { "nodes" }
+            "The same happened on {other_node_count} other {}.",
+            if other_node_count == 1 { "node" } else { "nodes" }
         ));
     }
-    let cutoff = *time + LOG_DELAY;
-    let lines: Vec<&str> =
-        log::lines(run_log).filter(|line| line.host == node && line.at <= cutoff).map(|line| line.text).collect();
+    let log_cutoff_time = *time + LOG_DELAY;
+    let log_lines: Vec<&str> = log::parse_lines(run_log)
+        .filter(|line| line.host == node && line.time <= log_cutoff_time)
+        .map(|line| line.text)
+        .collect();
     let truncate = |line: &str| line.chars().take(MAX_LINE_CHARS).collect::<String>();
     let format_log_line = |line: &&str| format!("{node} logged: {}", truncate(line));
-    let is_crash = *kind == CRASHED;
+    let is_crash = *kind == CRASH_ERROR_KIND;
     let reason = if let Some(trace) = is_crash.then(|| StackTrace::before_exit(run_log, node, *time)).flatten() {
-        let start = lines.len().saturating_sub(trace.lines_to_end);
-        steps.extend(lines[start.saturating_sub(CONTEXT_LINES)..start].iter().map(format_log_line));
+        let trace_start = log_lines.len().saturating_sub(trace.lines_to_end);
+        steps.extend(log_lines[trace_start.saturating_sub(CONTEXT_LINES)..trace_start].iter().map(format_log_line));
         steps.push(format!("{node} printed this stack trace:"));
         steps.extend(trace.lines.iter().map(|line| truncate(line)));
         Some(truncate(&trace.exception))
     } else {
-        let reason = lines.iter().rposition(|line| looks_like_error(line));
-        let reason = reason.filter(|index| is_crash && index + ERROR_SEARCH_LINES > lines.len());
-        let tail_start = lines.len().saturating_sub(LOG_TAIL_LINES);
+        let reason = log_lines.iter().rposition(|line| looks_like_error(line));
+        let reason = reason.filter(|index| is_crash && index + ERROR_SEARCH_LINES > log_lines.len());
+        let tail_start = log_lines.len().saturating_sub(LOG_TAIL_LINES);
         steps.extend(
-            lines
+            log_lines
                 .iter()
                 .skip(reason.map_or(tail_start, |index| index.min(tail_start)))
                 .take(LOG_TAIL_LINES)
                 .map(format_log_line),
         );
-        steps.extend(lines.is_empty().then(|| format!("{node} had not written anything to standard error by then.")));
-        reason.map(|index| truncate(lines[index]))
+        steps.extend(
+            log_lines.is_empty().then(|| format!("{node} had not written anything to standard error by then.")),
+        );
+        reason.map(|index| truncate(log_lines[index]))
     };
     let reason_suffix = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
     Evidence {

@@ -33,15 +33,18 @@ impl fmt::Display for Signature {
 
 impl Signature {
     /// Returns the distinct signatures in the results of a run of `plan`, in the order of the evidence.
-    pub fn all(plan: &Plan, results: &Results) -> Vec<Signature> {
+    pub fn from_results(plan: &Plan, results: &Results) -> Vec<Signature> {
         let new_signature = |checker: &str, anomaly: &str| Signature {
             system: plan.system.clone(),
             checker: checker.into(),
             anomaly: anomaly.into(),
         };
         let mut signatures: Vec<Signature> = Vec::new();
-        let from_evidence = results.evidence().map(|(checker, evidence)| new_signature(checker, &evidence.anomaly));
-        for signature in from_evidence.chain(results.stuck.iter().map(|_| new_signature(RECOVERY_CHECKER, "stuck"))) {
+        let evidence_signatures =
+            results.evidence().map(|(checker, evidence)| new_signature(checker, &evidence.anomaly));
+        for signature in
+            evidence_signatures.chain(results.stuck.iter().map(|_| new_signature(RECOVERY_CHECKER, "stuck")))
+        {
             if !signatures.contains(&signature) {
                 signatures.push(signature);
             }
@@ -59,7 +62,7 @@ mod tests {
     use crate::pipeline::Trial;
     use crate::plan::Config;
     use crate::plan::case::Case;
-    use crate::recording::Stuck;
+    use crate::recording::StuckNode;
     use crate::registry::Registry;
 
     #[test]
@@ -68,12 +71,13 @@ mod tests {
         let mut case = Case::generate(1, &config, &Registry::builtin()).expect("the names are known");
         case.plan.scripts.iter_mut().for_each(Vec::clear);
         let mut results = Trial::run(case.clone()).expect("the simulated Redis is always available").results;
-        assert_eq!(Signature::all(&case, &results), []);
-        let evidence = |anomaly: &str| Evidence { anomaly: anomaly.into(), ..Evidence::default() };
-        let anomalies = vec![evidence("lost"), evidence("phantom"), evidence("lost")];
+        assert_eq!(Signature::from_results(&case, &results), []);
+        let evidence_for = |anomaly: &str| Evidence { anomaly: anomaly.into(), ..Evidence::default() };
+        let anomalies = vec![evidence_for("lost"), evidence_for("phantom"), evidence_for("lost")];
         results.verdicts = vec![CheckerResult { checker: "set-full".into(), verdict: Verdict::Invalid(anomalies) }];
-        results.stuck = vec![Stuck { node: "n1".into(), last_answer_ms: None, reason: "timeout".into() }];
-        let signatures: Vec<String> = Signature::all(&case, &results).iter().map(ToString::to_string).collect();
+        results.stuck = vec![StuckNode { node: "n1".into(), last_answer_ms: None, reason: "timeout".into() }];
+        let signatures: Vec<String> =
+            Signature::from_results(&case, &results).iter().map(ToString::to_string).collect();
         assert_eq!(signatures, ["redis/set-full/lost", "redis/set-full/phantom", "redis/recovery/stuck"]);
     }
 }

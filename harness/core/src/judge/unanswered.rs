@@ -9,7 +9,7 @@ use crate::plan::LinkLatency;
 use crate::plan::case::Case;
 
 /// The name of this checker in results.
-pub(super) const CHECKER: &str = "every-request-answered";
+pub(super) const CHECKER_NAME: &str = "every-request-answered";
 
 /// Returns a finding if any request received no response in a run with no faults and fast links.
 ///
@@ -17,14 +17,15 @@ pub(super) const CHECKER: &str = "every-request-answered";
 pub(super) fn check_unanswered_requests(case: &Case, history: &History) -> Option<CheckerResult> {
     let is_applicable = !case.settings().may_miss_deadlines && has_fast_links(case) && is_fault_free(case);
     let evidence = is_applicable.then(|| find_unanswered(history, Duration::from_millis(case.deadline_ms)))??;
-    Some(CheckerResult { checker: CHECKER.into(), verdict: Verdict::Invalid(vec![evidence]) })
+    Some(CheckerResult { checker: CHECKER_NAME.into(), verdict: Verdict::Invalid(vec![evidence]) })
 }
 
 pub(super) fn is_fault_free(case: &Case) -> bool {
     case.families().iter().all(|family| *family == "none")
 }
 
-/// Returns false if a link is slower than the default, so that a response may take longer than its client waits.
+/// Returns `false` if a link is slower than the default. A response on such a link may arrive after the client's
+/// timeout.
 pub(super) fn has_fast_links(case: &Case) -> bool {
     let max_latency_ms = LinkLatency::default().most_ms;
     case.latencies.iter().all(|link| link.ms <= max_latency_ms)
@@ -32,20 +33,24 @@ pub(super) fn has_fast_links(case: &Case) -> bool {
 
 /// Returns whether the client gave up waiting. The outcome does not show this, because a read that times out ends in
 /// `fail`.
-pub(super) fn timed_out(operation: &Operation<'_>, deadline: Duration) -> bool {
-    let reached_deadline = |completion: &Event| completion.time.saturating_sub(operation.invocation.time) >= deadline;
+pub(super) fn timed_out(operation: &Operation<'_>, timeout: Duration) -> bool {
+    let reached_deadline = |completion: &Event| completion.time.saturating_sub(operation.invocation.time) >= timeout;
     !matches!(operation.outcome(), Outcome::Ok(_)) && operation.completion.is_none_or(reached_deadline)
 }
 
-fn find_unanswered(history: &History, deadline: Duration) -> Option<Evidence> {
+fn find_unanswered(history: &History, timeout: Duration) -> Option<Evidence> {
     let operations = history.operations().ok()?;
     let is_unanswered = |operation: &&Operation<'_>| {
-        operation.outcome() == Outcome::Info || operation.f() == "read" && timed_out(operation, deadline)
+        operation.outcome() == Outcome::Info || operation.f() == "read" && timed_out(operation, timeout)
     };
     let unanswered_ops: Vec<_> = operations.iter().filter(is_unanswered).collect();
-    let first = unanswered_ops.first()?;
-    let (index, f) = (first.index(), &first.invocation.f);
-    let node = first.invocation.node.as_deref().map_or_else(String::new, |node| format!(" at {node}"));
+    let first_unanswered = unanswered_ops.first()?;
+    let (index, op_name) = (first_unanswered.index(), &first_unanswered.invocation.f);
+    let node_suffix = first_unanswered
+        .invocation
+        .node
+        .as_deref()
+        .map_or_else(String::new, |node_suffix| format!(" at {node_suffix}"));
     let others_suffix = if unanswered_ops.len() > 1 {
         format!(" (along with {} more)", unanswered_ops.len() - 1)
     } else {
@@ -53,11 +58,13 @@ fn find_unanswered(history: &History, deadline: Duration) -> Option<Evidence> {
     };
     Some(Evidence {
         anomaly: "unanswered".into(),
-        summary: format!("request #{index} ({f}){node} went unanswered{others_suffix}, although no fault was injected"),
+        summary: format!(
+            "request #{index} ({op_name}){node_suffix} went unanswered{others_suffix}, although no fault was injected"
+        ),
         operations: unanswered_ops.iter().take(10).map(|operation| operation.index()).collect(),
         culprit: Some(index),
         steps: vec![
-            format!("The run has no faults, so request #{index}{node} should have received a response."),
+            format!("The run has no faults, so request #{index}{node_suffix} should have received a response."),
             "The client timed out, or the connection closed before a response arrived.".to_owned(),
             "The node either dropped the request or is blocked.".to_owned(),
         ],
@@ -77,7 +84,7 @@ mod tests {
     use crate::registry::Registry;
 
     /// The Redis-backed link shortener, modified so that one node accepts connections but never responds.
-    const UNRESPONSIVE: System = System {
+    const UNRESPONSIVE_SYSTEM: System = System {
         name: "deaf",
         start: |node| -> NodeFuture {
             if *node.id != *"n3" {
@@ -94,7 +101,7 @@ mod tests {
         ..REDIS
     };
 
-    fn anomalies(system: &str, nemesis: &str, latency: &str) -> Vec<String> {
+    fn anomalies_of_run(system: &str, nemesis: &str, latency: &str) -> Vec<String> {
         let config = Config {
             system: system.into(),
             nemesis: nemesis.into(),
@@ -102,7 +109,8 @@ mod tests {
             latency: latency.parse().expect("the latency is valid"),
             ..Config::default()
         };
-        let case = Case::generate(0, &config, &Registry::new(&[UNRESPONSIVE, REDIS])).expect("the names are known");
+        let case =
+            Case::generate(0, &config, &Registry::new(&[UNRESPONSIVE_SYSTEM, REDIS])).expect("the names are known");
         let trial = Trial::run(case).expect("the run needs no external program");
         trial.results.evidence().map(|(_, evidence)| evidence.anomaly.clone()).collect()
     }
@@ -110,11 +118,15 @@ mod tests {
     #[test]
     fn reports_unanswered_requests_only_in_fault_free_runs() {
         let low_latency = "5ms..15ms";
-        assert_eq!(anomalies("deaf", "none", low_latency), ["unanswered"]);
+        assert_eq!(anomalies_of_run("deaf", "none", low_latency), ["unanswered"]);
         for (system, nemesis, latency) in
             [("deaf", "crash", low_latency), ("redis", "none", low_latency), ("redis", "none", "250ms")]
         {
-            assert_eq!(anomalies(system, nemesis, latency), Vec::<String>::new(), "{system}, {nemesis}, {latency}");
+            assert_eq!(
+                anomalies_of_run(system, nemesis, latency),
+                Vec::<String>::new(),
+                "{system}, {nemesis}, {latency}"
+            );
         }
     }
 }

@@ -11,8 +11,9 @@ use netsplit_nemesis::{CutKind, Fault, Step};
 use super::Plan;
 use crate::deployment;
 
-/// Linux's initial timeout for retrying a connection attempt. `MAX_RTO_MS` is the maximum timeout.
+/// Linux's initial retransmission timeout (RTO) for a connection attempt.
 const INITIAL_RTO_MS: u64 = 1000;
+/// Linux's maximum retransmission timeout.
 const MAX_RTO_MS: u64 = 120_000;
 
 impl Plan {
@@ -42,27 +43,28 @@ fn last_retransmission_ms(schedule: &[Step], length_ms: u64) -> u64 {
     let mut steps: Vec<&Step> =
         schedule.iter().filter(|step| step.at_ms < length_ms && drops_packets(&step.fault)).collect();
     steps.sort_by_key(|step| step.at_ms);
-    let (mut outage_start_ms, mut latest_ms) = (0, 0);
+    let (mut outage_start_ms, mut retransmitted_by_ms) = (0, 0);
     for step in steps {
-        // A fault that starts earlier may drop the retransmission of a packet that a previous fault dropped, so it
-        // continues the same outage.
-        if step.at_ms > latest_ms {
+        // A fault that starts before the pending retransmission may drop that retransmission, so the fault continues
+        // the same outage.
+        if step.at_ms > retransmitted_by_ms {
             outage_start_ms = step.at_ms;
         }
         let ends_ms = step.ends_ms().min(length_ms);
-        latest_ms = latest_ms.max(ends_ms + (ends_ms - outage_start_ms + INITIAL_RTO_MS).min(MAX_RTO_MS));
+        retransmitted_by_ms =
+            retransmitted_by_ms.max(ends_ms + (ends_ms - outage_start_ms + INITIAL_RTO_MS).min(MAX_RTO_MS));
     }
-    latest_ms
+    retransmitted_by_ms
 }
 
 #[cfg(test)]
 mod tests {
-    use netsplit_runtime::node::dice::labeled_rng;
+    use netsplit_runtime::node::rng::labeled_rng;
     use rand::Rng;
 
     use super::*;
 
-    fn partition(kind: CutKind, at_ms: u64, lasts_ms: u64) -> Step {
+    fn partition_step(kind: CutKind, at_ms: u64, lasts_ms: u64) -> Step {
         Step { id: 0, at_ms, lasts_ms, mid_sync: false, fault: Fault::Isolate { kind, hosts: Vec::new() } }
     }
 
@@ -71,7 +73,7 @@ mod tests {
         let rng = &mut labeled_rng(0, "cuts");
         for _ in 0..2000 {
             let partitions =
-                [0; 3].map(|_| partition(CutKind::Drop, rng.random_range(0..40_000), rng.random_range(1..20_000)));
+                [0; 3].map(|_| partition_step(CutKind::Drop, rng.random_range(0..40_000), rng.random_range(1..20_000)));
             let mut sent_ms = rng.random_range(partitions[0].at_ms..partitions[0].ends_ms());
             let mut rto_ms = if rng.random() { 200 } else { 1000 };
             while partitions.iter().any(|step| (step.at_ms..step.ends_ms()).contains(&sent_ms)) {
@@ -84,9 +86,9 @@ mod tests {
     #[test]
     fn stalls_and_old_partitions_add_no_backoff() {
         let partitions = [
-            partition(CutKind::Drop, 1000, 500),
-            partition(CutKind::Drop, 9000, 2000),
-            partition(CutKind::Stall, 12_000, 9000),
+            partition_step(CutKind::Drop, 1000, 500),
+            partition_step(CutKind::Drop, 9000, 2000),
+            partition_step(CutKind::Stall, 12_000, 9000),
         ];
         assert_eq!(last_retransmission_ms(&partitions, 30_000), 14_000);
     }

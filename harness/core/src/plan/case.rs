@@ -8,20 +8,20 @@ use std::ops::Deref;
 use std::time::Duration;
 
 use netsplit_checker::Checker;
-use netsplit_nemesis::lull::{self, LULL};
+use netsplit_nemesis::idle_periods::{self, IDLE_PERIODS};
 use netsplit_nemesis::uneven_disks::UNEVEN_DISKS;
 use netsplit_nemesis::{CLIENTS, Cluster, Step};
 use netsplit_runtime::net::Net;
-use netsplit_runtime::node::REDIS;
-use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_runtime::node::REDIS_HOST;
+use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::{Claim, System};
-use netsplit_workloads::{Client, ConsistencyGuarantee, Planned, Shape, Workload};
+use netsplit_workloads::{Client, ConsistencyGuarantee, PlannedOp, Workload, WorkloadShape};
 
 use crate::cluster::{PROGRAMS_FORMAT, ProgramCluster};
 use crate::deployment::{self, Deployment, Settings};
 use crate::plan::DEFAULT_SYNC_LATENCY;
-use crate::plan::faults::Faults;
-use crate::plan::limits::{self, MAX_CLIENTS, MAX_LENGTH_MS, MAX_NODES, MAX_OPERATIONS, MAX_STEPS, check_range};
+use crate::plan::faults::GeneratedFaults;
+use crate::plan::limits::{self, MAX_CLIENTS, MAX_LENGTH_MS, MAX_MICRO_OPS, MAX_NODES, MAX_OPERATIONS, check_range};
 use crate::plan::{BadConfig, Config, FORMAT, Plan};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
@@ -66,42 +66,44 @@ impl Case {
         check_range("the number of clients", config.clients as u64, 1, MAX_CLIENTS)?;
         check_range("the duration in milliseconds", length_ms, 100, MAX_LENGTH_MS)?;
         check_range("the rate", u64::from(config.rate), 1, 100_000)?;
-        let operations = u64::from(config.rate) * length_ms / 1000;
-        check_range("the number of operations", operations, 0, MAX_OPERATIONS)?;
+        let operation_count = u64::from(config.rate) * length_ms / 1000;
+        check_range("the number of operations", operation_count, 0, MAX_OPERATIONS)?;
         // A cluster that was built in code or read from a campaign directory has not been validated yet.
-        if let Some(reason) = registry.deployment().flaw() {
+        if let Some(reason) = registry.deployment().validation_error() {
             return Err(BadConfig::Inconsistent(reason));
         }
-        let steps = operations * registry.cluster().map_or(1, ProgramCluster::max_steps_per_operation);
-        check_range("operations × the maximum transaction length", steps, 0, MAX_STEPS)?;
+        let step_count = operation_count * registry.cluster().map_or(1, ProgramCluster::max_steps_per_operation);
+        check_range("operations × the maximum transaction length", step_count, 0, MAX_MICRO_OPS)?;
         let system = registry.system(&config.system)?;
         let workload = registry.workload(&config.workload)?;
         let deployment = registry.deployment();
         let nodes = deployment::node_names(registry.cluster(), config.nodes);
         let target_nodes = deployment::client_facing_nodes(registry.cluster(), &nodes);
-        let shape = Shape {
+        let shape = WorkloadShape {
             nodes: target_nodes.clone(),
             clients: config.clients,
             length: config.time_limit,
             rate: config.rate,
         };
-        let cluster = cluster(system, &nodes);
-        let mut scripts = deployment.scripts(workload, seed, &shape);
-        if registry.nemeses_named(&config.nemesis)?.iter().any(|nemesis| nemesis.name == LULL.name) {
-            let lulls = lull::generate_lulls(&mut labeled_rng(seed, LULL.name), length_ms);
-            let is_outside_lulls = |planned: &Planned| !lulls.iter().any(|lull| lull.contains(&planned.at_ms));
+        let cluster = build_cluster(system, &nodes);
+        let mut scripts = deployment.generate_scripts(workload, seed, &shape);
+        if registry.parse_nemesis_list(&config.nemesis)?.iter().any(|nemesis| nemesis.name == IDLE_PERIODS.name) {
+            let idle_periods =
+                idle_periods::generate_idle_periods(&mut labeled_rng(seed, IDLE_PERIODS.name), length_ms);
+            let is_outside_idle_periods =
+                |planned_op: &PlannedOp| !idle_periods.iter().any(|period| period.contains(&planned_op.at_ms));
             for script in &mut scripts {
-                script.retain(is_outside_lulls);
+                script.retain(is_outside_idle_periods);
             }
         }
-        let setup = (workload.setup)(&scripts);
-        let timing = deployment.timing(config.rate, config.clients, !setup.is_empty());
-        let start_ms = to_millis(timing.start);
-        for planned in scripts.iter_mut().flatten() {
-            planned.at_ms = planned.at_ms.saturating_add(start_ms);
+        let setup_ops = (workload.setup)(&scripts);
+        let timing = deployment.timing(config.rate, config.clients, !setup_ops.is_empty());
+        let start_ms = to_millis(timing.startup_time);
+        for planned_op in scripts.iter_mut().flatten() {
+            planned_op.at_ms = planned_op.at_ms.saturating_add(start_ms);
         }
-        let Faults { swarm, mut schedule, dead, syncs_ms } =
-            Faults::generate(seed, config, system, &cluster, registry)?;
+        let GeneratedFaults { swarm, mut schedule, dead_nodes: dead, fsync_latencies_ms: syncs_ms } =
+            GeneratedFaults::generate(seed, config, system, &cluster, registry)?;
         for step in &mut schedule {
             step.at_ms = step.at_ms.saturating_add(start_ms);
         }
@@ -123,11 +125,11 @@ impl Case {
             latencies,
             syncs_ms,
             length_ms: start_ms.saturating_add(length_ms),
-            setup,
+            setup: setup_ops,
             start_ms,
-            quiet_ms: to_millis(timing.quiet),
-            recovery_ms: to_millis(timing.recovery),
-            deadline_ms: to_millis(timing.deadline),
+            quiet_ms: to_millis(timing.settle_time),
+            recovery_ms: to_millis(timing.recovery_time),
+            deadline_ms: to_millis(timing.request_timeout),
             swarm,
             schedule,
             finale_nodes: target_nodes.into_iter().filter(|node| !dead.contains(node)).collect(),
@@ -141,20 +143,20 @@ impl Case {
 
     /// Validates a plan from any source. Fails if the plan cannot be run or exceeds the limits.
     pub fn from_plan(plan: Plan, registry: &Registry) -> Result<Case, BadConfig> {
-        if let Some(reason) = deployment::for_cluster(plan.cluster.as_ref()).flaw() {
+        if let Some(reason) = deployment::for_cluster(plan.cluster.as_ref()).validation_error() {
             return Err(BadConfig::Inconsistent(reason));
         }
         let registry = &registry.with_optional_cluster(plan.cluster.as_ref());
         let system = registry.system(&plan.system)?;
         let workload = registry.workload(&plan.workload)?;
         registry.check_supported(workload, system)?;
-        limits::check(&plan)?;
+        limits::check_plan(&plan)?;
         let unsupported_reason =
-            |step: &Step| deployment::for_cluster(plan.cluster.as_ref()).spared(step.fault.family());
+            |step: &Step| deployment::for_cluster(plan.cluster.as_ref()).unsupported_reason(step.fault.family());
         if let Some(reason) = plan.schedule.iter().find_map(unsupported_reason) {
             return Err(BadConfig::Inconsistent(reason));
         }
-        plan.validate_hosts(&cluster(system, &plan.nodes))?;
+        plan.validate_hosts(&build_cluster(system, &plan.nodes))?;
         Ok(Case { plan, system, workload, registry: registry.clone() })
     }
 
@@ -172,7 +174,7 @@ impl Case {
 
     /// Returns the nodes that receive client requests.
     #[doc(hidden)]
-    pub fn asked_nodes(&self) -> Vec<String> {
+    pub fn client_facing_nodes(&self) -> Vec<String> {
         deployment::client_facing_nodes(self.plan.cluster.as_ref(), &self.nodes)
     }
 
@@ -189,14 +191,20 @@ impl Case {
 
     /// Creates a client for the workload. Each request uses the plan's timeout.
     #[doc(hidden)]
-    pub fn client(&self, net: Net) -> Box<dyn Client> {
-        self.deployment().client(self.workload, &self.nodes, self.format, net, Duration::from_millis(self.deadline_ms))
+    pub fn create_client(&self, net: Net) -> Box<dyn Client> {
+        self.deployment().create_client(
+            self.workload,
+            &self.nodes,
+            self.format,
+            net,
+            Duration::from_millis(self.deadline_ms),
+        )
     }
 
     /// Returns the checkers that test the history against the given guarantee.
     #[doc(hidden)]
-    pub fn checkers(&self, guarantee: ConsistencyGuarantee, errors: &ErrorKinds) -> Vec<Box<dyn Checker>> {
-        self.deployment().checkers(self.workload, guarantee, errors)
+    pub fn checkers(&self, guarantee: ConsistencyGuarantee, error_kinds: &ErrorKinds) -> Vec<Box<dyn Checker>> {
+        self.deployment().checkers(self.workload, guarantee, error_kinds)
     }
 
     /// Validates another plan against the same registry.
@@ -219,21 +227,21 @@ impl Case {
     /// Returns the fault families of the run. These include the families of the requested nemeses, even if they
     /// generated no fault, and those of the scheduled faults and slow disks.
     pub fn families(&self) -> Vec<&str> {
-        let requested = self.registry.nemeses_named(&self.nemesis).unwrap_or_default();
-        let swarm = self.swarm.iter().filter_map(|member| self.registry.nemesis(&member.nemesis).ok());
+        let requested_nemeses = self.registry.parse_nemesis_list(&self.nemesis).unwrap_or_default();
+        let swarm_nemeses = self.swarm.iter().filter_map(|member| self.registry.nemesis(&member.nemesis).ok());
         let requested_families =
-            requested.into_iter().chain(swarm).flat_map(|nemesis| nemesis.families.iter().copied());
-        requested_families.chain(self.present_families()).collect::<BTreeSet<_>>().into_iter().collect()
+            requested_nemeses.into_iter().chain(swarm_nemeses).flat_map(|nemesis| nemesis.families.iter().copied());
+        requested_families.chain(self.families_in_plan()).collect::<BTreeSet<_>>().into_iter().collect()
     }
 
     /// Returns the families of the faults and slow disks that the plan contains. After shrinking, these may be fewer
     /// than were requested.
     #[doc(hidden)]
-    pub fn present_families(&self) -> Vec<&str> {
+    pub fn families_in_plan(&self) -> Vec<&str> {
         let crash_family = (!self.dead.is_empty()).then_some("crash");
         let disk_families = if self.syncs_ms.is_empty() { &[][..] } else { UNEVEN_DISKS.families };
-        let scheduled = self.schedule.iter().map(|step| step.fault.family());
-        scheduled
+        let scheduled_families = self.schedule.iter().map(|step| step.fault.family());
+        scheduled_families
             .chain(crash_family)
             .chain(disk_families.iter().copied())
             .collect::<BTreeSet<_>>()
@@ -269,14 +277,15 @@ impl Case {
     /// Describes the disks that are slower than the default, or returns `None` if there are none.
     #[doc(hidden)]
     pub fn describe_slow_disks(&self) -> Option<String> {
-        let disks: Vec<String> = self.syncs_ms.iter().map(|(node, ms)| format!("{ms} ms on {node}")).collect();
+        let disk_descriptions: Vec<String> =
+            self.syncs_ms.iter().map(|(node, ms)| format!("{ms} ms on {node}")).collect();
         let default_ms = DEFAULT_SYNC_LATENCY.as_millis();
-        let others_suffix = if disks.len() < self.nodes.len() {
+        let others_suffix = if disk_descriptions.len() < self.nodes.len() {
             format!(", {default_ms} ms on the other nodes")
         } else {
             String::new()
         };
-        (!disks.is_empty()).then(|| format!("fsync takes {}{others_suffix}", disks.join(", ")))
+        (!disk_descriptions.is_empty()).then(|| format!("fsync takes {}{others_suffix}", disk_descriptions.join(", ")))
     }
 
     /// Returns whether runs of this case are nondeterministic because its programs run in real time.
@@ -286,10 +295,10 @@ impl Case {
 
     /// Returns the hosts that faults can target.
     pub fn cluster(&self) -> Cluster {
-        cluster(self.system, &self.nodes)
+        build_cluster(self.system, &self.nodes)
     }
 }
 
-fn cluster(system: &System, nodes: &[String]) -> Cluster {
-    Cluster { nodes: nodes.to_vec(), redis: system.redis.map(|_| REDIS.to_owned()), leads: system.leads }
+fn build_cluster(system: &System, nodes: &[String]) -> Cluster {
+    Cluster { nodes: nodes.to_vec(), redis: system.redis.map(|_| REDIS_HOST.to_owned()), leads: system.leads }
 }

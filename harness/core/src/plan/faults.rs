@@ -5,33 +5,33 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use netsplit_nemesis::leader::LEADER;
-use netsplit_nemesis::lone_host::partition_from_clients;
 use netsplit_nemesis::message_faults::{DUPLICATION, LOSS, REORDERING};
-use netsplit_nemesis::swarm::{self, Member, SWARM};
+use netsplit_nemesis::single_host::partition_from_clients;
+use netsplit_nemesis::swarm::{self, SWARM, SwarmMember};
 use netsplit_nemesis::target::sample_hosts;
 use netsplit_nemesis::uneven_disks::{self, BUSY_DISKS, UNEVEN_DISKS};
-use netsplit_nemesis::{Cluster, Nemesis, Phase, Schedule, lengths};
-use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_nemesis::{Cluster, Nemesis, Phase, Schedule, durations};
+use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::System;
 use rand::seq::IndexedRandom;
 
 use crate::deployment::Server;
 use crate::plan::Config;
-use crate::registry::{Registry, Unknown};
+use crate::registry::{Registry, UnknownNameError};
 
 /// The faults generated for a plan.
-pub(crate) struct Faults {
+pub(crate) struct GeneratedFaults {
     /// The nemeses selected for the swarm. Empty if the plan has no swarm.
-    pub(crate) swarm: Vec<Member>,
+    pub(crate) swarm: Vec<SwarmMember>,
     /// The fault schedule, with times relative to the start of the main phase.
     pub(crate) schedule: Schedule,
     /// The nodes that crash and never restart.
-    pub(crate) dead: Vec<String>,
+    pub(crate) dead_nodes: Vec<String>,
     /// The fsync latency of each node whose disk is slower than the default, in milliseconds.
-    pub(crate) syncs_ms: BTreeMap<String, u64>,
+    pub(crate) fsync_latencies_ms: BTreeMap<String, u64>,
 }
 
-impl Faults {
+impl GeneratedFaults {
     /// Generates the faults for `seed`.
     pub(crate) fn generate(
         seed: u64,
@@ -39,44 +39,50 @@ impl Faults {
         system: &System,
         cluster: &Cluster,
         registry: &Registry,
-    ) -> Result<Faults, Unknown> {
-        let requested = registry.nemeses_named(&config.nemesis)?;
-        let has_swarm = requested.iter().any(|nemesis| nemesis.name == SWARM.name);
+    ) -> Result<GeneratedFaults, UnknownNameError> {
+        let requested_nemeses = registry.parse_nemesis_list(&config.nemesis)?;
+        let has_swarm = requested_nemeses.iter().any(|nemesis| nemesis.name == SWARM.name);
         let swarm = if has_swarm { generate_swarm(seed, system, config.beyond, registry) } else { Vec::new() };
-        let calm_permille = registry.deployment().settings().calm_permille;
-        let with_default_rate = |nemesis: &&'static Nemesis| (*nemesis, calm_permille);
-        let member = |member: &Member| {
+        let fault_gap_permille = registry.deployment().settings().fault_gap_permille;
+        let with_default_rate = |nemesis: &&'static Nemesis| (*nemesis, fault_gap_permille);
+        let member = |member: &SwarmMember| {
             let nemesis = registry.nemesis(&member.nemesis).expect("the swarm only has registered nemeses");
             (nemesis, member.calm_permille)
         };
         let nemeses: Vec<(&Nemesis, u32)> =
-            requested.iter().map(with_default_rate).chain(swarm.iter().map(member)).collect();
+            requested_nemeses.iter().map(with_default_rate).chain(swarm.iter().map(member)).collect();
         let timeouts = registry.deployment().server().map(Server::timeouts);
         let schedule = generate_schedule(seed, &nemeses, cluster, config.time_limit, timeouts.as_deref());
-        let dead = if config.core { choose_dead_nodes(seed, cluster) } else { Vec::new() };
-        let disks = requested.iter().find(|nemesis| [UNEVEN_DISKS.name, BUSY_DISKS.name].contains(&nemesis.name));
-        let generate_sync_latencies =
-            |disks: &&Nemesis| uneven_disks::generate_sync_times(&mut labeled_rng(seed, disks.name), cluster, disks);
-        let syncs_ms = disks.map(generate_sync_latencies).unwrap_or_default();
-        Ok(Faults { swarm, schedule, dead, syncs_ms })
+        let dead_nodes = if config.core { choose_dead_nodes(seed, cluster) } else { Vec::new() };
+        let disk_nemesis =
+            requested_nemeses.iter().find(|nemesis| [UNEVEN_DISKS.name, BUSY_DISKS.name].contains(&nemesis.name));
+        let generate_sync_latencies = |disk_nemesis: &&Nemesis| {
+            uneven_disks::generate_sync_times(&mut labeled_rng(seed, disk_nemesis.name), cluster, disk_nemesis)
+        };
+        let fsync_latencies_ms = disk_nemesis.map(generate_sync_latencies).unwrap_or_default();
+        Ok(GeneratedFaults { swarm, schedule, dead_nodes, fsync_latencies_ms })
     }
 }
 
 /// Selects the nemeses of a swarm from the families of one of the system's claims, or from all families if
 /// `include_unclaimed` is set.
-fn generate_swarm(seed: u64, system: &System, include_unclaimed: bool, registry: &Registry) -> Vec<Member> {
+fn generate_swarm(seed: u64, system: &System, include_unclaimed: bool, registry: &Registry) -> Vec<SwarmMember> {
     let mut rng = labeled_rng(seed, SWARM.name);
-    let allowed: BTreeSet<&str> = if include_unclaimed {
+    let allowed_families: BTreeSet<&str> = if include_unclaimed {
         registry.nemeses().iter().flat_map(|nemesis| nemesis.families.iter().copied()).collect()
     } else {
         let claim = system.claims.choose(&mut rng);
         claim.into_iter().flat_map(|claim| claim.under.iter().copied()).collect()
     };
-    let allowed: BTreeSet<&str> = allowed.into_iter().filter(|family| *family != "none").collect();
-    let mut members = swarm::generate_mix(&mut rng, &allowed, &registry.swarm_nemeses());
-    let is_hidden = |member: &Member| HIDDEN_BY_TCP.iter().any(|hidden| hidden.name == member.nemesis);
-    if system.redis.is_some() && !members.is_empty() && members.iter().all(is_hidden) && allowed.contains(LOSS.name) {
-        members.push(Member { nemesis: LOSS.name.to_owned(), calm_permille: 1000 });
+    let allowed_families: BTreeSet<&str> = allowed_families.into_iter().filter(|family| *family != "none").collect();
+    let mut members = swarm::generate_mix(&mut rng, &allowed_families, &registry.swarm_nemeses());
+    let is_hidden_by_tcp = |member: &SwarmMember| HIDDEN_BY_TCP.iter().any(|nemesis| nemesis.name == member.nemesis);
+    if system.redis.is_some()
+        && !members.is_empty()
+        && members.iter().all(is_hidden_by_tcp)
+        && allowed_families.contains(LOSS.name)
+    {
+        members.push(SwarmMember { nemesis: LOSS.name.to_owned(), calm_permille: 1000 });
     }
     members
 }
@@ -92,25 +98,26 @@ fn choose_dead_nodes(seed: u64, cluster: &Cluster) -> Vec<String> {
 }
 
 /// Generates the combined schedule of `nemeses`. Each nemesis uses its own RNG stream, so adding a nemesis does not
-/// change the faults of the others. If `timeouts` is given, fault durations are adapted to the timeouts of real
+/// change the faults of any other nemesis. If `timeouts` is given, fault durations are adapted to the timeouts of real
 /// servers.
 pub(crate) fn generate_schedule(
     seed: u64,
     nemeses: &[(&Nemesis, u32)],
     cluster: &Cluster,
-    length: Duration,
+    phase_length: Duration,
     timeouts: Option<&[Duration]>,
 ) -> Schedule {
     let mut schedule: Schedule = nemeses
         .iter()
-        .flat_map(|(nemesis, calm_permille)| {
-            let phase = Phase { length, calm_permille: *calm_permille };
+        .flat_map(|(nemesis, fault_gap_permille)| {
+            let phase = Phase { length: phase_length, calm_permille: *fault_gap_permille };
             let rng = &mut labeled_rng(seed, nemesis.name);
             // If a server cannot report its leader, the node that last acknowledged a write counts as the leader.
-            let leads = cluster.leads || timeouts.is_some() && cluster.nodes.len() > 1 && nemesis.name == LEADER.name;
-            let steps = (nemesis.schedule)(rng, &Cluster { leads, ..cluster.clone() }, phase);
+            let has_leader =
+                cluster.leads || timeouts.is_some() && cluster.nodes.len() > 1 && nemesis.name == LEADER.name;
+            let steps = (nemesis.schedule)(rng, &Cluster { leads: has_leader, ..cluster.clone() }, phase);
             match timeouts {
-                Some(timeouts) => lengths::vary_durations(rng, nemesis, steps, timeouts, length),
+                Some(timeouts) => durations::vary_durations(rng, nemesis, steps, timeouts, phase_length),
                 None => steps,
             }
         })
@@ -138,11 +145,11 @@ mod tests {
     #[test]
     fn redis_swarm_never_consists_only_of_faults_hidden_by_tcp() {
         let registry = Registry::builtin();
-        let mixes = (0..300)
+        let swarms = (0..300)
             .map(|seed| super::generate_swarm(seed, &netsplit_systems::shortener::redis::REDIS, false, &registry));
         let mut loss_added_count = 0;
-        for mix in mixes {
-            let names: Vec<&str> = mix.iter().map(|member| member.nemesis.as_str()).collect();
+        for swarm in swarms {
+            let names: Vec<&str> = swarm.iter().map(|member| member.nemesis.as_str()).collect();
             let hidden_count = names.iter().filter(|name| ["reordering", "duplication"].contains(name)).count();
             assert!(hidden_count == 0 || hidden_count < names.len(), "{names:?}");
             loss_added_count +=
@@ -153,7 +160,7 @@ mod tests {
 
     #[test]
     fn redis_writes_wait_for_fsync() {
-        let min_add_latency_ms = |redis_ms: u64| {
+        let min_add_latency_ms = |redis_fsync_ms: u64| {
             let config = Config {
                 workload: "set".into(),
                 nemesis: "none".into(),
@@ -161,13 +168,15 @@ mod tests {
                 ..Config::default()
             };
             let case = Case::generate(1, &config, &Registry::builtin()).expect("the names are known");
-            let syncs_ms = BTreeMap::from([("redis".to_owned(), redis_ms)]);
-            let case = case.with_plan(Plan { syncs_ms, ..case.plan.clone() }).expect("a slow disk is valid");
+            let fsync_latencies_ms = BTreeMap::from([("redis".to_owned(), redis_fsync_ms)]);
+            let case = case
+                .with_plan(Plan { syncs_ms: fsync_latencies_ms, ..case.plan.clone() })
+                .expect("a slow disk is valid");
             let history = simulate::run(&case).expect("the simulated Redis needs no engine").history;
             let operations = history.operations().expect("every completion has an invocation");
-            let adds = operations.iter().filter(|operation| &*operation.invocation.f == "add");
+            let add_ops = operations.iter().filter(|operation| &*operation.invocation.f == "add");
             let latencies =
-                adds.filter_map(|add| Some(add.completion?.time.saturating_sub(add.invocation.time).as_millis()));
+                add_ops.filter_map(|add| Some(add.completion?.time.saturating_sub(add.invocation.time).as_millis()));
             latencies.min().expect("the workload has adds")
         };
         let (fast_ms, slow_ms) = (min_add_latency_ms(6), min_add_latency_ms(50));
@@ -185,8 +194,9 @@ mod tests {
         };
         let case = Case::generate(1, &config, &Registry::builtin()).expect("the names are known");
         assert!(!case.syncs_ms.is_empty(), "`uneven-disks` slows some disks");
-        let sync_times = BTreeMap::from([("n2".to_owned(), 60)]);
-        let case = case.with_plan(Plan { syncs_ms: sync_times, ..case.plan.clone() }).expect("a slow disk is valid");
+        let fsync_latencies_ms = BTreeMap::from([("n2".to_owned(), 60)]);
+        let case =
+            case.with_plan(Plan { syncs_ms: fsync_latencies_ms, ..case.plan.clone() }).expect("a slow disk is valid");
         let recording = simulate::run(&case).expect("the system needs no engine");
         let operations = recording.history.operations().expect("every completion has an invocation");
         let mut min_latencies: BTreeMap<&str, Duration> = BTreeMap::new();

@@ -5,7 +5,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use netsplit_nemesis::Cluster;
-use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_runtime::node::rng::labeled_rng;
 use rand::Rng;
 use serde::{Deserialize, Serialize};
 
@@ -46,8 +46,8 @@ impl LinkLatency {
         let (min_ticks, max_ticks) = (self.least_ms / DEFAULT_TICK_MS, self.most_ms / DEFAULT_TICK_MS);
         let mut sample_ms = || DEFAULT_TICK_MS * rng.random_range(min_ticks..=max_ticks);
         let hosts = cluster.hosts_with_clients();
-        let pairs = hosts.iter().enumerate().flat_map(|(index, a)| hosts[index + 1..].iter().map(move |b| (a, b)));
-        pairs.map(|(a, b)| Latency { a: a.clone(), b: b.clone(), ms: sample_ms() }).collect()
+        let host_pairs = hosts.iter().enumerate().flat_map(|(index, a)| hosts[index + 1..].iter().map(move |b| (a, b)));
+        host_pairs.map(|(a, b)| Latency { a: a.clone(), b: b.clone(), ms: sample_ms() }).collect()
     }
 }
 
@@ -74,10 +74,10 @@ impl FromStr for LinkLatency {
                 "`{text}`: the latency must be from {DEFAULT_TICK_MS}ms to {MAX_LATENCY_MS}ms, in steps of {DEFAULT_TICK_MS}ms"
             ))
         };
-        let (min, max) = text.split_once("..").unwrap_or((text, text));
-        let latency = LinkLatency { least_ms: time(min)?, most_ms: time(max)? };
+        let (min_text, max_text) = text.split_once("..").unwrap_or((text, text));
+        let latency = LinkLatency { least_ms: time(min_text)?, most_ms: time(max_text)? };
         if latency.least_ms > latency.most_ms {
-            return Err(format!("the range `{text}` is reversed; write `{max}..{min}`"));
+            return Err(format!("the range `{text}` is reversed; write `{max_text}..{min_text}`"));
         }
         Ok(latency)
     }

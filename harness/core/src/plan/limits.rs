@@ -6,15 +6,16 @@ use serde_json::Value;
 
 use crate::plan::{BadConfig, Plan};
 
-/// The maximum number of nodes, which is five times the size of the largest comparison.
+/// The maximum number of nodes in a plan.
 pub(crate) const MAX_NODES: u64 = crate::cluster::MAX_NODES;
 pub(crate) const MAX_CLIENTS: u64 = 10_000;
 pub(crate) const MAX_LENGTH_MS: u64 = 24 * 60 * 60 * 1000;
 pub(crate) const MAX_OPERATIONS: u64 = 10_000_000;
 /// The maximum number of operations, multiplied by the maximum length of a transaction.
-pub(crate) const MAX_STEPS: u64 = 4 * MAX_OPERATIONS;
+pub(crate) const MAX_MICRO_OPS: u64 = 4 * MAX_OPERATIONS;
 const MAX_FAULTS: u64 = 10_000;
 const MAX_FAULT_ACTIVATIONS: u64 = 1_000_000;
+/// The upper limit for the settle time, the recovery time and the request timeout.
 const MAX_WAIT_MS: u64 = 60 * 60 * 1000;
 /// The maximum cost of a run, measured in hosts × ticks. A run of this size takes about ten minutes.
 const MAX_HOST_TICKS: u64 = 250_000_000;
@@ -34,17 +35,18 @@ pub(crate) fn check_range(label: &'static str, value: u64, min: u64, max: u64) -
 }
 
 /// Checks all sizes, times and string lengths in `plan` against the limits.
-pub(crate) fn check(plan: &Plan) -> Result<(), BadConfig> {
-    check_range("the number of nodes", count(&plan.nodes), 1, MAX_NODES)?;
-    check_range("the number of clients", count(&plan.scripts), 1, MAX_CLIENTS)?;
-    check_range("the number of latencies", count(&plan.latencies), 0, (MAX_NODES + 2) * (MAX_NODES + 2))?;
+pub(crate) fn check_plan(plan: &Plan) -> Result<(), BadConfig> {
+    check_range("the number of nodes", len_u64(&plan.nodes), 1, MAX_NODES)?;
+    check_range("the number of clients", len_u64(&plan.scripts), 1, MAX_CLIENTS)?;
+    check_range("the number of latencies", len_u64(&plan.latencies), 0, (MAX_NODES + 2) * (MAX_NODES + 2))?;
     check_times(plan)?;
     check_operations(plan)?;
-    check_range("the number of faults", count(&plan.schedule), 0, MAX_FAULTS)?;
+    check_range("the number of faults", len_u64(&plan.schedule), 0, MAX_FAULTS)?;
     check_range("the length of the nemesis's name in bytes", plan.nemesis.len() as u64, 0, MAX_NAME_BYTES)?;
-    let pulses = plan.schedule.iter().map(|step| step.pulse_count(plan.length_ms)).fold(0, u64::saturating_add);
-    check_range("the number of fault activations", pulses, 0, MAX_FAULT_ACTIVATIONS)?;
-    plan.schedule.iter().try_for_each(|step| check_fault(step, count(&plan.nodes) + 2))
+    let activation_count =
+        plan.schedule.iter().map(|step| step.active_interval_count(plan.length_ms)).fold(0, u64::saturating_add);
+    check_range("the number of fault activations", activation_count, 0, MAX_FAULT_ACTIVATIONS)?;
+    plan.schedule.iter().try_for_each(|step| check_fault(step, len_u64(&plan.nodes) + 2))
 }
 
 fn check_times(plan: &Plan) -> Result<(), BadConfig> {
@@ -54,22 +56,22 @@ fn check_times(plan: &Plan) -> Result<(), BadConfig> {
     check_range("the settle time in milliseconds", plan.quiet_ms, 0, MAX_WAIT_MS)?;
     check_range("the recovery time in milliseconds", plan.recovery_ms, 1, MAX_WAIT_MS)?;
     check_range("the request timeout in milliseconds", plan.deadline_ms, 1, MAX_WAIT_MS)?;
-    let ticks = plan.latest_end_ms() / plan.tick_ms;
-    check_range("hosts × ticks", ticks.saturating_mul(count(&plan.nodes) + 2), 0, MAX_HOST_TICKS)
+    let tick_count = plan.latest_end_ms() / plan.tick_ms;
+    check_range("hosts × ticks", tick_count.saturating_mul(len_u64(&plan.nodes) + 2), 0, MAX_HOST_TICKS)
 }
 
 fn check_operations(plan: &Plan) -> Result<(), BadConfig> {
-    let script_ops = plan.scripts.iter().map(|script| count(script)).sum::<u64>();
-    let final_ops_per_node = plan.finale.iter().map(|op| count(&op.args).max(1)).sum::<u64>();
-    let final_ops = final_ops_per_node.saturating_mul(count(&plan.finale_nodes));
-    let total_ops = script_ops.saturating_add(final_ops).saturating_add(count(&plan.setup));
-    check_range("the number of operations", total_ops, 0, MAX_OPERATIONS)?;
+    let script_op_count = plan.scripts.iter().map(|script| len_u64(script)).sum::<u64>();
+    let final_ops_per_node = plan.finale.iter().map(|op| len_u64(&op.args).max(1)).sum::<u64>();
+    let final_op_count = final_ops_per_node.saturating_mul(len_u64(&plan.finale_nodes));
+    let total_op_count = script_op_count.saturating_add(final_op_count).saturating_add(len_u64(&plan.setup));
+    check_range("the number of operations", total_op_count, 0, MAX_OPERATIONS)?;
     // A client sleeps until its next operation is due, even if that time is after the main phase.
     let latest_ms = plan.length_ms + plan.recovery_ms;
-    for planned in plan.scripts.iter().flatten() {
-        check_range("the time of an operation in milliseconds", planned.at_ms, 0, latest_ms)?;
+    for planned_op in plan.scripts.iter().flatten() {
+        check_range("the time of an operation in milliseconds", planned_op.at_ms, 0, latest_ms)?;
     }
-    for op in plan.scripts.iter().flatten().map(|planned| &planned.op).chain(&plan.finale).chain(&plan.setup) {
+    for op in plan.scripts.iter().flatten().map(|planned_op| &planned_op.op).chain(&plan.finale).chain(&plan.setup) {
         check_range("the length of an operation's name in bytes", op.f.len() as u64, 1, MAX_NAME_BYTES)?;
         check_range("the length of a key in bytes", op.key().len() as u64, 0, MAX_NAME_BYTES)?;
         for argument in &op.args {
@@ -88,11 +90,11 @@ fn size_bytes(argument: &Value) -> u64 {
 /// in it.
 fn check_fault(step: &Step, host_count: u64) -> Result<(), BadConfig> {
     check_range("the time of a fault in milliseconds", step.at_ms, 0, MAX_LENGTH_MS)?;
-    let data = serde_json::to_value(&step.fault).expect("a fault serializes");
+    let fault_json = serde_json::to_value(&step.fault).expect("a fault serializes");
     // A partition of individual links may list every pair of hosts.
     check_range(
         "the number of names in a fault",
-        count_leaves(&data),
+        count_leaves(&fault_json),
         0,
         (MAX_MENTIONS_PER_HOST + host_count) * (host_count + 1),
     )
@@ -106,6 +108,6 @@ fn count_leaves(value: &Value) -> u64 {
     }
 }
 
-fn count<T>(items: &[T]) -> u64 {
+fn len_u64<T>(items: &[T]) -> u64 {
     items.len() as u64
 }

@@ -13,7 +13,7 @@ pub mod seeds;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_nemesis::swarm::Member;
+use netsplit_nemesis::swarm::SwarmMember;
 use netsplit_nemesis::target::{LEADER, NEXT_LEADER, RECEIVER, SENDER};
 use netsplit_nemesis::{Cluster, Schedule};
 use netsplit_workloads::{Op, Script};
@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster::ProgramCluster;
 use crate::deployment::Settings;
-use crate::registry::{Registry, Unknown, UnsupportedWorkloadError};
+use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 pub use latency::LinkLatency;
 
 /// The format version of plans for simulated systems. Plans for real programs have format 5, or this format in older
@@ -98,7 +98,7 @@ impl Config {
     /// `None` if there is no such system or workload.
     pub fn for_first_system(registry: &Registry) -> Option<Config> {
         let system = registry.systems().first()?;
-        let workload = registry.workload_for(system)?;
+        let workload = registry.first_supported_workload(system)?;
         let nodes = Config::default_nodes(registry);
         Some(Config { system: system.name.into(), workload: workload.name.into(), nodes, ..Config::default() })
     }
@@ -123,14 +123,14 @@ impl Config {
     /// Returns the command-line flags for all settings that differ from the defaults, excluding the system, workload
     /// and nemesis names. Each flag has a leading space.
     #[doc(hidden)]
-    pub fn flags(&self, registry: &Registry) -> String {
+    pub fn non_default_flags(&self, registry: &Registry) -> String {
         let defaults = Config { nodes: Config::default_nodes(registry), ..Config::default() };
-        let length = humantime::format_duration(self.time_limit).to_string().replace(' ', "");
+        let duration_text = humantime::format_duration(self.time_limit).to_string().replace(' ', "");
         let load_varies = registry.deployment().server().is_some();
         [
             (self.nodes != defaults.nodes, format!(" --nodes {}", self.nodes)),
             (load_varies || self.clients != defaults.clients, format!(" --clients {}", self.clients)),
-            (self.time_limit != defaults.time_limit, format!(" --duration {length}")),
+            (self.time_limit != defaults.time_limit, format!(" --duration {duration_text}")),
             (load_varies || self.rate != defaults.rate, format!(" --rate {}", self.rate)),
             (self.redis == RedisKind::Server, " --redis server".to_owned()),
             (!self.latency.is_default(), format!(" --latency {}", self.latency)),
@@ -193,7 +193,7 @@ pub struct Plan {
     pub deadline_ms: u64,
     /// The nemeses selected for the swarm, with their rates.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub swarm: Vec<Member>,
+    pub swarm: Vec<SwarmMember>,
     /// The fault schedule.
     pub schedule: Schedule,
     /// The nodes that crash at the end of the main phase and never restart.
@@ -218,7 +218,7 @@ pub struct Plan {
 pub enum BadConfig {
     /// A name is not in the registry.
     #[error(transparent)]
-    Unknown(#[from] Unknown),
+    Unknown(#[from] UnknownNameError),
     /// The system does not support the workload.
     #[error(transparent)]
     NotServed(#[from] UnsupportedWorkloadError),
@@ -258,7 +258,7 @@ impl Plan {
 
     /// Checks that every host name in the plan is valid, unambiguous and part of `cluster`.
     pub(crate) fn validate_hosts(&self, cluster: &Cluster) -> Result<(), BadConfig> {
-        let inconsistent = |text: String| Err(BadConfig::Inconsistent(text));
+        let inconsistency_error = |message: String| Err(BadConfig::Inconsistent(message));
         let hosts = cluster.hosts();
         for (index, node) in self.nodes.iter().enumerate() {
             let is_valid_name =
@@ -268,29 +268,29 @@ impl Plan {
                 || [CLIENTS, LEADER, NEXT_LEADER, SENDER, RECEIVER].contains(&node.as_str())
                 || hosts[index + 1..].contains(node)
             {
-                return inconsistent(format!("`{}` is not a valid node name", node.escape_debug()));
+                return inconsistency_error(format!("`{}` is not a valid node name", node.escape_debug()));
             }
         }
         let is_known = |host: &String| host == CLIENTS || hosts.contains(host);
         if let Some(node) = self.dead.iter().find(|node| !self.nodes.contains(node) || self.finale_nodes.contains(node))
         {
-            return inconsistent(format!(
+            return inconsistency_error(format!(
                 "`{}` cannot be listed as dead: it is not a node, or it gets final reads",
                 node.escape_debug()
             ));
         }
-        let mut ids = BTreeSet::new();
+        let mut seen_step_ids = BTreeSet::new();
         for step in &self.schedule {
             if let Some(error) = step.fault.validation_error(cluster) {
-                return inconsistent(format!("fault {} {error}", step.id));
+                return inconsistency_error(format!("fault {} {error}", step.id));
             }
-            if !ids.insert(step.id) {
-                return inconsistent(format!("two faults have the id {}", step.id));
+            if !seen_step_ids.insert(step.id) {
+                return inconsistency_error(format!("two faults have the id {}", step.id));
             }
         }
         for link in &self.latencies {
             if !is_known(&link.a) || !is_known(&link.b) || link.ms > 60_000 {
-                return inconsistent(format!(
+                return inconsistency_error(format!(
                     "the latency of the link {}–{} is invalid: both hosts must exist, and the limit is 60 s",
                     link.a.escape_debug(),
                     link.b.escape_debug()
@@ -298,7 +298,7 @@ impl Plan {
             }
         }
         if let Some((host, ms)) = self.syncs_ms.iter().find(|(host, ms)| !hosts.contains(host) || **ms > 60_000) {
-            return inconsistent(format!(
+            return inconsistency_error(format!(
                 "the fsync latency of {ms} ms on `{}` is invalid: the host must exist, and the limit is 60 s",
                 host.escape_debug()
             ));
@@ -306,12 +306,13 @@ impl Plan {
         let mut final_read_nodes = self.finale_nodes.clone();
         final_read_nodes.sort_unstable();
         if final_read_nodes.windows(2).any(|pair| pair[0] == pair[1]) {
-            return inconsistent("a node is listed twice for the final reads".into());
+            return inconsistency_error("a node is listed twice for the final reads".into());
         }
-        let mut target_nodes = self.scripts.iter().flatten().map(|planned| &planned.node).chain(&self.finale_nodes);
+        let mut target_nodes =
+            self.scripts.iter().flatten().map(|planned_op| &planned_op.node).chain(&self.finale_nodes);
         match target_nodes.find(|node| !self.nodes.contains(node)) {
             Some(node) => {
-                inconsistent(format!("an operation is sent to `{}`, which is not a node", node.escape_debug()))
+                inconsistency_error(format!("an operation is sent to `{}`, which is not a node", node.escape_debug()))
             }
             None => Ok(()),
         }

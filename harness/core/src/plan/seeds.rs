@@ -25,10 +25,15 @@ fn suggest_range(text: &str) -> Option<String> {
     Some(format!("{from}..{}", to.checked_add(1)?))
 }
 
-/// Returns the seeds selected by the values of `NETSPLIT_SEED` and `NETSPLIT_SEEDS`. Falls back to `default` if they
-/// are not set.
-pub fn from_env_values(default: Range<u64>, seed: Option<String>, count: Option<String>) -> Result<Range<u64>, String> {
-    let range = seed.map_or(Ok(default), |text| parse(&text).map_err(|error| format!("NETSPLIT_SEED: {error}")))?;
+/// Returns the seeds selected by the values of `NETSPLIT_SEED` and `NETSPLIT_SEEDS`. Falls back to `default_seeds` if
+/// they are not set.
+pub fn from_env_values(
+    default_seeds: Range<u64>,
+    seed: Option<String>,
+    count: Option<String>,
+) -> Result<Range<u64>, String> {
+    let range =
+        seed.map_or(Ok(default_seeds), |text| parse(&text).map_err(|error| format!("NETSPLIT_SEED: {error}")))?;
     let Some(count) = count else { return Ok(range) };
     let count: u64 = count.parse().map_err(|error| format!("NETSPLIT_SEEDS: `{count}` is not a number: {error}"))?;
     let end = range.start.checked_add(count).filter(|end| *end > range.start);
@@ -53,14 +58,14 @@ mod tests {
 
     #[test]
     fn env_vars_select_the_first_seed_and_the_count() {
-        let seeds = |seed: Option<&str>, count: Option<&str>| {
+        let seeds_for = |seed: Option<&str>, count: Option<&str>| {
             from_env_values(0..10, seed.map(str::to_owned), count.map(str::to_owned))
         };
-        assert_eq!(seeds(None, None), Ok(0..10));
-        assert_eq!(seeds(Some("7"), None), Ok(7..8));
-        assert_eq!(seeds(Some("3..9"), None), Ok(3..9));
-        assert_eq!(seeds(None, Some("50")), Ok(0..50));
-        assert_eq!(seeds(Some("7"), Some("2")), Ok(7..9));
-        assert!(seeds(Some("x"), None).is_err() && seeds(None, Some("0")).is_err());
+        assert_eq!(seeds_for(None, None), Ok(0..10));
+        assert_eq!(seeds_for(Some("7"), None), Ok(7..8));
+        assert_eq!(seeds_for(Some("3..9"), None), Ok(3..9));
+        assert_eq!(seeds_for(None, Some("50")), Ok(0..50));
+        assert_eq!(seeds_for(Some("7"), Some("2")), Ok(7..9));
+        assert!(seeds_for(Some("x"), None).is_err() && seeds_for(None, Some("0")).is_err());
     }
 }

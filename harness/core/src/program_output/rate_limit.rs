@@ -6,23 +6,23 @@ use std::time::Duration;
 #[derive(Debug)]
 pub struct RateLimit {
     max_per_second: usize,
-    second: u64,
-    count: usize,
+    current_second: u64,
+    count_in_second: usize,
 }
 
 impl RateLimit {
     /// Creates a limit of `max_per_second` per simulated second.
     pub fn new(max_per_second: usize) -> RateLimit {
-        RateLimit { max_per_second, second: 0, count: 0 }
+        RateLimit { max_per_second, current_second: 0, count_in_second: 0 }
     }
 
     /// Adds `amount` at time `now`, and returns whether the current second is still within the limit.
-    pub fn admit(&mut self, now: Duration, amount: usize) -> bool {
-        if self.second != now.as_secs() {
-            (self.second, self.count) = (now.as_secs(), 0);
+    pub fn try_consume(&mut self, now: Duration, amount: usize) -> bool {
+        if self.current_second != now.as_secs() {
+            (self.current_second, self.count_in_second) = (now.as_secs(), 0);
         }
-        self.count = self.count.saturating_add(amount);
-        self.count <= self.max_per_second
+        self.count_in_second = self.count_in_second.saturating_add(amount);
+        self.count_in_second <= self.max_per_second
     }
 }
 
@@ -33,8 +33,8 @@ mod tests {
     #[test]
     fn the_count_restarts_every_second() {
         let mut limit = RateLimit::new(10);
-        let admitted = [(0, 4), (999, 6), (999, 1), (1000, 10), (1500, usize::MAX)]
-            .map(|(ms, amount)| limit.admit(Duration::from_millis(ms), amount));
-        assert_eq!(admitted, [true, true, false, true, false]);
+        let results = [(0, 4), (999, 6), (999, 1), (1000, 10), (1500, usize::MAX)]
+            .map(|(ms, amount)| limit.try_consume(Duration::from_millis(ms), amount));
+        assert_eq!(results, [true, true, false, true, false]);
     }
 }

@@ -10,27 +10,27 @@ pub use crate::compat::in_recording_digest::*;
 /// Returns the SHA-256 hash, in hexadecimal, of the history, the message log, the nodes that failed to recover and any
 /// panic message.
 pub fn compute(recording: &Recording) -> String {
-    let mut hash = Sha256::new();
-    hash.update(canonical_history(recording));
+    let mut hasher = Sha256::new();
+    hasher.update(canonical_history(recording));
     for host in &recording.record.hosts {
-        hash.update(host.as_bytes());
-        hash.update([0]);
+        hasher.update(host.as_bytes());
+        hasher.update([0]);
     }
     for message in &recording.record.messages {
-        hash.update(message.time_ns.to_le_bytes());
-        hash.update(message.from.to_le_bytes());
-        hash.update(message.to.to_le_bytes());
-        hash.update(message.port.to_le_bytes());
-        hash.update([message.what as u8]);
-        hash.update(message.size_bytes.to_le_bytes());
+        hasher.update(message.time_ns.to_le_bytes());
+        hasher.update(message.from.to_le_bytes());
+        hasher.update(message.to.to_le_bytes());
+        hasher.update(message.port.to_le_bytes());
+        hasher.update([message.what as u8]);
+        hasher.update(message.size_bytes.to_le_bytes());
     }
-    for stuck in &recording.stuck {
-        hash.update(stuck.node.as_bytes());
+    for stuck_node in &recording.stuck {
+        hasher.update(stuck_node.node.as_bytes());
     }
     if let Some(panicked) = &recording.panicked {
-        hash.update(panicked.message.as_bytes());
+        hasher.update(panicked.message.as_bytes());
     }
-    format!("{:x}", hash.finalize())
+    format!("{:x}", hasher.finalize())
 }
 
 /// Serializes the history in its canonical JSON Lines form.

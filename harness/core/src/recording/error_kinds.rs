@@ -11,17 +11,17 @@ pub type ErrorKinds = BTreeMap<String, ErrorDetails>;
 
 thread_local! {
     /// The errors of the current run. Each run has its own thread.
-    static KINDS: RefCell<ErrorKinds> = const { RefCell::new(BTreeMap::new()) };
+    static ERROR_KINDS: RefCell<ErrorKinds> = const { RefCell::new(BTreeMap::new()) };
 }
 
 /// Records the kind of `error` and returns the error.
-pub fn classify(kind: ErrorKind, error: CallError) -> CallError {
+pub fn record_error_kind(kind: ErrorKind, error: CallError) -> CallError {
     let (CallError::NotSent(reason) | CallError::Refused(reason) | CallError::Lost(reason)) = &error;
-    KINDS.with_borrow_mut(|kinds| kinds.insert(error.to_string(), ErrorDetails { kind, reason: reason.clone() }));
+    ERROR_KINDS.with_borrow_mut(|kinds| kinds.insert(error.to_string(), ErrorDetails { kind, reason: reason.clone() }));
     error
 }
 
 /// Removes and returns the errors that this run has classified.
-pub fn take() -> ErrorKinds {
-    KINDS.take()
+pub fn take_error_kinds() -> ErrorKinds {
+    ERROR_KINDS.take()
 }

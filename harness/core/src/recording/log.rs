@@ -72,17 +72,17 @@ pub(crate) fn now() -> Duration {
     turmoil::sim_elapsed().unwrap_or_else(|| TIME_BETWEEN_STEPS.get())
 }
 
-/// Runs `trace`, and attributes the lines that it logs to `host`.
-pub fn with_host(host: &str, trace: impl FnOnce()) {
+/// Runs `body`, and attributes the lines that it logs to `host`.
+pub fn with_host(host: &str, body: impl FnOnce()) {
     let previous_host = HOST_OVERRIDE.replace(Some(host.into()));
-    trace();
+    body();
     HOST_OVERRIDE.set(previous_host);
 }
 
 /// A log line written by a node.
-pub struct Line<'l> {
+pub struct LogLine<'l> {
     /// The simulated time of the line.
-    pub at: Duration,
+    pub time: Duration,
     /// The host that logged the line.
     pub host: &'l str,
     /// The message.
@@ -90,13 +90,13 @@ pub struct Line<'l> {
 }
 
 /// Parses the lines of `log` that nodes wrote. Each such line starts with the prefix that [`SimulatedTimer`] formats.
-pub fn lines(log: &str) -> impl Iterator<Item = Line<'_>> {
+pub fn parse_lines(log: &str) -> impl Iterator<Item = LogLine<'_>> {
     log.lines().filter_map(|line| {
         let (time, rest) = line.trim_start().split_once("s ")?;
         let (host, rest) = rest.split_once(' ')?;
         let (level, text) = rest.trim_start().split_once(' ')?;
         let at = Duration::try_from_secs_f64(time.parse().ok()?).ok()?;
-        (!host.is_empty() && level.parse::<Level>().is_ok()).then_some(Line { at, host, text })
+        (!host.is_empty() && level.parse::<Level>().is_ok()).then_some(LogLine { time: at, host, text })
     })
 }
 

@@ -29,7 +29,7 @@ pub fn format_timestamp(time: Duration) -> String {
 
 /// A node that did not respond to the final reads in time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Stuck {
+pub struct StuckNode {
     /// The name of the node.
     pub node: String,
     /// The time of the node's last successful response, in milliseconds. `None` if it never responded.
@@ -39,7 +39,7 @@ pub struct Stuck {
 }
 
 /// Formats a sentence that names the node, its last response and the error.
-impl fmt::Display for Stuck {
+impl fmt::Display for StuckNode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} failed to recover: ", self.node)?;
         match self.last_answer_ms {
@@ -62,7 +62,7 @@ pub struct Recording {
     /// The log output of the nodes.
     pub log: String,
     /// The nodes that failed to recover.
-    pub stuck: Vec<Stuck>,
+    pub stuck: Vec<StuckNode>,
     /// The impact of each schedule step as measured by the simulation, keyed by step ID.
     pub impacts: BTreeMap<u32, FaultImpact>,
     /// The processes that exited on their own.
@@ -72,7 +72,7 @@ pub struct Recording {
     /// The states that nodes reported about themselves, such as their roles and their data.
     pub states: Vec<NodeState>,
     /// The protocol errors that nodes made.
-    pub mistakes: Vec<Mistake>,
+    pub mistakes: Vec<NodeFailure>,
     /// The host files that the nodes' programs read.
     pub files_read: Vec<PathBuf>,
     /// The time and status of each exit that was not caused by a fault, keyed by host. A negative status is a negated
@@ -81,9 +81,9 @@ pub struct Recording {
     /// The number of times that the programs set a timer, keyed by its duration. Only round durations are counted.
     pub timers: BTreeMap<Duration, u64>,
     /// The results of the `[monotonic]` requests, in chronological order.
-    pub readings: Vec<Reading>,
+    pub readings: Vec<MonotonicReading>,
     /// The panic or other event that ended the run early, if any.
-    pub panicked: Option<Panicked>,
+    pub panicked: Option<EarlyTermination>,
     /// The simulated duration of the run.
     pub simulated: Duration,
 }
@@ -96,8 +96,8 @@ impl Recording {
 
     /// Returns the typed form of a role in [`Recording::states`]. Only built-in systems provide it.
     #[doc(hidden)]
-    pub fn role(&self, text: &str) -> Option<&Role> {
-        self.contents.annotations.roles.get(text)
+    pub fn typed_role(&self, role_name: &str) -> Option<&Role> {
+        self.contents.annotations.roles.get(role_name)
     }
 
     /// Returns `step` with its actual start time. A target that refers to a message's sender or receiver is replaced
@@ -106,7 +106,7 @@ impl Recording {
     pub fn resolve_step(&self, step: &Step) -> Step {
         let Some(impact) = self.impacts.get(&step.id) else { return step.clone() };
         let Some(at_ms) = impact.begun_ms else { return step.clone() };
-        let started_step = step.started_at(at_ms);
+        let started_step = step.with_actual_start(at_ms);
         if !step.fault.targets().iter().any(Target::is_message_endpoint) {
             return started_step;
         }
@@ -129,7 +129,7 @@ pub struct Exit {
 /// The result of a `[monotonic]` request. The next request for the same counter and node is sent only after this
 /// request has completed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Reading {
+pub struct MonotonicReading {
     /// The name of the counter.
     pub name: String,
     /// The node that received the request.
@@ -144,7 +144,7 @@ pub struct Reading {
 
 /// A panic or another event that ended a run early.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Panicked {
+pub struct EarlyTermination {
     /// The panic message or error message.
     pub message: String,
     /// The source location of the panic.
@@ -166,7 +166,7 @@ pub enum EarlyEnd {
     Excess(String),
 }
 
-impl fmt::Display for Panicked {
+impl fmt::Display for EarlyTermination {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "panic: {}\nat {}\n{}", self.message, self.location, self.backtrace)
     }
@@ -174,7 +174,7 @@ impl fmt::Display for Panicked {
 
 /// A node error that does not appear in the history, such as a protocol violation or a crash.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Mistake {
+pub struct NodeFailure {
     /// The simulated time of the error.
     pub at: Duration,
     /// The name of the node.

@@ -4,14 +4,14 @@ use std::cell::RefCell;
 
 use netsplit_runtime::net::message_log::now;
 
-use super::Mistake;
+use super::NodeFailure;
 
 /// The error kind for a node that exited on its own.
-pub const CRASHED: &str = "crashed";
+pub const CRASH_ERROR_KIND: &str = "crashed";
 
 thread_local! {
     /// The errors of the current run. Each run has its own thread.
-    static ERRORS: RefCell<Vec<Mistake>> = const { RefCell::new(Vec::new()) };
+    static ERRORS: RefCell<Vec<NodeFailure>> = const { RefCell::new(Vec::new()) };
 }
 
 /// Records an error by `node` at the current time. Only the first error of each kind is kept per node, because later
@@ -19,7 +19,7 @@ thread_local! {
 pub fn record(node: &str, kind: &'static str, text: impl Into<String>) {
     ERRORS.with_borrow_mut(|errors| {
         if !errors.iter().any(|error| error.node == node && error.kind == kind) {
-            errors.push(Mistake { at: now(), node: node.to_owned(), kind, text: text.into() });
+            errors.push(NodeFailure { at: now(), node: node.to_owned(), kind, text: text.into() });
         }
     });
 }
@@ -34,6 +34,6 @@ pub fn describe_crash(status: i32) -> String {
 }
 
 /// Removes and returns the errors that this run has recorded.
-pub(crate) fn take() -> Vec<Mistake> {
+pub(crate) fn take() -> Vec<NodeFailure> {
     ERRORS.take()
 }

@@ -5,15 +5,17 @@ use std::fmt::Write;
 use netsplit_runtime::net::message_log::MessageEvent;
 
 use super::{Recording, digest};
+#[doc(hidden)]
+pub use crate::compat::in_recording_transcript::*;
 
 /// The number of identical lines that are shown before a difference.
 const CONTEXT_LINES: usize = 3;
 
 /// Renders a recording with one line per history event or network message.
-pub fn transcript(recording: &Recording) -> String {
-    let history = digest::canonical_history(recording);
-    let history = String::from_utf8_lossy(&history);
-    let mut events = recording.history.events.iter().zip(history.lines()).peekable();
+pub fn render_transcript(recording: &Recording) -> String {
+    let history_text = digest::canonical_history(recording);
+    let history_text = String::from_utf8_lossy(&history_text);
+    let mut events = recording.history.events.iter().zip(history_text.lines()).peekable();
     let mut text = String::new();
     for message in &recording.record.messages {
         while let Some((event, line)) =
@@ -32,11 +34,11 @@ pub fn transcript(recording: &Recording) -> String {
         push_line(&mut text, u128::from(message.time_ns), &line);
     }
     events.for_each(|(event, line)| push_line(&mut text, event.time.as_nanos(), line));
-    for stuck in &recording.stuck {
+    for stuck_node in &recording.stuck {
         push_line(
             &mut text,
             recording.simulated.as_nanos(),
-            &format!("{} failed to recover: {}", stuck.node, stuck.reason),
+            &format!("{} failed to recover: {}", stuck_node.node, stuck_node.reason),
         );
     }
     if let Some(panicked) = &recording.panicked {
@@ -70,20 +72,25 @@ pub struct Difference {
 
 impl Difference {
     /// Returns the first difference between two texts, or `None` if they are equal.
-    pub fn first(left: &str, right: &str) -> Option<Difference> {
-        let lines = |text: &str, from: usize, count: usize| -> Vec<String> {
+    pub fn find_first(left: &str, right: &str) -> Option<Difference> {
+        let take_lines = |text: &str, from: usize, count: usize| -> Vec<String> {
             text.lines().skip(from).take(count).map(str::to_owned).collect()
         };
         let (mut left_lines, mut right_lines) = (left.lines(), right.lines());
-        let mut line = 0_usize;
+        let mut line_index = 0_usize;
         loop {
             match (left_lines.next(), right_lines.next()) {
                 (None, None) => return None,
-                (a, b) if a == b => line += 1,
-                (a, b) => {
-                    let from = line.saturating_sub(CONTEXT_LINES);
-                    let before = lines(left, from, line - from);
-                    return Some(Difference { line, before, one: a.map(str::to_owned), other: b.map(str::to_owned) });
+                (left_line, right_line) if left_line == right_line => line_index += 1,
+                (left_line, right_line) => {
+                    let from = line_index.saturating_sub(CONTEXT_LINES);
+                    let context_lines = take_lines(left, from, line_index - from);
+                    return Some(Difference {
+                        line: line_index,
+                        before: context_lines,
+                        one: left_line.map(str::to_owned),
+                        other: right_line.map(str::to_owned),
+                    });
                 }
             }
         }
@@ -96,9 +103,9 @@ impl Difference {
         for line in &self.before {
             write!(text, "\n  {:width$}  {line}", "").expect("writing to memory does not fail");
         }
-        for (name, line) in [(left_label, &self.one), (right_label, &self.other)] {
+        for (label, line) in [(left_label, &self.one), (right_label, &self.other)] {
             let line = line.as_deref().unwrap_or("(end of transcript)");
-            write!(text, "\n  {name:width$}  {line}").expect("writing to memory does not fail");
+            write!(text, "\n  {label:width$}  {line}").expect("writing to memory does not fail");
         }
         text
     }
@@ -110,11 +117,11 @@ mod tests {
 
     #[test]
     fn reports_the_first_difference_with_context() {
-        assert_eq!(Difference::first("a\nb\n", "a\nb\n"), None);
-        let difference = Difference::first("a\nb\nc\nd\ne\n", "a\nb\nc\nd\nx\n").expect("they differ");
+        assert_eq!(Difference::find_first("a\nb\n", "a\nb\n"), None);
+        let difference = Difference::find_first("a\nb\nc\nd\ne\n", "a\nb\nc\nd\nx\n").expect("they differ");
         assert_eq!((difference.line, difference.before.as_slice()), (4, ["b", "c", "d"].map(String::from).as_slice()));
         assert!(difference.describe("here", "there").ends_with("\n  here   e\n  there  x"));
-        let truncated = Difference::first("a\n", "a\nb\n").expect("they differ");
-        assert_eq!((truncated.one, truncated.other), (None, Some("b".into())));
+        let length_difference = Difference::find_first("a\n", "a\nb\n").expect("they differ");
+        assert_eq!((length_difference.one, length_difference.other), (None, Some("b".into())));
     }
 }

@@ -46,16 +46,17 @@ impl BugTrigger {
                 operations.push(RequiredOperation { node: node.into(), op: op.clone(), answered: succeeded });
             }
         }
-        if let Some(last) = operations.last_mut() {
-            last.answered = false;
+        if let Some(last_operation) = operations.last_mut() {
+            last_operation.answered = false;
         }
         BugTrigger { signature, operations }
     }
 
-    /// Extracts the trigger of the bug `expected` from a run, or of the run's first bug if `expected` is `None`.
-    /// Returns `None` if the run has no such bug.
-    pub fn from_trial(trial: &Trial, expected: Option<&Signature>) -> Option<BugTrigger> {
-        let is_match = |signature: &Signature| expected.is_none_or(|expected| expected == signature);
+    /// Extracts the trigger of the bug `expected_signature` from a run, or of the run's first bug if
+    /// `expected_signature` is `None`. Returns `None` if the run has no such bug.
+    pub fn from_trial(trial: &Trial, expected_signature: Option<&Signature>) -> Option<BugTrigger> {
+        let is_match =
+            |signature: &Signature| expected_signature.is_none_or(|expected_signature| expected_signature == signature);
         let signature = trial.signatures().into_iter().find(is_match)?;
         let evidence = trial.results.evidence_of(&signature);
         Some(BugTrigger::new(&trial.case, &trial.recording.history, signature, evidence))
@@ -66,7 +67,7 @@ impl BugTrigger {
 /// missing or belong to a different run.
 pub(super) fn read_from_run_dir(path: &Path, capsule: &Capsule) -> Option<BugTrigger> {
     let results: Results = untrusted::read_json(&path.with_file_name("results.json")).ok()?;
-    let signature = Signature::all(&capsule.plan, &results).into_iter().next()?;
+    let signature = Signature::from_results(&capsule.plan, &results).into_iter().next()?;
     let file = untrusted::open(&path.with_file_name("history.jsonl")).ok()?;
     let history = formats::read(BufReader::new(file), Some(Format::Jsonl)).ok()?.history;
     let evidence = results.evidence_of(&signature);
@@ -80,9 +81,9 @@ fn is_invocation_of(event: &Event, node: &str, op: &Op) -> bool {
 
 /// Returns every client operation in the plan, paired with the node that it is sent to.
 fn planned_requests(plan: &Plan) -> impl Iterator<Item = (&str, &Op)> {
-    let scripted = plan.scripts.iter().flatten().map(|planned| (planned.node.as_str(), &planned.op));
-    let on_finale_nodes = |op| plan.finale_nodes.iter().map(move |node| (node.as_str(), op));
-    scripted.chain(plan.finale.iter().flat_map(on_finale_nodes))
+    let scripted_requests = plan.scripts.iter().flatten().map(|planned_op| (planned_op.node.as_str(), &planned_op.op));
+    let on_final_read_nodes = |op| plan.finale_nodes.iter().map(move |node| (node.as_str(), op));
+    scripted_requests.chain(plan.finale.iter().flat_map(on_final_read_nodes))
 }
 
 impl Bug {
@@ -90,9 +91,10 @@ impl Bug {
     /// either the failing run or a run of the same plan on the fixed system.
     pub fn from_trial(trial: &Trial, trigger: Option<BugTrigger>, commit: Option<String>) -> Bug {
         let effective_faults = trial.results.effects.iter().filter(|effect| effect.is_effective());
-        let faults = effective_faults.map(|effect| effect.step).collect();
-        let (signature, mut operations) =
-            trigger.map_or((None, Vec::new()), |recorded| (Some(recorded.signature), recorded.operations));
+        let fault_ids = effective_faults.map(|effect| effect.step).collect();
+        let (signature, mut operations) = trigger.map_or((None, Vec::new()), |recorded_trigger| {
+            (Some(recorded_trigger.signature), recorded_trigger.operations)
+        });
         // A fixed system may accept requests that used to fail and reject requests that wrongly succeeded, so record
         // the new outcomes.
         if signature.as_ref().is_some_and(|signature| !trial.signatures().contains(signature)) {
@@ -100,7 +102,7 @@ impl Bug {
                 operation.answered = operation.succeeded_in(trial) == Some(true);
             }
         }
-        Bug { commit, signature, faults, operations }
+        Bug { commit, signature, faults: fault_ids, operations }
     }
 
     /// Returns the bug's signature and triggering operations, or `None` if no signature was recorded.
@@ -132,16 +134,16 @@ impl Bug {
         let effects = &trial.results.effects;
         let ineffective_faults =
             effects.iter().filter(|effect| self.faults.contains(&effect.step) && !effect.is_effective());
-        let mut unmet: Vec<String> =
+        let mut conditions: Vec<String> =
             ineffective_faults.map(|effect| format!("the fault `{}` had no effect", effect.fault)).collect();
         // If the capsule records no faults or operations, require only that the run could have exposed some bug.
         if self.faults.is_empty() && !effects.is_empty() && !effects.iter().any(Effect::is_effective) {
-            unmet.push("no fault had any effect".into());
+            conditions.push("no fault had any effect".into());
         }
         if self.operations.is_empty() && trial.results.stats.overall.ok == 0 {
-            unmet.push("no operation succeeded".into());
+            conditions.push("no operation succeeded".into());
         }
-        unmet.extend(self.operations.iter().filter_map(|operation| {
+        conditions.extend(self.operations.iter().filter_map(|operation| {
             let problem = match operation.succeeded_in(trial) {
                 None => "was not sent",
                 Some(false) if operation.answered => "did not succeed",
@@ -150,9 +152,9 @@ impl Bug {
             Some(format!("{operation} {problem}"))
         }));
         if trial.results.overall == Overall::Unknown {
-            unmet.push("a checker could not decide".into());
+            conditions.push("a checker could not decide".into());
         }
-        unmet
+        conditions
     }
 }
 
@@ -174,7 +176,7 @@ impl std::fmt::Display for RequiredOperation {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let arguments = self.op.args.iter().map(ToString::to_string);
         let parts: Vec<String> = [self.op.f.clone(), self.op.key().to_owned()].into_iter().chain(arguments).collect();
-        let description: Vec<&str> = parts.iter().map(String::as_str).filter(|word| !word.is_empty()).collect();
-        write!(f, "the request `{}` to {}", sanitize(&description.join(" "), 80), sanitize(&self.node, 32))
+        let non_empty_parts: Vec<&str> = parts.iter().map(String::as_str).filter(|word| !word.is_empty()).collect();
+        write!(f, "the request `{}` to {}", sanitize(&non_empty_parts.join(" "), 80), sanitize(&self.node, 32))
     }
 }

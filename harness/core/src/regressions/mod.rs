@@ -93,18 +93,18 @@ pub fn list_capsules(dir: &Path) -> io::Result<Vec<PathBuf>> {
 
 /// Replays a regression test and its variations, with up to `jobs` runs in parallel. Calls `heartbeat` after every run.
 pub fn replay(file: &Path, registry: &Registry, jobs: usize, heartbeat: &(dyn Fn() + Sync)) -> Regression {
-    replay_for(file, None, registry, jobs, heartbeat)
+    replay_for_signature(file, None, registry, jobs, heartbeat)
 }
 
 /// Like [`replay`], but looks for the bug `signature` if one is given, instead of the bug recorded in the capsule.
-pub fn replay_for(
+pub fn replay_for_signature(
     file: &Path,
     signature: Option<Signature>,
     registry: &Registry,
     jobs: usize,
     heartbeat: &(dyn Fn() + Sync),
 ) -> Regression {
-    let (kept, why) = match Capsule::read(file, registry) {
+    let (status, explanation) = match Capsule::read(file, registry) {
         Ok((mut capsule, case)) => {
             if signature.is_some() {
                 capsule.bug = Some(Bug { signature, ..Bug::default() });
@@ -123,7 +123,7 @@ pub fn replay_for(
             format!("{error}; delete the file, or record it again with this version of netsplit"),
         ),
     };
-    Regression { file: file_name(file), kept, why }
+    Regression { file: file_name(file), kept: status, why: explanation }
 }
 
 /// Returns the file name of a capsule without its directory.
@@ -155,7 +155,7 @@ fn write_test(
     trigger: Option<BugTrigger>,
     redis_version: Option<String>,
 ) -> io::Result<Capsule> {
-    let bug = Some(Bug::from_trial(trial, trigger, commits::current(parent_dir(file))));
+    let bug = Some(Bug::from_trial(trial, trigger, commits::current_commit(parent_dir(file))));
     let capsule = Capsule { bug, ..Capsule::new(&trial.case, &trial.results, redis_version) };
     crate::capsule::write_capsule(file, &capsule)?;
     Ok(capsule)
@@ -169,7 +169,7 @@ fn parent_dir(file: &Path) -> &Path {
 /// Re-records a regression test if its trace has changed and no run reproduces its bug. Returns the new capsule.
 ///
 /// In every other case, leaves the file unchanged and returns `None`. Failing and unreadable tests need manual review.
-pub fn renew(file: &Path, registry: &Registry, jobs: usize) -> io::Result<Option<Capsule>> {
+pub fn rerecord(file: &Path, registry: &Registry, jobs: usize) -> io::Result<Option<Capsule>> {
     let Ok((capsule, case)) = Capsule::read(file, registry) else { return Ok(None) };
     let Ok(result) = replay_with_variations(&capsule, &case, jobs, &|| ()) else { return Ok(None) };
     if !matches!(result.kept, RegressionStatus::Differs | RegressionStatus::Unreached) {

@@ -30,7 +30,8 @@ pub struct ReplayResult {
     /// The unmet trigger conditions of the run that came closest to meeting them all.
     unmet_conditions: Vec<String>,
     /// The verdict recorded in the capsule, and the verdict of the unmodified plan now.
-    verdicts: (Overall, Overall),
+    old_and_new_verdict: (Overall, Overall),
+    /// The commit at which the regression test was recorded, if known.
     commit: Option<String>,
 }
 
@@ -47,29 +48,32 @@ pub fn replay_with_variations(
     // Capsules from earlier versions do not record a bug. For those capsules, any violation counts.
     let bug = capsule.bug.clone().unwrap_or_default();
     let (old_verdict, new_verdict) = (capsule.verdict, baseline.results.overall);
-    let is_same = old_verdict == new_verdict && baseline.results.digest == capsule.digest;
+    let is_unchanged = old_verdict == new_verdict && baseline.results.digest == capsule.digest;
     let is_worse = new_verdict > old_verdict && matches!(new_verdict, Overall::Invalid | Overall::Liveness);
     let (mut reproduction, mut unmet_conditions) =
-        (None, if is_same { Vec::new() } else { bug.unmet_conditions(&baseline) });
-    let mut runs = 1;
+        (None, if is_unchanged { Vec::new() } else { bug.unmet_conditions(&baseline) });
+    let mut run_count = 1;
     if bug.is_reproduced_by(&baseline) || is_worse {
         reproduction = Some((0, baseline.clone()));
     } else {
         let ticks = u64::try_from(baseline.results.simulated.as_millis()).unwrap_or(u64::MAX) / case.tick_ms;
-        runs = variation_count(ticks.saturating_mul(case.nodes.len() as u64).saturating_add(baseline.results.messages));
-        for (number, run) in run_variations(case, &bug, runs, jobs, heartbeat)? {
-            match run {
-                VariationOutcome::Reproduced(trial) => reproduction = Some((number, *trial)),
-                VariationOutcome::NotReproduced(unmet) if unmet.len() < unmet_conditions.len() => {
-                    unmet_conditions = unmet;
+        run_count =
+            variation_count(ticks.saturating_mul(case.nodes.len() as u64).saturating_add(baseline.results.messages));
+        for (variation_number, outcome) in run_variations(case, &bug, run_count, jobs, heartbeat)? {
+            match outcome {
+                VariationOutcome::Reproduced(trial) => reproduction = Some((variation_number, *trial)),
+                VariationOutcome::NotReproduced(variation_unmet_conditions)
+                    if variation_unmet_conditions.len() < unmet_conditions.len() =>
+                {
+                    unmet_conditions = variation_unmet_conditions;
                 }
                 VariationOutcome::NotReproduced(_) => {}
             }
         }
     }
-    let kept = match reproduction {
+    let status = match reproduction {
         Some(_) => RegressionStatus::Broken,
-        None if is_same => RegressionStatus::Same,
+        None if is_unchanged => RegressionStatus::Same,
         None if unmet_conditions.is_empty() => RegressionStatus::Differs,
         None => RegressionStatus::Unreached,
     };
@@ -78,13 +82,13 @@ pub fn replay_with_variations(
         signatures.iter().find(|candidate| Some(*candidate) == bug.signature.as_ref()).or(signatures.first()).cloned()
     });
     Ok(ReplayResult {
-        kept,
+        kept: status,
         own: baseline,
         shown: reproduction,
         signature,
-        runs,
+        runs: run_count,
         unmet_conditions,
-        verdicts: (old_verdict, new_verdict),
+        old_and_new_verdict: (old_verdict, new_verdict),
         commit: bug.commit,
     })
 }
@@ -92,6 +96,7 @@ pub fn replay_with_variations(
 /// The outcome of running one variation.
 enum VariationOutcome {
     Reproduced(Box<Trial>),
+    /// The bug did not reproduce. Holds the trigger conditions that the run did not meet.
     NotReproduced(Vec<String>),
 }
 
@@ -115,47 +120,49 @@ fn run_variations(
     jobs: usize,
     heartbeat: &(dyn Fn() + Sync),
 ) -> Result<Vec<(u64, VariationOutcome)>, NoRedis> {
-    let shared = Mutex::new(SharedState { next_variation: 1, is_reproduced: false, outcomes: Vec::new(), error: None });
-    let work = || {
+    let shared_state =
+        Mutex::new(SharedState { next_variation: 1, is_reproduced: false, outcomes: Vec::new(), error: None });
+    let run_worker = || {
         loop {
-            let number = {
-                let mut shared = shared.lock().expect("no worker panics");
-                if shared.is_reproduced || shared.error.is_some() || shared.next_variation >= count {
+            let variation_number = {
+                let mut shared_state = shared_state.lock().expect("no worker panics");
+                if shared_state.is_reproduced || shared_state.error.is_some() || shared_state.next_variation >= count {
                     return;
                 }
-                shared.next_variation += 1;
-                shared.next_variation - 1
+                shared_state.next_variation += 1;
+                shared_state.next_variation - 1
             };
             // Skip a variation that is not a valid plan.
-            let Ok(case) = case.with_plan(plan_variation(case, number)) else { continue };
-            let node_mapping = node_permutation(&case, number);
+            let Ok(case) = case.with_plan(plan_variation(case, variation_number)) else { continue };
+            let node_mapping = node_permutation(&case, variation_number);
             let outcomes = Trial::run(case);
             heartbeat();
-            let mut shared = shared.lock().expect("no worker panics");
+            let mut shared_state = shared_state.lock().expect("no worker panics");
             match outcomes {
                 Ok(trial) if bug.is_reproduced_by(&trial) => {
-                    shared.is_reproduced = true;
-                    shared.outcomes.push((number, VariationOutcome::Reproduced(Box::new(trial))));
+                    shared_state.is_reproduced = true;
+                    shared_state.outcomes.push((variation_number, VariationOutcome::Reproduced(Box::new(trial))));
                 }
-                Ok(trial) => shared.outcomes.push((
-                    number,
+                Ok(trial) => shared_state.outcomes.push((
+                    variation_number,
                     VariationOutcome::NotReproduced(bug.with_renamed_nodes(&node_mapping).unmet_conditions(&trial)),
                 )),
-                Err(error) => shared.error = Some(error),
+                Err(error) => shared_state.error = Some(error),
             }
         }
     };
     std::thread::scope(|scope| {
         for _ in 0..jobs.max(1) {
-            scope.spawn(work);
+            scope.spawn(run_worker);
         }
     });
-    let SharedState { mut outcomes, error, .. } = shared.into_inner().expect("no worker panics");
+    let SharedState { mut outcomes, error, .. } = shared_state.into_inner().expect("no worker panics");
     if let Some(error) = error {
         return Err(error);
     }
-    outcomes.sort_by_key(|(number, _)| *number);
-    let first_reproduction = outcomes.iter().position(|(_, run)| matches!(run, VariationOutcome::Reproduced(_)));
+    outcomes.sort_by_key(|(variation_number, _)| *variation_number);
+    let first_reproduction =
+        outcomes.iter().position(|(_, outcome)| matches!(outcome, VariationOutcome::Reproduced(_)));
     outcomes.truncate(first_reproduction.map_or(outcomes.len(), |first_reproduction| first_reproduction + 1));
     Ok(outcomes)
 }
@@ -164,15 +171,16 @@ impl ReplayResult {
     /// Explains the result for the capsule in `file` and suggests an action. Returns an empty string if the test passed
     /// with an unchanged trace.
     pub fn explain(&self, file: &Path) -> String {
-        let (file, (old_verdict, new_verdict)) = (file.display(), self.verdicts);
+        let (file, (old_verdict, new_verdict)) = (file.display(), self.old_and_new_verdict);
         let commit_note =
             self.commit.as_ref().map(|commit| format!(" (recorded at commit {commit})")).unwrap_or_default();
         match (&self.shown, self.kept) {
-            (Some((number, _)), _) => {
+            (Some((variation_number, _)), _) => {
                 let bug_name =
                     self.signature.as_ref().map_or_else(|| new_verdict.label().to_owned(), ToString::to_string);
-                let variation_note = if *number == 0 { String::new() } else { format!(" in variation {number}") };
-                let replay_command = Launcher::current().command(&format!("replay {file} --shift {number}"));
+                let variation_note =
+                    if *variation_number == 0 { String::new() } else { format!(" in variation {variation_number}") };
+                let replay_command = Launcher::current().command(&format!("replay {file} --shift {variation_number}"));
                 format!("{bug_name} reproduces{variation_note}{commit_note}; to see it, run `{replay_command}`")
             }
             (None, RegressionStatus::Unreached) => format!(
@@ -182,13 +190,13 @@ impl ReplayResult {
                 self.unmet_conditions.join("; ")
             ),
             (None, RegressionStatus::Differs) => {
-                let verdict = if old_verdict == new_verdict {
+                let verdict_note = if old_verdict == new_verdict {
                     String::new()
                 } else {
                     format!(" and the verdict went from {} to {}", old_verdict.label(), new_verdict.label())
                 };
                 format!(
-                    "the trace has changed{commit_note}{verdict}, but the bug did not reproduce in {} runs",
+                    "the trace has changed{commit_note}{verdict_note}, but the bug did not reproduce in {} runs",
                     self.runs
                 )
             }

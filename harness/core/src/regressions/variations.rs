@@ -1,16 +1,16 @@
 //! Generates variations of a plan: the same faults and operations with slightly different timing, order or nodes.
 //!
-//! A bug needs a specific moment and node. For example, a write is acknowledged, a partition starts, and a client reads
-//! from the one node that missed the write. A service that becomes 50 ms slower misses that moment, and a service that
-//! contacts its peers in a different order leaves out a different node.
+//! A bug depends on specific timing and a specific node. For example, a write is acknowledged, a partition starts, and
+//! a client reads from the one node that missed the write. A service that becomes 50 ms slower misses that timing, and
+//! a service that contacts its peers in a different order skips a different node.
 //!
-//! The plan is therefore run many times with different pauses, node roles, latencies and seeds. Every variation stays
-//! within the limits of a generated plan.
+//! The plan is therefore run many times with different gaps between events, node roles, latencies and seeds. Every
+//! variation stays within the limits of a generated plan.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_nemesis::Step;
-use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::Op;
 use rand::Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
@@ -30,14 +30,14 @@ const MIN_VARIATIONS: u64 = 12;
 /// for 30 s), which take about half a minute on one core.
 const WORK_BUDGET: u64 = 3_000_000;
 
-/// The delays that can be added to a pause, ranging from the cost of a log line to several round trips.
+/// The delays that can be added to a gap between events, ranging from the cost of a log line to several round trips.
 const EXTRA_DELAYS_MS: [u64; 7] = [5, 10, 25, 50, 100, 200, 400];
 
-/// The maximum number of pauses to lengthen. A small plan has few pauses, and a large plan would otherwise become very
-/// long.
-const MAX_EXTENDED_PAUSES: usize = 8;
+/// The maximum number of gaps between events to lengthen. A small plan has few gaps, and a large plan would otherwise
+/// become very long.
+const MAX_EXTENDED_GAPS: usize = 8;
 
-/// The choices for the probability that a selected pause is lengthened. Some bugs need a slower plan, while others
+/// The choices for the probability that a selected gap is lengthened. Some bugs need a slower plan, while others
 /// disappear if the timing changes much.
 const EXTEND_PROBABILITIES: [f64; 3] = [0.0, 0.2, 0.5];
 
@@ -53,17 +53,18 @@ pub(super) fn variation_count(work_per_run: u64) -> u64 {
     (WORK_BUDGET / work_per_run.max(1)).clamp(MIN_VARIATIONS, MAX_VARIATIONS)
 }
 
-/// Returns variation `number` of the plan. Number 0 is the unmodified plan. The result is the same on every machine.
-pub fn plan_variation(case: &Case, number: u64) -> Plan {
+/// Returns variation `variation_number` of the plan. Number 0 is the unmodified plan. The result is the same on every
+/// machine.
+pub fn plan_variation(case: &Case, variation_number: u64) -> Plan {
     let mut plan = case.plan.clone();
-    if number == 0 {
+    if variation_number == 0 {
         return plan;
     }
-    let mut rng = labeled_rng(number, "shift of a kept plan");
-    let mapping = node_permutation(&plan, number);
+    let mut rng = labeled_rng(variation_number, "shift of a kept plan");
+    let mapping = node_permutation(&plan, variation_number);
     permute_nodes(&mut plan, &mapping);
     add_jitter(&mut plan, &mut rng);
-    extend_pauses(&mut plan, &mut rng);
+    extend_gaps(&mut plan, &mut rng);
     if rng.random_bool(0.5) {
         let (tick_ms, tolerates_slow_links) = (plan.tick_ms, tolerates_late_messages(case));
         for link in &mut plan.latencies {
@@ -77,7 +78,7 @@ pub fn plan_variation(case: &Case, number: u64) -> Plan {
         }
     }
     if rng.random_bool(0.5) {
-        plan.seed = plan.seed.wrapping_add(number);
+        plan.seed = plan.seed.wrapping_add(variation_number);
     }
     // Durability bugs appear only when a fault interrupts a sync, and the syncs may now happen at different times.
     if rng.random_bool(0.3) {
@@ -96,18 +97,21 @@ fn tolerates_late_messages(case: &Case) -> bool {
     })
 }
 
-/// Maps each node to the node that takes its role in variation `number`.
+/// Maps each node to the node that takes its role in variation `variation_number`.
 ///
 /// About half of the variations use the identity mapping. So do all plans whose operations mention node names, because
 /// those operations refer to specific nodes.
-pub(super) fn node_permutation(plan: &Plan, number: u64) -> BTreeMap<String, String> {
-    let mut rng = labeled_rng(number, "names of a kept plan's nodes");
+pub(super) fn node_permutation(plan: &Plan, variation_number: u64) -> BTreeMap<String, String> {
+    let mut rng = labeled_rng(variation_number, "names of a kept plan's nodes");
     let mut shuffled_nodes = plan.nodes.clone();
-    let scripted = plan.scripts.iter().flatten().map(|planned| &planned.op);
+    let scripted_ops = plan.scripts.iter().flatten().map(|planned_op| &planned_op.op);
     let mentions_node = |text: &str| plan.nodes.iter().any(|node| text.contains(node.as_str()));
     let op_mentions_node =
         |op: &Op| mentions_node(op.key()) || op.args.iter().any(|arg| mentions_node(&arg.to_string()));
-    if number > 0 && rng.random_bool(0.5) && !scripted.chain(&plan.setup).chain(&plan.finale).any(op_mentions_node) {
+    if variation_number > 0
+        && rng.random_bool(0.5)
+        && !scripted_ops.chain(&plan.setup).chain(&plan.finale).any(op_mentions_node)
+    {
         shuffled_nodes.shuffle(&mut rng);
     }
     plan.nodes.iter().cloned().zip(shuffled_nodes).collect()
@@ -119,9 +123,9 @@ fn permute_nodes(plan: &mut Plan, mapping: &BTreeMap<String, String>) {
     if mapping.iter().all(|(name, new_name)| name == new_name) {
         return;
     }
-    let data = serde_json::to_value(&*plan).expect("a plan has a JSON form");
-    if let Ok(permuted) = serde_json::from_value::<Plan>(rename_strings(data, mapping)) {
-        *plan = Plan { nodes: plan.nodes.clone(), ..permuted };
+    let plan_json = serde_json::to_value(&*plan).expect("a plan has a JSON form");
+    if let Ok(permuted_plan) = serde_json::from_value::<Plan>(rename_strings(plan_json, mapping)) {
+        *plan = Plan { nodes: plan.nodes.clone(), ..permuted_plan };
     }
 }
 
@@ -141,29 +145,30 @@ fn rename_strings(value: Value, mapping: &BTreeMap<String, String>) -> Value {
 fn add_jitter(plan: &mut Plan, rng: &mut ChaCha8Rng) {
     let max_jitter_ms = plan.tick_ms * JITTER_TICKS.choose(rng).expect("the list is not empty");
     let (start_ms, end_ms) = (plan.start_ms, plan.length_ms - 1);
-    let mut jitter = |ms: u64| {
+    let mut apply_jitter = |ms: u64| {
         let later_ms = ms + rng.random_range(0..=2 * max_jitter_ms);
         later_ms.saturating_sub(max_jitter_ms).clamp(start_ms.min(ms), end_ms.max(ms))
     };
-    plan.schedule.iter_mut().for_each(|step| step.at_ms = jitter(step.at_ms));
+    plan.schedule.iter_mut().for_each(|step| step.at_ms = apply_jitter(step.at_ms));
     for script in &mut plan.scripts {
         let mut last_ms = 0;
-        for planned in script {
-            last_ms = jitter(planned.at_ms).max(last_ms);
-            planned.at_ms = last_ms;
+        for planned_op in script {
+            last_ms = apply_jitter(planned_op.at_ms).max(last_ms);
+            planned_op.at_ms = last_ms;
         }
     }
     plan.schedule.sort_by_key(|step| step.at_ms);
 }
 
-/// Lengthens some of the pauses between the plan's events, which delays all later events.
-fn extend_pauses(plan: &mut Plan, rng: &mut ChaCha8Rng) {
+/// Lengthens some of the gaps between the plan's events, which delays all later events.
+fn extend_gaps(plan: &mut Plan, rng: &mut ChaCha8Rng) {
     let length_ms = plan.length_ms;
     let fault_times = plan.schedule.iter().flat_map(|step| [step.at_ms, step.ends_ms().min(length_ms)]);
-    let times: BTreeSet<u64> = fault_times.chain(plan.scripts.iter().flatten().map(|planned| planned.at_ms)).collect();
-    let times: Vec<u64> = times.into_iter().filter(|ms| *ms > plan.start_ms).collect();
+    let event_times_ms: BTreeSet<u64> =
+        fault_times.chain(plan.scripts.iter().flatten().map(|planned| planned.at_ms)).collect();
+    let event_times_ms: Vec<u64> = event_times_ms.into_iter().filter(|ms| *ms > plan.start_ms).collect();
     let (mut delays, probability) = (Vec::new(), *EXTEND_PROBABILITIES.choose(rng).expect("the list is not empty"));
-    for from_ms in times.choose_multiple(rng, MAX_EXTENDED_PAUSES) {
+    for from_ms in event_times_ms.choose_multiple(rng, MAX_EXTENDED_GAPS) {
         if rng.random_bool(probability) {
             delays.push((*from_ms, *EXTRA_DELAYS_MS.choose(rng).expect("the list is not empty")));
         }
@@ -192,19 +197,21 @@ mod tests {
         for (system, nemesis) in [("redis", "partition,crash"), ("raft", "swarm"), ("two-phase-commit", "power-loss")] {
             let config = Config { system: system.into(), nemesis: nemesis.into(), ..Config::default() };
             let case = Case::generate(3, &config, &Registry::builtin()).expect("the names are known");
-            for number in 0..MAX_VARIATIONS {
-                let variation = case.with_plan(plan_variation(&case, number)).expect("a variation is a valid plan");
+            for variation_number in 0..MAX_VARIATIONS {
+                let variation =
+                    case.with_plan(plan_variation(&case, variation_number)).expect("a variation is a valid plan");
                 assert_eq!(variation.families(), case.families(), "the same guarantee applies");
-                let ids = |plan: &Plan| plan.schedule.iter().map(|step| step.id).collect::<BTreeSet<_>>();
-                assert_eq!(ids(&variation), ids(&case));
-                for (script, old) in variation.scripts.iter().zip(&case.scripts) {
+                let step_ids = |plan: &Plan| plan.schedule.iter().map(|step| step.id).collect::<BTreeSet<_>>();
+                assert_eq!(step_ids(&variation), step_ids(&case));
+                for (script, original) in variation.scripts.iter().zip(&case.scripts) {
                     assert!(script.is_sorted_by_key(|planned| planned.at_ms));
-                    let mut pairs = script.iter().zip(old);
-                    let is_reached = |at_ms: u64, plan: &Plan| at_ms < plan.length_ms;
-                    assert!(pairs.all(|(new, old)| is_reached(new.at_ms, &variation) || !is_reached(old.at_ms, &case)));
-                    assert!(script.iter().map(|planned| &planned.op).eq(old.iter().map(|planned| &planned.op)));
+                    let mut pairs = script.iter().zip(original);
+                    let is_in_main_phase = |at_ms: u64, plan: &Plan| at_ms < plan.length_ms;
+                    assert!(pairs.all(|(varied_op, original)| is_in_main_phase(varied_op.at_ms, &variation)
+                        || !is_in_main_phase(original.at_ms, &case)));
+                    assert!(script.iter().map(|planned| &planned.op).eq(original.iter().map(|planned| &planned.op)));
                 }
-                assert_eq!(number == 0, variation.plan == case.plan);
+                assert_eq!(variation_number == 0, variation.plan == case.plan);
             }
         }
     }

@@ -8,8 +8,8 @@ use super::Search;
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
-/// Removes as many of the plan's `list_items` as possible. `remove_items` returns the plan with the given items
-/// removed. On return, no single remaining item can be removed.
+/// Removes as many items from the plan as possible. `list_items` returns the removable items of a plan, and
+/// `remove_items` returns the plan with the given items removed. On return, no single remaining item can be removed.
 pub(super) fn ddmin<T: Sync>(
     search: &mut Search<'_>,
     list_items: impl Fn(&Plan) -> Vec<T>,

@@ -9,7 +9,7 @@ use netsplit_nemesis::{CutKind, Fault, Step};
 use netsplit_runtime::net::message_log::MessageEvent;
 
 use super::Search;
-use super::oracle::Variation;
+use super::oracle::ExperimentSpec;
 use crate::judge::experiment::{Change, Experiment};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
@@ -34,20 +34,20 @@ pub(super) fn run_experiments(search: &Search<'_>) -> Result<Vec<Experiment>, No
     let default_disks = || (None, Change::UsualDisks, Plan { syncs_ms: BTreeMap::new(), ..plan.clone() });
     let mut experiments = search
         .oracle
-        .run_variations(fault_removals.chain((!plan.syncs_ms.is_empty()).then(default_disks)).collect())?;
+        .run_experiment_batch(fault_removals.chain((!plan.syncs_ms.is_empty()).then(default_disks)).collect())?;
     let required_fault_ids: BTreeSet<u32> =
         experiments.iter().filter(|experiment| !experiment.shows).filter_map(|experiment| experiment.step).collect();
     for step in plan.schedule.iter().filter(|step| required_fault_ids.contains(&step.id)) {
         experiments.extend(bisect_duration(search, step)?);
         let variations = message_delivery_variations(&search.trial, step).into_iter().take(MAX_MESSAGES);
-        experiments.extend(search.oracle.run_variations(variations.collect())?);
+        experiments.extend(search.oracle.run_experiment_batch(variations.collect())?);
     }
     Ok(experiments)
 }
 
 fn without_fault(plan: &Plan, step: &Step) -> Plan {
     let mut plan = plan.clone();
-    plan.schedule.retain(|other| other.id != step.id);
+    plan.schedule.retain(|other_step| other_step.id != step.id);
     plan
 }
 
@@ -62,12 +62,18 @@ fn bisect_duration(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, 
             break;
         }
         let mut plan = search.plan().clone();
-        plan.schedule.iter_mut().filter(|other| other.id == step.id).for_each(|step| step.lasts_ms = duration_ms);
-        let experiments =
-            search.oracle.run_variations(vec![(Some(step.id), Change::Shorter { lasts_ms: duration_ms }, plan)])?;
+        plan.schedule
+            .iter_mut()
+            .filter(|other_step| other_step.id == step.id)
+            .for_each(|step| step.lasts_ms = duration_ms);
+        let experiments = search.oracle.run_experiment_batch(vec![(
+            Some(step.id),
+            Change::Shorter { lasts_ms: duration_ms },
+            plan,
+        )])?;
         let Some(experiment) = experiments.into_iter().next() else { break };
-        let (bound, bound_index) = if experiment.shows { (&mut high_ms, 1) } else { (&mut low_ms, 0) };
-        *bound = duration_ms;
+        let (bound_ms, bound_index) = if experiment.shows { (&mut high_ms, 1) } else { (&mut low_ms, 0) };
+        *bound_ms = duration_ms;
         bound_experiments[bound_index] = Some(experiment);
     }
     Ok(bound_experiments.into_iter().flatten().collect())
@@ -76,7 +82,7 @@ fn bisect_duration(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, 
 /// Returns a variation for each link that a partition blocks. In each variation, the link stays open until the first
 /// blocked message that mentions an operation's key or argument has been delivered.
 #[deny(clippy::wildcard_enum_match_arm)]
-fn message_delivery_variations(trial: &Trial, step: &Step) -> Vec<Variation> {
+fn message_delivery_variations(trial: &Trial, step: &Step) -> Vec<ExperimentSpec> {
     let plan = &trial.case.plan;
     let is_steady_partition = match step.fault {
         Fault::Cut { .. } | Fault::CutLinks { .. } | Fault::Isolate { .. } => true,
@@ -96,15 +102,16 @@ fn message_delivery_variations(trial: &Trial, step: &Step) -> Vec<Variation> {
     };
     let Some(kind) = step.fault.partition_kind().filter(|_| is_steady_partition) else { return Vec::new() };
     let Some(impact) = trial.recording.impacts.get(&step.id) else { return Vec::new() };
-    let (record, search_terms) = (&trial.recording.record, operation_terms(plan));
+    let (message_log, search_terms) = (&trial.recording.record, operation_terms(plan));
     let mut seen_links = BTreeSet::new();
     let mut variations = Vec::new();
-    for (message, content) in trial.recording.contents.pair_with_prefixes(&record.messages) {
-        let [from, to] = [message.from, message.to].map(|host| &*record.hosts[usize::from(host)]);
+    for (message, content) in trial.recording.contents.pair_with_prefixes(&message_log.messages) {
+        let [from, to] = [message.from, message.to].map(|host| &*message_log.hosts[usize::from(host)]);
         let sent_ms = message.time_ns / 1_000_000;
         // A message that is in flight when a partition begins is also dropped or held.
-        let due_ms = sent_ms + latency_ms(plan, [from, to]);
-        let is_blocked = due_ms >= step.at_ms && sent_ms < step.ends_ms() && step.fault.blocks(&impact.hosts, from, to);
+        let arrival_ms = sent_ms + latency_ms(plan, [from, to]);
+        let is_blocked =
+            arrival_ms >= step.at_ms && sent_ms < step.ends_ms() && step.fault.blocks(&impact.hosts, from, to);
         let mentions_operation =
             || search_terms.iter().any(|term| content.windows(term.len()).any(|window| window == term.as_bytes()));
         if message.what != MessageEvent::Send
@@ -119,7 +126,7 @@ fn message_delivery_variations(trial: &Trial, step: &Step) -> Vec<Variation> {
         variations.push((
             Some(step.id),
             change,
-            with_link_blocked_later(trial, step, kind, [from, to], due_ms + plan.tick_ms, &impact.hosts),
+            with_link_blocked_later(trial, step, kind, [from, to], arrival_ms + plan.tick_ms, &impact.hosts),
         ));
     }
     variations
@@ -152,21 +159,21 @@ fn with_link_blocked_later(
     let mut plan = trial.case.plan.clone();
     let hosts = trial.case.cluster().hosts_with_clients();
     let is_blocked = |a: &str, b: &str| step.fault.blocks(targets, a, b) || step.fault.blocks(targets, b, a);
-    let pairs =
+    let host_pairs =
         hosts.iter().enumerate().flat_map(|(index, a)| hosts[..index].iter().map(move |b| (b.clone(), a.clone())));
     let (delayed_part, other_links) =
-        pairs.filter(|(a, b)| is_blocked(a, b)).partition(|(a, b)| link.contains(&&**a) && link.contains(&&**b));
+        host_pairs.filter(|(a, b)| is_blocked(a, b)).partition(|(a, b)| link.contains(&&**a) && link.contains(&&**b));
     let partition_links = |links| Fault::CutLinks { kind, links };
-    let id = plan.schedule.iter().map(|step| step.id).max().unwrap_or(0) + 1;
+    let new_step_id = plan.schedule.iter().map(|step| step.id).max().unwrap_or(0) + 1;
     let delayed_part = Step {
-        id,
+        id: new_step_id,
         at_ms: from_ms,
         lasts_ms: step.ends_ms().saturating_sub(from_ms),
         fault: partition_links(delayed_part),
         ..step.clone()
     };
     let original_step =
-        plan.schedule.iter_mut().find(|other| other.id == step.id).expect("the step belongs to the plan");
+        plan.schedule.iter_mut().find(|other_step| other_step.id == step.id).expect("the step belongs to the plan");
     original_step.fault = partition_links(other_links);
     plan.schedule.push(delayed_part);
     plan.schedule.retain(|step| !step.fault.is_noop() && step.lasts_ms > 0);

@@ -3,12 +3,12 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | `oracle` | Runs candidates in parallel and finds the first candidate that reproduces the failure. |
-//! | `proof` | Rejects candidates that fail only because their final reads were removed. |
-//! | `guesses` | Tries only the operations in the evidence and the nearby faults. |
-//! | `around` | Applies similar heuristics to real programs, whose runs take seconds. |
-//! | `retimed` | Tries the transactions in the evidence at different times. |
-//! | `delayed` | Tries a write that a fault delayed at different times before the fault. |
-//! | `together` | Merges overlapping faults into a single fault. |
+//! | `final_read_guard` | Rejects candidates that fail only because their final reads were removed. |
+//! | `heuristics` | Tries only the operations in the evidence and the nearby faults. |
+//! | `neighborhood` | Applies similar heuristics to real programs, whose runs take seconds. |
+//! | `retiming` | Tries the transactions in the evidence at different times. |
+//! | `delayed_writes` | Tries a write that a fault delayed at different times before the fault. |
+//! | `merge_faults` | Merges overlapping faults into a single fault. |
 //! | `ddmin` | Removes items by delta debugging (Zeller & Hildebrandt, IEEE TSE 2002). |
 //! | `passes` | Pins start times, truncates the run, and removes families, faults, operations, reads and clients. |
 //! | `nodes` | Removes nodes, removes targets from faults, and permutes nodes. |
@@ -20,31 +20,31 @@
 //! individual fault and operation. The result is therefore *1-minimal*: removing any single fault or operation makes
 //! the anomaly disappear.
 
-mod around;
 mod ddmin;
-mod delayed;
+mod delayed_writes;
 mod experiments;
-mod guesses;
+mod final_read_guard;
+mod heuristics;
+mod merge_faults;
+mod neighborhood;
 mod nodes;
 mod oracle;
 mod passes;
-mod proof;
-mod retimed;
+mod retiming;
 mod times;
-mod together;
 pub mod work;
 
 use std::time::Duration;
 
 use netsplit_workloads::Workload;
 
-use crate::capsule::transcript::{Difference, transcript};
+use crate::capsule::transcript::{Difference, render_transcript};
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::simulate::redis_kind::NoRedis;
-use crate::text::count;
+use crate::text::format_count;
 pub(crate) use oracle::Oracle;
 
 /// The options for shrinking.
@@ -61,10 +61,10 @@ pub struct Options<'a> {
 
 /// Returns the time budget and the work limit for shrinking a run of `case`.
 ///
-/// A time budget that the user `requested_budget` is the only limit. By default, a simulated system is limited to
-/// `max_work`, and real programs
-/// are limited to `program_budget`, because a recording does not show how much CPU time they need.
-pub fn limits(
+/// If the user set `requested_budget`, it is the only limit. Otherwise, a simulated system is limited to `max_work`.
+/// Real programs are limited to `program_budget` instead, because a recording does not show how much CPU time they
+/// need.
+pub fn search_limits(
     case: &Case,
     requested_budget: Option<Duration>,
     program_budget: Duration,
@@ -118,11 +118,12 @@ impl Size {
     pub fn describe_change_from(&self, before: &Size) -> Option<String> {
         let counts = [(before.faults, self.faults, "fault"), (before.operations, self.operations, "operation")];
         let changed_counts = counts.into_iter().filter(|(before, after, _)| before != after);
-        let (from, to): (Vec<String>, Vec<String>) =
-            changed_counts.map(|(before, after, noun)| (count(before, noun), count(after, noun))).unzip();
+        let (old_counts, new_counts): (Vec<String>, Vec<String>) =
+            changed_counts.map(|(before, after, noun)| (format_count(before, noun), format_count(after, noun))).unzip();
         // The report of such a run still shows operations.
         let note = if self.operations == 0 && before.operations > 0 { " besides setup and final reads" } else { "" };
-        (!from.is_empty()).then(|| format!("from {} to {}{note}", from.join(" and "), to.join(" and ")))
+        (!old_counts.is_empty())
+            .then(|| format!("from {} to {}{note}", old_counts.join(" and "), new_counts.join(" and ")))
     }
 
     /// Returns the size as a JSON object for machine-readable output.
@@ -138,7 +139,7 @@ impl Size {
 
 /// The result of shrinking.
 #[derive(Clone, Debug)]
-pub struct Shrunk {
+pub struct ShrinkResult {
     /// The smallest failing run that the search found.
     pub trial: Trial,
     /// The signature of the failure, which is the same as in the original run.
@@ -169,7 +170,7 @@ const NONDETERMINISM_HINT: &str = "Common causes are the real clock, host files,
 
 /// Shrinks the plan of `trial`, which must fail with `signature`. The result is run two more times to confirm that its
 /// digest is stable.
-pub fn shrink(trial: Trial, signature: &Signature, options: &Options<'_>) -> Result<Shrunk, ShrinkError> {
+pub fn shrink(trial: Trial, signature: &Signature, options: &Options<'_>) -> Result<ShrinkResult, ShrinkError> {
     shrink_within(trial, signature, options, u64::MAX)
 }
 
@@ -181,9 +182,10 @@ pub fn shrink_within(
     signature: &Signature,
     options: &Options<'_>,
     max_work: u64,
-) -> Result<Shrunk, ShrinkError> {
+) -> Result<ShrinkResult, ShrinkError> {
     let oracle = Oracle::new(&trial, signature.clone(), options, max_work);
-    let passes = if trial.case.settings().has_expensive_runs { passes::PROGRAM_PASSES } else { passes::PASSES };
+    let passes =
+        if trial.case.settings().has_expensive_runs { passes::PROGRAM_PASSES } else { passes::SIMULATED_SYSTEM_PASSES };
     let mut search = Search { trial, oracle };
     loop {
         let size_before = Size::from_plan(search.plan());
@@ -199,21 +201,22 @@ pub fn shrink_within(
         let rerun = Trial::run(search.trial.case.clone())?;
         if rerun.results.digest != search.trial.results.digest {
             let [first_transcript, second_transcript] =
-                [&search.trial, &rerun].map(|trial| transcript(&trial.recording));
+                [&search.trial, &rerun].map(|trial| render_transcript(&trial.recording));
             // The digest covers more than the human-readable transcript, so the transcripts can be equal even though
             // the digests differ.
-            let digest = |trial: &Trial| Some(format!("digest {}", trial.results.digest));
-            let difference = Difference::first(&first_transcript, &second_transcript).unwrap_or_else(|| Difference {
-                line: first_transcript.lines().count(),
-                before: Vec::new(),
-                one: digest(&search.trial),
-                other: digest(&rerun),
-            });
+            let digest_line = |trial: &Trial| Some(format!("digest {}", trial.results.digest));
+            let difference =
+                Difference::find_first(&first_transcript, &second_transcript).unwrap_or_else(|| Difference {
+                    line: first_transcript.lines().count(),
+                    before: Vec::new(),
+                    one: digest_line(&search.trial),
+                    other: digest_line(&rerun),
+                });
             return Err(ShrinkError::Differs(Box::new(difference)));
         }
     }
-    let (is_minimal, runs) = (!search.oracle.is_exhausted(), search.oracle.runs());
-    Ok(Shrunk { trial: search.trial, signature: signature.clone(), is_minimal, runs })
+    let (is_minimal, runs) = (!search.oracle.is_exhausted(), search.oracle.run_count());
+    Ok(ShrinkResult { trial: search.trial, signature: signature.clone(), is_minimal, runs })
 }
 
 /// Returns `trial` with the results of the experiments that normally end a search. The experiments depend only on the

@@ -66,33 +66,33 @@ pub(super) fn node_permutations(nodes: &[String]) -> Vec<Vec<String>> {
 
 /// Returns a plan in which each node's faults and requests go to the node at the same index in `order`.
 pub(super) fn permute_nodes(plan: &Plan, order: &[String]) -> Plan {
-    let names: RenameMap<'_> = plan.nodes.iter().zip(order).collect();
+    let rename_map: RenameMap<'_> = plan.nodes.iter().zip(order).collect();
     let mut permuted_plan = plan.clone();
-    permuted_plan.scripts.iter_mut().flatten().for_each(|planned| rename(&mut planned.node, &names));
-    permuted_plan.schedule.iter_mut().for_each(|step| step.fault = rename_fault_nodes(&step.fault, &names));
+    permuted_plan.scripts.iter_mut().flatten().for_each(|planned| rename(&mut planned.node, &rename_map));
+    permuted_plan.schedule.iter_mut().for_each(|step| step.fault = rename_fault_nodes(&step.fault, &rename_map));
     permuted_plan
 }
 
 /// A map from old node names to new node names.
 type RenameMap<'n> = BTreeMap<&'n String, &'n String>;
 
-fn rename(name: &mut String, names: &RenameMap<'_>) {
-    if let Some(new_name) = names.get(name).copied() {
+fn rename(name: &mut String, rename_map: &RenameMap<'_>) {
+    if let Some(new_name) = rename_map.get(name).copied() {
         name.clone_from(new_name);
     }
 }
 
-fn rename_fault_nodes(fault: &Fault, names: &RenameMap<'_>) -> Fault {
-    fn rename_all(value: &mut Value, names: &RenameMap<'_>) {
+fn rename_fault_nodes(fault: &Fault, rename_map: &RenameMap<'_>) -> Fault {
+    fn rename_all(value: &mut Value, rename_map: &RenameMap<'_>) {
         match value {
-            Value::String(name) => rename(name, names),
-            Value::Array(items) => items.iter_mut().for_each(|item| rename_all(item, names)),
-            Value::Object(fields) => fields.values_mut().for_each(|field| rename_all(field, names)),
+            Value::String(name) => rename(name, rename_map),
+            Value::Array(items) => items.iter_mut().for_each(|item| rename_all(item, rename_map)),
+            Value::Object(fields) => fields.values_mut().for_each(|field| rename_all(field, rename_map)),
             _ => {}
         }
     }
     let mut value = serde_json::to_value(fault).expect("faults serialize to JSON");
-    rename_all(&mut value, names);
+    rename_all(&mut value, rename_map);
     serde_json::from_value(value).expect("only node names changed")
 }
 
@@ -112,13 +112,14 @@ fn without_node(plan: &Plan, node: &str) -> Plan {
 /// Returns the plan without `node`, with its requests sent to another node.
 fn without_node_reassigning_requests(plan: &Plan, node: &str) -> Plan {
     let mut plan = plan.clone();
-    let replacement = plan.nodes.iter().find(|name| *name != node).expect("the last node is never removed").clone();
-    for planned in plan.scripts.iter_mut().flatten().filter(|planned| planned.node == node) {
-        planned.node.clone_from(&replacement);
+    let replacement_node =
+        plan.nodes.iter().find(|name| *name != node).expect("the last node is never removed").clone();
+    for planned_op in plan.scripts.iter_mut().flatten().filter(|planned_op| planned_op.node == node) {
+        planned_op.node.clone_from(&replacement_node);
     }
     let has_final_reads = plan.finale_nodes.iter().any(|name| name == node);
-    if has_final_reads && !plan.finale_nodes.contains(&replacement) {
-        plan.finale_nodes.push(replacement);
+    if has_final_reads && !plan.finale_nodes.contains(&replacement_node) {
+        plan.finale_nodes.push(replacement_node);
     }
     without_node(&plan, node)
 }
@@ -141,13 +142,14 @@ fn remove_node_from_json(value: Value, node: &str) -> Option<Value> {
     match value {
         Value::String(name) if name == node => None,
         Value::Array(items) => {
-            let remaining: Vec<Value> =
+            let remaining_entries: Vec<Value> =
                 items.into_iter().filter_map(|item| remove_node_from_json(item, node)).collect();
-            (!remaining.is_empty()).then_some(Value::Array(remaining))
+            (!remaining_entries.is_empty()).then_some(Value::Array(remaining_entries))
         }
         Value::Object(fields) => {
-            let remaining = fields.into_iter().map(|(name, value)| Some((name, remove_node_from_json(value, node)?)));
-            remaining.collect::<Option<serde_json::Map<_, _>>>().map(Value::Object)
+            let remaining_entries =
+                fields.into_iter().map(|(name, value)| Some((name, remove_node_from_json(value, node)?)));
+            remaining_entries.collect::<Option<serde_json::Map<_, _>>>().map(Value::Object)
         }
         other => Some(other),
     }
@@ -159,13 +161,13 @@ mod tests {
 
     use super::*;
 
-    fn step(fault: Fault) -> Step {
+    fn step_with_fault(fault: Fault) -> Step {
         Step { id: 1, at_ms: 0, lasts_ms: 10, mid_sync: false, fault }
     }
 
-    fn partition(sides: &[&[&str]]) -> Step {
+    fn partition_step(sides: &[&[&str]]) -> Step {
         let sides = sides.iter().map(|side| side.iter().map(|&host| host.to_owned()).collect()).collect();
-        step(Fault::Cut { kind: CutKind::Drop, sides })
+        step_with_fault(Fault::Cut { kind: CutKind::Drop, sides })
     }
 
     #[test]
@@ -177,36 +179,36 @@ mod tests {
             (&nodes[..], 6)
         );
         let renamed_fault = rename_fault_nodes(
-            &partition(&[&["n1", "clients"], &["n3"]]).fault,
+            &partition_step(&[&["n1", "clients"], &["n3"]]).fault,
             &nodes.iter().zip(&permutations[1]).collect(),
         );
-        assert_eq!(renamed_fault, partition(&[&["n2", "clients"], &["n1"]]).fault);
+        assert_eq!(renamed_fault, partition_step(&[&["n2", "clients"], &["n1"]]).fault);
     }
 
     #[test]
     fn removes_a_node_from_a_fault_and_drops_empty_faults() {
         assert_eq!(
-            remove_node_from_step(&partition(&[&["n1", "n2"], &["n3"]]), "n2"),
-            Some(partition(&[&["n1"], &["n3"]]))
+            remove_node_from_step(&partition_step(&[&["n1", "n2"], &["n3"]]), "n2"),
+            Some(partition_step(&[&["n1"], &["n3"]]))
         );
-        assert_eq!(remove_node_from_step(&partition(&[&["n1", "n2"], &["n3"]]), "n3"), None);
+        assert_eq!(remove_node_from_step(&partition_step(&[&["n1", "n2"], &["n3"]]), "n3"), None);
         assert_eq!(
-            remove_node_from_step(&partition(&[&["n1"], &["n2"], &["n3"]]), "n3"),
-            Some(partition(&[&["n1"], &["n2"]]))
+            remove_node_from_step(&partition_step(&[&["n1"], &["n2"], &["n3"]]), "n3"),
+            Some(partition_step(&[&["n1"], &["n2"]]))
         );
         let pairs = |pairs: &[(&str, &str)]| {
             let links = pairs.iter().map(|(from, to)| ((*from).to_owned(), (*to).to_owned())).collect();
-            step(Fault::CutLinks { kind: CutKind::Drop, links })
+            step_with_fault(Fault::CutLinks { kind: CutKind::Drop, links })
         };
-        let ring = pairs(&[("n1", "n2"), ("n2", "n3"), ("n1", "n3")]);
+        let all_links_step = pairs(&[("n1", "n2"), ("n2", "n3"), ("n1", "n3")]);
         assert_eq!(
-            remove_node_from_step(&ring, "n2"),
+            remove_node_from_step(&all_links_step, "n2"),
             Some(pairs(&[("n1", "n3")])),
             "links to a removed node are dropped"
         );
         assert_eq!(remove_node_from_step(&pairs(&[("n1", "n2")]), "n2"), None);
-        let crash = step(Fault::Crash { hosts: vec![Target::Host("n1".into())] });
-        assert_eq!(remove_node_from_step(&crash, "n1"), None);
-        assert_eq!(remove_node_from_step(&crash, "n2"), Some(crash));
+        let crash_step = step_with_fault(Fault::Crash { hosts: vec![Target::Host("n1".into())] });
+        assert_eq!(remove_node_from_step(&crash_step, "n1"), None);
+        assert_eq!(remove_node_from_step(&crash_step, "n2"), Some(crash_step));
     }
 }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use sha2::{Digest, Sha256};
 
-use super::{Options, Size, proof, work};
+use super::{Options, Size, final_read_guard, work};
 use crate::judge::Overall;
 use crate::judge::experiment::{Change, Experiment};
 use crate::judge::signature::Signature;
@@ -26,26 +26,27 @@ const DETERMINISM_CHECK_RUNS: u32 = 2;
 const RESERVED_EXPERIMENT_RUNS: u32 = 8;
 
 /// An experiment to run: the ID of the changed fault (if any), the change, and the resulting plan.
-pub(super) type Variation = (Option<u32>, Change, Plan);
+pub(super) type ExperimentSpec = (Option<u32>, Change, Plan);
 
 /// Runs candidates until the time budget or the work limit is reached.
 pub(crate) struct Oracle<'a> {
     /// The original case, which resolves the names in each candidate.
     case: Case,
     signature: Signature,
-    /// Whether the original run was conclusive, in which case the search accepts only conclusive runs. See [`proof`].
+    /// Whether the original run was conclusive, in which case the search accepts only conclusive runs. See
+    /// [`final_read_guard`].
     must_be_conclusive: bool,
     options: &'a Options<'a>,
     /// The work limit for the search, in the units of [`work::run_cost`]. The experiments may exceed this limit by 50%.
     max_work: u64,
     start_time: Instant,
-    state: Mutex<State>,
+    state: Mutex<SearchProgress>,
 }
 
 #[derive(Default)]
-struct State {
-    runs: usize,
-    work: u64,
+struct SearchProgress {
+    run_count: usize,
+    work_spent: u64,
     /// The wall-clock duration of the smallest failing run.
     run_duration: Duration,
     is_exhausted: bool,
@@ -55,7 +56,7 @@ struct State {
 
 /// The reason for running a batch of plans.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Purpose {
+enum BatchPurpose {
     /// The batch ends at the first plan that reproduces the failure.
     Search,
     /// The result of every plan is needed.
@@ -65,7 +66,7 @@ enum Purpose {
 /// The result of running one plan.
 struct Attempt {
     digest: [u8; 32],
-    work: u64,
+    cost: u64,
     duration: Duration,
     /// The verdict, or `None` if the programs did not start. Programs can fail to start with fewer nodes or a shorter
     /// startup time.
@@ -81,13 +82,14 @@ struct Batch<'p> {
     started_digests: BTreeSet<[u8; 32]>,
     /// The results, keyed by plan index.
     results: BTreeMap<usize, Result<Attempt, SimulationError>>,
-    work: u64,
-    is_decided: bool,
+    work_spent: u64,
+    /// Whether the outcome of the batch is known, so that no more plans need to start.
+    should_stop: bool,
 }
 
 impl<'a> Oracle<'a> {
     pub(crate) fn new(original: &Trial, signature: Signature, options: &'a Options<'a>, max_work: u64) -> Oracle<'a> {
-        let (case, must_be_conclusive) = (original.case.clone(), proof::is_conclusive(original, &signature));
+        let (case, must_be_conclusive) = (original.case.clone(), final_read_guard::is_conclusive(original, &signature));
         Oracle { case, signature, must_be_conclusive, options, max_work, start_time: now(), state: Mutex::default() }
     }
 
@@ -97,15 +99,15 @@ impl<'a> Oracle<'a> {
         &self,
         candidates: impl Iterator<Item = Plan> + Send,
     ) -> Result<Option<(usize, Trial)>, SimulationError> {
-        let last_attempt = self.run_batch(&mut candidates.enumerate(), Purpose::Search)?.pop();
+        let last_attempt = self.run_batch(&mut candidates.enumerate(), BatchPurpose::Search)?.pop();
         Ok(last_attempt.and_then(|(index, attempt)| Some((index, attempt.failing_trial?))))
     }
 
-    /// Runs each variation as an experiment, as far as the limits allow.
-    pub(super) fn run_variations(&self, variations: Vec<Variation>) -> Result<Vec<Experiment>, SimulationError> {
+    /// Runs each of the given experiments, as far as the limits allow.
+    pub(super) fn run_experiment_batch(&self, specs: Vec<ExperimentSpec>) -> Result<Vec<Experiment>, SimulationError> {
         let (changes, plans): (Vec<_>, Vec<_>) =
-            variations.into_iter().map(|(step, change, plan)| ((step, change), plan)).unzip();
-        let attempts = self.run_batch(&mut plans.into_iter().enumerate(), Purpose::Experiments)?;
+            specs.into_iter().map(|(step, change, plan)| ((step, change), plan)).unzip();
+        let attempts = self.run_batch(&mut plans.into_iter().enumerate(), BatchPurpose::Experiments)?;
         let experiments = attempts.into_iter().filter_map(|(index, attempt)| {
             let (step, change) = changes[index].clone();
             Some(Experiment { step, change, shows: attempt.failing_trial.is_some(), overall: attempt.verdict? })
@@ -117,13 +119,13 @@ impl<'a> Oracle<'a> {
     fn run_batch(
         &self,
         plans: &mut (dyn Iterator<Item = (usize, Plan)> + Send),
-        purpose: Purpose,
+        purpose: BatchPurpose,
     ) -> Result<Vec<(usize, Attempt)>, SimulationError> {
-        let is_search = purpose == Purpose::Search;
+        let is_search = purpose == BatchPurpose::Search;
         let max_work = if is_search { self.max_work } else { self.max_work.saturating_add(self.max_work / 2) };
-        let work = self.state().work;
+        let work_spent = self.state().work_spent;
         let batch =
-            Batch { plans, started_digests: BTreeSet::new(), results: BTreeMap::new(), work, is_decided: false };
+            Batch { plans, started_digests: BTreeSet::new(), results: BTreeMap::new(), work_spent, should_stop: false };
         let batch = Mutex::new(batch);
         std::thread::scope(|scope| {
             for _ in 0..self.options.jobs.max(1) {
@@ -132,12 +134,12 @@ impl<'a> Oracle<'a> {
         });
         let (mut state, mut attempts) = (self.state(), Vec::new());
         for (index, attempt) in batch.into_inner().expect("no worker panics").results {
-            if state.work >= max_work {
+            if state.work_spent >= max_work {
                 break;
             }
             let attempt = attempt?;
-            state.runs += 1;
-            state.work += attempt.work;
+            state.run_count += 1;
+            state.work_spent += attempt.cost;
             let is_reproduced = is_search && attempt.failing_trial.is_some();
             if is_reproduced {
                 state.run_duration = attempt.duration;
@@ -149,64 +151,66 @@ impl<'a> Oracle<'a> {
                 break;
             }
         }
-        state.is_exhausted |= is_search && state.work >= max_work;
+        state.is_exhausted |= is_search && state.work_spent >= max_work;
         Ok(attempts)
     }
 
     /// Runs plans in order until the batch is decided. All earlier plans have started by then, so no plan is missed.
-    fn run_worker(&self, batch: &Mutex<Batch<'_>>, purpose: Purpose, max_work: u64) {
-        let is_search = purpose == Purpose::Search;
+    fn run_worker(&self, batch: &Mutex<Batch<'_>>, purpose: BatchPurpose, max_work: u64) {
+        let is_search = purpose == BatchPurpose::Search;
         loop {
-            let mut shared = batch.lock().expect("no worker panics");
+            let mut batch_state = batch.lock().expect("no worker panics");
             let is_over_budget =
                 || if is_search { self.is_out_of_time() } else { !self.has_time_for(DETERMINISM_CHECK_RUNS) };
-            if shared.is_decided || shared.work >= max_work || is_over_budget() {
+            if batch_state.should_stop || batch_state.work_spent >= max_work || is_over_budget() {
                 return;
             }
-            let Some((index, plan)) = shared.plans.next() else { return };
+            let Some((index, plan)) = batch_state.plans.next() else { return };
             let digest = Sha256::digest(serde_json::to_vec(&plan).expect("plans serialize to JSON")).into();
-            if is_search && (self.state().rejected_digests.contains(&digest) || !shared.started_digests.insert(digest))
+            if is_search
+                && (self.state().rejected_digests.contains(&digest) || !batch_state.started_digests.insert(digest))
             {
                 continue;
             }
-            drop(shared);
+            drop(batch_state);
             let Ok(case) = self.case.with_plan(plan) else { continue };
             let attempt = self.run_attempt(case, digest, purpose);
-            let mut shared = batch.lock().expect("no worker panics");
-            shared.work += attempt.as_ref().map_or(0, |attempt| attempt.work);
-            shared.is_decided |= attempt.as_ref().map_or(true, |attempt| is_search && attempt.failing_trial.is_some());
-            shared.results.insert(index, attempt);
+            let mut batch_state = batch.lock().expect("no worker panics");
+            batch_state.work_spent += attempt.as_ref().map_or(0, |attempt| attempt.cost);
+            batch_state.should_stop |=
+                attempt.as_ref().map_or(true, |attempt| is_search && attempt.failing_trial.is_some());
+            batch_state.results.insert(index, attempt);
         }
     }
 
-    fn run_attempt(&self, case: Case, digest: [u8; 32], purpose: Purpose) -> Result<Attempt, SimulationError> {
+    fn run_attempt(&self, case: Case, digest: [u8; 32], purpose: BatchPurpose) -> Result<Attempt, SimulationError> {
         let start_time = now();
         let trial = match Trial::run(case) {
             Err(SimulationError::Programs(ProgramError::NotReady { .. })) => None,
             result => Some(result?),
         };
-        let needs_proof = purpose == Purpose::Search && self.must_be_conclusive;
-        let reproduces = |trial: &Trial| {
+        let must_be_conclusive = purpose == BatchPurpose::Search && self.must_be_conclusive;
+        let reproduces_failure = |trial: &Trial| {
             trial.signatures().contains(&self.signature)
-                && (!needs_proof || proof::is_conclusive(trial, &self.signature))
+                && (!must_be_conclusive || final_read_guard::is_conclusive(trial, &self.signature))
         };
         Ok(Attempt {
             digest,
-            work: trial.as_ref().map_or(0, work::run_cost),
+            cost: trial.as_ref().map_or(0, work::run_cost),
             duration: start_time.elapsed(),
             verdict: trial.as_ref().map(|trial| trial.results.overall),
-            failing_trial: trial.filter(reproduces),
+            failing_trial: trial.filter(reproduces_failure),
         })
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, SearchProgress> {
         self.state.lock().expect("no worker panics")
     }
 
-    /// Returns whether the time budget allows `runs` more runs that each take as long as the smallest failing run.
-    fn has_time_for(&self, runs: u32) -> bool {
+    /// Returns whether the time budget allows `run_count` more runs that each take as long as the smallest failing run.
+    fn has_time_for(&self, run_count: u32) -> bool {
         let run_duration = self.state().run_duration;
-        self.start_time.elapsed() + runs * run_duration < self.options.budget && !(self.options.stop)()
+        self.start_time.elapsed() + run_count * run_duration < self.options.budget && !(self.options.stop)()
     }
 
     /// Returns whether the search has to end. If runs are slow, the last quarter of the time budget is left to the
@@ -220,7 +224,7 @@ impl<'a> Oracle<'a> {
     }
 
     /// Returns whether half of the time budget is spent.
-    pub(crate) fn is_half_spent(&self) -> bool {
+    pub(crate) fn is_half_of_budget_spent(&self) -> bool {
         self.start_time.elapsed() > self.options.budget / 2
     }
 
@@ -230,8 +234,8 @@ impl<'a> Oracle<'a> {
     }
 
     /// Returns the number of runs so far, excluding parallel runs whose results were discarded.
-    pub(crate) fn runs(&self) -> usize {
-        self.state().runs
+    pub(crate) fn run_count(&self) -> usize {
+        self.state().run_count
     }
 
     /// Returns the signature of the failure.
@@ -241,7 +245,7 @@ impl<'a> Oracle<'a> {
 
     /// Reports the smallest plan so far to the progress callback.
     pub(crate) fn report_progress(&self, plan: &Plan) {
-        (self.options.progress)(&Size::from_plan(plan), self.runs());
+        (self.options.progress)(&Size::from_plan(plan), self.run_count());
     }
 }
 

@@ -6,7 +6,7 @@ use netsplit_checker::{Actor, Event, Evidence, Kind};
 use netsplit_workloads::{Op, Script, Workload};
 
 use super::ddmin::ddmin;
-use super::{Search, around, delayed, guesses, nodes, retimed, times, together};
+use super::{Search, delayed_writes, heuristics, merge_faults, neighborhood, nodes, retiming, times};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
@@ -15,8 +15,8 @@ use crate::simulate::redis_kind::NoRedis;
 type Pass = fn(&mut Search<'_>) -> Result<(), NoRedis>;
 
 /// The passes for simulated systems, in execution order.
-pub(super) const PASSES: &[Pass] = &[
-    guesses::try_counterexample_only,
+pub(super) const SIMULATED_SYSTEM_PASSES: &[Pass] = &[
+    heuristics::try_minimal_candidates,
     pin_start_times,
     trim_end,
     // Closing gaps makes every later run shorter. A plan with continuous requests has no gaps.
@@ -39,22 +39,22 @@ pub(super) const PASSES: &[Pass] = &[
 /// The passes for real programs. Their runs take seconds and the budget usually expires first, so the passes that help
 /// a reader most come first.
 pub(super) const PROGRAM_PASSES: &[Pass] = &[
-    around::try_short_runs,
-    retimed::try_retimed_transactions,
-    delayed::try_delayed_writes,
-    around::try_prefix,
+    neighborhood::try_short_runs,
+    retiming::try_retimed_transactions,
+    delayed_writes::try_delayed_writes,
+    neighborhood::try_prefix,
     // Most failures need only one fault.
-    around::try_single_faults,
-    around::try_fault_windows,
-    around::try_nearest_operations,
-    around::thin_out_writes,
-    together::merge_overlapping_stops,
-    around::try_single_faults,
-    around::try_nearest_faults,
-    around::try_nearest_operations,
+    neighborhood::try_single_faults,
+    neighborhood::try_fault_windows,
+    neighborhood::try_nearest_operations,
+    neighborhood::thin_out_writes,
+    merge_faults::merge_overlapping_stops,
+    neighborhood::try_single_faults,
+    neighborhood::try_nearest_faults,
+    neighborhood::try_nearest_operations,
     remove_faults,
-    around::try_nearest_operations,
-    around::remove_other_operations,
+    neighborhood::try_nearest_operations,
+    neighborhood::remove_other_operations,
     remove_operations,
     nodes::remove_fault_targets,
     times::close_gaps,
@@ -114,16 +114,19 @@ fn trim_end(search: &mut Search<'_>) -> Result<(), NoRedis> {
         let plan = search.plan().clone();
         let anomaly_end_ms =
             matching_evidence(search).next().and_then(|evidence| evidence_end_ms(&search.trial, evidence));
-        let mut lengths: Vec<u64> = [1, 2, 4, 6, 7].iter().map(|eighths| plan.length_ms * eighths / 8).collect();
-        lengths.extend(anomaly_end_ms);
-        for length in &mut lengths {
+        let mut candidate_lengths_ms: Vec<u64> =
+            [1, 2, 4, 6, 7].iter().map(|eighths| plan.length_ms * eighths / 8).collect();
+        candidate_lengths_ms.extend(anomaly_end_ms);
+        for length in &mut candidate_lengths_ms {
             *length = (*length / LENGTH_UNIT_MS + 1) * LENGTH_UNIT_MS;
         }
-        lengths.retain(|length| (plan.start_ms + 1..plan.length_ms).contains(length));
-        lengths.sort_unstable();
-        lengths.dedup();
+        candidate_lengths_ms.retain(|length| (plan.start_ms + 1..plan.length_ms).contains(length));
+        candidate_lengths_ms.sort_unstable();
+        candidate_lengths_ms.dedup();
         if search
-            .try_candidates(lengths.into_iter().map(|length_ms| truncate_plan(&plan, length_ms, workload)))?
+            .try_candidates(
+                candidate_lengths_ms.into_iter().map(|length_ms| truncate_plan(&plan, length_ms, workload)),
+            )?
             .is_none()
         {
             return Ok(());
@@ -163,9 +166,9 @@ fn remove_faults(search: &mut Search<'_>) -> Result<(), NoRedis> {
     ddmin(
         search,
         |plan| plan.schedule.iter().map(|step| step.id).collect(),
-        |plan, ids| {
+        |plan, step_ids| {
             let mut plan = plan.clone();
-            plan.schedule.retain(|step| !ids.contains(&step.id));
+            plan.schedule.retain(|step| !step_ids.contains(&step.id));
             plan
         },
     )
@@ -230,27 +233,34 @@ fn remove_final_reads(search: &mut Search<'_>) -> Result<(), NoRedis> {
 
 /// Removes clients that have no operations, then tries to merge pairs of clients.
 fn remove_clients(search: &mut Search<'_>) -> Result<(), NoRedis> {
-    let mut without_idle_clients = search.plan().clone();
-    without_idle_clients.scripts.retain(|script| !script.is_empty());
-    without_idle_clients.scripts.extend(without_idle_clients.scripts.is_empty().then(Script::new));
-    if without_idle_clients != *search.plan() {
-        search.try_candidates(std::iter::once(without_idle_clients))?;
+    let mut active_clients_plan = search.plan().clone();
+    active_clients_plan.scripts.retain(|script| !script.is_empty());
+    active_clients_plan.scripts.extend(active_clients_plan.scripts.is_empty().then(Script::new));
+    if active_clients_plan != *search.plan() {
+        search.try_candidates(std::iter::once(active_clients_plan))?;
     }
     loop {
         let plan = search.plan().clone();
-        let count = plan.scripts.len();
-        let pairs = (1..count).rev().flat_map(|from| (0..from).map(move |into| (from, into)));
-        if search.try_candidates(pairs.map(|(from, into)| merge_clients(&plan, from, into)))?.is_none() {
+        let client_count = plan.scripts.len();
+        let client_pairs = (1..client_count)
+            .rev()
+            .flat_map(|source_client| (0..source_client).map(move |target_client| (source_client, target_client)));
+        if search
+            .try_candidates(
+                client_pairs.map(|(source_client, target_client)| merge_clients(&plan, source_client, target_client)),
+            )?
+            .is_none()
+        {
             return Ok(());
         }
     }
 }
 
-fn merge_clients(plan: &Plan, from: usize, into: usize) -> Plan {
+fn merge_clients(plan: &Plan, source_client: usize, target_client: usize) -> Plan {
     let mut plan = plan.clone();
-    let script = plan.scripts.remove(from);
-    plan.scripts[into].extend(script);
-    plan.scripts[into].sort_by_key(|planned| planned.at_ms);
+    let script = plan.scripts.remove(source_client);
+    plan.scripts[target_client].extend(script);
+    plan.scripts[target_client].sort_by_key(|planned| planned.at_ms);
     plan
 }
 
@@ -328,7 +338,12 @@ pub(super) fn earliest_evidence<'s>(search: &'s Search<'_>) -> Option<&'s Eviden
     let first_final_read = events.iter().find(|event| event.time.as_millis() >= length_ms).map(|event| event.index);
     // Ignore final reads, because the anomaly that they reveal already existed when the other operations completed.
     let last_main_phase_op = |evidence: &Evidence| {
-        evidence.operations.iter().copied().filter(|index| first_final_read.is_none_or(|first| *index < first)).max()
+        evidence
+            .operations
+            .iter()
+            .copied()
+            .filter(|index| first_final_read.is_none_or(|first_final_index| *index < first_final_index))
+            .max()
     };
     let has_final_read =
         |evidence: &Evidence| evidence.operations.iter().copied().max() != last_main_phase_op(evidence);
@@ -363,15 +378,15 @@ pub(super) fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
     for event in &trial.recording.history.events {
         let (Actor::Process(process), Kind::Invoke) = (&event.process, event.kind) else { continue };
         let client = usize::try_from(*process).unwrap_or(usize::MAX) % scripts.len();
-        let Some(planned) = scripts[client].get(next_op_index[client]) else { continue };
+        let Some(planned_op) = scripts[client].get(next_op_index[client]) else { continue };
         // An invocation that does not match the script's next operation is an extra read that is not part of the
         // script.
-        let is_next = event.time.as_millis() >= u128::from(planned.at_ms)
-            && (event.node.as_deref() == Some(planned.node.as_str()) || may_be_redirected(event))
-            && *event.f == *planned.op.f
-            && event.key == planned.op.key_value()
-            && event.value == planned.op.value();
-        if is_next {
+        let is_next_scripted_op = event.time.as_millis() >= u128::from(planned_op.at_ms)
+            && (event.node.as_deref() == Some(planned_op.node.as_str()) || may_be_redirected(event))
+            && *event.f == *planned_op.op.f
+            && event.key == planned_op.op.key_value()
+            && event.value == planned_op.op.value();
+        if is_next_scripted_op {
             positions_by_event.insert(event.index, (client, next_op_index[client]));
             next_op_index[client] += 1;
         }
@@ -385,17 +400,17 @@ mod tests {
 
     #[test]
     fn matches_repeated_operations_on_a_key_individually() {
-        let create = |url: &str| Op::on("g", "create", &[url]);
-        let all_ops = || ["a", "b", "c"].map(create).to_vec();
+        let create_op = |url: &str| Op::on("g", "create", &[url]);
+        let all_ops = || ["a", "b", "c"].map(create_op).to_vec();
         assert_eq!(match_operations(&all_ops(), all_ops()), all_ops());
-        assert_eq!(match_operations(&[create("c"), create("a")], all_ops()), [create("c"), create("a")]);
-        assert_eq!(match_operations(&all_ops(), vec![create("b")]), [create("b")]);
+        assert_eq!(match_operations(&[create_op("c"), create_op("a")], all_ops()), [create_op("c"), create_op("a")]);
+        assert_eq!(match_operations(&all_ops(), vec![create_op("b")]), [create_op("b")]);
         assert_eq!(match_operations(&all_ops(), vec![]), []);
     }
 
     #[test]
     fn replaces_a_final_read_with_its_narrower_version() {
-        let read = |values: &[&str]| Op::new("read", values.iter().copied());
-        assert_eq!(match_operations(&[read(&["a", "b"])], vec![read(&["b"])]), [read(&["b"])]);
+        let read_op = |values: &[&str]| Op::new("read", values.iter().copied());
+        assert_eq!(match_operations(&[read_op(&["a", "b"])], vec![read_op(&["b"])]), [read_op(&["b"])]);
     }
 }

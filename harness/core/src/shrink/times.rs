@@ -44,16 +44,16 @@ pub(super) fn close_gaps(search: &mut Search<'_>) -> Result<(), NoRedis> {
 /// Returns a plan in which every time at or after `from_ms` is `shift_ms` earlier. A fault that spans the gap becomes
 /// shorter.
 pub(super) fn shift_earlier(plan: &Plan, from_ms: u64, shift_ms: u64, workload: &Workload) -> Plan {
-    let shift = |ms: u64| if ms >= from_ms { ms - shift_ms } else { ms };
+    let shift_time = |ms: u64| if ms >= from_ms { ms - shift_ms } else { ms };
     let mut plan = plan.clone();
     for step in &mut plan.schedule {
-        let ends_ms = shift(step.ends_ms().min(plan.length_ms));
-        step.at_ms = shift(step.at_ms);
+        let ends_ms = shift_time(step.ends_ms().min(plan.length_ms));
+        step.at_ms = shift_time(step.at_ms);
         step.lasts_ms = ends_ms - step.at_ms;
     }
-    plan.scripts.iter_mut().flatten().for_each(|planned| planned.at_ms = shift(planned.at_ms));
-    plan.start_ms = shift(plan.start_ms);
-    let length_ms = shift(plan.length_ms);
+    plan.scripts.iter_mut().flatten().for_each(|planned| planned.at_ms = shift_time(planned.at_ms));
+    plan.start_ms = shift_time(plan.start_ms);
+    let length_ms = shift_time(plan.length_ms);
     truncate_plan(&plan, length_ms, workload)
 }
 
@@ -82,27 +82,31 @@ pub(super) fn round_times(search: &mut Search<'_>) -> Result<(), NoRedis> {
 
 /// Returns mutable references to the start time and duration of each fault, and the start time of each operation.
 fn times_mut(plan: &mut Plan) -> Vec<&mut u64> {
-    let faults = plan.schedule.iter_mut().flat_map(|step| [&mut step.at_ms, &mut step.lasts_ms]);
-    faults.chain(plan.scripts.iter_mut().flatten().map(|planned| &mut planned.at_ms)).collect()
+    let fault_times = plan.schedule.iter_mut().flat_map(|step| [&mut step.at_ms, &mut step.lasts_ms]);
+    fault_times.chain(plan.scripts.iter_mut().flatten().map(|planned| &mut planned.at_ms)).collect()
 }
 
 /// Returns the plan with the times at `indices` rounded to `unit_ms`. Returns `None` if no time becomes rounder, or if
 /// the rounded times are out of order or out of range.
 fn with_rounded_times(plan: &Plan, indices: std::ops::Range<usize>, unit_ms: u64) -> Option<Plan> {
     let mut rounded_plan = plan.clone();
-    let (mut is_improved, length_ms) = (false, plan.length_ms);
+    let (mut is_rounder, length_ms) = (false, plan.length_ms);
     for time in &mut times_mut(&mut rounded_plan)[indices] {
         let rounded_ms = (**time + unit_ms / 2) / unit_ms * unit_ms;
         let should_skip = roundness(rounded_ms) <= roundness(**time) || rounded_ms >= length_ms;
         if !should_skip {
             **time = rounded_ms;
-            is_improved = true;
+            is_rounder = true;
         }
     }
-    let in_order = rounded_plan.scripts.iter().all(|script| script.is_sorted_by_key(|planned| planned.at_ms));
-    let in_bounds = rounded_plan.schedule.iter().all(|step| step.lasts_ms > 0 && step.ends_ms() <= length_ms);
-    (is_improved && in_order && in_bounds && rounded_plan.schedule.is_sorted_by_key(|step| step.at_ms))
-        .then_some(rounded_plan)
+    let are_scripts_sorted = rounded_plan.scripts.iter().all(|script| script.is_sorted_by_key(|planned| planned.at_ms));
+    let are_faults_in_bounds =
+        rounded_plan.schedule.iter().all(|step| step.lasts_ms > 0 && step.ends_ms() <= length_ms);
+    (is_rounder
+        && are_scripts_sorted
+        && are_faults_in_bounds
+        && rounded_plan.schedule.is_sorted_by_key(|step| step.at_ms))
+    .then_some(rounded_plan)
 }
 
 /// Returns a score for how round a time is. A higher score means a rounder time.

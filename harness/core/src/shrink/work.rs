@@ -4,10 +4,10 @@
 use crate::pipeline::Trial;
 
 /// The limit for each failure that `netsplit run` or a test shrinks automatically.
-pub const DEFAULT_LIMIT: u64 = 12_000_000;
+pub const DEFAULT_WORK_LIMIT: u64 = 12_000_000;
 
 /// The limit for `netsplit shrink`.
-pub const THOROUGH_LIMIT: u64 = 30 * DEFAULT_LIMIT;
+pub const THOROUGH_WORK_LIMIT: u64 = 30 * DEFAULT_WORK_LIMIT;
 
 /// The cost of setting up and checking a run. It also bounds the number of attempts.
 const COST_PER_RUN: u64 = 2000;
@@ -22,9 +22,9 @@ const COST_PER_HISTORY_EVENT: u64 = 10;
 /// in a release build.
 pub fn run_cost(trial: &Trial) -> u64 {
     let Trial { case, recording, .. } = trial;
-    let ticks = u64::try_from(recording.simulated.as_millis()).unwrap_or(u64::MAX) / case.tick_ms.max(1);
+    let tick_count = u64::try_from(recording.simulated.as_millis()).unwrap_or(u64::MAX) / case.tick_ms.max(1);
     COST_PER_RUN
-        + ticks * recording.record.hosts.len() as u64
+        + tick_count * recording.record.hosts.len() as u64
         + COST_PER_MESSAGE_EVENT * recording.record.messages.len() as u64
         + COST_PER_HISTORY_EVENT * recording.history.events.len() as u64
 }

@@ -10,7 +10,7 @@ use netsplit_workloads::{Client, Op, Script, Workload, outcome};
 use tokio::time::{Duration as Wait, Instant, sleep, sleep_until};
 use turmoil::Sim;
 
-use super::Stuck;
+use super::StuckNode;
 use super::hosts::Hosts;
 use super::leader::LeaderTracker;
 use super::shared_history::{ClientEvent, SharedHistory};
@@ -27,11 +27,11 @@ const FINAL_READ_TIMEOUT_FACTOR: u32 = 10;
 /// Tracks when each node last responded, and whether it failed a final read.
 #[derive(Clone, Default)]
 pub(crate) struct ProgressTracker {
-    progress: Arc<Mutex<BTreeMap<String, Progress>>>,
+    progress_by_node: Arc<Mutex<BTreeMap<String, NodeProgress>>>,
 }
 
 #[derive(Default)]
-struct Progress {
+struct NodeProgress {
     last_response_ms: Option<u64>,
     final_read_error: Option<String>,
 }
@@ -39,18 +39,22 @@ struct Progress {
 impl ProgressTracker {
     fn record_response(&self, node: &str) {
         let now_ms = u64::try_from(netsplit_runtime::net::message_log::now().as_millis()).unwrap_or(u64::MAX);
-        self.progress.lock().expect("the mutex is not poisoned").entry(node.to_owned()).or_default().last_response_ms =
-            Some(now_ms);
+        self.progress_by_node
+            .lock()
+            .expect("the mutex is not poisoned")
+            .entry(node.to_owned())
+            .or_default()
+            .last_response_ms = Some(now_ms);
     }
 
     /// Returns whether a final read of `node` has been abandoned.
     fn is_stuck(&self, node: &str) -> bool {
-        let progress = self.progress.lock().expect("the mutex is not poisoned");
+        let progress = self.progress_by_node.lock().expect("the mutex is not poisoned");
         progress.get(node).is_some_and(|progress| progress.final_read_error.is_some())
     }
 
     fn record_abandoned_read(&self, node: &str, reason: String) {
-        self.progress
+        self.progress_by_node
             .lock()
             .expect("the mutex is not poisoned")
             .entry(node.to_owned())
@@ -60,21 +64,21 @@ impl ProgressTracker {
     }
 
     /// Returns the nodes of `plan` for which a final read was abandoned.
-    pub(crate) fn stuck_nodes(&self, plan: &Plan) -> Vec<Stuck> {
-        let progress = self.progress.lock().expect("the mutex is not poisoned");
+    pub(crate) fn stuck_nodes(&self, plan: &Plan) -> Vec<StuckNode> {
+        let progress = self.progress_by_node.lock().expect("the mutex is not poisoned");
         plan.nodes
             .iter()
             .filter_map(|node| {
                 let progress = progress.get(node)?;
                 let reason = progress.final_read_error.clone()?;
-                Some(Stuck { node: node.clone(), last_answer_ms: progress.last_response_ms, reason })
+                Some(StuckNode { node: node.clone(), last_answer_ms: progress.last_response_ms, reason })
             })
             .collect()
     }
 }
 
 /// Starts all clients of `case` on the client host.
-pub(crate) fn start(
+pub(crate) fn start_clients(
     sim: &mut Sim<'_>,
     case: &Case,
     hosts: &Hosts,
@@ -84,34 +88,34 @@ pub(crate) fn start(
     let (net, programs) = (hosts.net(CLIENTS), hosts.programs());
     let (plan, workload, case) = (Arc::new(case.plan.clone()), case.workload, case.clone());
     let (history_writer, tracker) = (history_writer.clone(), tracker.clone());
-    let leaders = case.settings().infers_leader.then(|| hosts.seen_leaders.clone());
+    let leader_tracker = case.settings().infers_leader.then(|| hosts.leader_tracker.clone());
     sim.client(CLIENTS, async move {
         let start_time = Instant::now();
         if let Some(programs) = &programs {
             programs.start_health_checks(&case, &net);
             programs.start_polling_counters(&case, &net);
         }
-        if let Some(leaders) = leaders.clone().filter(|_| case.system.leads) {
-            tokio::task::spawn_local(leaders.watch(case.clone(), net.clone()));
+        if let Some(leader_tracker) = leader_tracker.clone().filter(|_| case.system.leads) {
+            tokio::task::spawn_local(leader_tracker.poll_for_leader(case.clone(), net.clone()));
         }
         let mut tasks = Vec::new();
         for client_index in 0..plan.scripts.len() {
             let program_client = programs.as_ref().and_then(|programs| programs.client(&case, client_index, &net));
-            let caller = ClientTask {
-                client: program_client.unwrap_or_else(|| case.client(net.clone())),
+            let client_task = ClientTask {
+                client: program_client.unwrap_or_else(|| case.create_client(net.clone())),
                 workload,
-                process: client_index as u64,
+                process_id: client_index as u64,
                 client_count: plan.scripts.len() as u64,
                 history_writer: history_writer.clone(),
                 tracker: tracker.clone(),
                 start_time,
-                write_leaders: leaders.clone().filter(|_| !case.system.leads),
+                write_leader_tracker: leader_tracker.clone().filter(|_| !case.system.leads),
                 extends_timeout: case.settings().may_miss_deadlines,
             };
-            tasks.push(tokio::task::spawn_local(caller.run(plan.clone(), client_index)));
+            tasks.push(tokio::task::spawn_local(client_task.run(plan.clone(), client_index)));
         }
-        for client in tasks {
-            client.await?;
+        for task in tasks {
+            task.await?;
         }
         Ok(())
     });
@@ -121,24 +125,25 @@ pub(crate) fn start(
 struct ClientTask {
     client: Box<dyn Client>,
     workload: &'static Workload,
-    process: u64,
+    /// The process ID under which operations are recorded. It changes after every `info` outcome.
+    process_id: u64,
     client_count: u64,
     history_writer: SharedHistory,
     tracker: ProgressTracker,
     start_time: Instant,
     /// Tracks which node acknowledges writes, for systems that cannot report their leader.
-    write_leaders: Option<LeaderTracker>,
+    write_leader_tracker: Option<LeaderTracker>,
     /// Whether the timeout is extended after a final read fails.
     extends_timeout: bool,
 }
 
 impl ClientTask {
     async fn run(mut self, plan: Arc<Plan>, client_index: usize) {
-        self.set_up(&plan, client_index).await;
-        self.main_phase(&plan, &plan.scripts[client_index]).await;
+        self.run_setup(&plan, client_index).await;
+        self.run_main_phase(&plan, &plan.scripts[client_index]).await;
         sleep_until(self.instant_at(plan.settled_ms())).await;
         self.client.stop_failover();
-        self.final_reads(&plan, client_index).await;
+        self.run_final_reads(&plan, client_index).await;
     }
 
     fn instant_at(&self, ms: u64) -> Instant {
@@ -146,7 +151,7 @@ impl ClientTask {
     }
 
     /// Performs this client's share of the setup. Each operation is retried until it succeeds or the main phase starts.
-    async fn set_up(&mut self, plan: &Plan, client_index: usize) {
+    async fn run_setup(&mut self, plan: &Plan, client_index: usize) {
         for (op_index, op) in plan.setup.iter().enumerate().skip(client_index).step_by(plan.scripts.len()) {
             let mut nodes = plan.nodes.iter().cycle().skip(op_index);
             while let Some(node) = nodes.next()
@@ -159,19 +164,19 @@ impl ClientTask {
     }
 
     /// Executes the script until the main phase ends.
-    async fn main_phase(&mut self, plan: &Plan, script: &Script) {
+    async fn run_main_phase(&mut self, plan: &Plan, script: &Script) {
         let nodes: BTreeMap<&str, Arc<str>> =
             plan.nodes.iter().map(|node| (node.as_str(), node.as_str().into())).collect();
-        for planned in script {
-            sleep_until(self.instant_at(planned.at_ms)).await;
+        for planned_op in script {
+            sleep_until(self.instant_at(planned_op.at_ms)).await;
             if Instant::now() >= self.instant_at(plan.length_ms) {
                 return;
             }
-            if !self.client.prepare(&planned.op).await {
+            if !self.client.prepare(&planned_op.op).await {
                 continue;
             }
             // A failed operation is recorded in the history and is never retried.
-            let _recorded = self.invoke(&nodes[planned.node.as_str()], &planned.op).await;
+            let _recorded = self.invoke(&nodes[planned_op.node.as_str()], &planned_op.op).await;
         }
     }
 
@@ -180,7 +185,7 @@ impl ClientTask {
     ///
     /// A large number of reads can outlast the recovery time. A late read is still attempted twice, because the first
     /// attempt may use a connection that died silently when the node restarted.
-    async fn final_reads(&mut self, plan: &Plan, client_index: usize) {
+    async fn run_final_reads(&mut self, plan: &Plan, client_index: usize) {
         let recovery_deadline = self.instant_at(plan.settled_ms() + plan.recovery_ms);
         let reads = plan.finale_nodes.iter().flat_map(|node| plan.finale.iter().map(move |op| (node, op)));
         for (node, op) in reads.skip(client_index).step_by(plan.scripts.len()) {
@@ -202,40 +207,50 @@ impl ClientTask {
 
     /// Performs one operation, and records its invocation and completion. Returns the error text if it did not succeed.
     async fn invoke(&mut self, node: &Arc<str>, op: &Op) -> Result<(), String> {
-        let f: Arc<str> = op.f.as_str().into();
-        let invocation = self.history_writer.next_index();
-        self.record_event(node, &f, op, Kind::Invoke, op.value(), None);
+        let op_name: Arc<str> = op.f.as_str().into();
+        let invocation_index = self.history_writer.next_index();
+        self.record_event(node, &op_name, op, Kind::Invoke, op.value(), None);
         let result = self.client.invoke(node, op).await;
-        let responder =
-            self.client.ended_at().inspect(|other| self.history_writer.set_invocation_node(invocation, other));
+        let responder = self
+            .client
+            .ended_at()
+            .inspect(|responding_node| self.history_writer.set_invocation_node(invocation_index, responding_node));
         let node = responder.as_ref().unwrap_or(node);
         let error = result.as_ref().err().map(ToString::to_string);
         match outcome(&result, (self.workload.pure)(op)) {
             Outcome::Ok(value) => {
                 self.tracker.record_response(node);
-                if let Some(writers) = self.write_leaders.as_ref().filter(|_| !(self.workload.pure)(op)) {
-                    writers.observe(std::slice::from_ref(node));
+                if let Some(leader_tracker) = self.write_leader_tracker.as_ref().filter(|_| !(self.workload.pure)(op)) {
+                    leader_tracker.observe(std::slice::from_ref(node));
                 }
-                self.record_event(node, &f, op, Kind::Ok, value.clone(), None);
+                self.record_event(node, &op_name, op, Kind::Ok, value.clone(), None);
             }
-            Outcome::Fail => self.record_event(node, &f, op, Kind::Fail, op.value(), error.clone()),
+            Outcome::Fail => self.record_event(node, &op_name, op, Kind::Fail, op.value(), error.clone()),
             Outcome::Info => {
-                self.record_event(node, &f, op, Kind::Info, op.value(), error.clone());
+                self.record_event(node, &op_name, op, Kind::Info, op.value(), error.clone());
                 // The operation may still take effect, so its process stays open and the client continues under a new
                 // process ID.
-                self.process += self.client_count;
+                self.process_id += self.client_count;
             }
         }
         error.map_or(Ok(()), Err)
     }
 
-    fn record_event(&self, node: &Arc<str>, f: &Arc<str>, op: &Op, kind: Kind, value: Value, error: Option<String>) {
-        let process = self.process;
+    fn record_event(
+        &self,
+        node: &Arc<str>,
+        op_name: &Arc<str>,
+        op: &Op,
+        kind: Kind,
+        value: Value,
+        error: Option<String>,
+    ) {
+        let process = self.process_id;
         self.history_writer.record_client_event(ClientEvent {
-            process,
+            process_id: process,
             node,
             kind,
-            f,
+            f: op_name,
             key: op.key_value(),
             value,
             error,

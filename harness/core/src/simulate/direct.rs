@@ -17,9 +17,9 @@ use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_workloads::{Op, outcome};
 use turmoil::{Builder, Sim};
 
-use crate::recording::Panicked;
-use crate::registry::{Registry, Unknown};
-use crate::simulate::drive::{FaultQueue, apply_due_faults};
+use crate::recording::EarlyTermination;
+use crate::registry::{Registry, UnknownNameError};
+use crate::simulate::main_loop::{FaultQueue, apply_due_faults};
 use crate::simulate::panics;
 use crate::simulate::shared_history::{ClientEvent, SharedHistory};
 
@@ -45,7 +45,7 @@ pub struct FaultConfig<'a> {
 pub enum DriveError {
     /// The nemesis name is unknown.
     #[error(transparent)]
-    Unknown(#[from] Unknown),
+    Unknown(#[from] UnknownNameError),
     /// The nemesis generates faults that turmoil does not support.
     #[error("nemesis `{0}` is not supported in your own simulation. Use one of these: {list}", list = SUPPORTED_FAMILIES.join(", "))]
     Refused(&'static str),
@@ -59,32 +59,33 @@ pub struct DriveOutcome {
     /// The simulated duration of the run.
     pub simulated: Duration,
     /// The panic or host error that ended the simulation early, if any.
-    pub panicked: Option<Panicked>,
+    pub panicked: Option<EarlyTermination>,
 }
 
-/// Runs the simulation that `set_up` builds until its clients finish, injecting the faults generated from `seed`.
+/// Runs the simulation that `build_sim` builds until its clients finish, injecting the faults generated from `seed`.
 ///
-/// `set_up` receives a builder with the epoch and seeds already set, and a writer for the history. The clients must run
+/// `build_sim` receives a builder with the epoch and seeds already set, and a writer for the history. The clients must
+/// run
 /// on a host named [`crate::plan::CLIENTS`], so that partitions apply to them.
 pub fn drive(
     seed: u64,
     config: &FaultConfig<'_>,
     registry: &Registry,
-    set_up: impl FnOnce(Builder, HistoryWriter) -> Sim<'static>,
+    build_sim: impl FnOnce(Builder, HistoryWriter) -> Sim<'static>,
 ) -> Result<DriveOutcome, DriveError> {
     let cluster =
         Cluster { nodes: config.hosts.iter().map(|&host| host.to_owned()).collect(), redis: None, leads: false };
     let schedule = build_schedule(seed, config, &cluster, registry)?;
     let writer = HistoryWriter::default();
-    let history_writer = writer.history_writer.clone();
+    let history_writer = writer.shared_history.clone();
     let result = panics::catch(|| {
         let mut builder = Builder::new();
         builder
             .epoch(SystemTime::UNIX_EPOCH)
             .rng_seed(seed)
             .simulation_duration(config.length + 2 * MAX_CLIENT_OVERRUN);
-        let mut sim = set_up(builder, writer);
-        let machines = BareMachines(LinkConditions::perfect(seed));
+        let mut sim = build_sim(builder, writer);
+        let machines = BareMachines(LinkConditions::without_faults(seed));
         let mut injector = Injector::new(cluster, BTreeMap::new(), machines, FaultImpacts::default());
         let length_ms = u64::try_from(config.length.as_millis()).unwrap_or(u64::MAX);
         let mut fault_queue = FaultQueue::new(&schedule, length_ms);
@@ -106,8 +107,10 @@ pub fn drive(
     let history = history_writer.take();
     let last_event_time = history.events.last().map_or(Duration::ZERO, |event| event.time);
     Ok(match result {
-        Ok(simulated) => DriveOutcome { history, simulated, panicked: None },
-        Err(panicked) => DriveOutcome { history, simulated: last_event_time, panicked: Some(panicked) },
+        Ok(simulated_duration) => DriveOutcome { history, simulated: simulated_duration, panicked: None },
+        Err(early_termination) => {
+            DriveOutcome { history, simulated: last_event_time, panicked: Some(early_termination) }
+        }
     })
 }
 
@@ -117,11 +120,11 @@ fn build_schedule(
     cluster: &Cluster,
     registry: &Registry,
 ) -> Result<Schedule, DriveError> {
-    let nemeses = registry.nemeses_named(config.nemesis)?;
-    let unsupported = nemeses.iter().find(|nemesis| {
+    let nemeses = registry.parse_nemesis_list(config.nemesis)?;
+    let unsupported_nemesis = nemeses.iter().find(|nemesis| {
         nemesis.families.is_empty() || nemesis.families.iter().any(|family| !SUPPORTED_FAMILIES.contains(family))
     });
-    if let Some(nemesis) = unsupported {
+    if let Some(nemesis) = unsupported_nemesis {
         return Err(DriveError::Refused(nemesis.name));
     }
     let nemeses: Vec<_> = nemeses.into_iter().map(|nemesis| (nemesis, 1000)).collect();
@@ -162,17 +165,17 @@ pub type Scribe = HistoryWriter;
 /// Records the history of a simulation. Clones write to the same history.
 #[derive(Clone, Default)]
 pub struct HistoryWriter {
-    history_writer: SharedHistory,
+    shared_history: SharedHistory,
     process_count: Rc<Cell<u64>>,
 }
 
 impl HistoryWriter {
     /// Creates a client, which performs one operation at a time.
     pub fn client(&self) -> Client {
-        Client { writer: self.clone(), process: self.next_process() }
+        Client { writer: self.clone(), process_id: self.next_process_id() }
     }
 
-    fn next_process(&self) -> u64 {
+    fn next_process_id(&self) -> u64 {
         self.process_count.replace(self.process_count.get() + 1)
     }
 }
@@ -180,7 +183,7 @@ impl HistoryWriter {
 /// A client whose operations are recorded in the history.
 pub struct Client {
     writer: HistoryWriter,
-    process: u64,
+    process_id: u64,
 }
 
 impl Client {
@@ -192,28 +195,28 @@ impl Client {
         op: &Op,
         call: impl Future<Output = Result<Value, CallError>>,
     ) -> Result<Value, CallError> {
-        let (host, f): (Arc<str>, Arc<str>) = (host.into(), op.f.as_str().into());
-        let record = |process, kind, value, error| {
-            self.writer.history_writer.record_client_event(ClientEvent {
-                process,
+        let (host, op_name): (Arc<str>, Arc<str>) = (host.into(), op.f.as_str().into());
+        let record_event = |process, kind, value, error| {
+            self.writer.shared_history.record_client_event(ClientEvent {
+                process_id: process,
                 node: &host,
                 kind,
-                f: &f,
+                f: &op_name,
                 key: op.key_value(),
                 value,
                 error,
             });
         };
-        record(self.process, Kind::Invoke, op.value(), None);
+        record_event(self.process_id, Kind::Invoke, op.value(), None);
         let result = call.await;
         let error = result.as_ref().err().map(ToString::to_string);
         match outcome(&result, false) {
-            Outcome::Ok(value) => record(self.process, Kind::Ok, value.clone(), None),
-            Outcome::Fail => record(self.process, Kind::Fail, op.value(), error),
+            Outcome::Ok(value) => record_event(self.process_id, Kind::Ok, value.clone(), None),
+            Outcome::Fail => record_event(self.process_id, Kind::Fail, op.value(), error),
             Outcome::Info => {
-                record(self.process, Kind::Info, op.value(), error);
+                record_event(self.process_id, Kind::Info, op.value(), error);
                 // The operation may still take effect at any time, so this process ID must not be reused.
-                self.process = self.writer.next_process();
+                self.process_id = self.writer.next_process_id();
             }
         }
         result

@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_nemesis::inject::{Machine, Machines, Threads};
+use netsplit_nemesis::inject::{Machine, Machines, ThreadControl};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_runtime::net::message_log::Recorder;
-use netsplit_runtime::node::clock::{Clock, START};
-use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_runtime::node::clock::{Clock, START_TIME};
 use netsplit_runtime::node::disk::{DiskFault, SimulatedDisk};
 use netsplit_runtime::node::monitor::InvariantMonitor;
 use netsplit_runtime::node::pause::PauseGate;
-use netsplit_runtime::node::{Node, REDIS};
+use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::node::{Node, REDIS_HOST};
 use netsplit_runtime::redis::host;
 use turmoil::Sim;
 
@@ -27,7 +27,7 @@ use crate::recording::log;
 use crate::simulate::redis_kind::Redis;
 
 /// The secret that the nodes of a run share.
-const COOKIE: &str = "netsplit";
+const CLUSTER_SECRET: &str = "netsplit";
 
 /// All hosts except the client host.
 pub(crate) struct Hosts {
@@ -40,7 +40,7 @@ pub(crate) struct Hosts {
     /// The real programs, if any host runs one.
     programs: Option<Programs>,
     /// The observed leader among the real programs.
-    pub(super) seen_leaders: LeaderTracker,
+    pub(super) leader_tracker: LeaderTracker,
 }
 
 impl Hosts {
@@ -54,17 +54,17 @@ impl Hosts {
         let machine = |host: &String| Machine {
             disk: SimulatedDisk::with_sync_latency(case.sync_latency(host)),
             // The clocks of programs are set between two steps, so use a time source that also works there.
-            clock: Clock::from_time_source(|| START + log::now()),
+            clock: Clock::from_time_source(|| START_TIME + log::now()),
             pause_gate: PauseGate::for_host(host),
-            threads: Threads::default(),
+            threads: ThreadControl::default(),
         };
         let mut machines: BTreeMap<String, Machine> =
             case.cluster().hosts().into_iter().map(|host| (host.clone(), machine(&host))).collect();
-        if let Some(machine) = machines.get_mut(REDIS) {
+        if let Some(machine) = machines.get_mut(REDIS_HOST) {
             machine.disk = redis.disk.clone();
         }
         let programs = Programs::new(case, &machines)?;
-        let link_conditions = LinkConditions::perfect(case.seed);
+        let link_conditions = LinkConditions::without_faults(case.seed);
         Ok(Hosts {
             machines,
             redis,
@@ -73,7 +73,7 @@ impl Hosts {
             monitor,
             supervisor,
             programs,
-            seen_leaders: LeaderTracker::default(),
+            leader_tracker: LeaderTracker::default(),
         })
     }
 
@@ -85,22 +85,23 @@ impl Hosts {
     /// Registers every host with the simulation, which starts it now and again after every crash.
     pub(crate) fn start(&self, sim: &mut Sim<'_>, case: &Case) {
         let system = case.system;
-        if let Some((programs, node_index)) = self.program(REDIS) {
-            self.start_program(sim, programs, node_index, REDIS);
+        if let Some((programs, node_index)) = self.find_program(REDIS_HOST) {
+            self.start_program(sim, programs, node_index, REDIS_HOST);
         } else if let Some(fsync) = system.redis {
-            let (net, redis, gate) = (self.net(REDIS), self.redis.clone(), self.machines[REDIS].pause_gate.clone());
+            let (net, redis, gate) =
+                (self.net(REDIS_HOST), self.redis.clone(), self.machines[REDIS_HOST].pause_gate.clone());
             let (supervisor, monitor) = (self.supervisor.clone(), self.monitor.clone());
-            sim.host(REDIS, move || {
+            sim.host(REDIS_HOST, move || {
                 let (net, redis, monitor) = (net.clone(), redis.clone(), monitor.clone());
                 let process = Box::pin(async move { host::serve(net, redis.start(&monitor)?, fsync).await });
-                supervisor.clone().supervise(REDIS.to_owned(), gate.clone(), process)
+                supervisor.clone().supervise(REDIS_HOST.to_owned(), gate.clone(), process)
             });
         }
         if let Some(protocol) = case.deployment().message_protocol() {
             protocol.start_services(sim, case.seed, &|name| self.net(name));
         }
         for name in &case.nodes {
-            match self.program(name) {
+            match self.find_program(name) {
                 Some((programs, node_index)) => self.start_program(sim, programs, node_index, name),
                 None => self.start_node(sim, case, name),
             }
@@ -122,9 +123,9 @@ impl Hosts {
     }
 
     /// Returns the programs and the node index of `host`, if the host runs a real program.
-    fn program(&self, host: &str) -> Option<(&Programs, usize)> {
+    fn find_program(&self, host: &str) -> Option<(&Programs, usize)> {
         let programs = self.programs.as_ref()?;
-        Some((programs, programs.find(host)?))
+        Some((programs, programs.find_node_index(host)?))
     }
 
     /// Registers a Rust node. Each incarnation of the node gets its own RNG.
@@ -133,14 +134,14 @@ impl Hosts {
         let peers: Vec<Arc<str>> =
             case.nodes.iter().filter(|peer| *peer != name).map(|peer| peer.as_str().into()).collect();
         let (net, monitor, machine) = (self.net(name), self.monitor.clone(), self.machines[name].clone());
-        let (seed, system, incarnations) = (case.seed, case.system, Cell::new(0_u64));
+        let (seed, system, incarnation_counter) = (case.seed, case.system, Cell::new(0_u64));
         let supervisor = self.supervisor.clone();
         sim.host(name, move || {
-            let incarnation = incarnations.replace(incarnations.get() + 1);
+            let incarnation = incarnation_counter.replace(incarnation_counter.get() + 1);
             let node = Node {
                 id: id.clone(),
                 peers: peers.clone(),
-                cookie: COOKIE.into(),
+                cookie: CLUSTER_SECRET.into(),
                 rng: labeled_rng(seed, &format!("node {id} life {incarnation}")),
                 disk: machine.disk.disk(),
                 clock: machine.clock.clone(),
@@ -155,7 +156,7 @@ impl Hosts {
 
 impl Machines for Hosts {
     fn crashed(&mut self, host: &str) {
-        if let Some((programs, node_index)) = self.program(host) {
+        if let Some((programs, node_index)) = self.find_program(host) {
             programs.kill(node_index);
         } else {
             self.monitor.record_process_reset(&host.into());
@@ -163,7 +164,7 @@ impl Machines for Hosts {
     }
 
     fn lost_power(&mut self, host: &str, torn_permille: u16) -> u64 {
-        if let Some((programs, node_index)) = self.program(host) {
+        if let Some((programs, node_index)) = self.find_program(host) {
             return programs.lose_power(node_index, torn_permille);
         }
         let Some(Machine { disk, .. }) = self.machines.get(host) else { return 0 };
@@ -175,7 +176,7 @@ impl Machines for Hosts {
     }
 
     fn forgot(&mut self, host: &str) -> u64 {
-        if let Some((programs, node_index)) = self.program(host) {
+        if let Some((programs, node_index)) = self.find_program(host) {
             return programs.wipe_disk(node_index);
         }
         self.machines.get(host).map_or(0, |machine| machine.disk.wipe() as u64)
@@ -186,7 +187,7 @@ impl Machines for Hosts {
     }
 
     fn flip_bit(&mut self, host: &str, at_permille: u16, bit: u8) -> bool {
-        if let Some((programs, node_index)) = self.program(host) {
+        if let Some((programs, node_index)) = self.find_program(host) {
             return programs.flip_bit(node_index, at_permille, bit);
         }
         self.machines.get(host).is_some_and(|machine| machine.disk.flip_bit(at_permille, bit))
@@ -209,6 +210,6 @@ impl Machines for Hosts {
     }
 
     fn leader(&self) -> Option<String> {
-        self.monitor.leader().map(|leader| leader.to_string()).or_else(|| self.seen_leaders.likely_leader())
+        self.monitor.leader().map(|leader| leader.to_string()).or_else(|| self.leader_tracker.likely_leader())
     }
 }

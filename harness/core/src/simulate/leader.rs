@@ -27,34 +27,35 @@ impl LeaderTracker {
 
     /// Updates the candidates from the reported leaders, with one entry per report. In a tie, the newer candidate wins,
     /// because the older leader has not yet learned that it was replaced.
-    pub(super) fn observe(&self, reported: &[Arc<str>]) {
+    pub(super) fn observe(&self, reported_leaders: &[Arc<str>]) {
         let mut leaders = self.0.borrow_mut();
-        leaders.retain(|leader| reported.contains(leader));
-        for node in reported {
+        leaders.retain(|leader| reported_leaders.contains(leader));
+        for node in reported_leaders {
             if !leaders.contains(node) {
                 leaders.push(node.clone());
             }
         }
-        leaders.sort_by_key(|leader| reported.iter().filter(|node| *node == leader).count());
+        leaders.sort_by_key(|leader| reported_leaders.iter().filter(|node| *node == leader).count());
     }
 
     /// Polls all nodes for the leader, from shortly before each fault that targets the leader until that fault has
     /// started.
-    pub(super) async fn watch(self, case: Case, net: Net) {
+    pub(super) async fn poll_for_leader(self, case: Case, net: Net) {
         let (start_time, deployment) = (Instant::now(), case.deployment());
         let instant_at = |ms: u64| start_time + Duration::from_millis(ms);
-        let deadline_ms = 8 * case.latencies.iter().map(|link| link.ms).max().unwrap_or(0) + POLL_INTERVAL_MS;
-        let nodes: Vec<Arc<str>> = case.asked_nodes().into_iter().map(Arc::from).collect();
-        let query_leader =
-            |node| Some(deployment.server()?.ask_leader(&net, &case.nodes, node, Duration::from_millis(deadline_ms)));
+        let query_timeout_ms = 8 * case.latencies.iter().map(|link| link.ms).max().unwrap_or(0) + POLL_INTERVAL_MS;
+        let nodes: Vec<Arc<str>> = case.client_facing_nodes().into_iter().map(Arc::from).collect();
+        let query_leader = |node| {
+            Some(deployment.server()?.query_leader(&net, &case.nodes, node, Duration::from_millis(query_timeout_ms)))
+        };
         let mut steps: Vec<&Step> = case.schedule.iter().filter(|step| targets_leader(step)).collect();
         steps.sort_by_key(|step| step.at_ms);
         for step in steps {
-            sleep_until(instant_at(step.at_ms.saturating_sub(deadline_ms + POLL_INTERVAL_MS))).await;
+            sleep_until(instant_at(step.at_ms.saturating_sub(query_timeout_ms + POLL_INTERVAL_MS))).await;
             while Instant::now() < instant_at(step.latest_start_ms(case.length_ms)) {
-                let reported: Vec<Arc<str>> =
+                let reported_leaders: Vec<Arc<str>> =
                     join_all(nodes.iter().filter_map(query_leader)).await.into_iter().flatten().collect();
-                self.observe(&reported);
+                self.observe(&reported_leaders);
                 sleep(Duration::from_millis(POLL_INTERVAL_MS)).await;
             }
         }
@@ -71,12 +72,12 @@ mod tests {
 
     #[test]
     fn most_reported_leader_wins_and_ties_go_to_the_newer() {
-        let leaders = LeaderTracker::default();
-        for (reported, expected) in
+        let tracker = LeaderTracker::default();
+        for (reported_leaders, expected) in
             [("n2", Some("n2")), ("n1 n2", Some("n1")), ("n1 n2", Some("n1")), ("n2 n2 n3", Some("n2")), ("", None)]
         {
-            leaders.observe(&reported.split_whitespace().map(Arc::from).collect::<Vec<_>>());
-            assert_eq!(leaders.likely_leader().as_deref(), expected, "{reported}");
+            tracker.observe(&reported_leaders.split_whitespace().map(Arc::from).collect::<Vec<_>>());
+            assert_eq!(tracker.likely_leader().as_deref(), expected, "{reported_leaders}");
         }
     }
 }

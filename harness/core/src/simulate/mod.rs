@@ -5,11 +5,11 @@
 //! | `shared_history` | Writes the history, using a single event counter |
 //! | `clients` | The client tasks, which run scripts and then final reads |
 //! | `hosts` | The nodes, Redis and their simulated machines |
-//! | `drive` | Steps the simulation, and starts and ends faults between steps |
+//! | `main_loop` | Steps the simulation, and starts and ends faults between steps |
 //! | `supervisor` | Restarts processes that exit on their own |
 //! | `leader` | Tracks the leader among real programs |
 //! | `timeouts` | Infers a server's timeouts from a fault-free run |
-//! | `oversized` | Limits the total size of oversized results from real programs |
+//! | `oversized_results` | Limits the total size of oversized results from real programs |
 //! | `panics` | Catches panics in node code and reports them as findings |
 //! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
 //! | [`processes`] | Nodes that are real Linux programs |
@@ -21,10 +21,10 @@ pub mod redis_kind;
 pub mod redis_server;
 
 mod clients;
-pub(crate) mod drive;
 mod hosts;
 mod leader;
-mod oversized;
+pub(crate) mod main_loop;
+mod oversized_results;
 pub mod panics;
 pub(crate) mod shared_history;
 mod supervisor;
@@ -36,13 +36,13 @@ use std::time::{Duration, SystemTime};
 use netsplit_nemesis::inject::{FaultImpacts, Injector};
 use netsplit_runtime::net::message_log::Recorder;
 use netsplit_runtime::node::monitor::InvariantMonitor;
-use netsplit_runtime::node::{NodeError, REDIS};
+use netsplit_runtime::node::{NodeError, REDIS_HOST};
 use turmoil::Sim;
 
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, Plan};
 pub use crate::recording::{EarlyEnd, error_kinds, log, node_errors};
-pub use crate::recording::{Exit, Panicked, Recording, Stuck};
+pub use crate::recording::{EarlyTermination, Exit, Recording, StuckNode};
 use crate::simulate::redis_kind::Redis;
 use clients::ProgressTracker;
 use hosts::Hosts;
@@ -70,18 +70,18 @@ pub struct UnfinishedRun {
 
 /// Runs a case on a dedicated thread, so that thread-local state never leaks between runs.
 pub fn run(case: &Case) -> Result<Recording, SimulationError> {
-    run_with_log(case).map_err(|unfinished| unfinished.reason)
+    run_with_log(case).map_err(|unfinished_run| unfinished_run.reason)
 }
 
 /// Like [`run`], but the error includes the log of a run that did not finish.
 pub(crate) fn run_with_log(case: &Case) -> Result<Recording, UnfinishedRun> {
-    let thread = std::thread::Builder::new().name("run".into()).stack_size(16 << 20);
+    let thread_builder = std::thread::Builder::new().name("run".into()).stack_size(16 << 20);
     std::thread::scope(|scope| {
         let run_case = || {
             let log_buffer = log::Log::default();
             run_on_current_thread(case, &log_buffer).map_err(|reason| UnfinishedRun { reason, log: log_buffer.take() })
         };
-        let handle = thread.spawn_scoped(scope, run_case).expect("a thread can be spawned");
+        let handle = thread_builder.spawn_scoped(scope, run_case).expect("a thread can be spawned");
         handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })
 }
@@ -97,31 +97,31 @@ fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording
         panics::catch(|| {
             let mut sim = build_sim(case);
             hosts.start(&mut sim, case);
-            clients::start(&mut sim, case, &hosts, &history_writer, &tracker);
+            clients::start_clients(&mut sim, case, &hosts, &history_writer, &tracker);
             set_latencies(&sim, case);
-            let injector = Injector::new(case.cluster(), latencies(case), hosts, impacts.clone());
-            drive::drive(&mut sim, case, injector, programs.as_ref(), &supervisor, &history_writer)
+            let injector = Injector::new(case.cluster(), link_latencies_ms(case), hosts, impacts.clone());
+            main_loop::run_main_loop(&mut sim, case, injector, programs.as_ref(), &supervisor, &history_writer)
         })
     });
     let files_read = programs.as_ref().map(processes::Programs::files_read).unwrap_or_default();
-    let statuses = programs.as_ref().map(processes::Programs::statuses).unwrap_or_default();
-    let timers = programs.as_ref().map(processes::Programs::timers).unwrap_or_default();
+    let exit_statuses = programs.as_ref().map(processes::Programs::exit_statuses).unwrap_or_default();
+    let timer_counts = programs.as_ref().map(processes::Programs::timer_counts).unwrap_or_default();
     let readings = programs.as_ref().map(processes::Programs::take_readings).unwrap_or_default();
     let result = match (programs.map(|programs| programs.take_error()), result) {
         (Some(Some(error)), _) => Err(error.into_finding()?),
-        (Some(None), Err(panicked)) if panicked.end == EarlyEnd::Panic => {
-            log_buffer.append(&panicked.to_string());
-            let Panicked { message, location, .. } = panicked;
+        (Some(None), Err(termination)) if termination.end == EarlyEnd::Panic => {
+            log_buffer.append(&termination.to_string());
+            let EarlyTermination { message, location, .. } = termination;
             return Err(ProgramError::Panicked { message, location }.into());
         }
         (_, result) => result,
     };
-    let (record, mut contents) = recorder.take_with_contents();
+    let (message_log, mut contents) = recorder.take_with_contents();
     contents.annotations = monitor.take_annotations();
-    contents.annotations.errors = error_kinds::take();
+    contents.annotations.errors = error_kinds::take_error_kinds();
     let mut recording = Recording {
         history: history_writer.take(),
-        record,
+        record: message_log,
         contents,
         log: log_buffer.take(),
         stuck: add_exit_reasons(tracker.stuck_nodes(case), &supervisor.exits(), case.length_ms),
@@ -131,27 +131,27 @@ fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording
         states: monitor.take_states(),
         mistakes: node_errors::take(),
         files_read,
-        statuses,
-        timers,
+        statuses: exit_statuses,
+        timers: timer_counts,
         readings,
         ..Recording::default()
     };
     match result {
-        Ok(simulated) => recording.simulated = simulated,
-        Err(panicked) => {
-            recording.log.push_str(&panicked.to_string());
+        Ok(simulated_duration) => recording.simulated = simulated_duration,
+        Err(termination) => {
+            recording.log.push_str(&termination.to_string());
             recording.simulated = recording.history.events.last().map_or(Duration::ZERO, |event| event.time);
             // The run ended before the final reads could show whether the nodes recovered.
             recording.stuck.clear();
-            recording.panicked = Some(panicked);
+            recording.panicked = Some(termination);
         }
     }
     Ok(recording)
 }
 
-/// Steps the hosts of a case for `length` without any activity. This measures turmoil's own overhead.
-pub fn idle(case: &Case, length: Duration) {
-    let thread = std::thread::Builder::new().name("idle".into());
+/// Steps the hosts of a case for `duration` without any activity. This measures turmoil's own overhead.
+pub fn run_idle(case: &Case, duration: Duration) {
+    let thread_builder = std::thread::Builder::new().name("idle".into());
     let step_idle_hosts = || {
         let mut sim = build_sim(case);
         for host in case.cluster().hosts() {
@@ -159,25 +159,26 @@ pub fn idle(case: &Case, length: Duration) {
         }
         sim.client(CLIENTS, std::future::pending::<Result<(), NodeError>>());
         set_latencies(&sim, case);
-        while sim.elapsed() < length {
+        while sim.elapsed() < duration {
             sim.step().expect("idle hosts cannot fail");
         }
     };
     std::thread::scope(|scope| {
-        let handle = thread.spawn_scoped(scope, step_idle_hosts).expect("a thread can be spawned");
+        let handle = thread_builder.spawn_scoped(scope, step_idle_hosts).expect("a thread can be spawned");
         handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
     });
 }
 
 /// Extends the reason of each stuck node if its process, or the Redis process, has exited since the faults were healed.
-fn add_exit_reasons(mut stuck: Vec<Stuck>, exits: &[Exit], healed_ms: u64) -> Vec<Stuck> {
+fn add_exit_reasons(mut stuck: Vec<StuckNode>, exits: &[Exit], healed_ms: u64) -> Vec<StuckNode> {
     for stuck in &mut stuck {
-        let is_relevant = |exit: &&Exit| exit.at_ms >= healed_ms && (exit.host == stuck.node || exit.host == REDIS);
+        let is_relevant =
+            |exit: &&Exit| exit.at_ms >= healed_ms && (exit.host == stuck.node || exit.host == REDIS_HOST);
         let exits: Vec<&Exit> = exits.iter().filter(is_relevant).collect();
         if let Some(last_exit) = exits.last() {
-            let times = if exits.len() == 1 { "once".to_owned() } else { format!("{} times", exits.len()) };
+            let exit_count_text = if exits.len() == 1 { "once".to_owned() } else { format!("{} times", exits.len()) };
             stuck.reason = format!(
-                "{}. {} has exited {times} since the faults were healed: {}",
+                "{}. {} has exited {exit_count_text} since the faults were healed: {}",
                 stuck.reason, last_exit.host, last_exit.reason
             );
         }
@@ -201,7 +202,7 @@ fn build_sim(plan: &Plan) -> Sim<'static> {
         .build()
 }
 
-fn latencies(plan: &Plan) -> BTreeMap<(String, String), u64> {
+fn link_latencies_ms(plan: &Plan) -> BTreeMap<(String, String), u64> {
     plan.latencies.iter().map(|link| ((link.a.clone(), link.b.clone()), link.ms)).collect()
 }
 

@@ -8,11 +8,11 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Once;
 use std::task::{Poll, Waker};
 
-use crate::recording::{EarlyEnd, Panicked};
+use crate::recording::{EarlyEnd, EarlyTermination};
 
 thread_local! {
     static IS_CAPTURING: Cell<bool> = const { Cell::new(false) };
-    static FIRST_PANIC: RefCell<Option<Panicked>> = const { RefCell::new(None) };
+    static FIRST_PANIC: RefCell<Option<EarlyTermination>> = const { RefCell::new(None) };
     static PANIC_WAKER: RefCell<Option<Waker>> = const { RefCell::new(None) };
 }
 
@@ -36,13 +36,13 @@ pub async fn wait_for_panic() {
 }
 
 /// Runs `body`. Returns the first panic that occurred on this thread, or otherwise the result of `body`.
-pub fn catch<T>(body: impl FnOnce() -> Result<T, String>) -> Result<T, Panicked> {
+pub fn catch<T>(body: impl FnOnce() -> Result<T, String>) -> Result<T, EarlyTermination> {
     install_hook();
     IS_CAPTURING.set(true);
     let result = catch_unwind(AssertUnwindSafe(body));
     IS_CAPTURING.set(false);
     let first_panic = FIRST_PANIC.take();
-    let aborted = |message: String| Panicked {
+    let aborted_with = |message: String| EarlyTermination {
         message,
         location: "no panic".into(),
         backtrace: String::new(),
@@ -50,8 +50,8 @@ pub fn catch<T>(body: impl FnOnce() -> Result<T, String>) -> Result<T, Panicked>
     };
     match result {
         Ok(Ok(value)) => first_panic.map_or(Ok(value), Err),
-        Ok(Err(message)) => Err(first_panic.unwrap_or_else(|| aborted(message))),
-        Err(_) => Err(first_panic.unwrap_or_else(|| aborted("a panic without a message".into()))),
+        Ok(Err(message)) => Err(first_panic.unwrap_or_else(|| aborted_with(message))),
+        Err(_) => Err(first_panic.unwrap_or_else(|| aborted_with("a panic without a message".into()))),
     }
 }
 
@@ -70,8 +70,8 @@ fn install_hook() {
             // The location is stored with the run, so it must be the same on every platform.
             let location = location.replace(std::path::MAIN_SEPARATOR, "/");
             let backtrace = Backtrace::force_capture().to_string();
-            FIRST_PANIC.with_borrow_mut(|first| {
-                first.get_or_insert(Panicked { message, location, backtrace, end: EarlyEnd::Panic });
+            FIRST_PANIC.with_borrow_mut(|first_panic| {
+                first_panic.get_or_insert(EarlyTermination { message, location, backtrace, end: EarlyEnd::Panic });
             });
             if let Some(waker) = PANIC_WAKER.take() {
                 waker.wake();

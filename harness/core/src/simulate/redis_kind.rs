@@ -2,10 +2,10 @@
 
 use netsplit_runtime::node::disk::SimulatedDisk;
 use netsplit_runtime::node::monitor::InvariantMonitor;
-use netsplit_runtime::node::{NodeError, REDIS};
-use netsplit_runtime::redis::Embedded;
-use netsplit_runtime::redis::aof::TornTransaction;
-use netsplit_runtime::system::Fsync;
+use netsplit_runtime::node::{NodeError, REDIS_HOST};
+use netsplit_runtime::redis::EmbeddedRedis;
+use netsplit_runtime::redis::aof::TornTransactionPolicy;
+use netsplit_runtime::system::FsyncPolicy;
 
 use crate::plan::case::Case;
 
@@ -17,18 +17,23 @@ pub use super::SimulationError as NoRedis;
 pub(crate) struct Redis {
     pub(crate) disk: SimulatedDisk,
     /// How Redis handles a torn transaction in its append-only file.
-    on_torn_transaction: TornTransaction,
+    on_torn_transaction: TornTransactionPolicy,
 }
 
 impl Redis {
     /// Creates the simulated Redis for `case`.
     pub(crate) fn new(case: &Case) -> Redis {
-        let torn = case.system.redis.map_or(TornTransaction::CutOff, Fsync::torn_transaction_policy);
-        Redis { disk: SimulatedDisk::with_sync_latency(case.sync_latency(REDIS)), on_torn_transaction: torn }
+        let torn_transaction_policy =
+            case.system.redis.map_or(TornTransactionPolicy::CutOff, FsyncPolicy::torn_transaction_policy);
+        Redis {
+            disk: SimulatedDisk::with_sync_latency(case.sync_latency(REDIS_HOST)),
+            on_torn_transaction: torn_transaction_policy,
+        }
     }
 
     /// Starts a Redis instance from the contents of the append-only file.
-    pub(crate) fn start(&self, monitor: &InvariantMonitor) -> Result<Embedded, NodeError> {
-        Ok(Embedded::load_with(self.disk.disk(), self.on_torn_transaction)?.with_monitor(monitor, &REDIS.into()))
+    pub(crate) fn start(&self, monitor: &InvariantMonitor) -> Result<EmbeddedRedis, NodeError> {
+        Ok(EmbeddedRedis::load_with_policy(self.disk.disk(), self.on_torn_transaction)?
+            .with_monitor(monitor, &REDIS_HOST.into()))
     }
 }

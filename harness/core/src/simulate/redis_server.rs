@@ -1,5 +1,7 @@
 //! Queries the real `redis-server` that is installed on this machine.
 
+#[doc(hidden)]
+pub use crate::compat::in_simulate_redis_server::*;
 use std::io;
 use std::process::{Command, Stdio};
 
@@ -15,13 +17,13 @@ pub enum RedisServerError {
 }
 
 /// Returns the version that the `redis-server` on the `PATH` reports.
-pub fn version() -> Result<String, RedisServerError> {
+pub fn installed_version() -> Result<String, RedisServerError> {
     let output = Command::new("redis-server").arg("--version").stdin(Stdio::null()).output();
     let output = output.map_err(|error| match error.kind() {
         io::ErrorKind::NotFound => RedisServerError::NotFound,
         _ => RedisServerError::Io(error),
     })?;
-    let description = String::from_utf8_lossy(&output.stdout);
-    let version = description.split_whitespace().find_map(|word| word.strip_prefix("v="));
+    let version_output = String::from_utf8_lossy(&output.stdout);
+    let version = version_output.split_whitespace().find_map(|word| word.strip_prefix("v="));
     Ok(version.unwrap_or("unknown").to_owned())
 }

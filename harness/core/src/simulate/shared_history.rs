@@ -16,9 +16,10 @@ pub(crate) struct SharedHistory(Arc<Mutex<History>>);
 
 /// A client event without its index and time, which are assigned when the event is recorded.
 pub(crate) struct ClientEvent<'a> {
-    pub(crate) process: u64,
+    pub(crate) process_id: u64,
     pub(crate) node: &'a Arc<str>,
     pub(crate) kind: Kind,
+    /// The name of the operation, such as `read` or `write`.
     pub(crate) f: &'a Arc<str>,
     pub(crate) key: Value,
     pub(crate) value: Value,
@@ -27,17 +28,17 @@ pub(crate) struct ClientEvent<'a> {
 
 impl SharedHistory {
     /// Records a client's invocation or completion at the current time.
-    pub(crate) fn record_client_event(&self, entry: ClientEvent<'_>) {
+    pub(crate) fn record_client_event(&self, event: ClientEvent<'_>) {
         self.append(Event {
             index: 0,
             time: message_log::now(),
-            process: Actor::Process(entry.process),
-            node: Some(entry.node.clone()),
-            kind: entry.kind,
-            f: entry.f.clone(),
-            key: entry.key,
-            value: entry.value,
-            error: entry.error.map(Arc::from),
+            process: Actor::Process(event.process_id),
+            node: Some(event.node.clone()),
+            kind: event.kind,
+            f: event.f.clone(),
+            key: event.key,
+            value: event.value,
+            error: event.error.map(Arc::from),
         });
     }
 
@@ -55,12 +56,12 @@ impl SharedHistory {
     /// Records the start or the end of a fault, with its target hosts.
     pub(crate) fn record_fault(&self, time: Duration, step: &Step, hosts: &[String], is_start: bool) {
         let family = step.fault.family();
-        let f = if is_start { family.into() } else { format!("heal-{family}").into() };
-        self.record_info("nemesis", time, None, f, format!("{}: {}", step.id, step.fault.describe(hosts)));
+        let event_name = if is_start { family.into() } else { format!("heal-{family}").into() };
+        self.record_info("nemesis", time, None, event_name, format!("{}: {}", step.id, step.fault.describe(hosts)));
     }
 
     /// Records that a node is permanently down.
-    pub(crate) fn record_death(&self, time: Duration, node: &str) {
+    pub(crate) fn record_permanent_crash(&self, time: Duration, node: &str) {
         self.record_info("nemesis", time, Some(node), "dead".into(), format!("{node} is dead and does not come back"));
     }
 
@@ -75,14 +76,14 @@ impl SharedHistory {
         );
     }
 
-    fn record_info(&self, actor: &str, time: Duration, node: Option<&str>, f: Arc<str>, description: String) {
+    fn record_info(&self, actor: &str, time: Duration, node: Option<&str>, event_name: Arc<str>, description: String) {
         self.append(Event {
             index: 0,
             time,
             process: Actor::Other(actor.into()),
             node: node.map(Arc::from),
             kind: Kind::Info,
-            f,
+            f: event_name,
             key: Value::Nil,
             value: Value::text(description),
             error: None,

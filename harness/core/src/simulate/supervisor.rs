@@ -1,7 +1,7 @@
-//! Restarts any process that exits on its own after one second, as an init system would.
+//! Restarts a process one second after it exits on its own, as an init system would.
 //!
 //! A node that cannot trust its disk exits instead of returning wrong results. Such an exit is not a finding. If the
-//! node never recovers, the final reads report it as stuck.
+//! node never recovers, the final reads report that it failed to recover.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -22,7 +22,7 @@ pub(crate) struct Supervisor(Rc<RefCell<ExitLog>>);
 #[derive(Default)]
 struct ExitLog {
     exits: Vec<Exit>,
-    /// The number of exits that `new_exits` has returned.
+    /// The number of exits that `take_new_exits` has returned.
     reported_count: usize,
     /// The number of exits whose process has been restarted.
     restarted_count: usize,
@@ -32,7 +32,7 @@ impl Supervisor {
     /// Runs a process behind its pause gate. When the process exits, the gate is shut so that none of its tasks keeps
     /// running.
     pub(crate) async fn supervise(self, host: String, gate: PauseGate, process: NodeFuture) -> Result<(), NodeError> {
-        let result = gate.clone().guard(process).await;
+        let result = gate.clone().run_gated(process).await;
         let reason = result.err().map_or_else(|| "it returned".to_owned(), |error| error.to_string());
         tracing::error!("{host} exited: {reason}");
         gate.pause();
@@ -43,18 +43,18 @@ impl Supervisor {
     }
 
     /// Returns the exits since the last call.
-    pub(crate) fn new_exits(&self) -> Vec<Exit> {
+    pub(crate) fn take_new_exits(&self) -> Vec<Exit> {
         let mut log = self.0.borrow_mut();
-        let unreported = log.exits[log.reported_count..].to_vec();
+        let unreported_exits = log.exits[log.reported_count..].to_vec();
         log.reported_count = log.exits.len();
-        unreported
+        unreported_exits
     }
 
     /// Returns the hosts whose restart delay has passed, and marks them as restarted.
     pub(crate) fn take_due_restarts(&self, now_ms: u64) -> Vec<String> {
         let mut log = self.0.borrow_mut();
-        let waiting = &log.exits[log.restarted_count..log.reported_count];
-        let due_hosts: Vec<String> = waiting
+        let pending_exits = &log.exits[log.restarted_count..log.reported_count];
+        let due_hosts: Vec<String> = pending_exits
             .iter()
             .take_while(|exit| exit.at_ms + RESTART_DELAY_MS <= now_ms)
             .map(|exit| exit.host.clone())

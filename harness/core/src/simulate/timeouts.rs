@@ -19,7 +19,7 @@ const OBSERVATION_TIME: Duration = Duration::from_secs(7);
 const HEARTBEAT_RESOLUTION_MS: u64 = 50;
 
 /// The numbers of missed heartbeats after which failure detectors typically time out.
-const MISSED_HEARTBEATS: [u32; 2] = [4, 10];
+const MISSED_HEARTBEAT_COUNTS: [u32; 2] = [4, 10];
 
 /// The number of timer durations that are considered, starting with the most frequently set.
 const MAX_TIMERS: usize = 3;
@@ -33,8 +33,11 @@ pub fn infer_timeouts(registry: &Registry) -> Vec<Duration> {
     timers.sort_by_key(|(_, count)| Reverse(**count));
     let timers = timers.into_iter().take(MAX_TIMERS).map(|(timer, _)| *timer);
     let period = heartbeat_period(&recording.record, case.start_ms);
-    let timeouts: BTreeSet<Duration> =
-        period.into_iter().flat_map(|period| MISSED_HEARTBEATS.map(|count| count * period)).chain(timers).collect();
+    let timeouts: BTreeSet<Duration> = period
+        .into_iter()
+        .flat_map(|period| MISSED_HEARTBEAT_COUNTS.map(|count| count * period))
+        .chain(timers)
+        .collect();
     timeouts.into_iter().collect()
 }
 
@@ -47,20 +50,20 @@ fn idle_case(registry: &Registry) -> Option<Case> {
 
 /// Returns the heartbeat period: the smallest median interval between messages on any link, counting from `from_ms`.
 fn heartbeat_period(message_log: &MessageLog, from_ms: u64) -> Option<Duration> {
-    let mut links: BTreeMap<(u16, u16), Vec<u64>> = BTreeMap::new();
+    let mut heartbeat_times_by_link: BTreeMap<(u16, u16), Vec<u64>> = BTreeMap::new();
     for message in message_log.messages.iter().filter(|message| message.what == MessageEvent::Send) {
         let (at_ms, heartbeat_times_ms) =
-            (message.time_ns / 1_000_000, links.entry((message.from, message.to)).or_default());
+            (message.time_ns / 1_000_000, heartbeat_times_by_link.entry((message.from, message.to)).or_default());
         if at_ms >= heartbeat_times_ms.last().map_or(from_ms, |last_ms| last_ms + HEARTBEAT_RESOLUTION_MS) {
             heartbeat_times_ms.push(at_ms);
         }
     }
-    let median_ms = |heartbeat_times_ms: &Vec<u64>| {
-        let mut gaps: Vec<u64> = heartbeat_times_ms.windows(2).map(|pair| pair[1] - pair[0]).collect();
-        gaps.sort_unstable();
-        (gaps.len() > 1).then(|| gaps[gaps.len() / 2])
+    let median_gap_ms = |heartbeat_times_ms: &Vec<u64>| {
+        let mut gaps_ms: Vec<u64> = heartbeat_times_ms.windows(2).map(|pair| pair[1] - pair[0]).collect();
+        gaps_ms.sort_unstable();
+        (gaps_ms.len() > 1).then(|| gaps_ms[gaps_ms.len() / 2])
     };
-    links.values().filter_map(median_ms).min().map(|ms| {
+    heartbeat_times_by_link.values().filter_map(median_gap_ms).min().map(|ms| {
         Duration::from_millis((ms + HEARTBEAT_RESOLUTION_MS / 2) / HEARTBEAT_RESOLUTION_MS * HEARTBEAT_RESOLUTION_MS)
     })
 }

@@ -8,7 +8,7 @@ use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::node::HTTP_PORT;
 use netsplit_workloads::{Client, Invocation, Op};
 
-use super::outcome::Intent;
+use super::outcome::RequestPurpose;
 use super::requester::{RequestArgs, Requester};
 use super::route::Routes;
 use super::workloads::{Registers, RequestTable};
@@ -35,51 +35,51 @@ use super::{ClientVersion, ClusterView};
 ///
 /// Panics if `registers` does not define valid requests. The message identifies the invalid line.
 #[expect(clippy::needless_pass_by_value, reason = "a workload gives its client the network")]
-pub fn by_requests(net: Net, deadline: Duration, registers: &str) -> Box<dyn Client> {
+pub fn by_requests(net: Net, timeout: Duration, registers: &str) -> Box<dyn Client> {
     let registers: Registers =
         toml::from_str(registers).unwrap_or_else(|error| panic!("invalid requests in `by_requests`: {error}"));
-    Box::new(ClusterClient { table: Box::new(registers), requester: Requester::new(&net, HTTP_PORT, deadline) })
+    Box::new(ClusterClient { request_table: Box::new(registers), requester: Requester::new(&net, HTTP_PORT, timeout) })
 }
 
 struct ClusterClient {
-    table: Box<dyn RequestTable>,
+    request_table: Box<dyn RequestTable>,
     requester: Requester,
 }
 
 impl ClusterView<'_> {
-    /// Creates a client for the named workload. The client applies the timeout `deadline` to each call.
-    pub(crate) fn client(
+    /// Creates a client for the named workload. The client applies the timeout `timeout` to each call.
+    pub(crate) fn create_client(
         &self,
         workload: &str,
         nodes: &[String],
         net: &Net,
-        deadline: Duration,
+        timeout: Duration,
         version: ClientVersion,
     ) -> Box<dyn Client> {
         let table = self.request_table(workload).expect("the config of a case defines its workload").clone_boxed();
-        let requester = Requester::new(net, self.port, deadline).with_routes(Routes::new(self, nodes, version));
-        Box::new(ClusterClient { table, requester: requester.with_version(version) })
+        let requester = Requester::new(net, self.port, timeout).with_routes(Routes::new(self, nodes, version));
+        Box::new(ClusterClient { request_table: table, requester: requester.with_version(version) })
     }
 
     /// Checks once whether a node is ready for clients.
-    pub(crate) async fn try_ready(&self, net: &Net, node: &Arc<str>, deadline: Duration) -> Result<(), CallError> {
+    pub(crate) async fn probe_readiness(&self, net: &Net, node: &Arc<str>, timeout: Duration) -> Result<(), CallError> {
         match &self.ready {
-            Some(request) => Requester::new(net, self.port, deadline)
-                .send(node, (request, Intent::Ready, RequestArgs::default()))
+            Some(request) => Requester::new(net, self.port, timeout)
+                .send(node, (request, RequestPurpose::Ready, RequestArgs::default()))
                 .await
                 .map(drop),
-            None => net.connect(node, self.port, deadline).await.map(drop),
+            None => net.connect(node, self.port, timeout).await.map(drop),
         }
     }
 }
 
 impl Client for ClusterClient {
-    fn wait_longer(&mut self, deadline: Duration) {
-        self.requester.set_timeout(deadline);
+    fn wait_longer(&mut self, timeout: Duration) {
+        self.requester.set_timeout(timeout);
     }
 
     fn ended_at(&self) -> Option<Arc<str>> {
-        self.requester.final_node()
+        self.requester.last_contacted_node()
     }
 
     fn stop_failover(&mut self) {
@@ -88,6 +88,6 @@ impl Client for ClusterClient {
 
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         self.requester.begin_operation();
-        self.table.invoke(&mut self.requester, node, op)
+        self.request_table.invoke(&mut self.requester, node, op)
     }
 }

@@ -10,36 +10,36 @@ use netsplit_runtime::net::http::Client as HttpClient;
 use serde_json::Value as Json;
 
 use super::ClientVersion;
-use super::outcome::{Intent, Interpreter};
-use super::protocol::sql::Failure;
-use super::protocol::wire::{MAX_RESPONSE_BYTES, WireError};
+use super::outcome::{RequestPurpose, ResponseInterpreter};
+use super::protocol::framing::{MAX_RESPONSE_BYTES, WireError};
+use super::protocol::sql::QueryFailure;
 use super::protocol::{http, redis, sql};
-use super::request::{Call, Request};
+use super::request::{ProtocolCall, Request};
 use super::request_config::Login;
 use super::requester::RequestArgs;
 use super::route::{AttemptError, RedirectTarget};
 use super::values::{excerpt, undecodable_response_error};
 
 /// A request with its purpose and the values of its placeholders.
-pub(super) type Step<'q> = (&'q Request, Intent, RequestArgs<'q>);
+pub(super) type RequestStep<'q> = (&'q Request, RequestPurpose, RequestArgs<'q>);
 
 /// The request or transaction that is sent to a node.
 #[derive(Clone, Copy)]
 pub(super) enum Payload<'q> {
     /// A single request. The result contains the value that was read, if any.
-    Single(Step<'q>),
+    Single(RequestStep<'q>),
     /// A SQL transaction. The result has one value for each step.
-    Transaction(&'q [Step<'q>]),
+    Transaction(&'q [RequestStep<'q>]),
 }
 
 /// A client's connections.
 pub(super) struct Connections {
     net: Net,
     port: u16,
-    pub(super) deadline: Duration,
+    pub(super) timeout: Duration,
     pub(super) version: ClientVersion,
     /// The clients for each port and login.
-    pools: BTreeMap<(u16, Login), ProtocolClients>,
+    clients_by_port_and_login: BTreeMap<(u16, Login), ProtocolClients>,
 }
 
 struct ProtocolClients {
@@ -49,76 +49,81 @@ struct ProtocolClients {
 }
 
 impl Connections {
-    pub(super) fn new(net: Net, port: u16, deadline: Duration) -> Connections {
-        Connections { net, port, deadline, version: ClientVersion::Current, pools: BTreeMap::new() }
+    pub(super) fn new(net: Net, port: u16, timeout: Duration) -> Connections {
+        Connections { net, port, timeout, version: ClientVersion::Current, clients_by_port_and_login: BTreeMap::new() }
     }
 
-    /// Returns a copy with the given deadline and no open connections.
-    pub(super) fn fresh_copy(&self, deadline: Duration) -> Connections {
-        Connections { version: self.version, ..Connections::new(self.net.clone(), self.port, deadline) }
+    /// Returns a copy with the given timeout and no open connections.
+    pub(super) fn fresh_copy(&self, timeout: Duration) -> Connections {
+        Connections { version: self.version, ..Connections::new(self.net.clone(), self.port, timeout) }
     }
 
-    fn clients_for(&mut self, request: &Request, location: &RedirectTarget) -> &mut ProtocolClients {
-        let (port, login) = (location.port.or(request.port).unwrap_or(self.port), &request.options().login);
-        self.pools.entry((port, login.clone())).or_insert_with(|| ProtocolClients {
-            http: HttpClient::new(self.net.clone(), self.deadline)
-                .on_port(port)
+    fn clients_for(&mut self, request: &Request, redirect: &RedirectTarget) -> &mut ProtocolClients {
+        let (port, login) = (redirect.port.or(request.port).unwrap_or(self.port), &request.options().login);
+        self.clients_by_port_and_login.entry((port, login.clone())).or_insert_with(|| ProtocolClients {
+            http: HttpClient::new(self.net.clone(), self.timeout)
+                .with_port(port)
                 .with_body_limit(MAX_RESPONSE_BYTES, undecodable_response_error(&WireError::TooLarge)),
-            redis: redis::Client::new(self.net.clone(), port, login.clone(), self.deadline),
-            sql: sql::Client::new(self.net.clone(), port, login.clone(), self.deadline),
+            redis: redis::Client::new(self.net.clone(), port, login.clone(), self.timeout),
+            sql: sql::Client::new(self.net.clone(), port, login.clone(), self.timeout),
         })
     }
 
-    /// Sends `payload` to `node`. `location` is the target of a preceding redirect, if any. Dropping the future closes
+    /// Sends `payload` to `node`. `redirect` is the target of a preceding redirect, if any. Dropping the future closes
     /// its connection.
     pub(super) async fn send(
         &mut self,
         node: &Arc<str>,
-        location: &RedirectTarget,
+        redirect: &RedirectTarget,
         payload: Payload<'_>,
     ) -> Result<Vec<Json>, AttemptError> {
         let (request, intent, args) = match payload {
             Payload::Single(step) => step,
-            Payload::Transaction(steps) => return self.transact(node, location, steps).await,
+            Payload::Transaction(steps) => return self.run_transaction(node, redirect, steps).await,
         };
-        let interpreter = Interpreter { request, intent, key: args.key, version: self.version };
-        let clients = self.clients_for(request, location);
+        let interpreter = ResponseInterpreter { request, purpose: intent, key: args.key, version: self.version };
+        let clients = self.clients_for(request, redirect);
         let outcome = match request.call() {
-            Call::Http(method, path) => {
-                let path = location.path.clone().unwrap_or_else(|| args.fill(path));
+            ProtocolCall::Http(method, path) => {
+                let path = redirect.path.clone().unwrap_or_else(|| args.expand_template(path));
                 let http_request = http::build_request(&interpreter, node, (method, &path), args)?;
                 http::interpret(&interpreter, &clients.http.call(node, http_request).await?)
             }
-            Call::Redis(words) => {
-                if location.is_ask_redirect {
+            ProtocolCall::Redis(words) => {
+                if redirect.is_ask_redirect {
                     let reply = clients.redis.call(node, &["ASKING".into()]).await?;
                     reply.map_err(|error| CallError::Refused(excerpt(&error)))?;
                 }
-                let words: Vec<String> = words.iter().map(|word| args.fill(word)).collect();
+                let words: Vec<String> = words.iter().map(|word| args.expand_template(word)).collect();
                 redis::interpret(&interpreter, &words, clients.redis.call(node, &words).await?)
             }
-            Call::Sql(dialect, statement) => {
-                let results = clients.sql.run(node, dialect, &[args.fill(statement)]).await;
+            ProtocolCall::Sql(dialect, statement) => {
+                let results = clients.sql.run(node, dialect, &[args.expand_template(statement)]).await;
                 sql::interpret(&interpreter, results.map(|mut results| results.pop().unwrap_or_default()))
             }
         };
         outcome.map(Vec::from_iter)
     }
 
-    async fn transact(
+    async fn run_transaction(
         &mut self,
         node: &Arc<str>,
-        location: &RedirectTarget,
-        steps: &[Step<'_>],
+        redirect: &RedirectTarget,
+        steps: &[RequestStep<'_>],
     ) -> Result<Vec<Json>, AttemptError> {
         let Some((first_request, ..)) = steps.first() else { return Ok(Vec::new()) };
         let (dialect, _) = first_request.statement().expect("the requests of transactions are SQL");
-        let statements = steps.iter().filter_map(|(request, _, args)| Some(args.fill(request.statement()?.1)));
+        let statements =
+            steps.iter().filter_map(|(request, _, args)| Some(args.expand_template(request.statement()?.1)));
         let queries: Vec<String> = ["BEGIN".into()].into_iter().chain(statements).chain(["COMMIT".into()]).collect();
         let version = self.version;
-        let mut interpreters =
-            steps.iter().map(|&(request, intent, args)| Interpreter { request, intent, key: args.key, version });
-        match self.clients_for(first_request, location).sql.run(node, dialect, &queries).await {
+        let mut interpreters = steps.iter().map(|&(request, intent, args)| ResponseInterpreter {
+            request,
+            purpose: intent,
+            key: args.key,
+            version,
+        });
+        match self.clients_for(first_request, redirect).sql.run(node, dialect, &queries).await {
             Ok(results) => {
                 // The transaction has committed, so a step that reports a failure cannot make the whole transaction
                 // `fail`.
@@ -131,8 +136,8 @@ impl Connections {
                 let outcomes = outcomes.map(|(interpreter, result)| sql::interpret_result(&interpreter, result));
                 outcomes.map(|outcome| outcome.map(Option::unwrap_or_default).map_err(to_indeterminate)).collect()
             }
-            Err(Failure { attempt_error: error, message: None }) => Err(error),
-            Err(Failure { attempt_error: error, message: Some(message) }) => {
+            Err(QueryFailure { attempt_error: error, message: None }) => Err(error),
+            Err(QueryFailure { attempt_error: error, message: Some(message) }) => {
                 let matching_interpreter = interpreters
                     .clone()
                     .find(|step_interpreter| step_interpreter.configured_class(None, &message).is_some());

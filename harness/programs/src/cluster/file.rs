@@ -11,8 +11,8 @@ use super::request_config::Login;
 use super::template::{NodeContext, Template};
 use super::words::Words;
 use super::{ClusterView, ProgramCluster};
-use crate::unknown::{
-    NameError, RENAMED_KEYS, explain_toml_error, find_equivalent, line_of_string, resolve_fault_alias,
+use crate::suggestions::{
+    NameError, RENAMED_KEYS, explain_toml_error, find_equivalent, find_line_with_string, resolve_fault_alias,
     unknown_name_message,
 };
 use crate::untrusted::{self, sanitize};
@@ -111,11 +111,12 @@ pub(crate) fn parse(text: &str) -> Result<ProgramCluster, (usize, String)> {
             format!("`{}` has no effect, because there is no `redis`, `sql` or `mysql` request", key.get_ref());
         return Err((line_at(key.span().start), reason));
     }
-    check_consistency_models(&cluster)
-        .map_err(|(name, reason)| (line_of_string(text, name).unwrap_or(1), sanitize(&reason, MAX_REASON_CHARS)))?;
+    check_consistency_models(&cluster).map_err(|(name, reason)| {
+        (find_line_with_string(text, name).unwrap_or(1), sanitize(&reason, MAX_REASON_CHARS))
+    })?;
     if let Some(validation_error) = ClusterView(&cluster).validation_error() {
-        let path: Vec<String> = validation_error.locator.split('.').map(str::to_owned).collect();
-        let offset = find_key_offset(&document, &path).or_else(|| text.find(&validation_error.locator));
+        let path: Vec<String> = validation_error.search_text.split('.').map(str::to_owned).collect();
+        let offset = find_key_offset(&document, &path).or_else(|| text.find(&validation_error.search_text));
         return Err((line_at(offset.unwrap_or_default()), sanitize(&validation_error.reason, MAX_REASON_CHARS)));
     }
     ClusterView(&cluster).validate_requests().map_err(|error| {
@@ -132,11 +133,11 @@ pub(crate) fn parse(text: &str) -> Result<ProgramCluster, (usize, String)> {
 fn check_top_level(document: &DeTable<'_>) -> Result<(), (usize, String)> {
     let offset = |key: &str| document.get_key_value(key).map(|(key, _)| key.span().start);
     for (old_name, documented_name) in RENAMED_KEYS {
-        if let (Some(first), Some(second)) = (offset(old_name), offset(documented_name)) {
+        if let (Some(old_name_offset), Some(documented_name_offset)) = (offset(old_name), offset(documented_name)) {
             let reason = format!(
                 "`{documented_name}` and `{old_name}` are two names for the same key; use only `{documented_name}`"
             );
-            return Err((first.max(second), reason));
+            return Err((old_name_offset.max(documented_name_offset), reason));
         }
     }
     if let Some(offset) = offset("file") {
@@ -179,7 +180,7 @@ fn find_key_offset(table: &DeTable<'_>, path: &[String]) -> Option<usize> {
         .map_or(name, |(old_name, _)| old_name);
     let (key, value) = table.get_key_value(name).or_else(|| table.get_key_value(old_name))?;
     match value.get_ref() {
-        DeValue::Table(inner) if path.len() > 1 => find_key_offset(inner, &path[1..]),
+        DeValue::Table(nested_table) if path.len() > 1 => find_key_offset(nested_table, &path[1..]),
         _ => Some(key.span().start),
     }
 }
@@ -188,12 +189,12 @@ fn find_key_offset(table: &DeTable<'_>, path: &[String]) -> Option<usize> {
 fn explain_parse_error(message: &str) -> String {
     match NameError::parse(message) {
         // Only the top level has the field `file`, which netsplit sets itself.
-        Some(NameError::UnknownKey { name, valid: mut valid_keys }) if valid_keys.contains(&"file") => {
+        Some(NameError::UnknownKey { name, valid_names: mut valid_keys }) if valid_keys.contains(&"file") => {
             valid_keys.retain(|key| *key != "file");
             valid_keys.extend(LOGIN_KEYS);
             unknown_name_message(("key", "keys"), name, &valid_keys)
         }
-        Some(NameError::UnknownKey { name, valid: valid_keys }) => match misplaced_key(name, &valid_keys) {
+        Some(NameError::UnknownKey { name, valid_names: valid_keys }) => match find_misplaced_key(name, &valid_keys) {
             Some(key) => format!(
                 "unknown key `{name}` in this table (did you mean `{key}`?); `{key}` is a top-level key, so put it above the first table"
             ),
@@ -209,7 +210,7 @@ fn explain_parse_error(message: &str) -> String {
 
 /// Returns the top-level key that an unknown key in a nested table probably refers to. `valid_keys` lists the keys of
 /// the nested table.
-fn misplaced_key(name: &str, valid_keys: &[&str]) -> Option<&'static str> {
+fn find_misplaced_key(name: &str, valid_keys: &[&str]) -> Option<&'static str> {
     let name = RENAMED_KEYS
         .iter()
         .find(|(old_name, _)| *old_name == name)

@@ -8,7 +8,7 @@ impl ClusterView<'_> {
     /// Returns the digests of the config's programs and files on this machine. Missing files are omitted.
     pub(crate) fn program_digests(&self) -> ProgramDigests {
         let config_dir = self.config_dir().display().to_string();
-        let files = self.all_commands().flat_map(|command| {
+        let command_file_digests = self.all_commands().flat_map(|command| {
             command.iter().enumerate().filter_map(|(index, word)| {
                 let word = word.as_str();
                 let path = match word.strip_prefix("{here}/") {
@@ -27,6 +27,6 @@ impl ClusterView<'_> {
         let copied_files = copied_files.filter_map(|name| {
             Some((name.to_str()?.to_owned(), file_digest(&Path::new(&config_dir).join(name)).ok()?))
         });
-        files.chain(copied_files).collect()
+        command_file_digests.chain(copied_files).collect()
     }
 }

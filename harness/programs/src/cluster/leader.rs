@@ -21,10 +21,10 @@ impl ClusterView<'_> {
         net: &Net,
         nodes: &[String],
         node: &Arc<str>,
-        deadline: Duration,
+        timeout: Duration,
     ) -> Option<Arc<str>> {
         let response =
-            Requester::new(net, self.port, deadline).read(node, self.leader.as_ref()?, RequestArgs::default()).await;
+            Requester::new(net, self.port, timeout).read(node, self.leader.as_ref()?, RequestArgs::default()).await;
         let response = to_plain_text(&response.ok()??).trim().to_lowercase();
         if IS_LEADER_RESPONSES.contains(&response.as_str()) {
             return Some(node.clone());

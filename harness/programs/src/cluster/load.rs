@@ -1,6 +1,6 @@
 //! Chooses the load for a seed. Seed 0 uses the default load, and every other seed uses a random variation.
 
-use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::Workload;
 use netsplit_workloads::load::{self, KeyDistribution};
 
@@ -9,23 +9,27 @@ use super::workloads::ScriptGenerator;
 
 impl ClusterView<'_> {
     /// Returns the number of clients and the request rate for a seed, given their default values.
-    pub(crate) fn clients_and_rate(&self, seed: u64, (clients, rate): (usize, u32)) -> (usize, u32) {
-        let defaults = (clients, self.rate.unwrap_or(rate));
+    pub(crate) fn clients_and_rate(&self, seed: u64, (default_clients, default_rate): (usize, u32)) -> (usize, u32) {
+        let defaults = (default_clients, self.rate.unwrap_or(default_rate));
         if seed == 0 {
             defaults
         } else {
-            load::clients_and_rate(&mut labeled_rng(seed, "clients and rate"), defaults.1)
+            load::random_clients_and_rate(&mut labeled_rng(seed, "clients and rate"), defaults.1)
         }
     }
 
-    /// Returns the key configuration for a seed and the function that generates operations on those keys. Returns
-    /// `None` if the workload has no keys to vary.
-    pub(crate) fn keys(&self, workload: &Workload, seed: u64) -> Option<(KeyDistribution, ScriptGenerator)> {
-        if self.has_one_object(workload.name) {
+    /// Returns the key distribution for a seed and the function that generates operations on those keys. Returns `None`
+    /// if the workload has no keys to vary.
+    pub(crate) fn key_distribution(
+        &self,
+        workload: &Workload,
+        seed: u64,
+    ) -> Option<(KeyDistribution, ScriptGenerator)> {
+        if self.has_single_object(workload.name) {
             return None;
         }
-        let (default_keys, generate) = self.definition(workload.name)?.keys?;
+        let (default_keys, generate_scripts) = self.definition(workload.name)?.key_generation?;
         let seed_keys = if seed == 0 { default_keys } else { default_keys.randomized(&mut labeled_rng(seed, "keys")) };
-        Some((self.keys.map_or(seed_keys, |count| seed_keys.with_fixed_keys(count.get().into())), generate))
+        Some((self.keys.map_or(seed_keys, |count| seed_keys.with_fixed_keys(count.get().into())), generate_scripts))
     }
 }

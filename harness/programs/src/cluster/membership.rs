@@ -18,7 +18,7 @@ use super::values::{is_absent_value, missing_pointer_error, to_history_value, un
 use super::workloads::Set;
 
 /// A number that no workload adds. It fits into a 32-bit column.
-const NEVER_ADDED: i32 = i32::MAX;
+const NEVER_ADDED_ELEMENT: i32 = i32::MAX;
 
 /// Returns the elements of `candidates` that are in the set.
 pub(super) async fn find_members(
@@ -27,11 +27,11 @@ pub(super) async fn find_members(
     set: &Set,
     candidates: &[Json],
 ) -> Result<Vec<Value>, CallError> {
-    let is_current = requester.version() == ClientVersion::Current;
+    let is_current_version = requester.version() == ClientVersion::Current;
     let mut query_element = async |key: &str, value: &Json| {
         unwrap_scalar(
             requester
-                .read(node, &set.read, RequestArgs { key, value: Some(value), old: None })
+                .read(node, &set.read, RequestArgs { key, value: Some(value), expected_value: None })
                 .await?
                 .unwrap_or_default(),
         )
@@ -40,11 +40,11 @@ pub(super) async fn find_members(
     for value in candidates {
         let key = set.part_key(value.as_u64());
         let response = query_element(&key, value).await?;
-        let is_member = if response.is_null() || response == false || is_affirmative(&response) || !is_current {
+        let is_member = if response.is_null() || response == false || is_affirmative(&response) || !is_current_version {
             !is_absent_value(&response)
         } else {
             if !absent_responses.contains_key(&key) {
-                absent_responses.insert(key.clone(), query_element(&key, &NEVER_ADDED.into()).await?);
+                absent_responses.insert(key.clone(), query_element(&key, &NEVER_ADDED_ELEMENT.into()).await?);
             }
             differs_from_absent(&response, &absent_responses[&key])?
         };
@@ -82,7 +82,7 @@ mod tests {
             (json!("absent"), json!("absent"), Some(false)),
             (json!("member"), json!("absent"), Some(true)),
             (json!({ "id": 7 }), Json::Null, Some(true)),
-            (json!({ "id": 7, "exists": false }), json!({ "id": NEVER_ADDED, "exists": false }), None),
+            (json!({ "id": 7, "exists": false }), json!({ "id": NEVER_ADDED_ELEMENT, "exists": false }), None),
         ] {
             assert_eq!(
                 differs_from_absent(&response, &absent_response).ok(),

@@ -20,43 +20,43 @@
 //! | [`workloads`] | Defines the client operations and the requests that implement them. |
 //! | `client`, `requester`, [`route`] | Translate operations into requests and choose the nodes that receive them. |
 //! | `connections`, `protocol` | Implement the HTTP, Redis, PostgreSQL and MySQL clients. |
-//! | [`lines`] | Defines the JSON Lines protocol for client programs. |
+//! | [`line_protocol`] | Defines the JSON Lines protocol for client programs. |
 //! | `leader` | Queries a node for the current leader. |
 //! | `monotonic` | Reads per-node numbers that must never decrease. |
 //! | `load` | Chooses the clients, the request rate and the keys for a seed. |
 //! | `programs` | Builds each node's command, environment and files. |
 //! | `version_manager` | Finds the programs behind the shims of pyenv and similar tools. |
-//! | `one_object` | Adapts scripts to requests that have no key. |
+//! | `single_object` | Adapts scripts to requests that have no key. |
 //! | `identity` | Hashes the programs so that a replay can detect changes. |
 //! | `trust` | Decides which programs are allowed to run on this machine. |
 //! | `real_time` | Defines the restrictions of running without the engine. |
 //! | `system` | Describes the cluster as a system under test, including its guarantees. |
-//! | [`ready_made`] | Defines the built-in configs for well-known servers. |
+//! | [`built_in`] | Defines the built-in configs for well-known servers. |
 //!
 //! A plan contains the entire config, so a capsule can be replayed without the config file.
 //!
 //! The types that a plan stores are defined in [`netsplit_core::cluster`], and this module re-exports them.
 
+pub mod built_in;
 mod client;
 mod connections;
 mod file;
 mod identity;
 mod leader;
 mod limits;
-pub mod lines;
+pub mod line_protocol;
 pub(crate) mod load;
 mod membership;
 mod monotonic;
-mod one_object;
 mod outcome;
 mod programs;
 mod protocol;
-pub mod ready_made;
 mod real_time;
 mod request_checks;
 mod requester;
 pub mod route;
 mod selector;
+mod single_object;
 mod system;
 #[cfg(test)]
 mod tests;

@@ -19,22 +19,22 @@ impl ClusterView<'_> {
         net: &Net,
         node: Arc<str>,
         request: Request,
-        deadline: Duration,
-    ) -> RequestReader {
-        RequestReader { requester: Requester::new(net, self.port, deadline), node, request }
+        timeout: Duration,
+    ) -> RequestNumberReader {
+        RequestNumberReader { requester: Requester::new(net, self.port, timeout), node, request }
     }
 }
 
 /// Reads a number by sending the same request to the same node each time.
-pub(crate) struct RequestReader {
+pub(crate) struct RequestNumberReader {
     requester: Requester,
     node: Arc<str>,
     request: Request,
 }
 
-impl NumberReader for RequestReader {
+impl NumberReader for RequestNumberReader {
     fn read(&mut self) -> LocalBoxFuture<'_, Result<i128, String>> {
-        let RequestReader { requester, node, request } = self;
+        let RequestNumberReader { requester, node, request } = self;
         Box::pin(async move {
             let response =
                 requester.read(node, request, RequestArgs::default()).await.map_err(|error| error.to_string())?;

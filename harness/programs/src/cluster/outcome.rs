@@ -10,14 +10,14 @@ use serde_json::Value as Json;
 use super::ClientVersion;
 use super::request::Request;
 use super::route::{AttemptError, RedirectTarget};
-use super::selector::{apply_selector, select};
+use super::selector::{apply_selector, select_value};
 use super::values::{
     excerpt, is_absent_value, parse_embedded_json, parse_integer, reports_missing_key, to_plain_text, unwrap_scalar,
 };
 
 /// The purpose of a request, which determines how its response is interpreted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Intent {
+pub(super) enum RequestPurpose {
     /// A readiness check.
     Ready,
     /// An unconditional write, add, increment or append.
@@ -30,27 +30,27 @@ pub(super) enum Intent {
     ReadList,
 }
 
-impl Intent {
+impl RequestPurpose {
     pub(super) fn is_read(self) -> bool {
-        matches!(self, Intent::Read | Intent::ReadList)
+        matches!(self, RequestPurpose::Read | RequestPurpose::ReadList)
     }
 }
 
 /// The effect of a write, as far as the response proves it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Effect {
+pub(super) enum WriteEffect {
     Applied,
     NotApplied,
     Unknown,
 }
 
-impl Effect {
+impl WriteEffect {
     /// Converts the effect to the result of a write. `reason` describes the response.
-    pub(super) fn into_result(self, reason: &str) -> Outcome {
+    pub(super) fn into_result(self, reason: &str) -> AttemptResult {
         match self {
-            Effect::Applied => Ok(None),
-            Effect::NotApplied => Err(CallError::Refused(excerpt(reason)).into()),
-            Effect::Unknown => Err(CallError::Lost(excerpt(reason)).into()),
+            WriteEffect::Applied => Ok(None),
+            WriteEffect::NotApplied => Err(CallError::Refused(excerpt(reason)).into()),
+            WriteEffect::Unknown => Err(CallError::Lost(excerpt(reason)).into()),
         }
     }
 }
@@ -58,15 +58,20 @@ impl Effect {
 /// The config key that lists a response, and so determines its meaning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ResponseClass {
+    /// The response leaves the outcome unknown.
     Unknown,
+    /// The request had no effect, and another node may be able to serve it.
     Unavailable,
+    /// The request had no effect.
     Refused,
+    /// The value that was read does not exist.
     None,
+    /// The request succeeded.
     Ok,
 }
 
 /// The result of one attempt at one node. The value is `None` for a write, and for a read of a missing value.
-pub(crate) type Outcome = Result<Option<Json>, AttemptError>;
+pub(crate) type AttemptResult = Result<Option<Json>, AttemptError>;
 
 /// The response texts that confirm a compare-and-set or set membership.
 const AFFIRMATIVE_WORDS: &[&str] =
@@ -93,57 +98,59 @@ const NEGATIVE_PREFIXES: &[&str] = &[
     "unavailable",
 ];
 
-const ERROR_MEMBERS: &[&str] = &["error", "errors", "err", "errmsg"];
-const SUCCESS_MEMBERS: &[&str] = &["ok", "success", "succeeded", "applied", "committed", "acknowledged"];
-const STATUS_MEMBERS: &[&str] = &["status", "result"];
+const ERROR_FIELD_NAMES: &[&str] = &["error", "errors", "err", "errmsg"];
+const SUCCESS_FIELD_NAMES: &[&str] = &["ok", "success", "succeeded", "applied", "committed", "acknowledged"];
+const STATUS_FIELD_NAMES: &[&str] = &["status", "result"];
 
 /// The context that is needed to interpret a response.
 #[derive(Clone, Copy)]
-pub(super) struct Interpreter<'r> {
+pub(super) struct ResponseInterpreter<'r> {
     pub(super) request: &'r Request,
-    pub(super) intent: Intent,
+    pub(super) purpose: RequestPurpose,
     pub(super) key: &'r str,
     pub(super) version: ClientVersion,
 }
 
-impl Interpreter<'_> {
+impl ResponseInterpreter<'_> {
     /// Looks up the response in the config. Texts take precedence over statuses, and cautious outcomes take precedence
     /// over `ok`.
     pub(super) fn configured_class(&self, status: Option<u16>, text: &str) -> Option<ResponseClass> {
         let (request, options) = (self.request, self.request.options());
         let none_statuses: Vec<u16> = request.none_statuses().collect();
-        let lists: [(ResponseClass, &[String], &[u16]); 5] = [
-            (ResponseClass::Unknown, &options.unknown.texts, &options.unknown.statuses),
+        let matchers_by_class: [(ResponseClass, &[String], &[u16]); 5] = [
+            (ResponseClass::Unknown, &options.unknown_outcome.texts, &options.unknown_outcome.statuses),
             (ResponseClass::Unavailable, &request.unavailable, &[]),
             (ResponseClass::Refused, &options.refused_texts, &request.refused),
             (ResponseClass::None, &options.extra_none.texts, &none_statuses),
             (ResponseClass::Ok, &options.ok_texts, &request.ok),
         ];
-        let mut lists = lists.iter().filter(|(key, ..)| *key != ResponseClass::None || self.intent.is_read());
-        let text_match = lists.clone().find(|(_, texts, _)| texts.iter().any(|pattern| text.contains(pattern)));
+        let mut matchers_by_class =
+            matchers_by_class.iter().filter(|(class, ..)| *class != ResponseClass::None || self.purpose.is_read());
+        let text_match =
+            matchers_by_class.clone().find(|(_, texts, _)| texts.iter().any(|pattern| text.contains(pattern)));
         text_match
-            .or_else(|| lists.find(|(.., statuses)| status.is_some_and(|entry| statuses.contains(&entry))))
+            .or_else(|| matchers_by_class.find(|(.., statuses)| status.is_some_and(|entry| statuses.contains(&entry))))
             .map(|entry| entry.0)
     }
 
-    /// Applies the config's overrides to a Redis or SQL response. `default` computes the outcome if the config does not
-    /// list `text`.
-    pub(super) fn with_overrides(&self, text: &str, default: impl FnOnce() -> Outcome) -> Outcome {
+    /// Applies the config's overrides to a Redis or SQL response. `default_outcome` computes the outcome if the config
+    /// does not list `text`.
+    pub(super) fn with_overrides(&self, text: &str, default_outcome: impl FnOnce() -> AttemptResult) -> AttemptResult {
         let outcome = match self.configured_class(None, text) {
             Some(ResponseClass::Ok | ResponseClass::None) => Ok(None),
-            Some(ResponseClass::Unknown) => Effect::Unknown.into_result(text),
-            Some(ResponseClass::Refused) => Effect::NotApplied.into_result(text),
-            Some(ResponseClass::Unavailable) => match default() {
-                Err(redirect @ AttemptError::Moved(..)) => Err(redirect),
+            Some(ResponseClass::Unknown) => WriteEffect::Unknown.into_result(text),
+            Some(ResponseClass::Refused) => WriteEffect::NotApplied.into_result(text),
+            Some(ResponseClass::Unavailable) => match default_outcome() {
+                Err(redirect @ AttemptError::Redirected(..)) => Err(redirect),
                 _ => Err(AttemptError::Misdirected(CallError::Refused(excerpt(text)))),
             },
-            None => default(),
+            None => default_outcome(),
         };
-        outcome.map_err(|error| self.follow_redirect(error, text))
+        outcome.map_err(|error| self.to_redirect_if_present(error, text))
     }
 
     /// Converts a rejection into a redirect if the request's `redirect` selector finds a node in the response.
-    pub(super) fn follow_redirect(&self, error: AttemptError, text: &str) -> AttemptError {
+    pub(super) fn to_redirect_if_present(&self, error: AttemptError, text: &str) -> AttemptError {
         let redirect_target =
             self.request.redirect.as_ref().and_then(|selector| {
                 apply_selector(selector, "", text.into(), false).and_then(parse_embedded_json).ok()
@@ -160,43 +167,49 @@ impl Interpreter<'_> {
             | AttemptError::Unavailable(CallError::Refused(reason) | CallError::Lost(reason))
                 if host.is_some() =>
             {
-                AttemptError::Moved(reason, RedirectTarget { host, ..RedirectTarget::default() })
+                AttemptError::Redirected(reason, RedirectTarget { host, ..RedirectTarget::default() })
             }
             error => error,
         }
     }
 
     /// Extracts the value from the successful response to a read.
-    pub(super) fn interpret_read(&self, response: Json) -> Outcome {
-        let selection = select(self.request, response.clone(), self.key, self.intent == Intent::ReadList);
-        let has_value = self.request.value.is_some() && selection.as_ref().is_ok_and(|value| !is_absent_value(value));
+    pub(super) fn interpret_read(&self, response: Json) -> AttemptResult {
+        let selected_value =
+            select_value(self.request, response.clone(), self.key, self.purpose == RequestPurpose::ReadList);
+        let has_value =
+            self.request.value.is_some() && selected_value.as_ref().is_ok_and(|value| !is_absent_value(value));
         // Some servers report errors, including an absent key, in a successful response.
         match error_text(&parse_embedded_json(response)?).filter(|_| !has_value) {
             Some(error) if reports_missing_key(&error) => Ok(None),
             Some(error) => Err(CallError::Lost(excerpt(&error)).into()),
-            None => Ok(Some(selection?).filter(|value| !value.is_null())),
+            None => Ok(Some(selected_value?).filter(|value| !value.is_null())),
         }
     }
 
     /// Interprets the value that a write, a compare-and-set or a readiness check returned.
-    pub(super) fn write_effect(&self, response: Json) -> Result<Effect, CallError> {
-        let value = unwrap_scalar(select(self.request, response.clone(), self.key, false)?)?;
+    pub(super) fn write_effect(&self, response: Json) -> Result<WriteEffect, CallError> {
+        let value = unwrap_scalar(select_value(self.request, response.clone(), self.key, false)?)?;
         let has_selector = self.request.has_selector();
         let is_false = value == false || value.as_str().is_some_and(|text| text.eq_ignore_ascii_case("false"));
-        Ok(match self.intent {
-            Intent::Ready if value.is_null() || has_selector && (is_false || value == "") => Effect::NotApplied,
-            Intent::Ready | Intent::Read | Intent::ReadList => Effect::Applied,
-            _ if is_absent_value(&value) && error_text(&parse_embedded_json(response)?).is_some() => Effect::Unknown,
-            Intent::Cas if is_absent_value(&value) => Effect::NotApplied,
-            Intent::Cas if is_affirmative(&value) || value == self.key => Effect::Applied,
-            Intent::Cas if value.is_object() && !reports_failure(&value) && self.is_all_positive(&value) => {
-                Effect::Applied
+        Ok(match self.purpose {
+            RequestPurpose::Ready if value.is_null() || has_selector && (is_false || value == "") => {
+                WriteEffect::NotApplied
             }
-            Intent::Cas => Effect::Unknown,
-            Intent::Write if has_selector && is_false => Effect::NotApplied,
-            Intent::Write if self.version != ClientVersion::Current && !value.is_null() => Effect::Applied,
-            Intent::Write if is_absent_value(&value) || reports_failure(&value) => Effect::Unknown,
-            Intent::Write => Effect::Applied,
+            RequestPurpose::Ready | RequestPurpose::Read | RequestPurpose::ReadList => WriteEffect::Applied,
+            _ if is_absent_value(&value) && error_text(&parse_embedded_json(response)?).is_some() => {
+                WriteEffect::Unknown
+            }
+            RequestPurpose::Cas if is_absent_value(&value) => WriteEffect::NotApplied,
+            RequestPurpose::Cas if is_affirmative(&value) || value == self.key => WriteEffect::Applied,
+            RequestPurpose::Cas if value.is_object() && !reports_failure(&value) && self.is_all_positive(&value) => {
+                WriteEffect::Applied
+            }
+            RequestPurpose::Cas => WriteEffect::Unknown,
+            RequestPurpose::Write if has_selector && is_false => WriteEffect::NotApplied,
+            RequestPurpose::Write if self.version != ClientVersion::Current && !value.is_null() => WriteEffect::Applied,
+            RequestPurpose::Write if is_absent_value(&value) || reports_failure(&value) => WriteEffect::Unknown,
+            RequestPurpose::Write => WriteEffect::Applied,
         })
     }
 
@@ -209,13 +222,15 @@ impl Interpreter<'_> {
     }
 
     /// Interprets the value in a Redis reply or a SQL result.
-    pub(super) fn interpret_value(&self, value: Json) -> Outcome {
-        if self.intent.is_read() {
+    pub(super) fn interpret_value(&self, value: Json) -> AttemptResult {
+        if self.purpose.is_read() {
             return self.interpret_read(value);
         }
         let text = to_plain_text(&value);
         match self.write_effect(value)? {
-            Effect::Unknown => Effect::Unknown.into_result(&format!("the result does not confirm the write: {text}")),
+            WriteEffect::Unknown => {
+                WriteEffect::Unknown.into_result(&format!("the result does not confirm the write: {text}"))
+            }
             effect => effect.into_result(if text == "null" { "nothing" } else { &text }),
         }
     }
@@ -223,8 +238,10 @@ impl Interpreter<'_> {
 
 /// Returns whether a value is true, a positive integer or a word such as `OK`.
 pub(super) fn is_affirmative(value: &Json) -> bool {
-    let is_word = |text: &str| AFFIRMATIVE_WORDS.iter().any(|word| text.eq_ignore_ascii_case(word));
-    *value == true || parse_integer(value).is_some_and(|number| number > 0) || value.as_str().is_some_and(is_word)
+    let is_affirmative_word = |text: &str| AFFIRMATIVE_WORDS.iter().any(|word| text.eq_ignore_ascii_case(word));
+    *value == true
+        || parse_integer(value).is_some_and(|number| number > 0)
+        || value.as_str().is_some_and(is_affirmative_word)
 }
 
 fn is_negative_text(text: &str) -> bool {
@@ -240,8 +257,8 @@ fn error_text(response: &Json) -> Option<String> {
         Json::String(text) => is_negative_text(text).then(|| text.clone()),
         Json::Object(members) => {
             let error =
-                ERROR_MEMBERS.iter().filter_map(|name| members.get(*name)).find(|error| !is_absent_value(error));
-            let mut statuses = STATUS_MEMBERS.iter().filter_map(|name| members.get(*name)?.as_str());
+                ERROR_FIELD_NAMES.iter().filter_map(|name| members.get(*name)).find(|error| !is_absent_value(error));
+            let mut statuses = STATUS_FIELD_NAMES.iter().filter_map(|name| members.get(*name)?.as_str());
             // An envelope such as `{"code": 0, "msg": "ok", "data": 17}` uses 0 or an HTTP status as its code.
             let code = members.get("code").and_then(parse_integer).filter(|code| !matches!(code, 0 | 200..=299 | 404));
             let has_error_code = code.is_some() && (members.contains_key("msg") || members.contains_key("message"));
@@ -255,5 +272,5 @@ fn error_text(response: &Json) -> Option<String> {
 pub(super) fn reports_failure(value: &Json) -> bool {
     error_text(value).is_some()
         || parse_integer(value).is_some_and(i64::is_negative)
-        || SUCCESS_MEMBERS.iter().any(|name| value.get(name).is_some_and(is_absent_value))
+        || SUCCESS_FIELD_NAMES.iter().any(|name| value.get(name).is_some_and(is_absent_value))
 }

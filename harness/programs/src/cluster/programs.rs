@@ -16,13 +16,13 @@ use super::{ClusterView, ExtraNodes, NodeOverride, ProgramCluster};
 /// The value of the `{folder}` placeholder. A program starts in its node's directory.
 const NODE_DIR: &str = ".";
 
-/// The default flags for the Erlang VM if the config does not set `DEFAULT_ERL_FLAGS`. A node has a single CPU, so busy
-/// waiting only wastes time.
+/// The default flags for the Erlang VM if the config does not set the ERL_FLAGS environment variable. A node has a
+/// single CPU, so busy waiting only wastes time.
 const DEFAULT_ERL_FLAGS: &str = "+S 1 +sbwt none +sbwtdcpu none +sbwtdio none";
 
 /// Returns whether `program` starts the Erlang VM, either as a standard Erlang or Elixir command or as the start script
 /// of a release.
-fn is_beam(program: &str) -> bool {
+fn starts_erlang_vm(program: &str) -> bool {
     let path = Path::new(program);
     let is_standard_command =
         ["erl", "elixir", "iex", "mix"].iter().any(|name| path.file_name().is_some_and(|file| file == *name));
@@ -62,26 +62,27 @@ impl ClusterView<'_> {
         let ProgramTemplates { command, prepare, environment, files } = self.templates_for(node);
         let no_overrides = NodeOverride::default();
         let overrides = self.node.get(node).unwrap_or(&no_overrides);
-        let fill = |template: &Template<NodeContext>| template.fill(|name| self.placeholder_value(run, node, name));
-        let fill_all = |templates: &BTreeMap<String, Template<NodeContext>>,
-                        node_templates: &BTreeMap<String, Template<NodeContext>>| {
+        let expand_template =
+            |template: &Template<NodeContext>| template.expand(|name| self.placeholder_value(run, node, name));
+        let expand_all = |templates: &BTreeMap<String, Template<NodeContext>>,
+                          node_templates: &BTreeMap<String, Template<NodeContext>>| {
             templates
                 .iter()
                 .chain(node_templates)
-                .map(|(name, entry_template)| (name.clone(), fill(entry_template)))
+                .map(|(name, entry_template)| (name.clone(), expand_template(entry_template)))
                 .collect()
         };
         let command = overrides.command.as_ref().unwrap_or(command);
         let managed_program = self.resolve_managed_program(command[0].as_str());
         let host_command = self.expand_command(command, RunContext { config_dir: &self.config_dir(), ..run }, node);
         let command = self.expand_command(command, run, node);
-        let mut environment: BTreeMap<String, String> = fill_all(environment, &overrides.environment);
+        let mut environment: BTreeMap<String, String> = expand_all(environment, &overrides.environment);
         if let Some(dir) = managed_program.as_deref().and_then(Path::parent) {
             environment
                 .entry("PATH".to_owned())
                 .or_insert_with(|| format!("{}:/usr/local/bin:/usr/bin:/bin", dir.display()));
         }
-        if host_command.first().is_some_and(|program| is_beam(program)) {
+        if host_command.first().is_some_and(|program| starts_erlang_vm(program)) {
             environment.entry("ERL_FLAGS".to_owned()).or_insert_with(|| DEFAULT_ERL_FLAGS.to_owned());
         }
         NodeProgram {
@@ -91,19 +92,26 @@ impl ClusterView<'_> {
                 .or(prepare)
                 .map(|words| self.expand_command(words, run, node))
                 .unwrap_or_default(),
-            files: fill_all(files, &overrides.files),
+            files: expand_all(files, &overrides.files),
             command,
             environment,
         }
     }
 
-    /// Returns the command line for each of `clients` client programs. The result is empty unless a client program
+    /// Returns the command line for each of `client_count` client programs. The result is empty unless a client program
     /// implements this workload.
-    pub(crate) fn client_programs(&self, workload: &Workload, run: RunContext<'_>, clients: usize) -> Vec<Vec<String>> {
-        let Some(program) = self.client.as_ref().filter(|client| implements_workload(client, workload)) else {
+    pub(crate) fn client_programs(
+        &self,
+        workload: &Workload,
+        run: RunContext<'_>,
+        client_count: usize,
+    ) -> Vec<Vec<String>> {
+        let Some(client_program) = self.client.as_ref().filter(|client| implements_workload(client, workload)) else {
             return Vec::new();
         };
-        (1..=clients).map(|number| self.expand_command(&program.command, run, &format!("{CLIENTS}{number}"))).collect()
+        (1..=client_count)
+            .map(|number| self.expand_command(&client_program.command, run, &format!("{CLIENTS}{number}")))
+            .collect()
     }
 
     /// Expands a command for `node`. A word that contains `{peers:each}` is repeated for each peer and then split on
@@ -112,12 +120,12 @@ impl ClusterView<'_> {
         let lookup = |name: &str| self.placeholder_value(run, node, name);
         let mut words = Vec::new();
         for word in command.iter() {
-            let Some(list_name) = word.names().find(|name| name.ends_with(":each")) else {
-                words.push(word.fill(lookup));
+            let Some(list_name) = word.placeholder_names().find(|name| name.ends_with(":each")) else {
+                words.push(word.expand(lookup));
                 continue;
             };
             for peer in self.format_node_list(run.nodes, node, list_name) {
-                let expanded_word = word.fill(|name| if name == list_name { peer.clone() } else { lookup(name) });
+                let expanded_word = word.expand(|name| if name == list_name { peer.clone() } else { lookup(name) });
                 words.extend(expanded_word.split_whitespace().map(str::to_owned));
             }
         }
@@ -162,17 +170,19 @@ impl ClusterView<'_> {
 
     /// Returns the nodes of the same kind as `node`, each formatted with the `peer` template. A `peers` list excludes
     /// `node` itself.
-    fn format_node_list(&self, nodes: &[String], node: &str, list: &str) -> Vec<String> {
-        let kind = if split_node_name(node).0 == CLIENTS { CLIENT_FACING_PREFIX } else { split_node_name(node).0 };
-        let members = nodes
-            .iter()
-            .filter(|other| split_node_name(other).0 == kind && (*other != node || list.starts_with("cluster")));
-        members.map(|node| self.peer.fill(|name| self.node_attribute(nodes, node, name))).collect()
+    fn format_node_list(&self, nodes: &[String], node: &str, list_placeholder: &str) -> Vec<String> {
+        let name_prefix =
+            if split_node_name(node).0 == CLIENTS { CLIENT_FACING_PREFIX } else { split_node_name(node).0 };
+        let members = nodes.iter().filter(|other_node| {
+            split_node_name(other_node).0 == name_prefix
+                && (*other_node != node || list_placeholder.starts_with("cluster"))
+        });
+        members.map(|node| self.peer.expand(|name| self.node_attribute(nodes, node, name))).collect()
     }
 
-    /// Returns the name, number, address or port of `node`, as selected by `name`.
-    fn node_attribute(&self, nodes: &[String], node: &str, name: &str) -> String {
-        match name {
+    /// Returns the name, number, address or port of `node`, as selected by `attribute`.
+    fn node_attribute(&self, nodes: &[String], node: &str, attribute: &str) -> String {
+        match attribute {
             "name" => node.to_owned(),
             "number" => split_node_name(node).1.to_owned(),
             "address" if split_node_name(node).0 == CLIENTS => CLIENTS_ADDRESS.to_string(),

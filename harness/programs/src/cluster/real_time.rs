@@ -48,16 +48,16 @@ impl ClusterView<'_> {
     ///
     /// The result includes the configured ports, and every number that could be a port in the nodes' commands,
     /// environment variables and files.
-    pub(crate) fn ports(&self, programs: &BTreeMap<String, NodeProgram>) -> BTreeSet<u16> {
+    pub(crate) fn candidate_ports(&self, programs: &BTreeMap<String, NodeProgram>) -> BTreeSet<u16> {
         let config_strings = programs.values().flat_map(|program| {
             let NodeProgram { command, environment, files, .. } = program;
             command.iter().chain(environment.values()).chain(files.values())
         });
         let tokens = config_strings.flat_map(|text| text.split(|c: char| !c.is_ascii_alphanumeric() && c != '.'));
         // A single-digit number is unlikely to be a port.
-        let ports = tokens.filter(|token| token.len() > 1).filter_map(|token| token.parse().ok());
+        let ports_in_config = tokens.filter(|token| token.len() > 1).filter_map(|token| token.parse().ok());
         let request_ports = self.requests().filter_map(|request| request.port);
-        ports.chain([self.port]).chain(request_ports).filter(|port| *port > 0).collect()
+        ports_in_config.chain([self.port]).chain(request_ports).filter(|port| *port > 0).collect()
     }
 }
 
@@ -71,6 +71,6 @@ mod tests {
         let cluster = parse("command = \"serve --raft {address}:7000 --id 3\"\nport = 8080\n[registers]\nread = { get = \"/\" }\nwrite = { put = \"/\" }")
             .expect("the config is valid");
         let nodes = cluster.node_names(2);
-        assert_eq!(ClusterView(&cluster).ports(&cluster.programs(&nodes, 0)), BTreeSet::from([7000, 8080]));
+        assert_eq!(ClusterView(&cluster).candidate_ports(&cluster.programs(&nodes, 0)), BTreeSet::from([7000, 8080]));
     }
 }

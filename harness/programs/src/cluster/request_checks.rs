@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 
 use axum::http::HeaderName;
 
-use super::outcome::Intent;
-use super::request::{Call, Request};
+use super::outcome::RequestPurpose;
+use super::request::{ProtocolCall, Request};
 use super::request_config::{Login, RequestOptions};
 use super::workloads::{RequestTable, visit_request_tables};
 use super::{ClusterView, ProgramCluster};
@@ -23,38 +23,38 @@ pub(super) struct RequestError {
 const UNSUPPORTED_COMMANDS: &[&str] = &["MULTI", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "MONITOR", "HELLO"];
 
 /// Calls `visit` with the TOML path and the intent of every request.
-fn visit_requests(cluster: &mut ProgramCluster, mut visit: impl FnMut(&[&str], Intent, &mut Request)) {
+fn visit_requests(cluster: &mut ProgramCluster, mut visit: impl FnMut(&[&str], RequestPurpose, &mut Request)) {
     visit_request_tables(cluster, |name, table| {
         for (key, intent, request) in table.requests_mut() {
             visit(&[name, key], intent, request);
         }
     });
-    if let Some(ready) = &mut cluster.ready {
-        visit(&["health_check"], Intent::Ready, ready);
+    if let Some(health_check) = &mut cluster.ready {
+        visit(&["health_check"], RequestPurpose::Ready, health_check);
     }
-    if let Some(leader) = &mut cluster.leader {
-        visit(&["leader"], Intent::Read, leader);
+    if let Some(leader_request) = &mut cluster.leader {
+        visit(&["leader"], RequestPurpose::Read, leader_request);
     }
-    if let Some(discover) = &mut cluster.discover {
-        visit(&["discover", "ask"], Intent::Read, &mut discover.ask);
+    if let Some(discovery) = &mut cluster.discover {
+        visit(&["discover", "ask"], RequestPurpose::Read, &mut discovery.ask);
     }
     for (name, request) in &mut cluster.monotonic {
-        visit(&["monotonic", name], Intent::Read, request);
+        visit(&["monotonic", name], RequestPurpose::Read, request);
     }
 }
 
 /// Applies the top-level `user`, `password` and `database` as defaults to the Redis and SQL requests. Returns `true` if
 /// the config has any such request.
 pub(super) fn apply_default_login(cluster: &mut ProgramCluster, defaults: &Login) -> bool {
-    let mut is_applied = false;
+    let mut has_non_http_request = false;
     visit_requests(cluster, |_, _, request| {
-        if !matches!(request.call(), Call::Http(..)) {
+        if !matches!(request.call(), ProtocolCall::Http(..)) {
             let options = request.options().clone();
-            request.set_options(RequestOptions { login: options.login.or(defaults), ..options });
-            is_applied = true;
+            request.set_options(RequestOptions { login: options.login.with_defaults(defaults), ..options });
+            has_non_http_request = true;
         }
     });
-    is_applied
+    has_non_http_request
 }
 
 impl ClusterView<'_> {
@@ -73,8 +73,8 @@ impl ClusterView<'_> {
     }
 
     /// Checks one request. `top_level_key` is the first key of the request's TOML path.
-    fn validate_request(&self, top_level_key: &str, request: &Request, intent: Intent) -> Result<(), String> {
-        validate_keys(request, intent)?;
+    fn validate_request(&self, top_level_key: &str, request: &Request, intent: RequestPurpose) -> Result<(), String> {
+        validate_config_keys(request, intent)?;
         validate_protocol(request, intent)?;
         match self.request_table(top_level_key) {
             Some(table) => table.validate_request(request, intent),
@@ -95,7 +95,7 @@ pub(super) fn validate_value_placeholder(request: &Request, has_value: bool) -> 
 /// Rejects a request without `{key}` if another request of its table uses `{key}`.
 pub(super) fn validate_key_placeholder(request: &Request, table: &dyn RequestTable) -> Result<(), String> {
     reject_if(
-        !request.has_key() && table.requests().iter().any(|sibling| sibling.has_key()),
+        !request.has_key() && table.requests().iter().any(|other_request| other_request.has_key()),
         "the other requests of this table use `{key}`; use it in all of them or in none",
     )
 }
@@ -107,21 +107,21 @@ pub(super) fn reject_if(condition: bool, reason: &str) -> Result<(), String> {
 
 /// Returns whether a Lua script fails to report its result. This is the case if the script returns nothing, or if it
 /// returns the reply of `HSET` or `ZADD`, which is 0 after a successful overwrite.
-fn script_hides_result(script: &str) -> bool {
+fn script_omits_result(script: &str) -> bool {
     let script = script.to_ascii_lowercase().replace('"', "'");
     !script.contains("return")
         || ["hset", "zadd"].iter().any(|command| script.contains(&format!("return redis.call('{command}'")))
 }
 
 /// Checks that the request's placeholders and config keys make sense for its intent.
-fn validate_keys(request: &Request, intent: Intent) -> Result<(), String> {
+fn validate_config_keys(request: &Request, intent: RequestPurpose) -> Result<(), String> {
     let options = request.options();
     reject_if(
-        intent == Intent::Cas && !request.uses_placeholder("old"),
+        intent == RequestPurpose::Cas && !request.uses_placeholder("old"),
         "a compare-and-set must send `{old}`, the expected value",
     )?;
     reject_if(
-        intent != Intent::Cas && request.uses_placeholder("old"),
+        intent != RequestPurpose::Cas && request.uses_placeholder("old"),
         "only `cas` has an `{old}`; remove the placeholder",
     )?;
     reject_if(
@@ -133,7 +133,7 @@ fn validate_keys(request: &Request, intent: Intent) -> Result<(), String> {
         "`base64` decodes the response and has no effect here; send an encoded value with `{value:base64}`",
     )?;
     let is_refused_or_unknown =
-        |status| request.refused.contains(&status) || options.unknown.statuses.contains(&status);
+        |status| request.refused.contains(&status) || options.unknown_outcome.statuses.contains(&status);
     reject_if(
         request.none_statuses().any(is_refused_or_unknown),
         "a status cannot be in both `none` and `refused` or `unknown`",
@@ -141,9 +141,9 @@ fn validate_keys(request: &Request, intent: Intent) -> Result<(), String> {
 }
 
 /// Checks that the request uses only the options that its protocol supports.
-fn validate_protocol(request: &Request, intent: Intent) -> Result<(), String> {
+fn validate_protocol(request: &Request, intent: RequestPurpose) -> Result<(), String> {
     let options = request.options();
-    if let Call::Http(..) = request.call() {
+    if let ProtocolCall::Http(..) = request.call() {
         let mut header_names = BTreeSet::new();
         for name in request.headers.keys() {
             reject_if(!header_names.insert(name.to_ascii_lowercase()), &format!("the header `{name}` is set twice"))?;
@@ -159,12 +159,12 @@ fn validate_protocol(request: &Request, intent: Intent) -> Result<(), String> {
         );
     }
     reject_if(
-        request.none.is_some() || !request.refused.is_empty() || !options.unknown.statuses.is_empty(),
+        request.none.is_some() || !request.refused.is_empty() || !options.unknown_outcome.statuses.is_empty(),
         "only HTTP has statuses; list a part of the error message instead, such as `refused = [\"P0001\"]`",
     )?;
     reject_if(intent.is_read() && !options.ok_texts.is_empty(), "`ok` has no effect on this read; use `none`")?;
-    let Call::Redis(words) = request.call() else { return Ok(()) };
-    let command = words[0].as_str().to_ascii_uppercase();
+    let ProtocolCall::Redis(command_words) = request.call() else { return Ok(()) };
+    let command = command_words[0].as_str().to_ascii_uppercase();
     reject_if(
         UNSUPPORTED_COMMANDS.contains(&command.as_str()),
         &format!(
@@ -172,9 +172,9 @@ fn validate_protocol(request: &Request, intent: Intent) -> Result<(), String> {
         ),
     )?;
     reject_if(
-        intent == Intent::Cas
+        intent == RequestPurpose::Cas
             && command == "EVAL"
-            && words.get(1).is_some_and(|script| script_hides_result(script.as_str())),
+            && command_words.get(1).is_some_and(|script| script_omits_result(script.as_str())),
         "the script must return 1 if it set the value, and 0 if it did not",
     )?;
     let database = options.login.database.as_deref().unwrap_or_default();
@@ -185,39 +185,44 @@ fn validate_protocol(request: &Request, intent: Intent) -> Result<(), String> {
 mod tests {
     use crate::cluster::file::parse;
 
-    const HTTP: &str = "[registers]\nread.get = '/{key}'\nwrite.put = '/{key}/{value}'";
-    const REDIS: &str = "[registers]\nread.redis = 'GET {key}'\nwrite.redis = 'SET {key} {value}'";
-    const SQL: &str = "[transactions]\nread.sql = 'SELECT {key}'\nappend.sql = 'INSERT {key} {value}'";
+    const HTTP_CONFIG: &str = "[registers]\nread.get = '/{key}'\nwrite.put = '/{key}/{value}'";
+    const REDIS_CONFIG: &str = "[registers]\nread.redis = 'GET {key}'\nwrite.redis = 'SET {key} {value}'";
+    const SQL_CONFIG: &str = "[transactions]\nread.sql = 'SELECT {key}'\nappend.sql = 'INSERT {key} {value}'";
 
     #[test]
     fn rejects_ambiguous_requests_and_unused_keys_with_a_line_number() {
-        for (table, extra_config, line, expected) in [
-            (HTTP, "cas.put = '/{key}/{value}'", 5, "must send `{old}`"),
-            (HTTP, "cas.put = '/{old}/{value}'", 5, "in all of them or in none"),
-            (HTTP, "write.body = '{old}'", 4, "only `cas`"),
-            (HTTP, "read.body = '{value}'", 3, "no `{value}` to send"),
-            (HTTP, "write.none = 404", 4, "only applies to reads"),
-            (HTTP, "write.base64 = true", 4, "`{value:base64}`"),
-            (HTTP, "write.user = 'a'", 4, "Authorization"),
-            (HTTP, "write.headers = { Host = 'a', host = 'b' }", 4, "set twice"),
-            (HTTP, "read.none = 204\nread.refused = [204]", 3, "both `none`"),
-            (REDIS, "write.refused = [500]", 4, "only HTTP has statuses"),
-            (REDIS, "write.database = 'main'", 4, "is a number"),
-            (REDIS, "cas.redis = ['EVAL', 'set({old})', '{key}']", 5, "must return 1"),
-            (REDIS, r#"cas.redis = ["EVAL", "return redis.call('HSET', {old})", "{key}"]"#, 5, "must return 1"),
-            (SQL, "append.user = 'a'", 3, "one connection"),
-            (SQL, "read.none = ['a']", 3, "no effect in a transaction"),
+        for (table, extra_config, expected_line, expected_message) in [
+            (HTTP_CONFIG, "cas.put = '/{key}/{value}'", 5, "must send `{old}`"),
+            (HTTP_CONFIG, "cas.put = '/{old}/{value}'", 5, "in all of them or in none"),
+            (HTTP_CONFIG, "write.body = '{old}'", 4, "only `cas`"),
+            (HTTP_CONFIG, "read.body = '{value}'", 3, "no `{value}` to send"),
+            (HTTP_CONFIG, "write.none = 404", 4, "only applies to reads"),
+            (HTTP_CONFIG, "write.base64 = true", 4, "`{value:base64}`"),
+            (HTTP_CONFIG, "write.user = 'a'", 4, "Authorization"),
+            (HTTP_CONFIG, "write.headers = { Host = 'a', host = 'b' }", 4, "set twice"),
+            (HTTP_CONFIG, "read.none = 204\nread.refused = [204]", 3, "both `none`"),
+            (REDIS_CONFIG, "write.refused = [500]", 4, "only HTTP has statuses"),
+            (REDIS_CONFIG, "write.database = 'main'", 4, "is a number"),
+            (REDIS_CONFIG, "cas.redis = ['EVAL', 'set({old})', '{key}']", 5, "must return 1"),
+            (REDIS_CONFIG, r#"cas.redis = ["EVAL", "return redis.call('HSET', {old})", "{key}"]"#, 5, "must return 1"),
+            (SQL_CONFIG, "append.user = 'a'", 3, "one connection"),
+            (SQL_CONFIG, "read.none = ['a']", 3, "no effect in a transaction"),
             ("[set]\nread.get = '/'\nadd.put = '/{value}'", "parts = 2", 3, "`parts` needs `{key}`"),
-            ("password = 'a'", HTTP, 2, "`password` has no effect"),
+            ("password = 'a'", HTTP_CONFIG, 2, "`password` has no effect"),
         ] {
-            let (actual_line, reason) = parse(&format!("command = 'a'\n{table}\n{extra_config}")).expect_err(expected);
-            assert!(reason.contains(expected) && actual_line == line, "{extra_config}: line {actual_line}: {reason}");
+            let (actual_line, reason) =
+                parse(&format!("command = 'a'\n{table}\n{extra_config}")).expect_err(expected_message);
+            assert!(
+                reason.contains(expected_message) && actual_line == expected_line,
+                "{extra_config}: line {actual_line}: {reason}"
+            );
         }
     }
 
     #[test]
     fn a_request_overrides_the_top_level_login() {
-        let cluster = parse(&format!("command = 'a'\nuser = 'u'\npassword = 'p'\n{REDIS}\nread.user = 'r'")).unwrap();
+        let cluster =
+            parse(&format!("command = 'a'\nuser = 'u'\npassword = 'p'\n{REDIS_CONFIG}\nread.user = 'r'")).unwrap();
         let registers = serde_json::to_value(cluster.registers).unwrap();
         assert_eq!([&registers["read"]["user"], &registers["write"]["user"]], ["r", "u"]);
         assert_eq!(registers["read"]["password"], "p");

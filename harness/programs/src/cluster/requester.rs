@@ -14,8 +14,8 @@ use serde_json::Value as Json;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::ClientVersion;
-use super::connections::{Connections, Payload, Step};
-use super::outcome::Intent;
+use super::connections::{Connections, Payload, RequestStep};
+use super::outcome::RequestPurpose;
 use super::request::Request;
 use super::route::{AttemptError, RedirectTarget, Retry, Routes};
 use super::template::{RequestContext, Template};
@@ -31,23 +31,26 @@ pub(super) struct RequestArgs<'o> {
     pub(super) key: &'o str,
     pub(super) value: Option<&'o Json>,
     /// The value that a compare-and-set expects.
-    pub(super) old: Option<&'o Json>,
+    pub(super) expected_value: Option<&'o Json>,
 }
 
 impl<'o> RequestArgs<'o> {
     pub(super) fn from_op(op: &'o Op) -> RequestArgs<'o> {
         match op.args.as_slice() {
-            [old, value] => RequestArgs { key: op.key(), value: Some(value), old: Some(old) },
-            args => RequestArgs { key: op.key(), value: args.first(), old: None },
+            [expected_value, value] => {
+                RequestArgs { key: op.key(), value: Some(value), expected_value: Some(expected_value) }
+            }
+            args => RequestArgs { key: op.key(), value: args.first(), expected_value: None },
         }
     }
 
-    pub(super) fn fill(&self, template: &Template<RequestContext>) -> String {
+    /// Expands the `{key}`, `{value}` and `{old}` placeholders in `template`.
+    pub(super) fn expand_template(&self, template: &Template<RequestContext>) -> String {
         let to_text = |value: Option<&Json>| value.map(ToString::to_string).unwrap_or_default();
-        template.fill(|name| match name {
+        template.expand(|name| match name {
             "key" => self.key.to_owned(),
             "value" => to_text(self.value),
-            _ => to_text(self.old),
+            _ => to_text(self.expected_value),
         })
     }
 }
@@ -61,19 +64,19 @@ pub(super) struct Requester {
     /// The discovered node. Requests go to this node until a request fails, as in Redis Sentinel clients.
     discovered_node: Option<Arc<str>>,
     /// The last node that each request of the current operation was sent to. The set is shared with all forks.
-    final_nodes: Rc<RefCell<BTreeSet<Arc<str>>>>,
+    last_contacted_nodes: Rc<RefCell<BTreeSet<Arc<str>>>>,
 }
 
 impl Requester {
     /// Creates a requester without routes, which contacts only the node that the caller specifies.
-    pub(super) fn new(net: &Net, port: u16, deadline: Duration) -> Requester {
-        let connections = Connections::new(net.clone(), port, deadline);
+    pub(super) fn new(net: &Net, port: u16, request_timeout: Duration) -> Requester {
+        let connections = Connections::new(net.clone(), port, request_timeout);
         Requester {
             connections,
             routes: Rc::default(),
             failover_enabled: true,
             discovered_node: None,
-            final_nodes: Rc::default(),
+            last_contacted_nodes: Rc::default(),
         }
     }
 
@@ -84,26 +87,28 @@ impl Requester {
     /// Returns a copy with its own connections, for sending concurrent requests.
     pub(super) fn fork(&self) -> Requester {
         Requester {
-            connections: self.connections.fresh_copy(self.connections.deadline),
+            connections: self.connections.fresh_copy(self.connections.timeout),
             routes: self.routes.clone(),
             failover_enabled: self.failover_enabled,
             discovered_node: self.discovered_node.clone(),
-            final_nodes: self.final_nodes.clone(),
+            last_contacted_nodes: self.last_contacted_nodes.clone(),
         }
     }
 
-    pub(super) fn set_timeout(&mut self, deadline: Duration) {
-        self.connections = self.connections.fresh_copy(deadline);
+    pub(super) fn set_timeout(&mut self, request_timeout: Duration) {
+        self.connections = self.connections.fresh_copy(request_timeout);
     }
 
+    /// Clears the record of the nodes that the previous operation contacted.
     pub(super) fn begin_operation(&self) {
-        self.final_nodes.borrow_mut().clear();
+        self.last_contacted_nodes.borrow_mut().clear();
     }
 
-    /// Returns the node at which all requests of the operation ended, or `None` if there is not exactly one such node.
-    pub(super) fn final_node(&self) -> Option<Arc<str>> {
-        let final_nodes = self.final_nodes.borrow();
-        final_nodes.first().filter(|_| final_nodes.len() == 1).cloned()
+    /// Returns the node that received the last attempt of every request in the operation, or `None` if there is not
+    /// exactly one such node.
+    pub(super) fn last_contacted_node(&self) -> Option<Arc<str>> {
+        let last_contacted_nodes = self.last_contacted_nodes.borrow();
+        last_contacted_nodes.first().filter(|_| last_contacted_nodes.len() == 1).cloned()
     }
 
     pub(super) fn with_version(mut self, version: ClientVersion) -> Requester {
@@ -116,7 +121,7 @@ impl Requester {
     }
 
     /// Sends one request. Returns the value if the request is a read and the value exists.
-    pub(super) async fn send(&mut self, node: &Arc<str>, step: Step<'_>) -> Result<Option<Json>, CallError> {
+    pub(super) async fn send(&mut self, node: &Arc<str>, step: RequestStep<'_>) -> Result<Option<Json>, CallError> {
         Ok(self.send_with_retries(node, Payload::Single(step)).await?.pop())
     }
 
@@ -127,11 +132,15 @@ impl Requester {
         request: &Request,
         args: RequestArgs<'_>,
     ) -> Result<Option<Json>, CallError> {
-        self.send(node, (request, Intent::Read, args)).await
+        self.send(node, (request, RequestPurpose::Read, args)).await
     }
 
     /// Runs the given SQL requests in a single transaction, and returns the result of each request.
-    pub(super) async fn transact(&mut self, node: &Arc<str>, steps: &[Step<'_>]) -> Result<Vec<Json>, CallError> {
+    pub(super) async fn run_transaction(
+        &mut self,
+        node: &Arc<str>,
+        steps: &[RequestStep<'_>],
+    ) -> Result<Vec<Json>, CallError> {
         self.send_with_retries(node, Payload::Transaction(steps)).await
     }
 
@@ -140,46 +149,47 @@ impl Requester {
         planned_node: &Arc<str>,
         payload: Payload<'_>,
     ) -> Result<Vec<Json>, CallError> {
-        let mut node = self.discover(planned_node).await.unwrap_or_else(|| planned_node.clone());
-        let deadline = self.connections.deadline;
-        let (expires_at, mut tried_nodes) = (Instant::now() + deadline, vec![node.clone()]);
+        let mut node = self.discover_node(planned_node).await.unwrap_or_else(|| planned_node.clone());
+        let request_timeout = self.connections.timeout;
+        let (expires_at, mut tried_nodes) = (Instant::now() + request_timeout, vec![node.clone()]);
         let mut response = self.connections.send(&node, &RedirectTarget::default(), payload).await;
         while let Err(error) = &response {
             self.discovered_node = None;
-            let Some((next_node, location)) =
+            let Some((next_node, redirect_target)) =
                 self.next_target(error, &tried_nodes).filter(|_| Instant::now() < expires_at)
             else {
                 break;
             };
             node = next_node;
             tried_nodes.push(node.clone());
-            let timeout_error = |_| Err(CallError::Lost(format!("{node} did not answer within {deadline:?}")).into());
-            response = timeout_at(expires_at, self.connections.send(&node, &location, payload))
+            let timeout_error =
+                |_| Err(CallError::Lost(format!("{node} did not answer within {request_timeout:?}")).into());
+            response = timeout_at(expires_at, self.connections.send(&node, &redirect_target, payload))
                 .await
                 .unwrap_or_else(timeout_error);
         }
-        self.final_nodes.borrow_mut().insert(node);
+        self.last_contacted_nodes.borrow_mut().insert(node);
         Ok(response?)
     }
 
     /// Returns the next node to try after the last node in `tried_nodes` failed with `error`, or `None` if the request
     /// must not be retried.
     fn next_target(&self, error: &AttemptError, tried_nodes: &[Arc<str>]) -> Option<(Arc<str>, RedirectTarget)> {
-        if self.routes.retry == Retry::Never || matches!(error, AttemptError::Final(_)) {
+        if self.routes.retry_policy == Retry::Never || matches!(error, AttemptError::Final(_)) {
             return None;
         }
-        if let AttemptError::Moved(_, location) = error
+        if let AttemptError::Redirected(_, redirect_target) = error
             && tried_nodes.len() <= MAX_REDIRECTS
             && let Some(node) =
-                location.host.as_ref().map_or(tried_nodes.last().cloned(), |host| self.routes.resolve_node(host))
+                redirect_target.host.as_ref().map_or(tried_nodes.last().cloned(), |host| self.routes.resolve_node(host))
         {
-            return Some((node, location.clone()));
+            return Some((node, redirect_target.clone()));
         }
         // A client that uses discovery does not try other nodes. It could reach a replaced master, which a real client
         // would never contact.
         let may_try_other_node = (self.failover_enabled || matches!(error, AttemptError::Misdirected(_)))
-            && self.routes.retry == Retry::AnyNode
-            && self.routes.discover.is_none();
+            && self.routes.retry_policy == Retry::AnyNode
+            && self.routes.discovery.is_none();
         self.routes
             .next_untried_node(tried_nodes)
             .filter(|_| may_try_other_node)
@@ -188,17 +198,17 @@ impl Requester {
 
     /// Returns the node that the `[discover]` request finds. The first node to query depends on `planned_node`, so that
     /// different clients see different views of the cluster.
-    async fn discover(&mut self, planned_node: &Arc<str>) -> Option<Arc<str>> {
+    async fn discover_node(&mut self, planned_node: &Arc<str>) -> Option<Arc<str>> {
         let Requester { routes, connections, discovered_node, failover_enabled, .. } = self;
-        let (request, discovery_nodes) = routes.discover.as_ref().filter(|_| *failover_enabled)?;
+        let (request, discovery_nodes) = routes.discovery.as_ref().filter(|_| *failover_enabled)?;
         let start_index = routes.client_facing_nodes.iter().position(|node| node == planned_node).unwrap_or_default();
-        let per_node_timeout = connections.deadline.checked_div(u32::try_from(discovery_nodes.len()).ok()?)?;
-        let (payload, location) =
-            (Payload::Single((request, Intent::Read, RequestArgs::default())), RedirectTarget::default());
+        let per_node_timeout = connections.timeout.checked_div(u32::try_from(discovery_nodes.len()).ok()?)?;
+        let (payload, no_redirect) =
+            (Payload::Single((request, RequestPurpose::Read, RequestArgs::default())), RedirectTarget::default());
         let mut discovery_nodes = discovery_nodes.iter().cycle().skip(start_index).take(discovery_nodes.len());
         while discovered_node.is_none() {
             if let Ok(Ok(values)) =
-                timeout(per_node_timeout, connections.send(discovery_nodes.next()?, &location, payload)).await
+                timeout(per_node_timeout, connections.send(discovery_nodes.next()?, &no_redirect, payload)).await
             {
                 *discovered_node = values
                     .first()

@@ -25,7 +25,7 @@ pub(super) enum AttemptError {
     /// that does not name the leader.
     Misdirected(CallError),
     /// The node rejected the request with a redirect. Holds the reason and the redirect target.
-    Moved(String, RedirectTarget),
+    Redirected(String, RedirectTarget),
 }
 
 /// The target of a redirect. A field that is `None` keeps its value from the previous attempt.
@@ -63,7 +63,7 @@ impl From<AttemptError> for CallError {
     fn from(attempt_error: AttemptError) -> CallError {
         match attempt_error {
             AttemptError::Final(error) | AttemptError::Unavailable(error) | AttemptError::Misdirected(error) => error,
-            AttemptError::Moved(reason, _) => CallError::Refused(reason),
+            AttemptError::Redirected(reason, _) => CallError::Refused(reason),
         }
     }
 }
@@ -72,14 +72,16 @@ impl From<AttemptError> for CallError {
 /// request to another node.
 #[derive(Default)]
 pub(super) struct Routes {
-    pub(super) retry: Retry,
+    /// The policy that determines whether and where a failed request is retried.
+    pub(super) retry_policy: Retry,
     /// The discovery request, and the nodes that can respond to it.
-    pub(super) discover: Option<(Request, Vec<Arc<str>>)>,
+    pub(super) discovery: Option<(Request, Vec<Arc<str>>)>,
     /// All nodes, in address order.
     nodes: Vec<Arc<str>>,
     /// The nodes that clients send requests to.
     pub(super) client_facing_nodes: Vec<Arc<str>>,
-    real_time: bool,
+    /// Whether the cluster runs in real-time mode, in which nodes have loopback addresses.
+    is_real_time: bool,
 }
 
 impl Routes {
@@ -88,45 +90,46 @@ impl Routes {
             |nodes: &[String]| nodes.iter().map(|node| node.as_str().into()).collect::<Vec<Arc<str>>>();
         let (client_facing_nodes, nodes) =
             (to_shared_names(&cluster.client_facing_nodes(nodes)), to_shared_names(nodes));
-        let discover = cluster.discover.as_ref().map(|Discover { at, ask }| {
+        let discovery = cluster.discover.as_ref().map(|Discover { at, ask }| {
             let nodes_of_kind =
                 |kind: &str| nodes.iter().filter(|node| split_node_name(node).0 == kind).cloned().collect();
             (ask.clone(), at.as_deref().map_or_else(|| client_facing_nodes.clone(), nodes_of_kind))
         });
         let default_retry = if version == ClientVersion::Format4Undated { Retry::Never } else { Retry::AnyNode };
         Routes {
-            retry: cluster.retry.unwrap_or(default_retry),
-            discover,
+            retry_policy: cluster.retry.unwrap_or(default_retry),
+            discovery,
             nodes,
             client_facing_nodes,
-            real_time: cluster.real_time,
+            is_real_time: cluster.real_time,
         }
     }
 
     /// Finds the node with the given name, number or IP address. Returns `None` if `host` is not a node of the cluster.
     pub(super) fn resolve_node(&self, host: &str) -> Option<Arc<str>> {
         let Ok(address) = host.parse::<Ipv4Addr>() else {
-            let by_number = self.client_facing_nodes.iter().find(|node| split_node_name(node).1 == host);
-            return self.nodes.iter().find(|node| &***node == host).or(by_number).cloned();
+            let node_with_number = self.client_facing_nodes.iter().find(|node| split_node_name(node).1 == host);
+            return self.nodes.iter().find(|node| &***node == host).or(node_with_number).cloned();
         };
         let address = match address.octets() {
             // In real-time mode, a node has two loopback addresses. The last octet of both is the node's number.
-            [127, 1..=255, 1 | 2, number] if self.real_time => Ipv4Addr::new(10, 0, 0, number),
+            [127, 1..=255, 1 | 2, number] if self.is_real_time => Ipv4Addr::new(10, 0, 0, number),
             _ => address,
         };
         (0..self.nodes.len()).find(|index| node_address(*index) == address).map(|index| self.nodes[index].clone())
     }
 
-    /// Returns the next node that is not in `tried`. The search starts at the first node in `tried` and wraps around.
-    pub(super) fn next_untried_node(&self, tried: &[Arc<str>]) -> Option<Arc<str>> {
+    /// Returns the next node that has not been tried. The search starts at the first node that was tried and wraps
+    /// around.
+    pub(super) fn next_untried_node(&self, tried_nodes: &[Arc<str>]) -> Option<Arc<str>> {
         let start_index =
-            self.client_facing_nodes.iter().position(|node| tried.first() == Some(node)).unwrap_or_default();
+            self.client_facing_nodes.iter().position(|node| tried_nodes.first() == Some(node)).unwrap_or_default();
         self.client_facing_nodes
             .iter()
             .cycle()
             .skip(start_index)
             .take(self.client_facing_nodes.len())
-            .find(|node| !tried.contains(node))
+            .find(|node| !tried_nodes.contains(node))
             .cloned()
     }
 }
@@ -138,7 +141,7 @@ mod tests {
     #[test]
     fn resolves_only_nodes_of_the_cluster() {
         let nodes: Vec<Arc<str>> = vec!["n1".into(), "n3".into()];
-        let routes = Routes { client_facing_nodes: nodes.clone(), nodes, real_time: true, ..Routes::default() };
+        let routes = Routes { client_facing_nodes: nodes.clone(), nodes, is_real_time: true, ..Routes::default() };
         let resolve = |text| routes.resolve_node(&RedirectTarget::parse(text).host?);
         for text in ["n3", "3", "10.0.0.2:7000", "http://n3:80/kv?a=b", "127.9.1.2:80"] {
             assert_eq!(resolve(text).as_deref(), Some("n3"), "{text}");

@@ -6,18 +6,18 @@ use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
-use super::protocol::wire::MAX_ELEMENTS;
+use super::protocol::framing::MAX_ELEMENTS;
 use super::request::{Request, VALUE_PLACEHOLDER};
 use super::values::{excerpt, is_absent_value, parse_embedded_json, to_plain_text, unreadable_response_error};
 
 /// Returns the selected part of a response, or null if that part is missing. If `is_list` is set, a text pattern
 /// returns all of its matches.
-pub(super) fn select(request: &Request, response: Json, key: &str, is_list: bool) -> Result<Json, CallError> {
-    let selected = match &request.value {
+pub(super) fn select_value(request: &Request, response: Json, key: &str, is_list: bool) -> Result<Json, CallError> {
+    let selected_value = match &request.value {
         Some(selector) => apply_selector(selector, key, response, is_list)?,
         None => response,
     };
-    parse_embedded_json(if request.base64 { decode_base64(selected)? } else { selected })
+    parse_embedded_json(if request.base64 { decode_base64(selected_value)? } else { selected_value })
 }
 
 /// Applies `selector` to a response. The selector is either a JSON pointer (RFC 6901) or a text pattern that contains
@@ -136,8 +136,8 @@ mod tests {
     use super::*;
     use crate::cluster::values::{decode_list, decode_register};
 
-    fn select(selector_config: &str, response: Json, is_list: bool) -> Result<Json, CallError> {
-        super::select(
+    fn select_with_config(selector_config: &str, response: Json, is_list: bool) -> Result<Json, CallError> {
+        super::select_value(
             &toml::from_str::<Request>(&format!("get = '/'\n{selector_config}")).unwrap(),
             response,
             "k1",
@@ -160,18 +160,18 @@ mod tests {
             ("value = '/kvs/0/value'\nbase64 = true", r#"{"header":{}}"#, None),
             ("base64 = true", "\"MTc\"\n", Some(17)),
         ] {
-            let value = decode_register(Some(select(selector_config, response.into(), false).unwrap()));
+            let value = decode_register(Some(select_with_config(selector_config, response.into(), false).unwrap()));
             assert_eq!(value, Ok(expected.map_or(Value::Nil, Value::Int)), "{selector_config}: {response}");
         }
-        assert!(select("value = 'Redirects: {value}'", "Clicks: 17".into(), false).is_err());
-        assert!(select("value = '/v'", "oops".into(), false).is_err());
+        assert!(select_with_config("value = 'Redirects: {value}'", "Clicks: 17".into(), false).is_err());
+        assert!(select_with_config("value = '/v'", "oops".into(), false).is_err());
     }
 
     #[test]
     fn a_single_line_of_json_is_a_list_of_one_element() {
         for selector_config in ["value = '/*/id'", "value = '/id'"] {
-            let selected = select(selector_config, json!("{\"id\":1,\"at\":9}\n"), true).unwrap();
-            assert_eq!(decode_list(Some(selected)), Ok(vec![json!(1)]), "{selector_config}");
+            let selected_value = select_with_config(selector_config, json!("{\"id\":1,\"at\":9}\n"), true).unwrap();
+            assert_eq!(decode_list(Some(selected_value)), Ok(vec![json!(1)]), "{selector_config}");
         }
     }
 
@@ -191,8 +191,12 @@ mod tests {
             ("value = '<li>{value}</li>'", json!("<ul><li>1</li><li>2</li></ul>")),
             ("value = 'item-{value}'", json!(["item-1", "item-2"])),
         ] {
-            let selected = select(selector_config, response.clone(), true).unwrap();
-            assert_eq!(decode_list(Some(selected)), Ok(vec![json!(1), json!(2)]), "{selector_config}: {response}");
+            let selected_value = select_with_config(selector_config, response.clone(), true).unwrap();
+            assert_eq!(
+                decode_list(Some(selected_value)),
+                Ok(vec![json!(1), json!(2)]),
+                "{selector_config}: {response}"
+            );
         }
     }
 }

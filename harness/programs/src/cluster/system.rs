@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 
 use netsplit_nemesis::interleave::INTERLEAVE;
 use netsplit_runtime::system::description::SystemDescription;
-use netsplit_runtime::system::{Claim, MINIMUM, System};
+use netsplit_runtime::system::{BASELINE_FAULTS, Claim, System};
 
 use super::ClusterView;
 use super::template::Template;
@@ -20,13 +20,13 @@ use crate::maelstrom::options::TOLERATED_FAMILIES;
 static SYSTEM_CACHE: Mutex<BTreeMap<(String, String), &'static System>> = Mutex::new(BTreeMap::new());
 
 impl ClusterView<'_> {
-    /// Returns the cluster's name for reports. Without a configured name, this is the file stem of the first `{here}/`
-    /// file in the command, or else of the program.
+    /// Returns the cluster's name for reports. The default is the file stem of the first `{here}/` file in the command,
+    /// or the file stem of the program if the command has no such file.
     pub(crate) fn display_name(&self) -> String {
-        let user_file = || self.command.iter().find_map(|word| word.as_str().strip_prefix("{here}/"));
-        let program = || user_file().or(self.command.first().map(Template::as_str)).unwrap_or_default();
-        let stem = || Path::new(program()).file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let name = self.name.clone().unwrap_or_else(stem);
+        let first_user_file = || self.command.iter().find_map(|word| word.as_str().strip_prefix("{here}/"));
+        let program_path = || first_user_file().or(self.command.first().map(Template::as_str)).unwrap_or_default();
+        let program_stem = || Path::new(program_path()).file_stem().unwrap_or_default().to_string_lossy().into_owned();
+        let name = self.name.clone().unwrap_or_else(program_stem);
         let sanitized_name: String =
             name.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '-' }).take(64).collect();
         if sanitized_name.is_empty() { "cluster".into() } else { sanitized_name }
@@ -34,7 +34,7 @@ impl ClusterView<'_> {
 
     /// Returns the `System` that describes this cluster. The result is cached.
     pub(crate) fn system(&self) -> &'static System {
-        let maelstrom_level = self.maelstrom.as_ref().map(Maelstrom::level);
+        let maelstrom_level = self.maelstrom.as_ref().map(Maelstrom::consistency_level);
         let workload_names: Vec<&str> = self.workloads().iter().map(|workload| workload.name).collect();
         let cache_key = format!(
             "{:?} {:?} {} {maelstrom_level:?} {workload_names:?} {} {}",
@@ -54,7 +54,7 @@ impl ClusterView<'_> {
     fn build_system(&self, name: &str) -> System {
         let tolerated_faults: Vec<&str> = match &self.tolerates {
             None if self.maelstrom.is_some() => TOLERATED_FAMILIES.to_vec(),
-            None => MINIMUM.to_vec(),
+            None => BASELINE_FAULTS.to_vec(),
             Some(families) => families.iter().map(|family| &*family.clone().leak()).chain(["none"]).collect(),
         };
         // Every program must tolerate interleaving faults, because a program cannot control how the kernel schedules
@@ -62,17 +62,17 @@ impl ClusterView<'_> {
         let tolerated_faults = tolerated_faults.into_iter().chain(INTERLEAVE.families.iter().copied());
         let tolerated_faults: &[&str] =
             tolerated_faults.filter(|family| self.supports_fault_family(family)).collect::<Vec<_>>().leak();
-        let built_in = self.built_in_server();
-        let level = self.maelstrom.as_ref().map_or(self.promises.level(), Maelstrom::level);
-        let claim = Claim { level, under: tolerated_faults, weakened: false };
-        let about = match &self.maelstrom {
+        let built_in_server = self.built_in_server();
+        let consistency_level = self.maelstrom.as_ref().map_or(self.promises.level(), Maelstrom::consistency_level);
+        let claim = Claim { level: consistency_level, under: tolerated_faults, weakened: false };
+        let default_description = match &self.maelstrom {
             Some(_) => "a program that implements the Maelstrom protocol",
             None => "unmodified programs, described by a config file",
         };
         System {
-            about: built_in.map_or(about, |config| config.about),
-            gives_up: built_in.map_or("not specified in the config file", |config| config.gives_up),
-            story: built_in.map_or(SystemDescription::NONE, |config| config.story),
+            about: built_in_server.map_or(default_description, |config| config.about),
+            gives_up: built_in_server.map_or("not specified in the config file", |config| config.gives_up),
+            story: built_in_server.map_or(SystemDescription::NONE, |config| config.story),
             offers: self.workloads().iter().flat_map(|workload| workload.needs).copied().collect::<Vec<_>>().leak(),
             leads: self.leader.is_some(),
             claims: vec![claim].leak(),

@@ -30,8 +30,8 @@ fn all_node_names(cluster: &ProgramCluster) -> Vec<String> {
 fn every_node_is_started_with_its_own_name_and_its_peers() {
     let cluster = parse_cluster(STORE_CONFIG);
     let programs = cluster.programs(&all_node_names(&cluster), 7);
-    let n2 = programs["n2"].command.join(" ");
-    assert_eq!(n2, "./store --id n2 --listen 10.0.0.2:80 --peers 10.0.0.1:80,10.0.0.3:80");
+    let n2_command = programs["n2"].command.join(" ");
+    assert_eq!(n2_command, "./store --id n2 --listen 10.0.0.2:80 --peers 10.0.0.1:80,10.0.0.3:80");
 }
 
 #[test]
@@ -79,7 +79,7 @@ read = { redis = "SMEMBERS s" }
 
 #[test]
 fn config_errors_include_the_line_number_and_a_fix() {
-    for (from, to, line, expected_message) in [
+    for (original_text, replacement_text, expected_line, expected_message) in [
         ("health_check", "redy", 3, "unknown key `redy` (did you mean `health_check`?)"),
         ("{peers}", "{pears}", 2, "unknown placeholder `{pears}` (did you mean `peers`?)"),
         ("{peers}", "{n9}", 2, "unknown node `n9`; valid nodes: n1, n2, n3"),
@@ -114,10 +114,11 @@ fn config_errors_include_the_line_number_and_a_fix() {
         ("health_check", "request_timeout = 5\nhealth_check", 3, "a string with a unit"),
         ("health_check", "command = 7\nhealth_check", 3, "duplicate key"),
     ] {
-        assert!(STORE_CONFIG.contains(from), "{from}");
-        let (actual_line, reason) = file::parse(&STORE_CONFIG.replacen(from, to, 1)).expect_err(expected_message);
+        assert!(STORE_CONFIG.contains(original_text), "{original_text}");
+        let (actual_line, reason) =
+            file::parse(&STORE_CONFIG.replacen(original_text, replacement_text, 1)).expect_err(expected_message);
         assert!(
-            reason.contains(expected_message) && actual_line == line,
+            reason.contains(expected_message) && actual_line == expected_line,
             "{expected_message}\nactual: line {actual_line}: {reason}"
         );
     }
@@ -126,38 +127,42 @@ fn config_errors_include_the_line_number_and_a_fix() {
 #[test]
 fn both_spellings_of_a_key_give_the_same_config_and_the_same_json() {
     let workload = "registers = { read.get = '/', write.put = '/' }";
-    for (old, new, value) in [
+    for (old_key, new_key, value) in [
         ("deadline", "request_timeout", "'5s'"),
         ("start", "startup_timeout", "'5s'"),
         ("ready", "health_check", "{ get = '/' }"),
         ("quiet", "settle_time", "'5s'"),
         ("also", "services", "{ guard.command = 'b' }"),
     ] {
-        let [with_old, with_new] =
-            [old, new].map(|key| parse_cluster(&format!("command = 'a'\n{workload}\n{key} = {value}")));
-        assert_eq!(with_old, with_new);
-        let serialized = serde_json::to_value(with_new).expect("a config serializes");
-        assert!(serialized.get(old).is_some() && serialized.get(new).is_none(), "capsules keep `{old}`: {serialized}");
-        let result_with_both = file::parse(&format!("command = 'a'\n{workload}\n{new} = {value}\n{old} = {value}"));
+        let [config_with_old_key, config_with_new_key] =
+            [old_key, new_key].map(|key| parse_cluster(&format!("command = 'a'\n{workload}\n{key} = {value}")));
+        assert_eq!(config_with_old_key, config_with_new_key);
+        let config_json = serde_json::to_value(config_with_new_key).expect("a config serializes");
+        assert!(
+            config_json.get(old_key).is_some() && config_json.get(new_key).is_none(),
+            "capsules keep `{old_key}`: {config_json}"
+        );
+        let result_with_both_keys =
+            file::parse(&format!("command = 'a'\n{workload}\n{new_key} = {value}\n{old_key} = {value}"));
         assert_eq!(
-            result_with_both,
-            Err((4, format!("`{new}` and `{old}` are two names for the same key; use only `{new}`")))
+            result_with_both_keys,
+            Err((4, format!("`{new_key}` and `{old_key}` are two names for the same key; use only `{new_key}`")))
         );
     }
-    let with_old_key = STORE_CONFIG.replace("health_check = { get = \"/health", "ready = { get = \"/{key}");
-    assert_eq!(file::parse(&with_old_key).expect_err("the health check has a placeholder").0, 3);
+    let text_with_old_key = STORE_CONFIG.replace("health_check = { get = \"/health", "ready = { get = \"/{key}");
+    assert_eq!(file::parse(&text_with_old_key).expect_err("the health check has a placeholder").0, 3);
 }
 
 #[test]
-fn tolerates_accepts_aliases() {
-    let [aliases, names] =
+fn tolerates_key_accepts_fault_family_aliases() {
+    let [config_with_aliases, config_with_names] =
         ["['kill', 'clock-skew']", "['crash', 'skew']"].map(|list| format!("tolerates = {list}{STORE_CONFIG}"));
-    assert_eq!(parse_cluster(&aliases), parse_cluster(&names));
+    assert_eq!(parse_cluster(&config_with_aliases), parse_cluster(&config_with_names));
 }
 
 #[test]
 fn suggests_the_documented_key_at_every_level() {
-    for (config_prefix, config_suffix, line, expected) in [
+    for (config_prefix, config_suffix, expected_line, expected_key) in [
         ("timeout = '5s'", "", 1, "request_timeout"),
         ("timeouts = '5s'", "", 1, "request_timeout"),
         ("dedline = '5s'", "", 1, "request_timeout"),
@@ -179,10 +184,10 @@ fn suggests_the_documented_key_at_every_level() {
         ("", "settle_time = '5s'", 8, "settle_time"),
     ] {
         let (actual_line, reason) =
-            file::parse(&format!("{config_prefix}{STORE_CONFIG}{config_suffix}")).expect_err(expected);
-        let suggestion = format!("(did you mean `{expected}`?)");
+            file::parse(&format!("{config_prefix}{STORE_CONFIG}{config_suffix}")).expect_err(expected_key);
+        let suggestion = format!("(did you mean `{expected_key}`?)");
         assert!(
-            actual_line == line && reason.contains(&suggestion),
+            actual_line == expected_line && reason.contains(&suggestion),
             "{config_prefix}{config_suffix}: line {actual_line}: {reason}"
         );
         assert!(!reason.contains("deadline") && !reason.contains("quiet"), "an old key is listed: {reason}");
@@ -207,8 +212,8 @@ fn plan_embeds_its_cluster_and_round_trips_without_the_config_file() {
 
 #[test]
 fn program_path_is_resolved_relative_to_the_config_file() {
-    let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/python-store/netsplit.toml");
-    let cluster = read(&example).expect("the example is valid");
+    let example_path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/python-store/netsplit.toml");
+    let cluster = read(&example_path).expect("the example is valid");
     let program = &cluster.programs(&all_node_names(&cluster), 7)["n1"];
     // If a version manager installed Python, this is the path of the real interpreter and not of the shim.
     let interpreter = Path::new(&program.command[0]);
@@ -232,22 +237,22 @@ fn user_program_is_not_mistaken_for_a_built_in_with_the_same_name() {
         ("etcd", "unmodified programs, described by a config file")
     );
     let built_in_etcd =
-        ready_made::BUILT_IN_CLUSTERS.iter().find(|built_in| built_in.name == "etcd").expect("etcd is built in");
+        built_in::BUILT_IN_CLUSTERS.iter().find(|built_in| built_in.name == "etcd").expect("etcd is built in");
     assert!(built_in_etcd.cluster().system().about.contains("Raft"), "{}", built_in_etcd.cluster().system().about);
 }
 
 #[test]
 fn erlang_vm_defaults_to_one_scheduler() {
-    let environment = |command: &str, extra_config: &str| {
+    let node_environment = |command: &str, extra_config: &str| {
         let text = format!(
             "command = \"{command}\"\n{extra_config}\n[registers]\nread = {{ get = \"/\" }}\nwrite = {{ put = \"/\" }}"
         );
         let cluster = parse_cluster(&text);
         cluster.programs(&all_node_names(&cluster), 0)["n1"].environment.clone()
     };
-    assert!(environment("elixir --no-halt", "")["ERL_FLAGS"].starts_with("+S 1 "));
-    assert_eq!(environment("erl", "environment = { ERL_FLAGS = \"+S 2\" }")["ERL_FLAGS"], "+S 2");
-    assert!(environment("./store", "").is_empty());
+    assert!(node_environment("elixir --no-halt", "")["ERL_FLAGS"].starts_with("+S 1 "));
+    assert_eq!(node_environment("erl", "environment = { ERL_FLAGS = \"+S 2\" }")["ERL_FLAGS"], "+S 2");
+    assert!(node_environment("./store", "").is_empty());
 }
 
 #[test]

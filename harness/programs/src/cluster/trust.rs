@@ -15,8 +15,8 @@ use std::sync::{Mutex, PoisonError};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
-use super::lines::ClientProgram;
-use super::ready_made::{BUILT_IN_CLUSTERS, LEGACY_CLUSTERS};
+use super::built_in::{BUILT_IN_CLUSTERS, LEGACY_CLUSTERS};
+use super::line_protocol::ClientProgram;
 use super::request::Request;
 use super::request_config::{Login, Matchers, RequestOptions};
 use super::route::Discover;
@@ -37,10 +37,14 @@ impl ClusterView<'_> {
     /// Stores the approval on disk, so that this user's later processes can also run the cluster's programs. If the
     /// write fails, later processes require approval again.
     pub(crate) fn persist_approval(&self) {
-        let Some(file) = approval_path(&self.fingerprint()).filter(|file| !file.exists()) else { return };
-        let dir = file.parent().expect("the file has a parent directory");
+        let Some(approval_file) = approval_path(&self.fingerprint()).filter(|approval_file| !approval_file.exists())
+        else {
+            return;
+        };
+        let dir = approval_file.parent().expect("the file has a parent directory");
         // Ignore write errors. The only consequence is that the user must approve the cluster again.
-        let _ = fs::create_dir_all(dir).and_then(|()| fs::write(&file, self.display_commands().join("\n") + "\n"));
+        let _ =
+            fs::create_dir_all(dir).and_then(|()| fs::write(&approval_file, self.display_commands().join("\n") + "\n"));
     }
 
     /// Returns an error unless the user has approved this cluster's programs or the cluster is built in.
@@ -66,7 +70,10 @@ impl ClusterView<'_> {
                 .chain(LEGACY_CLUSTERS)
                 .any(|candidate| with_user_settings(candidate.cluster()) == *self.0)
         };
-        if is_allowed() || is_built_in() || approval_path(&fingerprint).is_some_and(|file| file.is_file()) {
+        if is_allowed()
+            || is_built_in()
+            || approval_path(&fingerprint).is_some_and(|approval_file| approval_file.is_file())
+        {
             return Ok(());
         }
         let commands: Vec<String> = self.display_commands().iter().map(|command| format!("`{command}`")).collect();
@@ -79,9 +86,9 @@ impl ClusterView<'_> {
 
     /// Returns a SHA-256 hash of all settings that determine what the cluster's programs do on this machine.
     ///
-    /// The patterns here and in [`classify_nested_keys`] name every field, so that a new config key does not compile
-    /// until it is either hashed or explicitly ignored. Hash a key if it affects which programs run or what they can
-    /// access. Hash a new key only when it is set, so that existing fingerprints stay valid.
+    /// The patterns here and in [`assert_nested_keys_are_reviewed`] name every field, so that a new config key does not
+    /// compile until it is either hashed or explicitly ignored. Hash a key if it affects which programs run or what
+    /// they can access. Hash a new key only when it is set, so that existing fingerprints stay valid.
     fn fingerprint(&self) -> String {
         let ProgramCluster {
             command,
@@ -96,7 +103,7 @@ impl ClusterView<'_> {
             port,
             copy,
             share,
-            // Only the config file's directory matters, and it is hashed below as `self.here()`.
+            // Only the config file's directory matters, and it is hashed below as `self.config_dir()`.
             file: _,
             // These keys change how often and when the programs run, but not which programs run.
             nodes: _,
@@ -136,18 +143,18 @@ impl ClusterView<'_> {
     /// Returns the cluster's commands, formatted for display.
     fn display_commands(&self) -> Vec<String> {
         let config_dir = self.config_dir().display().to_string();
-        let words = |command: &super::words::Words<_>| {
-            let words = command
+        let format_command = |command: &super::words::Words<_>| {
+            let quoted_words = command
                 .iter()
                 .map(|word: &super::template::Template<_>| shell_quote(&word.as_str().replace("{here}", &config_dir)));
-            words.collect::<Vec<_>>().join(" ")
+            quoted_words.collect::<Vec<_>>().join(" ")
         };
-        self.all_commands().map(words).collect()
+        self.all_commands().map(format_command).collect()
     }
 }
 
 /// Fails to compile when a nested table of the config gains a key. See [`ClusterView::fingerprint`].
-const fn classify_nested_keys() {
+const fn assert_nested_keys_are_reviewed() {
     // These tables are hashed in their serialized form. A new key needs `skip_serializing_if` for its default value.
     let _ = |ClientProgram { command: _, does: _, hold: _ }: ClientProgram| ();
     let _ = |NodeOverride { command: _, prepare: _, environment: _, files: _ }: NodeOverride| ();
@@ -181,7 +188,7 @@ const fn classify_nested_keys() {
                  value: _,
                  base64: _,
              }: Request| ();
-    let _ = |RequestOptions { ok_texts: _, refused_texts: _, extra_none: _, unknown: _, login: _ }: RequestOptions| ();
+    let _ = |RequestOptions { ok_texts: _, refused_texts: _, extra_none: _, unknown_outcome: _, login: _ }: RequestOptions| ();
     let _ = |Login { user: _, password: _, database: _ }: Login| ();
     let _ = |Matchers { statuses: _, texts: _ }: Matchers| ();
     let _ = |Maelstrom {
@@ -200,7 +207,7 @@ const fn classify_nested_keys() {
              }: Maelstrom| ();
 }
 
-const _: () = classify_nested_keys();
+const _: () = assert_nested_keys_are_reviewed();
 
 /// Returns the path of the file that records the approval of a cluster, or `None` if the user has no state or home
 /// directory.

@@ -10,18 +10,18 @@ use super::ClusterView;
 use super::request::Request;
 use super::template::{NodeContext, Template};
 use crate::builtin;
-use crate::unknown::unknown_name_message;
+use crate::suggestions::unknown_name_message;
 
 /// A semantic error in a config.
 pub(crate) struct ValidationError {
     /// The key path or text that locates the error in the config file.
-    pub(crate) locator: String,
+    pub(crate) search_text: String,
     /// A description of the problem and how to fix it.
     pub(crate) reason: String,
 }
 
-fn new_error(locator: &str, reason: String) -> ValidationError {
-    ValidationError { locator: locator.to_owned(), reason }
+fn new_error(search_text: &str, reason: String) -> ValidationError {
+    ValidationError { search_text: search_text.to_owned(), reason }
 }
 
 impl ClusterView<'_> {
@@ -35,23 +35,28 @@ impl ClusterView<'_> {
 
     fn find_workload_error(&self) -> Option<ValidationError> {
         if self.workloads().is_empty() {
-            let example =
+            let hint =
                 "add [registers] with `read` and `write`, or [set], [counter], [lists], [transactions] or [client]";
-            return Some(new_error("", format!("the config defines no workload; {example}")));
+            return Some(new_error("", format!("the config defines no workload; {hint}")));
         }
         let names: Vec<&str> = self.workloads().iter().map(|workload| workload.name).collect();
-        if let Some(name) = (1..names.len()).find_map(|at| names[..at].contains(&names[at]).then_some(names[at])) {
+        if let Some(name) =
+            (1..names.len()).find_map(|index| names[..index].contains(&names[index]).then_some(names[index]))
+        {
             return Some(new_error(
                 "does",
                 format!("the workload `{name}` is defined twice; remove it from `does` or remove its table"),
             ));
         }
-        if let Some(at) =
-            self.discover.iter().filter_map(|discovery| discovery.at.as_ref()).find(|at| !self.also.contains_key(*at))
+        if let Some(service_name) = self
+            .discover
+            .iter()
+            .filter_map(|discovery| discovery.at.as_ref())
+            .find(|service_name| !self.also.contains_key(*service_name))
         {
             return Some(new_error(
                 "discover",
-                format!("`discover.at` names `{at}`, but there is no `[services.{at}]` table"),
+                format!("`discover.at` names `{service_name}`, but there is no `[services.{service_name}]` table"),
             ));
         }
         if let Some(error) =
@@ -95,8 +100,10 @@ impl ClusterView<'_> {
         if let Some(name) = self.node.keys().find(|name| !nodes.contains(name)) {
             return Some(new_error(&format!("node.{name}"), unknown_node_message(name)));
         }
-        let name =
-            self.node_templates().flat_map(Template::nodes).find(|name| !nodes.iter().any(|node| node == name))?;
+        let name = self
+            .node_templates()
+            .flat_map(Template::referenced_nodes)
+            .find(|name| !nodes.iter().any(|node| node == name))?;
         Some(new_error(&format!("{{{name}"), unknown_node_message(name)))
     }
 
@@ -105,8 +112,8 @@ impl ClusterView<'_> {
         let service_settings = self.also.values().map(|service| (&service.environment, &service.files));
         let all_settings: Vec<_> =
             [(&self.environment, &self.files)].into_iter().chain(node_settings).chain(service_settings).collect();
-        let mut variables = all_settings.iter().flat_map(|(environment, _)| environment.keys());
-        if let Some(name) = variables.find(|name| name.is_empty() || name.contains(['=', '\0'])) {
+        let mut variable_names = all_settings.iter().flat_map(|(environment, _)| environment.keys());
+        if let Some(name) = variable_names.find(|name| name.is_empty() || name.contains(['=', '\0'])) {
             return Some(new_error(name, format!("invalid environment variable name `{name}`")));
         }
         let is_inside_node_dir = |name: &str| {

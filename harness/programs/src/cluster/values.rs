@@ -7,8 +7,8 @@ use netsplit_checker::Value;
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
-use super::protocol::wire::{MAX_DEPTH, MAX_ELEMENTS, WireError};
-use crate::recording::error_kinds::{ErrorKind, classify};
+use super::protocol::framing::{MAX_DEPTH, MAX_ELEMENTS, WireError};
+use crate::recording::error_kinds::{ErrorKind, record_error_kind};
 
 /// The maximum number of characters of a response that are kept in an error message or a history.
 const MAX_EXCERPT_CHARS: usize = 200;
@@ -26,17 +26,17 @@ const CLUSTER_ERROR_WORDS: &[&str] = &["leader", "master", "primary", "quorum", 
 
 /// Builds the error for a response that could not be interpreted. The request may have taken effect.
 pub(super) fn unreadable_response_error(reason: impl std::fmt::Display) -> CallError {
-    lost_response_error(ErrorKind::Unreadable, &reason)
+    indeterminate_response_error(ErrorKind::Unreadable, &reason)
 }
 
 /// Builds the error for a response that could not be decoded or that exceeded a limit.
 pub(super) fn undecodable_response_error(error: &WireError) -> CallError {
     let exceeds_limit = matches!(error, WireError::TooLarge | WireError::TooDeep | WireError::TooManyElements);
-    lost_response_error(if exceeds_limit { ErrorKind::Oversized } else { ErrorKind::Unreadable }, error)
+    indeterminate_response_error(if exceeds_limit { ErrorKind::Oversized } else { ErrorKind::Unreadable }, error)
 }
 
-fn lost_response_error(kind: ErrorKind, reason: &dyn std::fmt::Display) -> CallError {
-    classify(kind, CallError::Lost(format!("unreadable response: {reason}")))
+fn indeterminate_response_error(kind: ErrorKind, reason: &dyn std::fmt::Display) -> CallError {
+    record_error_kind(kind, CallError::Lost(format!("unreadable response: {reason}")))
 }
 
 /// Truncates a response to at most `MAX_EXCERPT_CHARS` characters, for use in an error message.
@@ -55,7 +55,7 @@ pub(super) fn parse_embedded_json(mut json: Json) -> Result<Json, CallError> {
     for _ in 0..2 {
         let Some(text) = json.as_str().map(|text| text.trim_start_matches('\u{feff}').trim()) else { break };
         match serde_json::from_str(text) {
-            Ok(parsed) => json = parsed,
+            Ok(parsed_json) => json = parsed_json,
             // serde_json reports its depth limit only through the message.
             Err(error) if error.to_string().starts_with("recursion limit") => {
                 return Err(undecodable_response_error(&WireError::TooDeep));
@@ -72,8 +72,8 @@ pub(super) fn parse_integer(json: &Json) -> Option<i64> {
         return Some(number);
     }
     let text = if json.is_number() { &json.to_string() } else { json.as_str()?.trim() };
-    let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-    whole.parse().ok().filter(|_| fraction.bytes().all(|digit| digit == b'0'))
+    let (integer_part, fraction) = text.split_once('.').unwrap_or((text, ""));
+    integer_part.parse().ok().filter(|_| fraction.bytes().all(|digit| digit == b'0'))
 }
 
 /// Returns whether `text` is a short message that says that a key does not exist.
@@ -131,9 +131,9 @@ pub(super) fn decode_counter(response: Option<Json>) -> Result<Value, CallError>
 }
 
 /// Builds the error for a JSON object where a single value was expected.
-pub(super) fn missing_pointer_error(json: &Json, example: &str) -> CallError {
+pub(super) fn missing_pointer_error(json: &Json, example_pointer: &str) -> CallError {
     unreadable_response_error(format!(
-        "select a member with a pointer such as `value = \"{example}\"`: {}",
+        "select a member with a pointer such as `value = \"{example_pointer}\"`: {}",
         excerpt(&json.to_string())
     ))
 }
@@ -158,11 +158,11 @@ fn flatten(json: Json, depth: usize, output: &mut Vec<Json>) -> Result<(), CallE
         Json::Array(items) => items.into_iter().try_for_each(|item| flatten(item, depth + 1, output)),
         // A set that is stored as a map: `{"1": true, "2": true}`.
         Json::Object(members)
-            if members.iter().all(|(name, flag)| flag.is_boolean() && name.parse::<i64>().is_ok()) =>
+            if members.iter().all(|(name, is_member)| is_member.is_boolean() && name.parse::<i64>().is_ok()) =>
         {
             members
                 .into_iter()
-                .filter(|(_, flag)| *flag == true)
+                .filter(|(_, is_member)| *is_member == true)
                 .try_for_each(|(name, _)| push_element(&name.into(), output))
         }
         // An object with one member is unambiguous, unless it is the whole response, which could be `{"error": ...}`.
@@ -210,8 +210,10 @@ mod tests {
 
     #[test]
     fn treats_zero_false_empty_and_missing_as_absent() {
-        let texts = ["0", "0.00", "false", "False", "", " \n", "\"\"", "[]", "{}", "null", "None", "(nil)", "empty"];
-        for json in texts.map(Json::from).into_iter().chain([json!(0), json!(false), json!([null]), Json::Null]) {
+        let absent_texts =
+            ["0", "0.00", "false", "False", "", " \n", "\"\"", "[]", "{}", "null", "None", "(nil)", "empty"];
+        for json in absent_texts.map(Json::from).into_iter().chain([json!(0), json!(false), json!([null]), Json::Null])
+        {
             assert_eq!(decode_register(Some(json.clone())), Ok(Value::Nil), "{json}");
             assert_eq!(decode_counter(Some(json.clone())), Ok(Value::Int(0)), "{json}");
             assert_eq!(decode_list(Some(json.clone())), Ok(Vec::new()), "{json}");
@@ -241,10 +243,11 @@ mod tests {
 
     #[test]
     fn parses_lists_in_any_format() {
-        let texts = ["1 2", "1,2,", "1\n2\n", "[1, 2]", "{1,2}", "{\"1\",NULL,\"2\"}", "['1', '2']", "[1 2]", "1;2"];
-        let objects = [r#"[{"id":1},{"id":"2"}]"#, r#"{"1":true,"2":true,"3":false}"#, "{\"id\":1}\n{\"id\":2}\n"];
-        let rows = [json!(["1", "2"]), json!(["{1}", "{2}"]), json!(["[1,2]"]), json!([[1], [2.0], null])];
-        for json in texts.into_iter().chain(objects).map(Json::from).chain(rows) {
+        let text_lists =
+            ["1 2", "1,2,", "1\n2\n", "[1, 2]", "{1,2}", "{\"1\",NULL,\"2\"}", "['1', '2']", "[1 2]", "1;2"];
+        let object_lists = [r#"[{"id":1},{"id":"2"}]"#, r#"{"1":true,"2":true,"3":false}"#, "{\"id\":1}\n{\"id\":2}\n"];
+        let row_lists = [json!(["1", "2"]), json!(["{1}", "{2}"]), json!(["[1,2]"]), json!([[1], [2.0], null])];
+        for json in text_lists.into_iter().chain(object_lists).map(Json::from).chain(row_lists) {
             assert_eq!(decode_list(Some(json.clone())), Ok(vec![json!(1), json!(2)]), "{json}");
         }
     }
@@ -256,9 +259,9 @@ mod tests {
             decode_list(Some(json!({ "items": [1], "n": 1 }))).unwrap_err(),
             decode_list(Some(json!([{ "id": 1, "v": 2 }]))).unwrap_err(),
         ];
-        let kinds = crate::recording::error_kinds::take();
+        let error_kinds = crate::recording::error_kinds::take_error_kinds();
         for error in errors.map(|error| error.to_string()) {
-            assert!(kinds[&error].kind == ErrorKind::Unreadable && error.contains("`value = "), "{error}");
+            assert!(error_kinds[&error].kind == ErrorKind::Unreadable && error.contains("`value = "), "{error}");
         }
     }
 
@@ -267,7 +270,7 @@ mod tests {
         let error = decode_register(Some("[".repeat(100_000).into())).unwrap_err();
         assert_eq!(error, undecodable_response_error(&WireError::TooDeep));
         let error = decode_list(Some(vec![1; MAX_ELEMENTS + 1].into())).unwrap_err();
-        assert_eq!(crate::recording::error_kinds::take()[&error.to_string()].kind, ErrorKind::Oversized);
+        assert_eq!(crate::recording::error_kinds::take_error_kinds()[&error.to_string()].kind, ErrorKind::Oversized);
         assert_eq!(error, undecodable_response_error(&WireError::TooManyElements));
     }
 }

@@ -39,8 +39,8 @@ impl ClusterView<'_> {
     }
 }
 
-/// Runs the version manager's `query_version_manager` command in `dir`. Returns `None` if the command does not print a
-/// valid path. In that case the node runs the shim, and any error from the shim appears in the node's log.
+/// Runs the version manager's `which` command in `dir`. Returns `None` if the command does not print a valid path. In
+/// that case the node runs the shim, and any error from the shim appears in the node's log.
 fn query_version_manager(shim: &Path, name: &str, dir: &Path) -> Option<PathBuf> {
     let mut command = Command::new(find_version_manager(shim)?);
     command.args(["which", name]).current_dir(dir);

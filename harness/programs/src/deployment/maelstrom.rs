@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use netsplit_checker::{Checker, Evidence, Value};
 use netsplit_runtime::net::Net;
-use netsplit_runtime::node::dice::labeled_rng;
-use netsplit_workloads::{Client, ConsistencyGuarantee, Script, Shape, Workload};
+use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_workloads::{Client, ConsistencyGuarantee, Script, Workload, WorkloadShape};
 use turmoil::Sim;
 
 use super::programs::ProgramDeployment;
@@ -15,7 +15,7 @@ use crate::maelstrom::nemesis::PARTITION;
 use crate::maelstrom::session::MaelstromProtocol;
 use crate::maelstrom::{Maelstrom, checkers, client, command_line, delivery_trace, services, workloads};
 use crate::recording::error_kinds::ErrorKinds;
-use crate::recording::{EarlyEnd, Mistake, Panicked, Recording};
+use crate::recording::{EarlyEnd, EarlyTermination, NodeFailure, Recording};
 use crate::untrusted::shell_quote;
 use netsplit_core::deployment::{
     Deployment, InstalledPrograms, MIN_RECOVERY_TIME, MessageProtocol, RunParams, RunSelection, Settings, Timing,
@@ -38,7 +38,7 @@ impl Deployment for MaelstromDeployment<'_> {
     fn settings(&self) -> Settings {
         Settings {
             nemesis_overrides: &[PARTITION],
-            calm_permille: self.options.calm_permille(),
+            fault_gap_permille: self.options.healthy_period_permille(),
             uses_server_fault_mix: false,
             has_tcp_backoff: false,
             diagnoses_config: false,
@@ -49,62 +49,66 @@ impl Deployment for MaelstromDeployment<'_> {
         }
     }
 
-    fn flaw(&self) -> Option<String> {
-        self.base_deployment().flaw()
+    fn validation_error(&self) -> Option<String> {
+        self.base_deployment().validation_error()
     }
 
-    fn spared(&self, family: &str) -> Option<String> {
-        self.base_deployment().spared(family)
+    fn unsupported_reason(&self, family: &str) -> Option<String> {
+        self.base_deployment().unsupported_reason(family)
     }
 
     fn timing(&self, rate: u32, clients: usize, has_setup: bool) -> Timing {
         let tick_ms = Maelstrom::tick_ms(rate, clients);
         Timing {
-            recovery: MIN_RECOVERY_TIME,
-            deadline: self.options.deadline(),
+            recovery_time: MIN_RECOVERY_TIME,
+            request_timeout: self.options.request_timeout(),
             tick_ms,
             // Client links have the minimum latency of one tick.
             client_link_ms: Some(tick_ms),
-            node_link_ms: Some(self.options.link_ms()),
+            node_link_ms: Some(self.options.link_latency_ms()),
             ..self.base_deployment().timing(rate, clients, has_setup)
         }
     }
 
-    fn scripts(&self, _workload: &Workload, seed: u64, shape: &Shape) -> Vec<Script> {
-        workloads::scripts(self.options, &mut labeled_rng(seed, workloads::for_kind(self.options.workload).name), shape)
+    fn generate_scripts(&self, _workload: &Workload, seed: u64, shape: &WorkloadShape) -> Vec<Script> {
+        workloads::generate_client_scripts(
+            self.options,
+            &mut labeled_rng(seed, workloads::for_kind(self.options.workload).name),
+            shape,
+        )
     }
 
-    fn client(
+    fn create_client(
         &self,
         _workload: &Workload,
         _nodes: &[String],
         _plan_format: u32,
         net: Net,
-        deadline: Duration,
+        request_timeout: Duration,
     ) -> Box<dyn Client> {
-        client::client(self.options, &net, deadline)
+        client::new_client(self.options, &net, request_timeout)
     }
 
     fn checkers(
         &self,
         _workload: &Workload,
-        promise: ConsistencyGuarantee,
-        errors: &ErrorKinds,
+        guarantee: ConsistencyGuarantee,
+        error_kinds: &ErrorKinds,
     ) -> Vec<Box<dyn Checker>> {
-        checkers::checkers(self.options, promise, errors)
+        checkers::build_checkers(self.options, guarantee, error_kinds)
     }
 
-    fn programs(&self, run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
-        let Some(mut installed) = self.base_deployment().programs(run)? else { return Ok(None) };
-        if run.tick_ms == Maelstrom::SHORT_TICK_MS {
+    fn programs(&self, run_params: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
+        let Some(mut installed_programs) = self.base_deployment().programs(run_params)? else { return Ok(None) };
+        if run_params.tick_ms == Maelstrom::SHORT_TICK_MS {
             // With one processor, Go can take up to 20 ms to notice each input line. With two processors, the run takes
             // twice as much host time. Go therefore gets two processors only when the request rate is high.
-            for program in installed.nodes.values_mut() {
+            for program in installed_programs.node_programs.values_mut() {
                 program.environment.entry("GOMAXPROCS".to_owned()).or_insert_with(|| "2".to_owned());
             }
         }
-        let protocol = Rc::new(MaelstromProtocol::new(self.options.clone(), run.nodes, run.seed));
-        Ok(Some(InstalledPrograms { protocol: Some(protocol), ..installed }))
+        let protocol = Rc::new(MaelstromProtocol::new(self.options.clone(), run_params.nodes, run_params.seed));
+        Ok(Some(InstalledPrograms { protocol: Some(protocol), ..installed_programs }))
     }
 
     fn message_protocol(&self) -> Option<&dyn MessageProtocol> {
@@ -113,32 +117,38 @@ impl Deployment for MaelstromDeployment<'_> {
 }
 
 impl MessageProtocol for MaelstromDeployment<'_> {
-    fn command(&self, runs: &RunSelection<'_>) -> Option<String> {
+    fn command_line(&self, selection: &RunSelection<'_>) -> Option<String> {
         let ProgramCluster { file: None, command, nodes, .. } = self.cluster else { return None };
-        let words = command.iter().map(|word| shell_quote(&word.fill(|name| format!("{{{name}}}"))));
-        let RunSelection { size, nemesis, seeds } = runs;
-        Some(command_line::build(self.options, &words.collect::<Vec<_>>(), *nodes, *size, (nemesis, seeds)))
+        let words = command.iter().map(|word| shell_quote(&word.expand(|name| format!("{{{name}}}"))));
+        let RunSelection { load_params: size, nemesis, seeds } = selection;
+        Some(command_line::build_command_line(
+            self.options,
+            &words.collect::<Vec<_>>(),
+            *nodes,
+            *size,
+            (nemesis, seeds),
+        ))
     }
 
     fn start_services(&self, sim: &mut Sim<'_>, seed: u64, net: &dyn Fn(&str) -> Net) {
         services::start(sim, self.options, seed, net);
     }
 
-    fn mistake(&self, early_exit: &Panicked, at: Duration) -> Option<Mistake> {
+    fn node_error(&self, early_exit: &EarlyTermination, timestamp: Duration) -> Option<NodeFailure> {
         let EarlyEnd::Excess(text) = &early_exit.end else { return None };
         let text = format!("was killed: {text}; a node that waits should block on a read or sleep");
-        Some(Mistake { at, node: early_exit.location.clone(), kind: "excess", text })
+        Some(NodeFailure { at: timestamp, node: early_exit.location.clone(), kind: "excess", text })
     }
 
-    fn explain(&self, evidence: &mut Evidence, recording: &Recording) {
+    fn add_message_details(&self, evidence: &mut Evidence, recording: &Recording) {
         delivery_trace::explain_lost_element(evidence, recording);
     }
 
-    fn in_messages(&self, value: &Value) -> Vec<String> {
+    fn message_encodings(&self, value: &Value) -> Vec<String> {
         delivery_trace::written_numbers(value)
     }
 
-    fn is_message(&self, log_line: &str) -> bool {
+    fn is_message_echo(&self, log_line: &str) -> bool {
         ["\"type\"", "'type'", ":type=>"].iter().any(|field| log_line.contains(field))
     }
 }

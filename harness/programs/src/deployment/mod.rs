@@ -15,27 +15,27 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_core::cluster::plugin::{LineProtocol, NumberReader, ProgramPlugin, ProgramSupport};
-use netsplit_core::deployment::{Deployment, ProgramDeployments};
+use netsplit_core::deployment::{Deployment, DeploymentFactory};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
 
+use crate::cluster::built_in::BUILT_IN_CLUSTERS;
 use crate::cluster::node_program::NodeProgram;
-use crate::cluster::ready_made::BUILT_IN_CLUSTERS;
 use crate::cluster::request::Request;
-use crate::cluster::{self, ClusterView, ProgramCluster, ProgramDigests, lines};
+use crate::cluster::{self, ClusterView, ProgramCluster, ProgramDigests, line_protocol};
 use maelstrom::MaelstromDeployment;
 use programs::ProgramDeployment;
 
 inventory::submit! {
     ProgramPlugin {
-        support: &ProgramSupportImpl,
+        config_support: &ProgramSupportImpl,
         servers: BUILT_IN_CLUSTERS,
-        lines: LineProtocol { request: lines::format_request, response: lines::parse_response, responder: lines::responding_node },
+        line_protocol: LineProtocol { format_request: line_protocol::format_request, parse_response: line_protocol::parse_response, parse_responder: line_protocol::responding_node },
     }
 }
 
-inventory::submit! { ProgramDeployments(deploy) }
+inventory::submit! { DeploymentFactory(deploy) }
 
 /// Returns the deployment that runs a config.
 fn deploy(cluster: &ProgramCluster) -> Box<dyn Deployment + '_> {
@@ -65,15 +65,15 @@ impl ProgramSupport for ProgramSupportImpl {
         ClusterView(cluster).programs(nodes, seed)
     }
 
-    fn identity(&self, cluster: &ProgramCluster) -> ProgramDigests {
+    fn program_digests(&self, cluster: &ProgramCluster) -> ProgramDigests {
         ClusterView(cluster).program_digests()
     }
 
-    fn allow(&self, cluster: &ProgramCluster) {
+    fn allow_programs(&self, cluster: &ProgramCluster) {
         ClusterView(cluster).allow();
     }
 
-    fn remember(&self, cluster: &ProgramCluster) {
+    fn allow_persistently(&self, cluster: &ProgramCluster) {
         ClusterView(cluster).persist_approval();
     }
 
@@ -83,8 +83,8 @@ impl ProgramSupport for ProgramSupportImpl {
         net: &Net,
         node: Arc<str>,
         request: Request,
-        deadline: Duration,
+        request_timeout: Duration,
     ) -> Box<dyn NumberReader> {
-        Box::new(ClusterView(cluster).number_reader(net, node, request, deadline))
+        Box::new(ClusterView(cluster).number_reader(net, node, request, request_timeout))
     }
 }

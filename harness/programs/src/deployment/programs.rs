@@ -6,13 +6,13 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use netsplit_runtime::net::Net;
-use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::load::KeyDistribution;
-use netsplit_workloads::{Client, Script, Shape, Workload};
+use netsplit_workloads::{Client, Script, Workload, WorkloadShape};
 
 use crate::cluster::{ClusterView, NO_REPLAY_REASON, ProgramCluster, ProgramsNotAllowedError, RunContext};
 use netsplit_core::deployment::{
-    Attempt, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams, Server, Settings, Timing,
+    CallAttempt, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams, Server, Settings, Timing,
 };
 
 /// A deployment of the programs in a cluster config.
@@ -23,7 +23,7 @@ impl Deployment for ProgramDeployment<'_> {
         Settings {
             default_nodes: self.0.nodes,
             nemesis_overrides: &[],
-            calm_permille: 1000,
+            fault_gap_permille: 1000,
             uses_server_fault_mix: true,
             has_tcp_backoff: true,
             no_replay_reason: self.0.real_time.then_some(NO_REPLAY_REASON),
@@ -42,11 +42,11 @@ impl Deployment for ProgramDeployment<'_> {
         }
     }
 
-    fn flaw(&self) -> Option<String> {
+    fn validation_error(&self) -> Option<String> {
         self.0.validation_error().map(|error| error.reason)
     }
 
-    fn spared(&self, family: &str) -> Option<String> {
+    fn unsupported_reason(&self, family: &str) -> Option<String> {
         (!self.0.supports_fault_family(family))
             .then(|| format!("`{family}` faults are not supported with --real-time; choose another nemesis"))
     }
@@ -55,44 +55,52 @@ impl Deployment for ProgramDeployment<'_> {
         let ProgramCluster { start, quiet, deadline, .. } = *self.0;
         // A server that is slow to converge may need several attempts before a member can rejoin.
         let recovery = quiet.saturating_mul(3).clamp(MIN_RECOVERY_TIME, Duration::from_mins(1));
-        Timing { start, quiet, recovery, deadline, tick_ms: DEFAULT_TICK_MS, client_link_ms: None, node_link_ms: None }
+        Timing {
+            startup_time: start,
+            settle_time: quiet,
+            recovery_time: recovery,
+            request_timeout: deadline,
+            tick_ms: DEFAULT_TICK_MS,
+            client_link_ms: None,
+            node_link_ms: None,
+        }
     }
 
-    fn scripts(&self, workload: &Workload, seed: u64, shape: &Shape) -> Vec<Script> {
+    fn generate_scripts(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Vec<Script> {
         let rng = &mut labeled_rng(seed, workload.name);
-        let scripts = match self.0.keys(workload, seed) {
-            Some((keys, generate)) => generate(rng, shape, keys),
+        let scripts = match self.0.key_distribution(workload, seed) {
+            Some((keys, generate_scripts)) => generate_scripts(rng, shape, keys),
             None => (workload.generate)(rng, shape),
         };
         self.0.adapt_scripts(workload.name, scripts)
     }
 
-    fn client(
+    fn create_client(
         &self,
         workload: &Workload,
         nodes: &[String],
         plan_format: u32,
         net: Net,
-        deadline: Duration,
+        request_timeout: Duration,
     ) -> Box<dyn Client> {
-        self.0.client(workload.name, nodes, &net, deadline, self.0.client_version(plan_format))
+        self.0.create_client(workload.name, nodes, &net, request_timeout, self.0.client_version(plan_format))
     }
 
     fn programs(&self, run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
         let cluster = &self.0;
         cluster.check_allowed()?;
         let mounts = cluster.mounts(run.plan_format);
-        let run_params =
+        let run_context =
             RunContext { nodes: run.nodes, seed: run.seed, config_dir: &mounts.path_in_node(cluster.config_dir()) };
-        let nodes = cluster.programs_for_run(run_params);
+        let node_programs = cluster.programs_for_run(run_context);
         Ok(Some(InstalledPrograms {
-            clients: cluster.client_programs(run.workload, run_params, run.clients),
+            client_commands: cluster.client_programs(run.workload, run_context, run.client_count),
             port: cluster.port,
-            real_time_ports: cluster.real_time.then(|| cluster.ports(&nodes)),
+            real_time_ports: cluster.real_time.then(|| cluster.candidate_ports(&node_programs)),
             initial_clock_time: cluster.initial_clock_time(),
             protocol: None,
             mounts,
-            nodes,
+            node_programs,
         }))
     }
 
@@ -110,21 +118,21 @@ impl Server for ProgramDeployment<'_> {
         self.0.clients_and_rate(seed, defaults)
     }
 
-    fn keys(&self, workload: &Workload, seed: u64) -> Option<KeyDistribution> {
-        self.0.keys(workload, seed).map(|(keys, _)| keys)
+    fn key_distribution(&self, workload: &Workload, seed: u64) -> Option<KeyDistribution> {
+        self.0.key_distribution(workload, seed).map(|(keys, _)| keys)
     }
 
-    fn try_ready<'a>(&'a self, net: &'a Net, node: &'a Arc<str>, deadline: Duration) -> Attempt<'a> {
-        self.0.try_ready(net, node, deadline).boxed_local()
+    fn probe_readiness<'a>(&'a self, net: &'a Net, node: &'a Arc<str>, request_timeout: Duration) -> CallAttempt<'a> {
+        self.0.probe_readiness(net, node, request_timeout).boxed_local()
     }
 
-    fn ask_leader<'a>(
+    fn query_leader<'a>(
         &'a self,
         net: &'a Net,
         nodes: &'a [String],
         node: &'a Arc<str>,
-        deadline: Duration,
+        request_timeout: Duration,
     ) -> LocalBoxFuture<'a, Option<Arc<str>>> {
-        self.0.query_leader(net, nodes, node, deadline).boxed_local()
+        self.0.query_leader(net, nodes, node, request_timeout).boxed_local()
     }
 }

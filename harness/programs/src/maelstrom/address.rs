@@ -35,7 +35,7 @@ pub(super) fn resolve(name: &str, nodes: &[Arc<str>]) -> Option<(Arc<str>, u16)>
 }
 
 /// Returns the exchange ID that links a client's request to its response.
-pub(super) fn exchange(client: &str, msg_id: u64, is_response: bool) -> Exchange {
+pub(super) fn exchange_id(client: &str, msg_id: u64, is_response: bool) -> Exchange {
     let port = client_port(client).unwrap_or_default();
     // Each client has only one request in flight, so this hash rarely collides.
     let number = (u64::from(port) * 251).wrapping_add(msg_id) % (1 << 16);

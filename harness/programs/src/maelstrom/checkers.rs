@@ -2,46 +2,48 @@
 
 use netsplit_checker::finding::Finding;
 use netsplit_checker::judge::judge;
-use netsplit_checker::kafka::Kafka;
 use netsplit_checker::linearizable::Options;
-use netsplit_checker::pn_counter::PnCounter;
-use netsplit_checker::set_full::SetFull;
-use netsplit_checker::unique::Unique;
+use netsplit_checker::objects::kafka::Kafka;
+use netsplit_checker::objects::pn_counter::PnCounter;
+use netsplit_checker::objects::set_full::SetFull;
+use netsplit_checker::objects::unique::Unique;
 use netsplit_checker::{Actor, Cause, Checker, Evidence, History, Kind as Event, Outcome, Value, Verdict};
 use netsplit_workloads::ConsistencyGuarantee;
 
 use super::Maelstrom;
-use super::options::Kind;
+use super::options::WorkloadKind;
 use crate::recording::error_kinds::{ErrorKind, ErrorKinds};
 
-/// Returns the checkers for a history whose clients classified these `errors`.
-pub(crate) fn checkers(
+/// Returns the checkers for the configured workload. `error_kinds` holds the classification of each error that the
+/// clients saw.
+pub(crate) fn build_checkers(
     options: &Maelstrom,
-    promise: ConsistencyGuarantee,
-    errors: &ErrorKinds,
+    guarantee: ConsistencyGuarantee,
+    error_kinds: &ErrorKinds,
 ) -> Vec<Box<dyn Checker>> {
-    let settled_from = Some(promise.settled_from);
-    let set = SetFull { linearizable: false, settled_from };
+    let settled_from = Some(guarantee.settled_from);
+    let set_checker = SetFull { linearizable: false, settled_from };
     let mut checkers: Vec<Box<dyn Checker>> = match options.workload {
-        Kind::Echo => vec![Box::new(EchoChecker)],
-        Kind::UniqueIds => vec![Box::new(Unique)],
-        Kind::Broadcast => vec![Box::new(BroadcastChecker(set))],
-        Kind::GSet => vec![Box::new(set)],
-        Kind::GCounter | Kind::PnCounter => vec![Box::new(PnCounter { initial: 0, settled_from })],
-        Kind::LinKv => (super::workloads::for_kind(options.workload).checkers)(promise),
-        Kind::TxnListAppend => isolation_checkers(options, "list-append"),
-        Kind::TxnRwRegister => isolation_checkers(options, "rw-register"),
-        Kind::Kafka => vec![Box::new(KafkaChecker)],
+        WorkloadKind::Echo => vec![Box::new(EchoChecker)],
+        WorkloadKind::UniqueIds => vec![Box::new(Unique)],
+        WorkloadKind::Broadcast => vec![Box::new(BroadcastChecker(set_checker))],
+        WorkloadKind::GSet => vec![Box::new(set_checker)],
+        WorkloadKind::GCounter | WorkloadKind::PnCounter => vec![Box::new(PnCounter { initial: 0, settled_from })],
+        WorkloadKind::LinKv => (super::workloads::for_kind(options.workload).checkers)(guarantee),
+        WorkloadKind::TxnListAppend => isolation_checkers(options, "list-append"),
+        WorkloadKind::TxnRwRegister => isolation_checkers(options, "rw-register"),
+        WorkloadKind::Kafka => vec![Box::new(KafkaChecker)],
     };
-    checkers.push(Box::new(SuccessChecker(errors.clone())));
+    checkers.push(Box::new(SuccessChecker(error_kinds.clone())));
     if let Some(min_ppm) = options.availability_ppm {
         checkers.push(Box::new(AvailabilityChecker { min_ppm }));
     }
     checkers
 }
 
-fn isolation_checkers(options: &Maelstrom, name: &'static str) -> Vec<Box<dyn Checker>> {
-    let level = |level: &String| Box::new(IsolationChecker { name, level: level.clone() }) as Box<dyn Checker>;
+fn isolation_checkers(options: &Maelstrom, checker_name: &'static str) -> Vec<Box<dyn Checker>> {
+    let level =
+        |level: &String| Box::new(IsolationChecker { name: checker_name, level: level.clone() }) as Box<dyn Checker>;
     options.consistency_models.iter().map(level).collect()
 }
 
@@ -120,8 +122,11 @@ impl Checker for IsolationChecker {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let result = judge(&format!("{}/{}", self.name, self.level), None, history, Options::default());
-        result.map_or_else(|error| Verdict::Unknown(Cause::Undecided(error.to_string())), |result| result.verdict)
+        let check_result = judge(&format!("{}/{}", self.name, self.level), None, history, Options::default());
+        check_result.map_or_else(
+            |error| Verdict::Unknown(Cause::Undecided(error.to_string())),
+            |check_result| check_result.verdict,
+        )
     }
 }
 
@@ -138,32 +143,36 @@ impl Checker for SuccessChecker {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let mut kinds: Vec<(&str, u64, bool)> = Vec::new();
+        // Each entry holds a request type, the index of its first event, and whether any request of that type
+        // succeeded.
+        let mut request_types: Vec<(&str, u64, bool)> = Vec::new();
         for event in history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
-            match kinds.iter_mut().find(|(f, ..)| *f == &*event.f) {
+            match request_types.iter_mut().find(|(f, ..)| *f == &*event.f) {
                 Some((.., succeeded)) => *succeeded |= event.kind == Event::Ok,
-                None => kinds.push((&event.f, event.index, false)),
+                None => request_types.push((&event.f, event.index, false)),
             }
         }
-        let failed_kinds = kinds.iter().filter(|(.., succeeded)| !succeeded);
+        let never_successful_types = request_types.iter().filter(|(.., succeeded)| !succeeded);
         // A correct node may reject every compare-and-set.
         let cas_errors = history.events.iter().filter(|event| &*event.f == "cas" && event.kind != Event::Invoke);
         let cas_errors: Vec<ErrorKind> =
             cas_errors.filter_map(|event| Some(self.0.get(event.error.as_deref()?)?.kind)).collect();
-        let cas_may_work = cas_errors.len() < MIN_CAS_ERRORS || cas_errors.contains(&ErrorKind::Mismatch);
-        let violations = failed_kinds.filter(|(f, ..)| *f != "cas" || !cas_may_work).map(|(f, first_index, _)| {
-            let reason = history.events.iter().find(|event| &*event.f == *f && event.kind != Event::Invoke);
-            let reason =
-                reason.and_then(|event| event.error.as_deref()).unwrap_or("the run ended before a response arrived");
-            Evidence {
-                anomaly: "never-answered".into(),
-                summary: format!("no `{f}` request succeeded on any node"),
-                operations: vec![*first_index],
-                steps: vec![format!("The first such request was #{first_index}: {reason}")],
-                culprit: Some(*first_index),
-                ..Evidence::default()
-            }
-        });
+        let may_support_cas = cas_errors.len() < MIN_CAS_ERRORS || cas_errors.contains(&ErrorKind::Mismatch);
+        let violations =
+            never_successful_types.filter(|(f, ..)| *f != "cas" || !may_support_cas).map(|(f, first_index, _)| {
+                let reason = history.events.iter().find(|event| &*event.f == *f && event.kind != Event::Invoke);
+                let reason = reason
+                    .and_then(|event| event.error.as_deref())
+                    .unwrap_or("the run ended before a response arrived");
+                Evidence {
+                    anomaly: "never-answered".into(),
+                    summary: format!("no `{f}` request succeeded on any node"),
+                    operations: vec![*first_index],
+                    steps: vec![format!("The first such request was #{first_index}: {reason}")],
+                    culprit: Some(*first_index),
+                    ..Evidence::default()
+                }
+            });
         let violations: Vec<Evidence> = violations.collect();
         if violations.is_empty() { Verdict::VALID } else { Verdict::Invalid(violations) }
     }
@@ -181,15 +190,15 @@ impl Checker for AvailabilityChecker {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let count = |kind: Event| {
+        let count_events = |kind: Event| {
             let client_events = history.events.iter().filter(|event| matches!(event.process, Actor::Process(_)));
             client_events.filter(|event| event.kind == kind).count() as u64
         };
-        let (invoked_count, ok_count) = (count(Event::Invoke), count(Event::Ok));
+        let (invoked_count, ok_count) = (count_events(Event::Invoke), count_events(Event::Ok));
         if ok_count * 1_000_000 >= invoked_count * u64::from(self.min_ppm) {
             return Verdict::VALID;
         }
-        let percent = |ppm: u64| format!("{}.{:02}%", ppm / 10_000, ppm / 100 % 100);
+        let format_percent = |ppm: u64| format!("{}.{:02}%", ppm / 10_000, ppm / 100 % 100);
         let first_failure = history
             .events
             .iter()
@@ -200,8 +209,8 @@ impl Checker for AvailabilityChecker {
             anomaly: "unavailable".into(),
             summary: format!(
                 "only {ok_count} of {invoked_count} requests succeeded ({}), but the required availability is {}",
-                percent(ok_count * 1_000_000 / invoked_count.max(1)),
-                percent(self.min_ppm.into())
+                format_percent(ok_count * 1_000_000 / invoked_count.max(1)),
+                format_percent(self.min_ppm.into())
             ),
             steps: first_error.into_iter().collect(),
             ..Evidence::default()

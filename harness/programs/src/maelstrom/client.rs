@@ -7,7 +7,7 @@ use futures::FutureExt;
 use netsplit_checker::Value;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
-use netsplit_runtime::net::datagram::Datagrams;
+use netsplit_runtime::net::datagram::DatagramSocket;
 use netsplit_workloads::{Client, Invocation, Op};
 use serde_json::{Map, Value as Json, json};
 use tokio::time::timeout;
@@ -16,7 +16,7 @@ use super::address::{self, PORT};
 use super::errors::RequestError;
 use super::kafka::Consumer;
 use super::message::{Message, body_type, into_object};
-use super::options::Kind;
+use super::options::WorkloadKind;
 use super::{Maelstrom, validation};
 
 /// The JSON body of a request or response.
@@ -25,9 +25,9 @@ type Body = Map<String, Json>;
 /// Sends requests to nodes and waits for their responses.
 pub(super) struct RpcClient {
     net: Net,
-    workload: Kind,
-    deadline: Duration,
-    socket: Option<Datagrams>,
+    workload: WorkloadKind,
+    request_timeout: Duration,
+    socket: Option<DatagramSocket>,
     last_msg_id: u64,
 }
 
@@ -36,9 +36,9 @@ struct MaelstromClient {
     consumer: Consumer,
 }
 
-/// Creates a client whose requests time out after `deadline`.
-pub(crate) fn client(options: &Maelstrom, net: &Net, deadline: Duration) -> Box<dyn Client> {
-    let rpc = RpcClient { net: net.clone(), workload: options.workload, deadline, socket: None, last_msg_id: 0 };
+/// Creates a client whose requests time out after `request_timeout`.
+pub(crate) fn new_client(options: &Maelstrom, net: &Net, request_timeout: Duration) -> Box<dyn Client> {
+    let rpc = RpcClient { net: net.clone(), workload: options.workload, request_timeout, socket: None, last_msg_id: 0 };
     Box::new(MaelstromClient { rpc, consumer: Consumer::default() })
 }
 
@@ -46,7 +46,7 @@ impl Client for MaelstromClient {
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         let MaelstromClient { rpc, consumer } = self;
         match rpc.workload {
-            Kind::Kafka => consumer.invoke(rpc, node, op).boxed_local(),
+            WorkloadKind::Kafka => consumer.invoke(rpc, node, op).boxed_local(),
             _ => rpc.invoke(node, op).boxed_local(),
         }
     }
@@ -59,9 +59,9 @@ impl RpcClient {
         let request = match (op.f.as_str(), self.workload) {
             ("echo", _) => json!({ "echo": first_arg() }),
             ("broadcast", _) => json!({ "message": first_arg() }),
-            ("add", Kind::GSet) => json!({ "element": first_arg() }),
+            ("add", WorkloadKind::GSet) => json!({ "element": first_arg() }),
             ("add", _) => json!({ "delta": first_arg() }),
-            ("read", Kind::LinKv) => json!({ "key": key() }),
+            ("read", WorkloadKind::LinKv) => json!({ "key": key() }),
             ("write", _) => json!({ "key": key(), "value": first_arg() }),
             ("cas", _) => json!({ "key": key(), "from": first_arg(), "to": op.args.get(1) }),
             ("txn", _) => json!({ "txn": op.args }),
@@ -70,7 +70,7 @@ impl RpcClient {
         let body = match self.call(node, &op.f, request).await {
             Ok(body) => body,
             // A missing key means that the register is empty, which is a successful read.
-            Err(error) if error.is_missing_key() && op.f == "read" && self.workload == Kind::LinKv => {
+            Err(error) if error.is_missing_key() && op.f == "read" && self.workload == WorkloadKind::LinKv => {
                 return Ok(Value::Nil);
             }
             Err(error) => return Err(error.into()),
@@ -79,7 +79,7 @@ impl RpcClient {
         Ok(match op.f.as_str() {
             "echo" => field_value("echo"),
             "generate" => field_value("id"),
-            "read" if self.workload == Kind::Broadcast => field_value("messages"),
+            "read" if self.workload == WorkloadKind::Broadcast => field_value("messages"),
             "read" => field_value("value"),
             "txn" => field_value("txn"),
             _ => op.value(),
@@ -88,20 +88,25 @@ impl RpcClient {
 
     /// Sends a request to `node` and returns the response body. An invalid response counts as lost, because its meaning
     /// is unknown.
-    pub(super) async fn call(&mut self, node: &Arc<str>, f: &str, request: Json) -> Result<Body, RequestError> {
-        let not_sent = |error: std::io::Error| CallError::NotSent(error.to_string());
+    pub(super) async fn call(
+        &mut self,
+        node: &Arc<str>,
+        request_type: &str,
+        request: Json,
+    ) -> Result<Body, RequestError> {
+        let to_not_sent_error = |error: std::io::Error| CallError::NotSent(error.to_string());
         if self.socket.is_none() {
-            self.socket = Some(self.net.datagrams(0).await.map_err(not_sent)?);
+            self.socket = Some(self.net.bind_datagram_socket(0).await.map_err(to_not_sent_error)?);
         }
         let socket = self.socket.as_ref().expect("the socket was opened above");
         self.last_msg_id += 1;
-        let (name, msg_id) = (address::client_name(socket.port()), self.last_msg_id);
+        let (client_name, msg_id) = (address::client_name(socket.port()), self.last_msg_id);
         let mut body = into_object(request);
-        body.insert("type".into(), f.into());
+        body.insert("type".into(), request_type.into());
         let request = body.clone();
         body.insert("msg_id".into(), msg_id.into());
-        let message = Message::new(&name, node, body);
-        let exchange = address::exchange(&name, msg_id, false);
+        let message = Message::new(&client_name, node, body);
+        let exchange = address::exchange_id(&client_name, msg_id, false);
         socket.send((node, PORT), exchange, &message.to_line(), message.summary().as_bytes(), Duration::ZERO);
         let response = async {
             loop {
@@ -113,12 +118,12 @@ impl RpcClient {
             }
         };
         let timeout_error =
-            || CallError::Lost(format!("no answer within {}", humantime::format_duration(self.deadline)));
-        let mut body = timeout(self.deadline, response).await.ok().flatten().ok_or_else(timeout_error)?;
+            || CallError::Lost(format!("no answer within {}", humantime::format_duration(self.request_timeout)));
+        let mut body = timeout(self.request_timeout, response).await.ok().flatten().ok_or_else(timeout_error)?;
         body.remove("msg_id");
         body.remove("in_reply_to");
-        if let Some(invalid) = validation::validate(self.workload, &request, &body) {
-            return Err(CallError::Lost(format!("{node} {}", invalid.history_text())).into());
+        if let Some(invalid_response) = validation::validate(self.workload, &request, &body) {
+            return Err(CallError::Lost(format!("{node} {}", invalid_response.history_text())).into());
         }
         if body_type(&body) == "error" {
             let code = body.get("code").and_then(Json::as_i64).unwrap_or_default();

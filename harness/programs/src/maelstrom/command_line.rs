@@ -12,28 +12,28 @@ fn value_name(value: &impl ValueEnum) -> String {
     value.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
 }
 
-/// Returns the command that tests the program `argv` on `nodes` nodes with the given nemesis and seeds. `size` holds
-/// the run length, request rate and number of clients, and is `None` for a shrunk plan.
-pub(crate) fn build(
+/// Returns the command that tests the program `argv` on `node_count` nodes with the given nemesis and seeds. `run_size`
+/// holds the run length, request rate and number of clients, and is `None` for a shrunk plan.
+pub(crate) fn build_command_line(
     options: &Maelstrom,
     argv: &[String],
-    nodes: usize,
-    size: Option<(Duration, u32, usize)>,
+    node_count: usize,
+    run_size: Option<(Duration, u32, usize)>,
     (nemesis, seeds): (&str, &str),
 ) -> String {
     let (program, arguments) = argv.split_first().expect("a command starts with a program");
-    let mut line = format!("netsplit maelstrom test -w {} --bin {program}", value_name(&options.workload));
+    let mut command_line = format!("netsplit maelstrom test -w {} --bin {program}", value_name(&options.workload));
     let defaults = Maelstrom::new(options.workload);
     let mut push_flag = |name: &str, value: String, is_default: bool| {
         if !is_default {
-            write!(line, " --{name} {value}").expect("writing to a String cannot fail");
+            write!(command_line, " --{name} {value}").expect("writing to a String cannot fail");
         }
     };
-    push_flag("node-count", nodes.to_string(), nodes == 5);
-    if let Some((length, rate, clients)) = size {
-        push_flag("time-limit", length.as_secs_f64().to_string(), length.as_secs() == 60);
+    push_flag("node-count", node_count.to_string(), node_count == 5);
+    if let Some((time_limit, rate, client_count)) = run_size {
+        push_flag("time-limit", time_limit.as_secs_f64().to_string(), time_limit.as_secs() == 60);
         push_flag("rate", rate.to_string(), rate == 5);
-        push_flag("concurrency", clients.to_string(), clients == 2 * nodes);
+        push_flag("concurrency", client_count.to_string(), client_count == 2 * node_count);
     }
     push_flag("latency", options.latency_ms.to_string(), options.latency_ms == defaults.latency_ms);
     push_flag("latency-dist", value_name(&options.latency_dist), options.latency_dist == defaults.latency_dist);
@@ -44,8 +44,8 @@ pub(crate) fn build(
     push_flag("consistency-models", models, options.consistency_models == defaults.consistency_models);
     push_flag("key-count", options.key_count.to_string(), options.key_count == defaults.key_count);
     push_flag("max-txn-length", options.max_txn_length.to_string(), options.max_txn_length == defaults.max_txn_length);
-    let writes = options.max_writes_per_key;
-    push_flag("max-writes-per-key", writes.to_string(), writes == defaults.max_writes_per_key);
+    let max_writes_per_key = options.max_writes_per_key;
+    push_flag("max-writes-per-key", max_writes_per_key.to_string(), max_writes_per_key == defaults.max_writes_per_key);
     let interval_ms = options.nemesis_interval_ms;
     #[expect(clippy::cast_precision_loss, reason = "it is a few minutes at most")]
     push_flag(
@@ -56,7 +56,7 @@ pub(crate) fn build(
     push_flag("nemesis", nemesis.to_owned(), nemesis == "none");
     push_flag("seed", seeds.to_owned(), false);
     if !arguments.is_empty() {
-        write!(line, " -- {}", arguments.join(" ")).expect("writing to a String cannot fail");
+        write!(command_line, " -- {}", arguments.join(" ")).expect("writing to a String cannot fail");
     }
-    line
+    command_line
 }

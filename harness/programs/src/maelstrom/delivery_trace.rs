@@ -48,32 +48,36 @@ fn contains_number(text: &[u8], number: &[u8]) -> bool {
 }
 
 fn delivery_steps(evidence: &Evidence, recording: &Recording) -> Option<Vec<String>> {
-    let events = || recording.history.events.iter().filter(|event| evidence.operations.contains(&event.index));
+    let evidence_events = || recording.history.events.iter().filter(|event| evidence.operations.contains(&event.index));
     let is_write = |event: &&Event| ["add", "broadcast"].contains(&&*event.f);
-    let write_event = events().find(is_write)?;
-    let read_event = events().filter(|event| &*event.f == "read").max_by_key(|event| event.index)?;
+    let write_event = evidence_events().find(is_write)?;
+    let read_event = evidence_events().filter(|event| &*event.f == "read").max_by_key(|event| event.index)?;
     let (element, node) = (written_numbers(&write_event.value).pop()?, read_event.node.as_deref()?);
     let host_name = |index: u16| &*recording.record.hosts[usize::from(index)];
     let messages: Vec<(&Message, &[u8])> = recording.contents.pair_with_prefixes(&recording.record.messages).collect();
     let is_before_read = |message: &Message| Duration::from_nanos(message.time_ns) < read_event.time;
     let is_from_peer = |message: &Message| host_name(message.to) == node && host_name(message.from).starts_with('n');
-    let inbound = messages.iter().filter(|(message, _)| {
+    let inbound_messages = messages.iter().filter(|(message, _)| {
         matches!(message.what, MessageEvent::Send | MessageEvent::Lose)
             && is_before_read(message)
             && is_from_peer(message)
     });
-    let inbound: Vec<_> = inbound.collect();
-    let was_delivered = |sent: &Message| {
-        let is_same_link = |noun: &Message| {
-            (noun.from, noun.to, noun.port, noun.dialled) == (sent.from, sent.to, sent.port, sent.dialled)
+    let inbound_messages: Vec<_> = inbound_messages.collect();
+    let was_delivered = |sent_message: &Message| {
+        let is_same_link = |candidate: &Message| {
+            (candidate.from, candidate.to, candidate.port, candidate.dialled)
+                == (sent_message.from, sent_message.to, sent_message.port, sent_message.dialled)
         };
-        let mut later =
-            messages.iter().map(|(message, _)| message).skip_while(|message| message.time_ns < sent.time_ns);
-        later.any(|noun| noun.what == MessageEvent::Deliver && is_same_link(noun) && is_before_read(noun))
+        let mut later_messages =
+            messages.iter().map(|(message, _)| message).skip_while(|message| message.time_ns < sent_message.time_ns);
+        later_messages.any(|candidate| {
+            candidate.what == MessageEvent::Deliver && is_same_link(candidate) && is_before_read(candidate)
+        })
     };
-    let with_element = inbound.iter().filter(|(_, text)| contains_number(text, element.as_bytes()));
-    let (delivered, lost): (Vec<_>, Vec<_>) = with_element.partition(|(message, _)| was_delivered(message));
-    let describe = |(message, text): &&&(&Message, &[u8]), outcome: &str| {
+    let messages_with_element = inbound_messages.iter().filter(|(_, text)| contains_number(text, element.as_bytes()));
+    let (delivered_messages, lost_messages): (Vec<_>, Vec<_>) =
+        messages_with_element.partition(|(message, _)| was_delivered(message));
+    let describe_message = |(message, text): &&&(&Message, &[u8]), outcome: &str| {
         let text: String =
             message_text::format_message(text).unwrap_or_default().chars().take(MAX_MESSAGE_CHARS).collect();
         format!(
@@ -82,18 +86,21 @@ fn delivery_steps(evidence: &Evidence, recording: &Recording) -> Option<Vec<Stri
             format_timestamp(Duration::from_nanos(message.time_ns))
         )
     };
-    if let Some(first) = delivered.first() {
-        return Some(vec![describe(first, "and the message arrived")]);
+    if let Some(first_delivered) = delivered_messages.first() {
+        return Some(vec![describe_message(first_delivered, "and the message arrived")]);
     }
-    let mut steps: Vec<String> =
-        lost.iter().take(MAX_LISTED_MESSAGES).map(|entry| describe(entry, "but the message was lost")).collect();
-    if lost.len() > MAX_LISTED_MESSAGES {
-        steps.push(format!("In total, {} such messages were lost.", lost.len()));
+    let mut steps: Vec<String> = lost_messages
+        .iter()
+        .take(MAX_LISTED_MESSAGES)
+        .map(|entry| describe_message(entry, "but the message was lost"))
+        .collect();
+    if lost_messages.len() > MAX_LISTED_MESSAGES {
+        steps.push(format!("In total, {} such messages were lost.", lost_messages.len()));
     }
-    let all_fully_recorded = inbound.iter().all(|(message, _)| message.size_bytes <= MAX_RECORDED_BYTES);
+    let all_fully_recorded = inbound_messages.iter().all(|(message, _)| message.size_bytes <= MAX_RECORDED_BYTES);
     if all_fully_recorded {
-        let noun = if lost.is_empty() { "message" } else { "other message" };
-        steps.push(format!("No {noun} from a node delivered {element} to {node} before the read."));
+        let message_noun = if lost_messages.is_empty() { "message" } else { "other message" };
+        steps.push(format!("No {message_noun} from a node delivered {element} to {node} before the read."));
     }
     Some(steps)
 }

@@ -6,7 +6,7 @@
 
 use netsplit_runtime::net::call::CallError;
 
-use crate::recording::error_kinds::{ErrorKind, classify};
+use crate::recording::error_kinds::{ErrorKind, record_error_kind};
 
 /// The `code` of an error message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,12 +76,12 @@ pub(super) struct RequestError {
 }
 
 impl RequestError {
-    /// Converts an error message with this `code` and `text`.
-    pub(super) fn from_message(number: i64, text: &str) -> RequestError {
-        let (code, reason) = (ErrorCode::from_number(number), format!("error {number}: {text}"));
+    /// Builds the error from the numeric error code and the text of a node's error message.
+    pub(super) fn from_message(error_number: i64, text: &str) -> RequestError {
+        let (code, reason) = (ErrorCode::from_number(error_number), format!("error {error_number}: {text}"));
         let error = if code.is_definite() { CallError::Refused(reason) } else { CallError::Lost(reason) };
         let kind = if code.is_mismatch() { ErrorKind::Mismatch } else { ErrorKind::ErrorResponse };
-        RequestError { code: Some(code), error: classify(kind, error) }
+        RequestError { code: Some(code), error: record_error_kind(kind, error) }
     }
 
     pub(super) fn is_missing_key(&self) -> bool {
@@ -108,12 +108,12 @@ mod tests {
     #[test]
     fn only_definite_errors_rule_out_an_effect() {
         let errors = (-1..1100).map(|number| (number, RequestError::from_message(number, "why: error 5: not")));
-        let mut definite = Vec::new();
+        let mut definite_codes = Vec::new();
         for (number, RequestError { error, .. }) in errors {
-            let kind = crate::recording::error_kinds::take()[&error.to_string()].kind;
+            let kind = crate::recording::error_kinds::take_error_kinds()[&error.to_string()].kind;
             assert_eq!(kind == ErrorKind::Mismatch, matches!(number, 20 | 22));
-            definite.extend(matches!(error, CallError::Refused(_)).then_some(number));
+            definite_codes.extend(matches!(error, CallError::Refused(_)).then_some(number));
         }
-        assert_eq!(definite, [1, 10, 11, 12, 14, 20, 21, 22, 30]);
+        assert_eq!(definite_codes, [1, 10, 11, 12, 14, 20, 21, 22, 30]);
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use netsplit_checker::Value;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::op::generate_scripts;
-use netsplit_workloads::{Op, Script, Shape};
+use netsplit_workloads::{Op, Script, WorkloadShape};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Map, Value as Json, json};
@@ -29,22 +29,22 @@ pub(super) struct Consumer {
 }
 
 /// Generates the client scripts, which mix `assign`, `send` and `poll` operations.
-pub(super) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut keys = KeyPool::new(options);
+pub(super) fn generate_kafka_scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
+    let mut key_pool = KeyPool::new(options);
     let mut scripts = generate_scripts(rng, shape, |rng| {
         if rng.random_ratio(1, ASSIGN_ONE_IN) {
-            return Op::new("assign", keys.active_names());
+            return Op::new("assign", key_pool.active_key_names());
         }
         if rng.random() {
             return Op::new("poll", [json!([["poll"]])]);
         }
-        let (key, message) = keys.next_write(rng);
+        let (key, message) = key_pool.next_write(rng);
         Op::new("send", [json!([["send", key.to_string(), message]])])
     });
     for script in &mut scripts {
         // Start with an `assign`, because a client without assigned logs has nothing to poll.
-        if let Some(first) = script.first_mut() {
-            first.op = Op::new("assign", KeyPool::new(options).active_names());
+        if let Some(first_op) = script.first_mut() {
+            first_op.op = Op::new("assign", KeyPool::new(options).active_key_names());
         }
     }
     scripts
@@ -52,12 +52,12 @@ pub(super) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape) 
 
 /// Returns the final polls, which read every log that was written from its beginning.
 pub(super) fn final_polls(scripts: &[Script]) -> Vec<Op> {
-    let sends = scripts.iter().flatten().filter(|planned| planned.op.f == "send");
-    let mut keys: Vec<&str> = sends.filter_map(|planned| planned.op.args[0][0][1].as_str()).collect();
+    let sends = scripts.iter().flatten().filter(|planned_op| planned_op.op.f == "send");
+    let mut keys: Vec<&str> = sends.filter_map(|planned_op| planned_op.op.args[0][0][1].as_str()).collect();
     keys.sort_unstable();
     keys.dedup();
-    let poll = |keys: &[&str]| Op { key: Some(keys.join(" ")), ..Op::new("poll", [json!([["poll"]])]) };
-    keys.chunks(FINAL_POLL_BATCH_SIZE).map(poll).collect()
+    let poll_op = |keys: &[&str]| Op { key: Some(keys.join(" ")), ..Op::new("poll", [json!([["poll"]])]) };
+    keys.chunks(FINAL_POLL_BATCH_SIZE).map(poll_op).collect()
 }
 
 impl Consumer {
@@ -94,10 +94,10 @@ impl Consumer {
     /// otherwise after the committed offset.
     async fn assign(&mut self, rpc: &mut RpcClient, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
         let response = Json::Object(rpc.call(node, "list_committed_offsets", json!({ "keys": op.args })).await?);
-        let committed =
+        let offset_after_commit =
             |key: &str| response["offsets"].get(key).and_then(Json::as_i64).map(|offset| offset.saturating_add(1));
         let start_offset =
-            |key: &str| self.next_offsets.get(key).copied().or_else(|| committed(key)).unwrap_or_default();
+            |key: &str| self.next_offsets.get(key).copied().or_else(|| offset_after_commit(key)).unwrap_or_default();
         self.next_offsets =
             op.args.iter().filter_map(Json::as_str).map(|key| (key.to_owned(), start_offset(key))).collect();
         Ok(Value::list(op.args.iter().filter_map(Json::as_str).map(Value::from)))

@@ -20,9 +20,9 @@ pub(super) struct Message {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct MessageError {
     /// The anomaly name under which the error is reported.
-    pub(super) kind: &'static str,
+    pub(super) anomaly: &'static str,
     /// The problem and a suggested fix, phrased as the end of a sentence whose subject is the node.
-    pub(super) text: String,
+    pub(super) description: String,
 }
 
 /// Formats `text` for an error message: escaped to a single line, truncated and wrapped in backticks.
@@ -43,32 +43,32 @@ impl Message {
                 "printed {} to standard output, which is reserved for JSON messages; write logs to standard error instead",
                 quoted_line()
             );
-            return Err(MessageError { kind: "text-on-stdout", text });
+            return Err(MessageError { anomaly: "text-on-stdout", description: text });
         };
-        let malformed = |problem: &str| MessageError {
-            kind: "malformed-message",
-            text: format!(
+        let malformed_error = |problem: &str| MessageError {
+            anomaly: "malformed-message",
+            description: format!(
                 "sent the invalid message {}: {problem}. A message must look like {{\"src\": \"n1\", \"dest\": \"c1\", \"body\": {{\"type\": …}}}}",
                 quoted_line()
             ),
         };
-        let Json::Object(mut fields) = json else { return Err(malformed("it is not a JSON object")) };
-        let mut take_string = |field: &str| match fields.remove(field) {
-            Some(Json::String(take_string)) => Ok(take_string),
-            Some(_) => Err(malformed(&format!("its `{field}` is not a string"))),
-            None => Err(malformed(&format!("it has no `{field}`"))),
+        let Json::Object(mut fields) = json else { return Err(malformed_error("it is not a JSON object")) };
+        let mut take_string_field = |field: &str| match fields.remove(field) {
+            Some(Json::String(string)) => Ok(string),
+            Some(_) => Err(malformed_error(&format!("its `{field}` is not a string"))),
+            None => Err(malformed_error(&format!("it has no `{field}`"))),
         };
-        let (src, dest) = (take_string("src")?, take_string("dest")?);
+        let (src, dest) = (take_string_field("src")?, take_string_field("dest")?);
         // Messages between nodes may have any body.
         let is_to_node = dest.strip_prefix('n').is_some_and(|number| number.parse::<usize>().is_ok());
         let body = match fields.remove("body") {
             Some(Json::Object(body)) => body,
             Some(other) if is_to_node => Map::from_iter([("body".to_owned(), other)]),
-            Some(_) => return Err(malformed("its `body` is not an object")),
-            None => return Err(malformed("it has no `body`")),
+            Some(_) => return Err(malformed_error("its `body` is not an object")),
+            None => return Err(malformed_error("it has no `body`")),
         };
         if !is_to_node && !body.get("type").is_some_and(Json::is_string) {
-            return Err(malformed("its `body` has no `type`"));
+            return Err(malformed_error("its `body` has no `type`"));
         }
         Ok(Message { src, dest, body, has_id: fields.contains_key("id") })
     }
@@ -79,11 +79,11 @@ impl Message {
     }
 
     /// Returns the `type` field of the body, or an empty string if it is missing.
-    pub(super) fn kind(&self) -> &str {
+    pub(super) fn message_type(&self) -> &str {
         body_type(&self.body)
     }
 
-    /// Returns the ID that a response refers to in its `in_reply_to` field.
+    /// Returns the `msg_id` field of the body. A response repeats this ID in its `in_reply_to` field.
     pub(super) fn msg_id(&self) -> Option<u64> {
         self.body.get("msg_id").and_then(Json::as_u64)
     }
@@ -111,13 +111,13 @@ impl Message {
 
     /// Formats the body for a report, with the type first and without `msg_id` and `in_reply_to`.
     pub(super) fn summary(&self) -> String {
-        if self.kind().is_empty() {
+        if self.message_type().is_empty() {
             return json!(self.body).to_string();
         }
         let visible_fields =
             self.body.iter().filter(|(name, _)| !["type", "msg_id", "in_reply_to"].contains(&name.as_str()));
         let fields: Vec<String> = visible_fields.map(|(name, value)| format!(",{}:{value}", json!(name))).collect();
-        format!("{{\"type\":{}{}}}", json!(self.kind()), fields.concat())
+        format!("{{\"type\":{}{}}}", json!(self.message_type()), fields.concat())
     }
 }
 
@@ -140,7 +140,7 @@ mod tests {
 
     #[test]
     fn invalid_line_is_rejected_with_an_explanation() {
-        for (line, kind, expected_text) in [
+        for (line, expected_anomaly, expected_text) in [
             ("hello", "text-on-stdout", "printed `hello` to standard output"),
             ("[1]", "malformed-message", "it is not a JSON object"),
             (r#"{"src": "n1", "body": {}}"#, "malformed-message", "it has no `dest`"),
@@ -149,7 +149,7 @@ mod tests {
             (r#"{"src": "n1", "dest": "c1", "body": {}}"#, "malformed-message", "its `body` has no `type`"),
         ] {
             let error = Message::parse(line.as_bytes()).expect_err(line);
-            assert!(error.kind == kind && error.text.contains(expected_text), "{error:?}");
+            assert!(error.anomaly == expected_anomaly && error.description.contains(expected_text), "{error:?}");
         }
     }
 
@@ -169,9 +169,9 @@ mod tests {
     fn message_is_delivered_with_its_original_formatting() {
         let line = br#"{"src": "n1", "dest": "n2", "body": {"x": 1.50, "type": "gossip", "msg_id": 7}}"#;
         let message = Message::parse(line).expect("the line is a valid message");
-        let delivered = String::from_utf8(message.line_with_id(line, 4)).expect("the line is UTF-8");
+        let delivered_line = String::from_utf8(message.line_with_id(line, 4)).expect("the line is UTF-8");
         assert_eq!(
-            delivered,
+            delivered_line,
             "{\"id\":4,\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"x\": 1.50, \"type\": \"gossip\", \"msg_id\": 7}}\n"
         );
         assert_eq!(message.summary(), r#"{"type":"gossip","x":1.5}"#);

@@ -14,7 +14,7 @@ pub(crate) const PARTITION: Nemesis = Nemesis {
     name: "partition",
     about: "partitions of any shape that drop messages between nodes; clients and services can still reach every node",
     families: &["partition"],
-    schedule,
+    schedule: generate_schedule,
 };
 
 /// The mean duration of a partition, which is also the mean time between partitions.
@@ -24,22 +24,22 @@ const MEAN_INTERVAL_MS: u64 = 10_000;
 const MIN_DURATION_MS: u64 = 500;
 
 /// Generates the partition schedule. The first partition starts in the first half of the run, even if the run is short.
-fn schedule(rng: &mut ChaCha8Rng, cluster: &Cluster, phase: Phase) -> Schedule {
+fn generate_schedule(rng: &mut ChaCha8Rng, cluster: &Cluster, phase: Phase) -> Schedule {
     let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
     let max_duration_ms = (2 * MEAN_INTERVAL_MS * u64::from(phase.calm_permille) / 1000).max(2 * MIN_DURATION_MS);
     let mut schedule = Schedule::new();
-    let mut at_ms = rng.random_range(0..=max_duration_ms.min(length_ms / 2));
-    while at_ms + MIN_DURATION_MS < length_ms && cluster.nodes.len() > 1 {
-        let duration_ms = rng.random_range(MIN_DURATION_MS..=max_duration_ms).min(length_ms - at_ms);
+    let mut start_ms = rng.random_range(0..=max_duration_ms.min(length_ms / 2));
+    while start_ms + MIN_DURATION_MS < length_ms && cluster.nodes.len() > 1 {
+        let duration_ms = rng.random_range(MIN_DURATION_MS..=max_duration_ms).min(length_ms - start_ms);
         let id = u32::try_from(schedule.len()).expect("a schedule has fewer than 2^32 steps");
         schedule.push(Step {
             id,
-            at_ms,
+            at_ms: start_ms,
             lasts_ms: duration_ms,
             mid_sync: false,
             fault: random_partition(rng, cluster),
         });
-        at_ms += duration_ms + rng.random_range(MIN_DURATION_MS..=max_duration_ms);
+        start_ms += duration_ms + rng.random_range(MIN_DURATION_MS..=max_duration_ms);
     }
     schedule
 }
@@ -63,7 +63,7 @@ fn random_partition(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
 #[cfg(test)]
 mod tests {
     use netsplit_nemesis::CLIENTS;
-    use netsplit_runtime::node::dice::labeled_rng;
+    use netsplit_runtime::node::rng::labeled_rng;
 
     use super::*;
 
@@ -73,17 +73,17 @@ mod tests {
         let cluster = Cluster { nodes: nodes.clone(), redis: None, leads: false };
         for seed in 0..200 {
             let phase = Phase { length: Duration::from_secs(10), calm_permille: 1000 };
-            let schedule = schedule(&mut labeled_rng(seed, "partition"), &cluster, phase);
+            let schedule = generate_schedule(&mut labeled_rng(seed, "partition"), &cluster, phase);
             assert!(!schedule.is_empty());
             for step in &schedule {
                 let hosts = step.fault.resolve_targets(None);
                 assert!(nodes.iter().all(|node| !step.fault.blocks(&hosts, CLIENTS, node)), "{step:?}");
-                let blocks = |a: &String| nodes.iter().any(|b| step.fault.blocks(&hosts, a, b));
-                assert!(nodes.iter().any(blocks) && step.ends_ms() <= 10_000, "{step:?}");
+                let is_blocked_from_a_peer = |a: &String| nodes.iter().any(|b| step.fault.blocks(&hosts, a, b));
+                assert!(nodes.iter().any(is_blocked_from_a_peer) && step.ends_ms() <= 10_000, "{step:?}");
             }
         }
-        let single_node = Cluster { nodes: nodes[..1].to_vec(), redis: None, leads: false };
+        let single_node_cluster = Cluster { nodes: nodes[..1].to_vec(), redis: None, leads: false };
         let phase = Phase { length: Duration::from_secs(10), calm_permille: 1000 };
-        assert!(schedule(&mut labeled_rng(1, "partition"), &single_node, phase).is_empty());
+        assert!(generate_schedule(&mut labeled_rng(1, "partition"), &single_node_cluster, phase).is_empty());
     }
 }

@@ -20,24 +20,24 @@ pub struct Executable {
 }
 
 /// Checks the program at `path`. The error explains why the program cannot be executed and how to fix it.
-pub fn find(path: &Path) -> Result<Executable, String> {
+pub fn validate_executable(path: &Path) -> Result<Executable, String> {
     let display_path = path.display().to_string();
-    let absolute = std::path::absolute(path).map_err(|error| format!("{display_path}: {error}"))?;
-    let metadata = absolute
+    let absolute_path = std::path::absolute(path).map_err(|error| format!("{display_path}: {error}"))?;
+    let metadata = absolute_path
         .metadata()
         .map_err(|_| format!("`{display_path}` does not exist; set --bin to the path of your node's executable"))?;
     if !metadata.is_file() {
         return Err(format!("`{display_path}` is not a file; set --bin to the path of your node's executable"));
     }
     let mut header = [0; 256];
-    let header_len = File::open(&absolute).and_then(|mut file| file.read(&mut header)).unwrap_or_default();
+    let header_len = File::open(&absolute_path).and_then(|mut file| file.read(&mut header)).unwrap_or_default();
     let env_interpreter = check_header(&display_path, &header[..header_len])?;
     if !is_executable(&metadata) {
         return Err(format!("`{display_path}` is not executable; run `chmod +x {display_path}`"));
     }
     let search_path =
         env_interpreter.map_or(Ok(None), |interpreter| interpreter_search_path(&display_path, &interpreter))?;
-    Ok(Executable { path: absolute.to_string_lossy().into_owned(), search_path })
+    Ok(Executable { path: absolute_path.to_string_lossy().into_owned(), search_path })
 }
 
 /// Returns a `PATH` on which `/usr/bin/env` finds `interpreter`, or `None` if the default `PATH` is sufficient.
@@ -57,7 +57,7 @@ fn interpreter_search_path(display_path: &str, interpreter: &str) -> Result<Opti
 /// Checks that a file starts with the ELF magic or a valid `#!` line. Returns the interpreter name if the `#!` line
 /// uses `/usr/bin/env` to look it up.
 fn check_header(display_path: &str, header: &[u8]) -> Result<Option<String>, String> {
-    let Some(rest) = header.strip_prefix(b"#!") else {
+    let Some(after_shebang) = header.strip_prefix(b"#!") else {
         let suggested_shebang = match Path::new(display_path).extension().and_then(|extension| extension.to_str()) {
             Some("py") => "#!/usr/bin/env python3",
             Some("rb") => "#!/usr/bin/env ruby",
@@ -73,14 +73,14 @@ fn check_header(display_path: &str, header: &[u8]) -> Result<Option<String>, Str
             ))
         };
     };
-    let line = rest.split(|&byte| byte == b'\n').next().unwrap_or_default();
-    if line.ends_with(b"\r") {
+    let shebang_line = after_shebang.split(|&byte| byte == b'\n').next().unwrap_or_default();
+    if shebang_line.ends_with(b"\r") {
         return Err(format!(
             "`{display_path}` has Windows line endings, which break its `#!` line; convert them with `sed -i 's/\\r$//' {display_path}`"
         ));
     }
-    let line = String::from_utf8_lossy(line);
-    let mut words = line.split_whitespace();
+    let shebang_line = String::from_utf8_lossy(shebang_line);
+    let mut words = shebang_line.split_whitespace();
     let interpreter = words.next().unwrap_or_default();
     if !Path::new(interpreter).is_file() {
         return Err(format!(

@@ -8,7 +8,7 @@ use netsplit_runtime::net::Net;
 use netsplit_runtime::net::datagram::Exchange;
 use netsplit_runtime::net::message_log::now;
 use netsplit_runtime::node::NodeError;
-use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_runtime::node::rng::labeled_rng;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Map, Value as Json, json};
@@ -27,7 +27,7 @@ pub(crate) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"]
 const MAX_RETAINED_STATES: usize = 32;
 
 /// The number of replicas of `lww-kv`.
-const REPLICAS: usize = 2;
+const LWW_REPLICA_COUNT: usize = 2;
 
 /// Starts each service on its own host. Faults never target these hosts.
 pub(crate) fn start(sim: &mut Sim<'_>, options: &Maelstrom, seed: u64, net: impl Fn(&str) -> Net) {
@@ -38,17 +38,17 @@ pub(crate) fn start(sim: &mut Sim<'_>, options: &Maelstrom, seed: u64, net: impl
 }
 
 async fn serve(name: &'static str, net: Net, options: Maelstrom, mut rng: ChaCha8Rng) -> Result<(), NodeError> {
-    let socket = net.datagrams(PORT).await?;
+    let socket = net.bind_datagram_socket(PORT).await?;
     let mut service = Service::new(name);
     let mut exchange_number = 0_u16;
-    let mut response_bytes = RateLimit::new(MAX_BYTES_PER_SECOND);
+    let mut response_rate_limit = RateLimit::new(MAX_BYTES_PER_SECOND);
     loop {
-        let (from, line) = socket.receive().await?;
+        let (sender, line) = socket.receive().await?;
         let Ok(request) = Message::parse(&line) else { continue };
         // Short requests for a large value would otherwise fill the memory with responses.
-        if !response_bytes.admit(now(), 0) {
+        if !response_rate_limit.try_consume(now(), 0) {
             let text = format!("requested more than {} MiB from {name} in one second", MAX_BYTES_PER_SECOND >> 20);
-            node_errors::record(&from, "excess", text);
+            node_errors::record(&sender, "excess", text);
             continue;
         }
         let mut body = into_object(service.respond(&mut rng, &request));
@@ -57,9 +57,9 @@ async fn serve(name: &'static str, net: Net, options: Maelstrom, mut rng: ChaCha
         exchange_number = exchange_number.wrapping_add(1);
         let exchange = Exchange { number: exchange_number, is_answer: true };
         let delay = options.sample_send_delay(&mut rng, false);
-        let response = reply.to_line();
-        response_bytes.admit(now(), response.len());
-        socket.send((&from, PORT), exchange, &response, reply.summary().as_bytes(), delay);
+        let reply_line = reply.to_line();
+        response_rate_limit.try_consume(now(), reply_line.len());
+        socket.send((&sender, PORT), exchange, &reply_line, reply.summary().as_bytes(), delay);
     }
 }
 
@@ -69,17 +69,17 @@ type Store = BTreeMap<String, Rc<Json>>;
 enum Service {
     /// A single store that executes operations one at a time.
     Linearizable(Store),
-    Sequential(Sequential),
+    Sequential(SequentialStore),
     /// Replicas that are merged at random. The last write wins, according to each replica's logical clock.
-    LastWriteWins(Vec<Replica>),
+    LastWriteWins(Vec<LwwReplica>),
     /// A timestamp oracle, holding the next timestamp.
-    Clock(u64),
+    TimestampOracle(u64),
 }
 
 /// A sequentially consistent store. An operation that changes nothing may observe an old state, but never a state older
 /// than its client has already seen.
 #[derive(Default)]
-struct Sequential {
+struct SequentialStore {
     /// The most recent states, from oldest to newest.
     states: VecDeque<Store>,
     /// The version number of the newest state.
@@ -88,21 +88,24 @@ struct Sequential {
     client_versions: BTreeMap<String, u64>,
 }
 
+/// One replica of the last-write-wins store.
 #[derive(Clone, Default)]
-struct Replica {
-    clock: u64,
+struct LwwReplica {
+    logical_clock: u64,
     values: Store,
+    /// The logical time of the last write to each key.
     write_times: BTreeMap<String, u64>,
 }
 
 impl Service {
     fn new(name: &str) -> Service {
         match name {
-            "seq-kv" => {
-                Service::Sequential(Sequential { states: VecDeque::from([Store::new()]), ..Sequential::default() })
-            }
-            "lww-kv" => Service::LastWriteWins(vec![Replica::default(); REPLICAS]),
-            "lin-tso" => Service::Clock(0),
+            "seq-kv" => Service::Sequential(SequentialStore {
+                states: VecDeque::from([Store::new()]),
+                ..SequentialStore::default()
+            }),
+            "lww-kv" => Service::LastWriteWins(vec![LwwReplica::default(); LWW_REPLICA_COUNT]),
+            "lin-tso" => Service::TimestampOracle(0),
             _ => Service::Linearizable(Store::new()),
         }
     }
@@ -110,40 +113,41 @@ impl Service {
     fn respond(&mut self, rng: &mut ChaCha8Rng, request: &Message) -> Json {
         match self {
             Service::Linearizable(store) => {
-                let (response, write) = handle(store, &request.body, true);
-                store.extend(write);
+                let (response, pending_write) = execute_request(store, &request.body, true);
+                store.extend(pending_write);
                 response
             }
             Service::Sequential(sequential) => sequential.respond(rng, request),
             Service::LastWriteWins(replicas) => {
-                let (from, into) = (rng.random_range(0..REPLICAS), rng.random_range(0..REPLICAS));
-                let other = replicas[from].clone();
-                replicas[into].merge(&other);
-                replicas[rng.random_range(0..REPLICAS)].respond(&request.body)
+                let (source_index, target_index) =
+                    (rng.random_range(0..LWW_REPLICA_COUNT), rng.random_range(0..LWW_REPLICA_COUNT));
+                let source_replica = replicas[source_index].clone();
+                replicas[target_index].merge(&source_replica);
+                replicas[rng.random_range(0..LWW_REPLICA_COUNT)].respond(&request.body)
             }
-            Service::Clock(next) if request.kind() == "ts" => {
-                *next += 1;
-                json!({ "type": "ts_ok", "ts": *next - 1 })
+            Service::TimestampOracle(next_timestamp) if request.message_type() == "ts" => {
+                *next_timestamp += 1;
+                json!({ "type": "ts_ok", "ts": *next_timestamp - 1 })
             }
-            Service::Clock(_) => unsupported_error(&request.body),
+            Service::TimestampOracle(_) => unsupported_error(&request.body),
         }
     }
 }
 
-impl Sequential {
+impl SequentialStore {
     fn respond(&mut self, rng: &mut ChaCha8Rng, request: &Message) -> Json {
         let oldest_version = self.newest_version + 1 - self.states.len() as u64;
         let min_version = self.client_versions.get(&request.src).copied().unwrap_or_default().max(oldest_version);
         let version = rng.random_range(min_version..=self.newest_version);
         let state = &self.states[usize::try_from(version - oldest_version).expect("the index is less than STATES")];
-        let (response, write) = handle(state, &request.body, true);
-        if write.as_ref().is_none_or(|(key, value)| state.get(key) == Some(value)) {
+        let (response, pending_write) = execute_request(state, &request.body, true);
+        if pending_write.as_ref().is_none_or(|(key, value)| state.get(key) == Some(value)) {
             self.client_versions.insert(request.src.clone(), version);
             return response;
         }
         let mut new_state = self.states.back().expect("the list of states is never empty").clone();
-        let (response, write) = handle(&new_state, &request.body, true);
-        new_state.extend(write);
+        let (response, pending_write) = execute_request(&new_state, &request.body, true);
+        new_state.extend(pending_write);
         self.states.push_back(new_state);
         if self.states.len() > MAX_RETAINED_STATES {
             self.states.pop_front();
@@ -154,19 +158,19 @@ impl Sequential {
     }
 }
 
-impl Replica {
+impl LwwReplica {
     fn respond(&mut self, body: &Map<String, Json>) -> Json {
-        let (response, write) = handle(&self.values, body, false);
-        if let Some((key, value)) = write {
-            self.write_times.insert(key.clone(), self.clock);
+        let (response, pending_write) = execute_request(&self.values, body, false);
+        if let Some((key, value)) = pending_write {
+            self.write_times.insert(key.clone(), self.logical_clock);
             self.values.insert(key, value);
-            self.clock += 1;
+            self.logical_clock += 1;
         }
         response
     }
 
-    fn merge(&mut self, other: &Replica) {
-        self.clock = self.clock.max(other.clock);
+    fn merge(&mut self, other: &LwwReplica) {
+        self.logical_clock = self.logical_clock.max(other.logical_clock);
         for (key, value) in &other.values {
             if self.write_times.get(key).is_none_or(|write_time| *write_time <= other.write_times[key]) {
                 self.write_times.insert(key.clone(), other.write_times[key]);
@@ -177,24 +181,24 @@ impl Replica {
 }
 
 /// Executes a request against `store`. Returns the response, and the entry to write if there is one.
-fn handle(store: &Store, body: &Map<String, Json>, allows_create: bool) -> (Json, Option<(String, Rc<Json>)>) {
+fn execute_request(store: &Store, body: &Map<String, Json>, allows_create: bool) -> (Json, Option<(String, Rc<Json>)>) {
     let field = |name: &str| body.get(name).cloned().unwrap_or_default();
     let key = field("key").to_string();
-    let current = store.get(&key);
-    let missing = || json!({ "type": "error", "code": 20, "text": "key does not exist" });
-    let write = |response_type: &str, value: &str| {
-        (json!({ "type": response_type }), Some((key.clone(), Rc::new(field(value)))))
+    let current_value = store.get(&key);
+    let missing_key_error = || json!({ "type": "error", "code": 20, "text": "key does not exist" });
+    let write_result = |response_type: &str, value_field: &str| {
+        (json!({ "type": response_type }), Some((key.clone(), Rc::new(field(value_field)))))
     };
-    match (super::message::body_type(body), current) {
-        ("read", Some(value)) => (json!({ "type": "read_ok", "value": **value }), None),
-        ("write", _) => write("write_ok", "value"),
-        ("cas", Some(value)) if **value == field("from") => write("cas_ok", "to"),
-        ("cas", Some(value)) => {
-            let text = format!("current value {value} is not {}", field("from"));
+    match (super::message::body_type(body), current_value) {
+        ("read", Some(value_field)) => (json!({ "type": "read_ok", "value": **value_field }), None),
+        ("write", _) => write_result("write_ok", "value"),
+        ("cas", Some(value_field)) if **value_field == field("from") => write_result("cas_ok", "to"),
+        ("cas", Some(value_field)) => {
+            let text = format!("current value {value_field} is not {}", field("from"));
             (json!({ "type": "error", "code": 22, "text": text }), None)
         }
-        ("cas", None) if allows_create && field("create_if_not_exists") == json!(true) => write("cas_ok", "to"),
-        ("read" | "cas", None) => (missing(), None),
+        ("cas", None) if allows_create && field("create_if_not_exists") == json!(true) => write_result("cas_ok", "to"),
+        ("read" | "cas", None) => (missing_key_error(), None),
         _ => (unsupported_error(body), None),
     }
 }
@@ -218,9 +222,9 @@ mod tests {
         let mut call = |body| call(&mut store, &mut rng, "n0", body);
         let cas = |from, to| json!({ "type": "cas", "key": "x", "from": from, "to": to });
         assert_eq!(call(cas(0, 1))["code"], 20);
-        let mut creating_cas = cas(0, 1);
-        creating_cas["create_if_not_exists"] = json!(true);
-        assert_eq!(call(creating_cas)["type"], "cas_ok");
+        let mut cas_with_create = cas(0, 1);
+        cas_with_create["create_if_not_exists"] = json!(true);
+        assert_eq!(call(cas_with_create)["type"], "cas_ok");
         assert_eq!(call(cas(0, 2))["code"], 22);
         assert_eq!(call(cas(1, 2))["type"], "cas_ok");
         assert_eq!(call(json!({ "type": "read", "key": "x" }))["value"], 2);
@@ -234,28 +238,28 @@ mod tests {
         for value in 1..=20 {
             call(&mut store, &mut rng, "n0", json!({ "type": "write", "key": 0, "value": value }));
         }
-        let read = json!({ "type": "read", "key": 0 });
+        let read_request = json!({ "type": "read", "key": 0 });
         let values: Vec<i64> = (0..30)
-            .map(|_| call(&mut store, &mut rng, "n1", read.clone())["value"].as_i64().unwrap_or_default())
+            .map(|_| call(&mut store, &mut rng, "n1", read_request.clone())["value"].as_i64().unwrap_or_default())
             .collect();
         assert!(values.is_sorted() && values[0] < 20, "{values:?}");
-        assert_eq!(call(&mut store, &mut rng, "n0", read)["value"], 20, "a client must see its own write");
+        assert_eq!(call(&mut store, &mut rng, "n0", read_request)["value"], 20, "a client must see its own write");
     }
 
     #[test]
     fn lww_kv_may_miss_a_write_but_converges() {
         let (mut store, mut rng) = (Service::new("lww-kv"), labeled_rng(1, "test"));
         call(&mut store, &mut rng, "n0", json!({ "type": "write", "key": 0, "value": 7 }));
-        let read = json!({ "type": "read", "key": 0 });
+        let read_request = json!({ "type": "read", "key": 0 });
         let saw_write: Vec<bool> =
-            (0..50).map(|_| call(&mut store, &mut rng, "n0", read.clone())["value"] == 7).collect();
+            (0..50).map(|_| call(&mut store, &mut rng, "n0", read_request.clone())["value"] == 7).collect();
         assert!(saw_write.contains(&false) && saw_write.ends_with(&[true; 20]), "{saw_write:?}");
     }
 
     #[test]
     fn timestamps_count_from_zero() {
         let (mut clock, mut rng) = (Service::new("lin-tso"), labeled_rng(1, "test"));
-        let stamps = [0, 1, 2].map(|_| call(&mut clock, &mut rng, "n0", json!({ "type": "ts" }))["ts"].clone());
-        assert_eq!(stamps, [0, 1, 2]);
+        let timestamps = [0, 1, 2].map(|_| call(&mut clock, &mut rng, "n0", json!({ "type": "ts" }))["ts"].clone());
+        assert_eq!(timestamps, [0, 1, 2]);
     }
 }

@@ -13,9 +13,9 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use netsplit_runtime::net::Net;
-use netsplit_runtime::net::datagram::{Datagrams, Exchange};
+use netsplit_runtime::net::datagram::{DatagramSocket, Exchange};
 use netsplit_runtime::node::NodeError;
-use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_runtime::node::rng::labeled_rng;
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Map, Value as Json, json};
 use tokio::task::spawn_local;
@@ -23,12 +23,12 @@ use tokio::time::sleep;
 
 use super::address::{self, INIT_CLIENT, PORT};
 use super::message::{Message, into_object, quote};
-use super::options::Kind;
+use super::options::WorkloadKind;
 use super::{Maelstrom, validation};
 use crate::program_output::{LineBuffer, MAX_LINE_BYTES};
 use crate::recording::log::with_host;
 use crate::recording::node_errors;
-use crate::stdio_protocol::{Input, Protocol, StdioSession};
+use crate::stdio_protocol::{StdinWriter, StdioProtocol, StdioSession};
 
 /// The time that a node has to complete initialization.
 const INIT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -50,15 +50,15 @@ impl MaelstromProtocol {
     }
 }
 
-impl Protocol for MaelstromProtocol {
+impl StdioProtocol for MaelstromProtocol {
     fn start_session(
         self: Rc<Self>,
-        node: usize,
-        input: Input,
+        node_index: usize,
+        input: StdinWriter,
         net: &Net,
     ) -> LocalBoxFuture<'_, Result<Rc<dyn StdioSession>, NodeError>> {
-        let starting = Session::start(self, input, node, net);
-        async move { Ok(Rc::new(starting.await?) as Rc<dyn StdioSession>) }.boxed_local()
+        let session_future = Session::start(self, input, node_index, net);
+        async move { Ok(Rc::new(session_future.await?) as Rc<dyn StdioSession>) }.boxed_local()
     }
 }
 
@@ -74,17 +74,19 @@ enum PendingAck {
 #[derive(Clone)]
 struct Session(Rc<Process>);
 
+/// The connection to one running process of a node.
 struct Process {
     protocol: Rc<MaelstromProtocol>,
-    name: Arc<str>,
-    input: Input,
-    socket: Datagrams,
-    state: RefCell<State>,
+    node_name: Arc<str>,
+    /// Writes bytes to the standard input of the process.
+    write_stdin: StdinWriter,
+    socket: DatagramSocket,
+    state: RefCell<SessionState>,
 }
 
-struct State {
+struct SessionState {
     pending_ack: PendingAck,
-    buffer: LineBuffer,
+    stdout_buffer: LineBuffer,
     /// The most recent request from each client.
     last_requests: BTreeMap<String, Message>,
     /// The number of messages delivered to the process.
@@ -96,17 +98,17 @@ struct State {
 
 impl StdioSession for Session {
     fn on_output(&self, bytes: &[u8]) {
-        let lines = self.0.state.borrow_mut().buffer.push(bytes);
+        let lines = self.0.state.borrow_mut().stdout_buffer.push(bytes);
         for line in lines.iter().filter(|line| !line.trim_ascii().is_empty()) {
             match Message::parse(line) {
                 Ok(message) => self.handle_outgoing(&message, line),
-                Err(error) => node_errors::record(&self.0.name, error.kind, error.text),
+                Err(error) => node_errors::record(&self.0.node_name, error.anomaly, error.description),
             }
         }
     }
 
     fn on_exit(&self, status: i32) {
-        node_errors::record(&self.0.name, node_errors::CRASHED, node_errors::describe_crash(status));
+        node_errors::record(&self.0.node_name, node_errors::CRASH_ERROR_KIND, node_errors::describe_crash(status));
     }
 }
 
@@ -114,23 +116,29 @@ impl Session {
     /// Starts a session with a newly spawned process on the node with index `node_index`.
     async fn start(
         protocol: Rc<MaelstromProtocol>,
-        input: Input,
+        input: StdinWriter,
         node_index: usize,
         net: &Net,
     ) -> Result<Session, NodeError> {
         let name = protocol.nodes[node_index].clone();
-        let state = State {
+        let state = SessionState {
             pending_ack: PendingAck::Init,
-            buffer: LineBuffer::new(MAX_LINE_BYTES),
+            stdout_buffer: LineBuffer::new(MAX_LINE_BYTES),
             last_requests: BTreeMap::new(),
             delivered_count: 0,
             sent_count: 0,
             rng: labeled_rng(protocol.seed, &format!("latency of {name}")),
         };
-        let socket = net.datagrams(PORT).await?;
-        let session = Session(Rc::new(Process { protocol, name, input, socket, state: RefCell::new(state) }));
+        let socket = net.bind_datagram_socket(PORT).await?;
+        let session = Session(Rc::new(Process {
+            protocol,
+            node_name: name,
+            write_stdin: input,
+            socket,
+            state: RefCell::new(state),
+        }));
         session.send_init_message(
-            json!({ "type": "init", "node_id": *session.0.name, "node_ids": session.node_names(), "msg_id": 1 }),
+            json!({ "type": "init", "node_id": *session.0.node_name, "node_ids": session.node_names(), "msg_id": 1 }),
         );
         spawn_local(session.clone().listen());
         spawn_local(session.clone().enforce_init_timeout());
@@ -143,14 +151,14 @@ impl Session {
 
     /// Delivers an initialization message directly to the process, bypassing the network.
     fn send_init_message(&self, body: Json) {
-        let message = Message::new(INIT_CLIENT, &self.0.name, into_object(body));
+        let message = Message::new(INIT_CLIENT, &self.0.node_name, into_object(body));
         self.write_to_stdin(&message, &message.to_line());
     }
 
     fn write_to_stdin(&self, message: &Message, line: &[u8]) {
         let mut state = self.0.state.borrow_mut();
         state.delivered_count += 1;
-        (self.0.input)(&message.line_with_id(line, state.delivered_count));
+        (self.0.write_stdin)(&message.line_with_id(line, state.delivered_count));
     }
 
     async fn listen(self) {
@@ -161,17 +169,17 @@ impl Session {
 
     async fn enforce_init_timeout(self) {
         sleep(INIT_TIMEOUT).await;
-        let (missing, anomaly) = match self.0.state.borrow().pending_ack {
+        let (unacknowledged_type, anomaly) = match self.0.state.borrow().pending_ack {
             PendingAck::Init => ("init", "no-init-ok"),
             PendingAck::Topology => ("topology", "no-topology-ok"),
             PendingAck::Nothing => return,
         };
         let text = format!(
-            "did not respond to `{missing}` within {} s. The node must print a message with the type `{missing}_ok` and an \
+            "did not respond to `{unacknowledged_type}` within {} s. The node must print a message with the type `{unacknowledged_type}_ok` and an \
              `in_reply_to` field, and then flush standard output",
             INIT_TIMEOUT.as_secs()
         );
-        node_errors::record(&self.0.name, anomaly, text);
+        node_errors::record(&self.0.node_name, anomaly, text);
     }
 
     fn handle_incoming(&self, line: &[u8]) {
@@ -186,11 +194,11 @@ impl Session {
     }
 
     fn log(&self, action: &str, line: &[u8]) {
-        with_host(&self.0.name, || tracing::info!("{action} {}", String::from_utf8_lossy(line).trim()));
+        with_host(&self.0.node_name, || tracing::info!("{action} {}", String::from_utf8_lossy(line).trim()));
     }
 
     fn handle_outgoing(&self, message: &Message, line: &[u8]) {
-        let Process { protocol, name, .. } = &*self.0;
+        let Process { protocol, node_name: name, .. } = &*self.0;
         if message.dest == INIT_CLIENT {
             return self.handle_init_response(message);
         }
@@ -211,16 +219,16 @@ impl Session {
         if host == *name {
             return self.send_to_self(line.to_vec());
         }
-        let to_client = port != PORT;
-        let exchange = if to_client {
+        let is_to_client = port != PORT;
+        let exchange = if is_to_client {
             self.validate_response(message);
-            address::exchange(&message.dest, message.in_reply_to().unwrap_or_default(), true)
+            address::exchange_id(&message.dest, message.in_reply_to().unwrap_or_default(), true)
         } else {
             let state = &mut *self.0.state.borrow_mut();
             state.sent_count = state.sent_count.wrapping_add(1);
             Exchange { number: state.sent_count, is_answer: false }
         };
-        let delay = if to_client {
+        let delay = if is_to_client {
             Duration::ZERO
         } else {
             protocol.options.sample_send_delay(&mut self.0.state.borrow_mut().rng, protocol.nodes.contains(&host))
@@ -230,23 +238,23 @@ impl Session {
 
     /// Handles the process's response to `init` or `topology`.
     fn handle_init_response(&self, message: &Message) {
-        let Process { protocol, name, .. } = &*self.0;
+        let Process { protocol, node_name: name, .. } = &*self.0;
         let pending_ack = self.0.state.borrow().pending_ack;
-        let expected = match pending_ack {
+        let expected_type_and_id = match pending_ack {
             PendingAck::Init => ("init_ok", 1),
             PendingAck::Topology => ("topology_ok", 2),
             PendingAck::Nothing => return,
         };
-        if (message.kind(), message.in_reply_to()) != (expected.0, Some(expected.1)) {
+        if (message.message_type(), message.in_reply_to()) != (expected_type_and_id.0, Some(expected_type_and_id.1)) {
             let text = format!(
                 "sent the response {}, but netsplit expected `{}` with `in_reply_to` {}",
                 quote(&Json::Object(message.body.clone()).to_string()),
-                expected.0,
-                expected.1
+                expected_type_and_id.0,
+                expected_type_and_id.1
             );
             return node_errors::record(name, "unfit-answer", text);
         }
-        if pending_ack == PendingAck::Init && protocol.options.workload == Kind::Broadcast {
+        if pending_ack == PendingAck::Init && protocol.options.workload == WorkloadKind::Broadcast {
             self.0.state.borrow_mut().pending_ack = PendingAck::Topology;
             let topology = protocol.options.topology.neighbors(&self.node_names());
             return self.send_init_message(json!({ "type": "topology", "topology": topology, "msg_id": 2 }));
@@ -264,7 +272,7 @@ impl Session {
 
     /// Validates a response to a client against that client's request, and records any protocol error.
     fn validate_response(&self, message: &Message) {
-        let name = &*self.0.name;
+        let name = &*self.0.node_name;
         let Some(in_reply_to) = message.in_reply_to() else {
             let text = format!(
                 "sent {} to a client without `in_reply_to`; set `in_reply_to` to the `msg_id` of the request",
@@ -279,17 +287,15 @@ impl Session {
         else {
             return;
         };
-        let without_ids = |body: &Map<String, Json>| {
+        let strip_ids = |body: &Map<String, Json>| {
             let mut body = body.clone();
             body.retain(|name, _| !["msg_id", "in_reply_to"].contains(&name.as_str()));
             body
         };
-        if let Some(invalid) = validation::validate(
-            self.0.protocol.options.workload,
-            &without_ids(&request.body),
-            &without_ids(&message.body),
-        ) {
-            node_errors::record(name, "unfit-answer", invalid.explanation());
+        if let Some(invalid_response) =
+            validation::validate(self.0.protocol.options.workload, &strip_ids(&request.body), &strip_ids(&message.body))
+        {
+            node_errors::record(name, "unfit-answer", invalid_response.explanation());
         }
     }
 }

@@ -2,7 +2,7 @@
 //! number of writes.
 
 use netsplit_workloads::op::generate_scripts;
-use netsplit_workloads::{Op, Script, Shape};
+use netsplit_workloads::{Op, Script, WorkloadShape};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Value as Json, json};
@@ -12,64 +12,69 @@ use super::workloads::VALUE_BASE;
 
 /// The active keys, each with its write count.
 pub(super) struct KeyPool {
-    active: Vec<(usize, usize)>,
+    active_keys: Vec<(usize, usize)>,
     next_key: usize,
     /// The last value written to any key.
     last_value: i64,
-    max_writes: usize,
+    max_writes_per_key: usize,
 }
 
 impl KeyPool {
     pub(super) fn new(options: &Maelstrom) -> KeyPool {
-        let count = options.key_count.max(1);
+        let key_count = options.key_count.max(1);
         KeyPool {
-            active: (0..count).map(|key| (key, 0)).collect(),
-            next_key: count,
+            active_keys: (0..key_count).map(|key| (key, 0)).collect(),
+            next_key: key_count,
             last_value: VALUE_BASE,
-            max_writes: options.max_writes_per_key,
+            max_writes_per_key: options.max_writes_per_key,
         }
     }
 
     /// Returns the names of the active keys.
-    pub(super) fn active_names(&self) -> Vec<String> {
-        self.active.iter().map(|(key, _)| key.to_string()).collect()
+    pub(super) fn active_key_names(&self) -> Vec<String> {
+        self.active_keys.iter().map(|(key, _)| key.to_string()).collect()
     }
 
     /// Returns the index of a random active key. Low indices are more likely, so that transactions conflict.
     fn random_index(&self, rng: &mut ChaCha8Rng) -> usize {
-        let count = self.active.len();
+        let count = self.active_keys.len();
         rng.random_range(0..count).min(rng.random_range(0..count))
     }
 
     pub(super) fn pick_read_key(&self, rng: &mut ChaCha8Rng) -> usize {
-        self.active[self.random_index(rng)].0
+        self.active_keys[self.random_index(rng)].0
     }
 
     /// Returns a key to write and a value that has never been written.
     pub(super) fn next_write(&mut self, rng: &mut ChaCha8Rng) -> (usize, i64) {
         let index = self.random_index(rng);
-        let (key, write_count) = &mut self.active[index];
+        let (key, write_count) = &mut self.active_keys[index];
         *write_count += 1;
         self.last_value += 1;
-        let write = (*key, self.last_value);
-        if *write_count >= self.max_writes {
-            self.active[index] = (self.next_key, 0);
+        let key_and_value = (*key, self.last_value);
+        if *write_count >= self.max_writes_per_key {
+            self.active_keys[index] = (self.next_key, 0);
             self.next_key += 1;
         }
-        write
+        key_and_value
     }
 }
 
 /// Generates the script of each client. `write_op` is the name of the write micro-operation.
-pub(super) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape, write_op: &str) -> Vec<Script> {
-    let mut keys = KeyPool::new(options);
+pub(super) fn generate_txn_scripts(
+    options: &Maelstrom,
+    rng: &mut ChaCha8Rng,
+    shape: &WorkloadShape,
+    write_op: &str,
+) -> Vec<Script> {
+    let mut key_pool = KeyPool::new(options);
     generate_scripts(rng, shape, |rng| {
-        let length = rng.random_range(1..=options.max_txn_length.max(1));
-        let micro_ops = (0..length).map(|_| {
+        let txn_length = rng.random_range(1..=options.max_txn_length.max(1));
+        let micro_ops = (0..txn_length).map(|_| {
             if rng.random() {
-                return json!(["r", keys.pick_read_key(rng), null]);
+                return json!(["r", key_pool.pick_read_key(rng), null]);
             }
-            let (key, value) = keys.next_write(rng);
+            let (key, value) = key_pool.next_write(rng);
             json!([write_op, key, value])
         });
         Op::new("txn", micro_ops.collect::<Vec<Json>>())

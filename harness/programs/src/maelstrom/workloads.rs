@@ -8,13 +8,13 @@ use netsplit_checker::Checker;
 use netsplit_runtime::net::Net;
 use netsplit_workloads::objects::registers_with_cas;
 use netsplit_workloads::op::{generate_scripts, keys};
-use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Shape, Workload};
+use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Workload, WorkloadShape};
 use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 use serde_json::json;
 
-use super::options::Kind;
+use super::options::WorkloadKind;
 use super::{Maelstrom, kafka, transactions};
 use crate::recording::error_kinds::ErrorKinds;
 
@@ -26,22 +26,22 @@ fn read_op() -> Op {
 }
 
 /// Returns the workload kind with index `KIND`.
-fn kind<const KIND: usize>() -> Kind {
-    Kind::value_variants()[KIND]
+fn kind_from_index<const KIND: usize>() -> WorkloadKind {
+    WorkloadKind::value_variants()[KIND]
 }
 
 /// Generates the client scripts with the default options.
-fn default_scripts<const KIND: usize>(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    scripts(&Maelstrom::new(kind::<KIND>()), rng, shape)
+fn default_scripts<const KIND: usize>(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
+    generate_client_scripts(&Maelstrom::new(kind_from_index::<KIND>()), rng, shape)
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "a workload's client takes its network")]
-fn default_client<const KIND: usize>(net: Net, deadline: Duration) -> Box<dyn Client> {
-    super::client::client(&Maelstrom::new(kind::<KIND>()), &net, deadline)
+fn default_client<const KIND: usize>(net: Net, request_timeout: Duration) -> Box<dyn Client> {
+    super::client::new_client(&Maelstrom::new(kind_from_index::<KIND>()), &net, request_timeout)
 }
 
 fn default_checkers<const KIND: usize>(guarantee: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
-    super::checkers::checkers(&Maelstrom::new(kind::<KIND>()), guarantee, &ErrorKinds::new())
+    super::checkers::build_checkers(&Maelstrom::new(kind_from_index::<KIND>()), guarantee, &ErrorKinds::new())
 }
 
 /// Defines a workload without setup operations or final reads.
@@ -60,14 +60,16 @@ const fn basic_workload<const KIND: usize>(name: &'static str, about: &'static s
 }
 
 const ECHO: Workload =
-    basic_workload::<{ Kind::Echo as usize }>("echo", "each response must repeat the value in the request");
+    basic_workload::<{ WorkloadKind::Echo as usize }>("echo", "each response must repeat the value in the request");
 
-const UNIQUE_IDS: Workload =
-    basic_workload::<{ Kind::UniqueIds as usize }>("unique-ids", "generated IDs must be unique across all nodes");
+const UNIQUE_IDS: Workload = basic_workload::<{ WorkloadKind::UniqueIds as usize }>(
+    "unique-ids",
+    "generated IDs must be unique across all nodes",
+);
 
 const BROADCAST: Workload = Workload {
     finale: |_| vec![read_op()],
-    ..basic_workload::<{ Kind::Broadcast as usize }>(
+    ..basic_workload::<{ WorkloadKind::Broadcast as usize }>(
         "broadcast",
         "every broadcast message must eventually reach every node",
     )
@@ -75,7 +77,7 @@ const BROADCAST: Workload = Workload {
 
 const G_SET: Workload = Workload {
     finale: BROADCAST.finale,
-    ..basic_workload::<{ Kind::GSet as usize }>(
+    ..basic_workload::<{ WorkloadKind::GSet as usize }>(
         "g-set",
         "every element added to a set must eventually appear on every node",
     )
@@ -83,7 +85,7 @@ const G_SET: Workload = Workload {
 
 const G_COUNTER: Workload = Workload {
     finale: BROADCAST.finale,
-    ..basic_workload::<{ Kind::GCounter as usize }>(
+    ..basic_workload::<{ WorkloadKind::GCounter as usize }>(
         "g-counter",
         "a grow-only counter; every node must eventually return the sum of all increments",
     )
@@ -91,7 +93,7 @@ const G_COUNTER: Workload = Workload {
 
 const PN_COUNTER: Workload = Workload {
     finale: BROADCAST.finale,
-    ..basic_workload::<{ Kind::PnCounter as usize }>(
+    ..basic_workload::<{ WorkloadKind::PnCounter as usize }>(
         "pn-counter",
         "a counter with increments and decrements; every node must eventually return their sum",
     )
@@ -103,12 +105,12 @@ const LIN_KV: Workload = Workload {
     needs: &[],
     // A single read is enough to show that a node has recovered.
     finale: |scripts| keys(scripts).last().map(|key| Op::on(key, "read", &[])).into_iter().collect(),
-    ..registers_with_cas(default_client::<{ Kind::LinKv as usize }>)
+    ..registers_with_cas(default_client::<{ WorkloadKind::LinKv as usize }>)
 };
 
 const LIST_APPEND: Workload = Workload {
     pure: transactions::is_read_only,
-    ..basic_workload::<{ Kind::TxnListAppend as usize }>(
+    ..basic_workload::<{ WorkloadKind::TxnListAppend as usize }>(
         "txn-list-append",
         "transactions that read lists and append to them, checked for isolation anomalies",
     )
@@ -116,7 +118,7 @@ const LIST_APPEND: Workload = Workload {
 
 const RW_REGISTER: Workload = Workload {
     pure: transactions::is_read_only,
-    ..basic_workload::<{ Kind::TxnRwRegister as usize }>(
+    ..basic_workload::<{ WorkloadKind::TxnRwRegister as usize }>(
         "txn-rw-register",
         "transactions that read and write registers, checked for isolation anomalies",
     )
@@ -125,61 +127,63 @@ const RW_REGISTER: Workload = Workload {
 const KAFKA: Workload = Workload {
     finale: kafka::final_polls,
     pure: |op| op.f != "send",
-    ..basic_workload::<{ Kind::Kafka as usize }>(
+    ..basic_workload::<{ WorkloadKind::Kafka as usize }>(
         "kafka",
         "clients append messages to logs and poll the logs; no message may be lost, duplicated or skipped",
     )
 };
 
 /// Returns the workload definition for `kind`.
-pub(crate) fn for_kind(kind: Kind) -> &'static Workload {
+pub(crate) fn for_kind(kind: WorkloadKind) -> &'static Workload {
     match kind {
-        Kind::Echo => &ECHO,
-        Kind::UniqueIds => &UNIQUE_IDS,
-        Kind::Broadcast => &BROADCAST,
-        Kind::GSet => &G_SET,
-        Kind::GCounter => &G_COUNTER,
-        Kind::PnCounter => &PN_COUNTER,
-        Kind::LinKv => &LIN_KV,
-        Kind::TxnListAppend => &LIST_APPEND,
-        Kind::TxnRwRegister => &RW_REGISTER,
-        Kind::Kafka => &KAFKA,
+        WorkloadKind::Echo => &ECHO,
+        WorkloadKind::UniqueIds => &UNIQUE_IDS,
+        WorkloadKind::Broadcast => &BROADCAST,
+        WorkloadKind::GSet => &G_SET,
+        WorkloadKind::GCounter => &G_COUNTER,
+        WorkloadKind::PnCounter => &PN_COUNTER,
+        WorkloadKind::LinKv => &LIN_KV,
+        WorkloadKind::TxnListAppend => &LIST_APPEND,
+        WorkloadKind::TxnRwRegister => &RW_REGISTER,
+        WorkloadKind::Kafka => &KAFKA,
     }
 }
 
 /// Generates the script of each client. As in Maelstrom, client `i` always uses node `i` modulo the number of nodes.
-pub(crate) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+pub(crate) fn generate_client_scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
     let mut last_value = VALUE_BASE;
     let mut next_value = move || {
         last_value += 1;
         last_value
     };
     let mut scripts = match options.workload {
-        Kind::Echo => generate_scripts(rng, shape, |_| Op::new("echo", [format!("Please echo {}", next_value())])),
-        Kind::UniqueIds => generate_scripts(rng, shape, |_| Op::new("generate", [] as [i64; 0])),
-        Kind::Broadcast => {
+        WorkloadKind::Echo => {
+            generate_scripts(rng, shape, |_| Op::new("echo", [format!("Please echo {}", next_value())]))
+        }
+        WorkloadKind::UniqueIds => generate_scripts(rng, shape, |_| Op::new("generate", [] as [i64; 0])),
+        WorkloadKind::Broadcast => {
             generate_scripts(
                 rng,
                 shape,
                 |rng| if rng.random() { Op::new("broadcast", [next_value()]) } else { read_op() },
             )
         }
-        Kind::GSet => {
+        WorkloadKind::GSet => {
             generate_scripts(rng, shape, |rng| if rng.random() { Op::new("add", [next_value()]) } else { read_op() })
         }
-        Kind::GCounter => counter_scripts(rng, shape, &[1, 2, 3, 4]),
-        Kind::PnCounter => counter_scripts(rng, shape, &[-4, -3, -2, -1, 1, 2, 3, 4]),
-        Kind::LinKv => (LIN_KV.generate)(rng, shape),
-        Kind::TxnListAppend => transactions::scripts(options, rng, shape, "append"),
-        Kind::TxnRwRegister => transactions::scripts(options, rng, shape, "w"),
-        Kind::Kafka => kafka::scripts(options, rng, shape),
+        WorkloadKind::GCounter => counter_scripts(rng, shape, &[1, 2, 3, 4]),
+        WorkloadKind::PnCounter => counter_scripts(rng, shape, &[-4, -3, -2, -1, 1, 2, 3, 4]),
+        WorkloadKind::LinKv => (LIN_KV.generate)(rng, shape),
+        WorkloadKind::TxnListAppend => transactions::generate_txn_scripts(options, rng, shape, "append"),
+        WorkloadKind::TxnRwRegister => transactions::generate_txn_scripts(options, rng, shape, "w"),
+        WorkloadKind::Kafka => kafka::generate_kafka_scripts(options, rng, shape),
     };
-    for (client, script) in scripts.iter_mut().enumerate() {
-        let node = &shape.nodes[client % shape.nodes.len()];
-        for planned in script {
-            planned.node.clone_from(node);
-            if options.workload == Kind::LinKv {
-                planned
+    for (client_index, script) in scripts.iter_mut().enumerate() {
+        let node = &shape.nodes[client_index % shape.nodes.len()];
+        for planned_op in script {
+            planned_op.node.clone_from(node);
+            if options.workload == WorkloadKind::LinKv {
+                planned_op
                     .op
                     .args
                     .iter_mut()
@@ -190,10 +194,10 @@ pub(crate) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape) 
     scripts
 }
 
-fn counter_scripts(rng: &mut ChaCha8Rng, shape: &Shape, amounts: &[i64]) -> Vec<Script> {
+fn counter_scripts(rng: &mut ChaCha8Rng, shape: &WorkloadShape, deltas: &[i64]) -> Vec<Script> {
     generate_scripts(
         rng,
         shape,
-        |rng| if rng.random() { Op::new("add", amounts.choose(rng).copied()) } else { read_op() },
+        |rng| if rng.random() { Op::new("add", deltas.choose(rng).copied()) } else { read_op() },
     )
 }

@@ -3,7 +3,7 @@
 use netsplit_nemesis::{CutKind, Fault, Schedule};
 use serde_json::json;
 
-use super::{PYTHON, build_case, node_logs, require, step};
+use super::{PYTHON, build_case, fault_step, node_logs, require_program};
 use netsplit_core::simulate::run;
 
 /// Runs one Python snippet on each of three nodes for three seconds, and returns the log. Each snippet gets the common
@@ -15,14 +15,14 @@ fn run_scripts(scripts: [&str; 3]) -> String {
 /// Like `run_scripts`, but injects the faults in `schedule`.
 fn run_scripts_with_faults(schedule: Schedule, scripts: [&str; 3]) -> String {
     let command_for = |code: &str| json!([PYTHON, "-u", "-c", format!("import socket, time\n{code}\ntime.sleep(100)")]);
-    let [first, second, third] = scripts.map(command_for);
-    let nodes = json!({ "n2": { "command": second }, "n3": { "command": third } });
-    node_logs(&run(&build_case(3, schedule, &json!({ "command": first, "node": nodes }))).unwrap())
+    let [n1_command, n2_command, n3_command] = scripts.map(command_for);
+    let node_overrides = json!({ "n2": { "command": n2_command }, "n3": { "command": n3_command } });
+    node_logs(&run(&build_case(3, schedule, &json!({ "command": n1_command, "node": node_overrides }))).unwrap())
 }
 
 #[test]
 fn large_transfer_arrives_intact_with_backpressure() {
-    require(PYTHON);
+    require_program(PYTHON);
     let reader_script = "peer, _ = socket.create_server(('', 5000)).accept()
 time.sleep(2)
 total = 0
@@ -42,7 +42,7 @@ print('the reader counted', peer.recv(100).decode())";
 
 #[test]
 fn closing_with_unread_data_resets_the_peer() {
-    require(PYTHON);
+    require_program(PYTHON);
     let server_script = "peer, _ = socket.create_server(('', 5000)).accept()
 time.sleep(0.5)
 peer.close()  # with what it has not read";
@@ -56,14 +56,14 @@ except OSError as error: print(error)";
 }
 
 /// Returns a schedule that partitions the first two nodes from each other.
-fn partition(at_ms: u64, duration_ms: u64, kind: CutKind) -> Schedule {
+fn partition_schedule(at_ms: u64, duration_ms: u64, kind: CutKind) -> Schedule {
     let sides = vec![vec!["n1".into()], vec!["n2".into()]];
-    vec![step(1, at_ms, duration_ms, Fault::Cut { kind, sides })]
+    vec![fault_step(1, at_ms, duration_ms, Fault::Cut { kind, sides })]
 }
 
 #[test]
 fn connection_survives_a_partition_and_delivers_pending_data() {
-    require(PYTHON);
+    require_program(PYTHON);
     let slow_server_script = "server = socket.create_server(('', 5000))
 time.sleep(0.7)
 peer, _ = server.accept()
@@ -75,14 +75,14 @@ time.sleep(0.6)
 peer.sendall(b'hello')
 print('sent')";
     for kind in [CutKind::Drop, CutKind::Stall] {
-        let log = run_scripts_with_faults(partition(500, 700, kind), [slow_server_script, client_script, ""]);
+        let log = run_scripts_with_faults(partition_schedule(500, 700, kind), [slow_server_script, client_script, ""]);
         assert!(log.contains("n2: sent") && log.contains("n1: read b'hello' late"), "{kind:?}: {log}");
     }
 }
 
 #[test]
 fn connect_blocks_during_a_partition_and_is_refused_after_a_crash() {
-    require(PYTHON);
+    require_program(PYTHON);
     let client_script = "time.sleep(0.7)
 for timeout in 0.5, 10:
     start = time.monotonic()
@@ -90,17 +90,17 @@ for timeout in 0.5, 10:
     except OSError as error: result = error
     print('connected:', result, 'after', round(2 * (time.monotonic() - start)) / 2)";
     let server_script = "server = socket.create_server(('', 5000))";
-    let log = run_scripts_with_faults(partition(500, 1000, CutKind::Drop), [server_script, client_script, ""]);
+    let log = run_scripts_with_faults(partition_schedule(500, 1000, CutKind::Drop), [server_script, client_script, ""]);
     assert!(log.contains("n2: connected: timed out after 0.5"), "{log}");
     assert!(log.contains("n2: connected: True after 1.0"), "{log}");
-    let crash = step(1, 500, 1000, Fault::Crash { hosts: vec!["n1".to_owned().into()] });
+    let crash = fault_step(1, 500, 1000, Fault::Crash { hosts: vec!["n1".to_owned().into()] });
     let log = run_scripts_with_faults(vec![crash], [server_script, client_script, ""]);
     assert!(log.contains("n2: connected: [Errno 111] Connection refused after 0.0"), "{log}");
 }
 
 #[test]
 fn datagrams_are_delivered_except_during_a_partition() {
-    require(PYTHON);
+    require_program(PYTHON);
     let receiver_script = "end = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 end.bind(('', 5000))
 while True: print('heard', end.recvfrom(100)[0].decode())";
@@ -108,14 +108,15 @@ while True: print('heard', end.recvfrom(100)[0].decode())";
 for second in range(3):
     time.sleep(0.8)
     end.sendto(str(second).encode(), ('n1', 5000))";
-    let log = run_scripts_with_faults(partition(1400, 400, CutKind::Drop), [receiver_script, sender_script, ""]);
-    let received: Vec<&str> = log.lines().filter_map(|line| line.strip_prefix("n1: heard ")).collect();
-    assert_eq!(received, ["0", "2"], "{log}");
+    let log =
+        run_scripts_with_faults(partition_schedule(1400, 400, CutKind::Drop), [receiver_script, sender_script, ""]);
+    let received_payloads: Vec<&str> = log.lines().filter_map(|line| line.strip_prefix("n1: heard ")).collect();
+    assert_eq!(received_payloads, ["0", "2"], "{log}");
 }
 
 #[test]
 fn loopback_works_and_closed_ports_refuse_connections() {
-    require(PYTHON);
+    require_program(PYTHON);
     let loopback_script = "server = socket.create_server(('', 5000))
 for name in ['localhost', 'n1']:
     one = socket.create_connection((name, 5000))
@@ -132,7 +133,7 @@ except OSError as error: print(error)";
 
 #[test]
 fn connections_wait_when_the_accept_queue_is_full() {
-    require(PYTHON);
+    require_program(PYTHON);
     let slow_server_script = "server = socket.create_server(('', 5000), backlog=1)
 time.sleep(1)
 while True:

@@ -6,7 +6,7 @@ use netsplit_nemesis::{CutKind, DiskFaultKind, Fault, Schedule, Skew};
 use netsplit_processes::Engine;
 use serde_json::json;
 
-use super::{PYTHON, STORE_COMMAND, build_case, require, step, store_case};
+use super::{PYTHON, STORE_COMMAND, build_case, fault_step, require_program, store_case};
 use netsplit_core::capsule::digest;
 use netsplit_core::judge::{Overall, check_run};
 use netsplit_core::simulate::{log, run};
@@ -18,19 +18,19 @@ fn mixed_fault_schedule() -> Schedule {
     let targets = |host: &str| vec![host.to_owned().into()];
     let sides = vec![vec!["n1".into()], vec!["n2".into()]];
     vec![
-        step(1, 500, 700, Fault::Crash { hosts: targets("n1") }),
-        step(2, 1500, 500, Fault::Cut { kind: CutKind::Drop, sides: sides.clone() }),
-        step(3, 2500, 500, Fault::Cut { kind: CutKind::Stall, sides }),
-        step(4, 3500, 400, Fault::Pause { hosts: targets("n3") }),
-        step(5, 4200, 500, Fault::PowerLoss { hosts: targets("n1"), torn_permille: 500 }),
-        step(6, 5000, 800, Fault::Skew { hosts: targets("n2"), clock: Skew::Jump(60_000) }),
-        step(7, 5200, 600, Fault::Disk { hosts: targets("n1"), trouble: DiskFaultKind::Slow(50) }),
+        fault_step(1, 500, 700, Fault::Crash { hosts: targets("n1") }),
+        fault_step(2, 1500, 500, Fault::Cut { kind: CutKind::Drop, sides: sides.clone() }),
+        fault_step(3, 2500, 500, Fault::Cut { kind: CutKind::Stall, sides }),
+        fault_step(4, 3500, 400, Fault::Pause { hosts: targets("n3") }),
+        fault_step(5, 4200, 500, Fault::PowerLoss { hosts: targets("n1"), torn_permille: 500 }),
+        fault_step(6, 5000, 800, Fault::Skew { hosts: targets("n2"), clock: Skew::Jump(60_000) }),
+        fault_step(7, 5200, 600, Fault::Disk { hosts: targets("n1"), trouble: DiskFaultKind::Slow(50) }),
     ]
 }
 
 #[test]
 fn store_is_linearizable_and_deterministic() {
-    require(PYTHON);
+    require_program(PYTHON);
     let case = store_case(7, mixed_fault_schedule());
     let (first_run, second_run) = (run(&case).unwrap(), run(&case).unwrap());
     println!("{}", first_run.log);
@@ -44,7 +44,7 @@ fn store_is_linearizable_and_deterministic() {
 
 #[test]
 fn a_run_in_another_process_is_equal() {
-    require(PYTHON);
+    require_program(PYTHON);
     let digest = digest::compute(&run(&store_case(2, mixed_fault_schedule())).unwrap());
     if std::env::var_os(CHILD_ENV_VAR).is_some() {
         return println!("digest {digest}");
@@ -81,15 +81,16 @@ time.sleep(1000)
 
 #[test]
 fn throttled_link_delivers_slowly_and_flushes_when_healed() {
-    require(PYTHON);
-    let bulk_node = json!({ "command": [PYTHON, "-c", BULK_TRANSFER_SCRIPT, "{name}", "{n3}"] });
-    let throttle = step(1, 500, 2000, Fault::Throttle { hosts: vec!["n3".to_owned().into()], bytes_per_s: 2000 });
-    let config = json!({ "command": STORE_COMMAND, "node": { "n2": bulk_node, "n3": bulk_node } });
+    require_program(PYTHON);
+    let bulk_transfer_node = json!({ "command": [PYTHON, "-c", BULK_TRANSFER_SCRIPT, "{name}", "{n3}"] });
+    let throttle = fault_step(1, 500, 2000, Fault::Throttle { hosts: vec!["n3".to_owned().into()], bytes_per_s: 2000 });
+    let config = json!({ "command": STORE_COMMAND, "node": { "n2": bulk_transfer_node, "n3": bulk_transfer_node } });
     let recording = run(&build_case(3, vec![throttle], &config)).unwrap();
-    for (text, from_ms) in [("the first bytes", 1700), ("all of the stream", 2500), ("all datagrams", 2500)] {
-        let logged_ms = log::lines(&recording.log).find(|line| line.text == text).map(|line| line.at.as_millis());
+    for (text, earliest_ms) in [("the first bytes", 1700), ("all of the stream", 2500), ("all datagrams", 2500)] {
+        let logged_ms =
+            log::parse_lines(&recording.log).find(|line| line.text == text).map(|line| line.time.as_millis());
         assert!(
-            logged_ms.is_some_and(|logged_ms| (from_ms..from_ms + 100).contains(&logged_ms)),
+            logged_ms.is_some_and(|logged_ms| (earliest_ms..earliest_ms + 100).contains(&logged_ms)),
             "{text}: {logged_ms:?} ms"
         );
     }

@@ -26,29 +26,29 @@ use netsplit_programs::cluster::ProgramCluster;
 
 /// Panics with an installation hint if a program is missing.
 #[track_caller]
-fn require(program: &str) {
+fn require_program(program: &str) {
     assert!(Path::new(program).exists(), "this test needs `{program}`; install it with `.ci/install`");
 }
 
 /// Builds a case that runs for `seconds`, from the config file fields in `overrides`. By default, it has three nodes
 /// and the main phase starts immediately.
 fn build_case(seconds: u64, schedule: Schedule, overrides: &Json) -> Case {
-    let mut description = json!({
+    let mut config_json = json!({
         "name": "store",
         "start": "0s",
         "registers": { "read": { "get": "/{key}" }, "write": { "put": "/{key}", "body": "{value}" } },
     });
-    let fields = description.as_object_mut().unwrap();
+    let fields = config_json.as_object_mut().unwrap();
     fields.extend(overrides.as_object().unwrap().clone());
-    let mut cluster: ProgramCluster = serde_json::from_value(description).unwrap();
+    let mut cluster: ProgramCluster = serde_json::from_value(config_json).unwrap();
     cluster.file = Some(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/extended/main.rs").into());
     cluster.allow();
     let registry = Registry::builtin().with_cluster(&cluster);
     let defaults = Config::for_first_system(&registry).unwrap();
     let time_limit = Duration::from_secs(seconds);
     let config = Config { nemesis: "none".into(), clients: 3, rate: 30, time_limit, ..defaults };
-    let generated = Case::generate(7, &config, &registry).unwrap();
-    generated.with_plan(Plan { schedule, ..generated.plan.clone() }).unwrap()
+    let generated_case = Case::generate(7, &config, &registry).unwrap();
+    generated_case.with_plan(Plan { schedule, ..generated_case.plan.clone() }).unwrap()
 }
 
 /// Builds a case with three nodes that serve registers.
@@ -63,17 +63,18 @@ const PYTHON: &str = "/usr/bin/python3";
 
 /// Returns the nodes' log lines, each prefixed with its host.
 fn node_logs(recording: &Recording) -> String {
-    let lines: Vec<String> = log::lines(&recording.log).map(|line| format!("{}: {}\n", line.host, line.text)).collect();
+    let lines: Vec<String> =
+        log::parse_lines(&recording.log).map(|line| format!("{}: {}\n", line.host, line.text)).collect();
     lines.concat()
 }
 
 /// Builds a schedule step for `fault`.
-fn step(id: u32, at_ms: u64, lasts_ms: u64, fault: Fault) -> Step {
-    Step { id, at_ms, lasts_ms, mid_sync: false, fault }
+fn fault_step(id: u32, at_ms: u64, duration_ms: u64, fault: Fault) -> Step {
+    Step { id, at_ms, lasts_ms: duration_ms, mid_sync: false, fault }
 }
 
 /// Runs a three-node store in which n2 executes the Python `code` instead of serving registers.
 fn run_with_custom_node(code: &str) -> Result<Recording, SimulationError> {
-    let nodes = json!({ "n2": { "command": [PYTHON, "-c", code] } });
-    run(&build_case(3, Vec::new(), &json!({ "command": STORE_COMMAND, "node": nodes })))
+    let node_overrides = json!({ "n2": { "command": [PYTHON, "-c", code] } });
+    run(&build_case(3, Vec::new(), &json!({ "command": STORE_COMMAND, "node": node_overrides })))
 }

@@ -4,7 +4,7 @@ use netsplit_checker::{Kind, Value};
 use netsplit_nemesis::{CutKind, Fault};
 use serde_json::json;
 
-use super::{build_case, node_logs, require, step};
+use super::{build_case, fault_step, node_logs, require_program};
 use netsplit_core::plan::Plan;
 use netsplit_core::simulate::run;
 
@@ -12,9 +12,9 @@ const REDIS_SERVER: &str = "/usr/bin/redis-server";
 
 #[test]
 fn replicas_resync_after_a_partition_and_converge() {
-    require(REDIS_SERVER);
+    require_program(REDIS_SERVER);
     let sides = vec![vec!["n1".into()], vec!["n2".into(), "n3".into()]];
-    let partition = step(1, 1000, 1500, Fault::Cut { kind: CutKind::Drop, sides });
+    let partition = fault_step(1, 1000, 1500, Fault::Cut { kind: CutKind::Drop, sides });
     let primary_command = [REDIS_SERVER, "--save", "", "--protected-mode", "no", "--repl-diskless-sync-delay", "0"];
     let replica_command = [&primary_command[..], &["--replicaof", "{n1}", "{port}"]].concat();
     let config = json!({
@@ -33,8 +33,8 @@ fn replicas_resync_after_a_partition_and_converge() {
     assert_eq!(finale_nodes.len(), 3);
     for op in finale {
         let mut values = final_reads.iter().filter(|event| event.key == op.key_value()).map(|event| &event.value);
-        let first = values.next().unwrap();
-        assert!(values.all(|value| value == first), "{}: {final_reads:?}", op.key());
+        let first_value = values.next().unwrap();
+        assert!(values.all(|value| value == first_value), "{}: {final_reads:?}", op.key());
     }
     assert!(final_reads.iter().any(|event| event.value != Value::Nil), "nothing was written: {final_reads:?}");
     let logs = node_logs(&recording);

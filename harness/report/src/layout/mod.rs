@@ -22,12 +22,12 @@ pub struct Page<'a> {
     /// Inline scripts that add optional interactive features.
     pub scripts: &'a [&'static str],
     /// Whether the page may submit forms to the server that served it.
-    pub may_ask: bool,
+    pub allows_forms: bool,
 }
 
 impl Page<'_> {
     /// Renders the page with the given `header` and `main` content. `class` is the CSS class of the `body` element.
-    pub fn html(&self, class: Option<&str>, header: &Markup, main: &Markup) -> String {
+    pub fn render(&self, class: Option<&str>, header: &Markup, main: &Markup) -> String {
         // `maud` escapes markup, but it lets control characters and bidi overrides through.
         let [header, main] = [header, main].map(|markup| PreEscaped(escape_for_file(&markup.0)));
         let page = html! {
@@ -35,7 +35,7 @@ impl Page<'_> {
             html lang="en" {
                 head {
                     meta charset="utf-8";
-                    meta http-equiv="Content-Security-Policy" content=(content_security_policy(self.scripts, self.may_ask));
+                    meta http-equiv="Content-Security-Policy" content=(content_security_policy(self.scripts, self.allows_forms));
                     meta name="viewport" content="width=device-width, initial-scale=1";
                     title { (escape_for_file(self.title)) }
                     style { (PreEscaped(STYLE)) (PreEscaped(self.style)) }
@@ -64,8 +64,8 @@ pub fn render_inline_code(text: &str) -> Markup {
 /// Returns a Content Security Policy that blocks all external resources and all scripts except `scripts`. The policy is
 /// a second line of defense after HTML escaping.
 pub fn content_security_policy(scripts: &[&str], allow_forms: bool) -> String {
-    let hash = |script: &&str| format!(" 'sha256-{}'", STANDARD.encode(Sha256::digest(script)));
-    let hashes: String = scripts.iter().map(hash).collect();
+    let script_hash = |script: &&str| format!(" 'sha256-{}'", STANDARD.encode(Sha256::digest(script)));
+    let hashes: String = scripts.iter().map(script_hash).collect();
     let form_action = if allow_forms { "'self'" } else { "'none'" };
     format!(
         "default-src 'none'; style-src 'unsafe-inline'; script-src{hashes}; base-uri 'none'; form-action {form_action}"

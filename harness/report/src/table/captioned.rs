@@ -4,23 +4,23 @@ use super::Table;
 
 /// A table row with its HTML attributes. The first cell is the row's heading.
 #[derive(Default)]
-pub(crate) struct MarkedRow {
+pub(crate) struct AttributedRow {
     /// The index of the operation that the row describes. Links to the operation point to this row.
     pub(crate) operation: Option<u64>,
     /// The row's position on the time axis of the figures, if the row has a time.
-    pub(crate) x: Option<u64>,
+    pub(crate) x_position: Option<u64>,
     /// The row's CSS class.
     pub(crate) class: &'static str,
     /// The text of the cells.
     pub cells: Vec<String>,
 }
 
-/// The attributes of a [`MarkedRow`] that only the HTML report uses.
-pub(crate) struct RowMarks {
+/// The attributes of a [`AttributedRow`] that only the HTML report uses.
+pub(crate) struct RowAttributes {
     /// The index of the operation that the row describes.
     pub(crate) operation: Option<u64>,
     /// The row's position on the time axis of the figures.
-    pub(crate) x: Option<u64>,
+    pub(crate) x_position: Option<u64>,
     /// The row's CSS class.
     pub(crate) class: &'static str,
 }
@@ -32,7 +32,7 @@ pub(crate) struct CaptionedTable {
     /// The headings and the rows that are shown.
     table: Table,
     /// One entry for each row of `table`.
-    marks: Vec<RowMarks>,
+    row_attributes: Vec<RowAttributes>,
     /// The number of omitted rows.
     pub omitted_rows: usize,
     /// Whether all cells except the row headings are numbers.
@@ -45,7 +45,7 @@ impl CaptionedTable {
         CaptionedTable {
             caption: caption.into(),
             table: Table::new(headings),
-            marks: Vec::new(),
+            row_attributes: Vec::new(),
             omitted_rows: 0,
             is_numeric: true,
         }
@@ -58,17 +58,17 @@ impl CaptionedTable {
 
     /// Adds a row without HTML attributes.
     pub(crate) fn add_row(&mut self, cells: impl IntoIterator<Item = String>) {
-        self.push(MarkedRow { cells: cells.into_iter().collect(), ..MarkedRow::default() });
+        self.push(AttributedRow { cells: cells.into_iter().collect(), ..AttributedRow::default() });
     }
 
     /// Adds a row together with its HTML attributes.
-    pub(crate) fn push(&mut self, MarkedRow { operation, x, class, cells }: MarkedRow) {
+    pub(crate) fn push(&mut self, AttributedRow { operation, x_position: x, class, cells }: AttributedRow) {
         self.table.rows.push(cells);
-        self.marks.push(RowMarks { operation, x, class });
+        self.row_attributes.push(RowAttributes { operation, x_position: x, class });
     }
 
     /// Adds several rows.
-    pub(crate) fn extend(&mut self, rows: impl Iterator<Item = MarkedRow>) {
+    pub(crate) fn extend(&mut self, rows: impl Iterator<Item = AttributedRow>) {
         for row in rows {
             self.push(row);
         }
@@ -85,15 +85,15 @@ impl CaptionedTable {
     }
 
     /// Returns the HTML attributes of each row.
-    pub(crate) fn marks(&self) -> &[RowMarks] {
-        &self.marks
+    pub(crate) fn row_attributes(&self) -> &[RowAttributes] {
+        &self.row_attributes
     }
 
     /// Keeps the first `max_rows` rows and counts the remaining rows as omitted.
     pub(crate) fn truncated(mut self, max_rows: usize) -> CaptionedTable {
-        self.omitted_rows += self.marks.len().saturating_sub(max_rows);
+        self.omitted_rows += self.row_attributes.len().saturating_sub(max_rows);
         self.table.rows.truncate(max_rows);
-        self.marks.truncate(max_rows);
+        self.row_attributes.truncate(max_rows);
         self
     }
 

@@ -27,16 +27,16 @@ pub struct Table {
 
 impl Table {
     /// Creates an empty table with the given column names.
-    pub fn new(head: &[&str]) -> Table {
-        Table { head: head.iter().map(|&name| name.to_owned()).collect(), rows: Vec::new() }
+    pub fn new(headings: &[&str]) -> Table {
+        Table { head: headings.iter().map(|&name| name.to_owned()).collect(), rows: Vec::new() }
     }
 
     /// Creates a table with one row for each item.
     pub fn from_columns<T>(columns: &[Column<T>], items: &[T]) -> Table {
-        let row = |item: &T| columns.iter().map(|column| (column.text)(item)).collect();
+        let to_row = |item: &T| columns.iter().map(|column| (column.text)(item)).collect();
         Table {
             head: columns.iter().map(|column| column.name.to_owned()).collect(),
-            rows: items.iter().map(row).collect(),
+            rows: items.iter().map(to_row).collect(),
         }
     }
 
@@ -51,7 +51,7 @@ impl Table {
 
     /// Returns the rows, whose cells can be looked up by column name.
     pub fn rows(&self) -> impl Iterator<Item = Row<'_>> {
-        self.rows.iter().map(|cells| Row { head: &self.head, cells })
+        self.rows.iter().map(|cells| Row { headings: &self.head, cells })
     }
 
     /// Formats the table with aligned columns for a terminal.
@@ -62,9 +62,9 @@ impl Table {
     /// Returns the display width of each column, including its heading.
     pub(crate) fn column_widths(&self) -> Vec<usize> {
         let lines = || std::iter::once(&self.head).chain(&self.rows);
-        let width =
+        let column_width =
             |index: usize| lines().filter_map(|line| line.get(index)).map(|cell| measure_text_width(cell)).max();
-        (0..self.head.len()).map(|index| width(index).unwrap_or(0)).collect()
+        (0..self.head.len()).map(|index| column_width(index).unwrap_or(0)).collect()
     }
 
     /// Returns the headings and the rows, with each cell padded to the width of its column. If `is_numeric` is true,
@@ -72,19 +72,19 @@ impl Table {
     pub(crate) fn aligned_lines(&self, is_numeric: bool) -> Vec<String> {
         let widths = self.column_widths();
         let format_line = |cells: &Vec<String>| {
-            let padded = widths.iter().enumerate().map(|(index, width)| {
+            let padded_cells = widths.iter().enumerate().map(|(index, width)| {
                 let alignment = if is_numeric && index > 0 { Alignment::Right } else { Alignment::Left };
                 pad_str(cells.get(index).map_or("", String::as_str), *width, alignment, None)
             });
-            padded.collect::<Vec<_>>().join("  ")
+            padded_cells.collect::<Vec<_>>().join("  ")
         };
         std::iter::once(&self.head).chain(&self.rows).map(format_line).collect()
     }
 
     /// Returns a copy of the table in which `convert` has been applied to every heading and cell.
     pub(crate) fn map_cells(&self, convert: fn(&str) -> String) -> Table {
-        let line = |cells: &Vec<String>| cells.iter().map(|cell| convert(cell)).collect();
-        Table { head: line(&self.head), rows: self.rows.iter().map(line).collect() }
+        let convert_row = |cells: &Vec<String>| cells.iter().map(|cell| convert(cell)).collect();
+        Table { head: convert_row(&self.head), rows: self.rows.iter().map(convert_row).collect() }
     }
 
     /// Formats the table as Markdown. A cell that consists of a single link is not escaped, so the caller must escape
@@ -97,10 +97,10 @@ impl Table {
     /// Formats cells that are already escaped as a Markdown table. If `is_numeric` is true, all columns except the
     /// first are aligned to the right.
     pub(crate) fn raw_markdown(&self, is_numeric: bool) -> String {
-        let line = |cells: &Vec<String>| format!("| {} |\n", cells.join(" | "));
-        let rule = (0..self.head.len()).map(|index| if is_numeric && index > 0 { " --: |" } else { " --- |" });
-        let rows: String = self.rows.iter().map(line).collect();
-        format!("{}|{}\n{rows}", line(&self.head), rule.collect::<String>())
+        let format_row = |cells: &Vec<String>| format!("| {} |\n", cells.join(" | "));
+        let separator_row = (0..self.head.len()).map(|index| if is_numeric && index > 0 { " --: |" } else { " --- |" });
+        let rows: String = self.rows.iter().map(format_row).collect();
+        format!("{}|{}\n{rows}", format_row(&self.head), separator_row.collect::<String>())
     }
 
     /// Formats the table as CSV (RFC 4180). Control characters are escaped, and a cell that looks like a formula is
@@ -127,14 +127,14 @@ fn is_link(cell: &str) -> bool {
 /// A table row whose cells can be looked up by column name.
 #[derive(Clone, Copy, Debug)]
 pub struct Row<'s> {
-    head: &'s [String],
+    headings: &'s [String],
     cells: &'s [String],
 }
 
 impl<'s> Row<'s> {
     /// Returns the cell in the named column, or an empty string if the column does not exist.
     pub fn text(&self, column: &str) -> &'s str {
-        let index = self.head.iter().position(|name| name == column);
+        let index = self.headings.iter().position(|name| name == column);
         index.and_then(|index| self.cells.get(index)).map_or("", String::as_str)
     }
 
@@ -156,8 +156,8 @@ mod tests {
         assert_eq!(table.to_plain_text(), "bug     seen\na|b     x, \"y\"\n[c](d)  <b>\n");
         assert_eq!(table.csv(), "bug,seen\na|b,\"x, \"\"y\"\"\"\n[c](d),<b>\n");
         assert_eq!(Table::from_csv(&table.csv()).unwrap(), table);
-        let seen: Vec<&str> = table.rows().map(|row| row.text("seen")).collect();
-        assert_eq!(seen, ["x, \"y\"", "<b>"]);
+        let seen_cells: Vec<&str> = table.rows().map(|row| row.text("seen")).collect();
+        assert_eq!(seen_cells, ["x, \"y\"", "<b>"]);
         assert_eq!(table.markdown(), "| bug | seen |\n| --- | --- |\n| a\\|b | x, \"y\" |\n| [c](d) | &lt;b&gt; |\n");
     }
 

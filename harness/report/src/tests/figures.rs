@@ -8,8 +8,8 @@ use super::*;
 /// Returns a log in which a client sends a request to n1 at 100 ms and receives the response at 120 ms. A second
 /// request at 130 ms is lost.
 pub(super) fn log_with_one_lost_message() -> MessageLog {
-    let message = |ms: u64, from, to, is_from_client, event, size_bytes| Message {
-        time_ns: ms * 1_000_000,
+    let make_message = |time_ms: u64, from, to, is_from_client, event, size_bytes| Message {
+        time_ns: time_ms * 1_000_000,
         from,
         to,
         port: 4000,
@@ -18,12 +18,12 @@ pub(super) fn log_with_one_lost_message() -> MessageLog {
         size_bytes,
     };
     let messages = vec![
-        message(100, 0, 1, true, MessageEvent::Send, 70),
-        message(105, 0, 1, true, MessageEvent::Deliver, 70),
-        message(110, 1, 0, false, MessageEvent::Send, 30),
-        message(120, 1, 0, false, MessageEvent::Deliver, 10),
-        message(120, 1, 0, false, MessageEvent::Deliver, 20),
-        message(130, 0, 1, true, MessageEvent::Send, 71),
+        make_message(100, 0, 1, true, MessageEvent::Send, 70),
+        make_message(105, 0, 1, true, MessageEvent::Deliver, 70),
+        make_message(110, 1, 0, false, MessageEvent::Send, 30),
+        make_message(120, 1, 0, false, MessageEvent::Deliver, 10),
+        make_message(120, 1, 0, false, MessageEvent::Deliver, 20),
+        make_message(130, 0, 1, true, MessageEvent::Send, 71),
     ];
     MessageLog { hosts: vec!["clients".into(), "n1".into()], messages }
 }
@@ -83,11 +83,11 @@ fn run_with_final_reads(responses: [&str; 2]) -> SampleRun {
         events.push((2600, process, Kind::Invoke, "read", Value::Nil));
         events.push((2600 + 100 * process, process, Kind::Ok, "read", response.into()));
     }
-    let mut history = history(&events);
+    let mut history = build_history(&events);
     for event in &mut history.events[4..] {
         event.node = Some("n2".into());
     }
-    let results = results(&history, Overall::Valid, Verdict::VALID);
+    let results = build_results(&history, Overall::Valid, Verdict::VALID);
     let mut sample = SampleRun::new(history, results);
     sample.case.plan.finale = vec![netsplit_workloads::Op::on("a", "read", &[])];
     sample
@@ -114,13 +114,13 @@ fn reports_the_convergence_time_or_the_diverging_nodes() {
 #[test]
 fn shows_the_role_and_stored_value_of_each_node_over_time() {
     let mut sample = invalid_run("x");
-    let node_state = |ms, state| NodeState { at: Duration::from_millis(ms), node: "n1".into(), says: state };
-    let stores = |key: &str, value: &str| StateChange::Holds(key.into(), Some(value.into()));
+    let node_state = |time_ms, state| NodeState { at: Duration::from_millis(time_ms), node: "n1".into(), says: state };
+    let stored_value_change = |key: &str, value: &str| StateChange::Holds(key.into(), Some(value.into()));
     let key = stale_read_evidence("x").key.trim_matches('"').to_owned();
     sample.recording.states = vec![
         node_state(0, StateChange::Role("leader, term 1".into())),
-        node_state(0, stores("another", "unseen")),
-        node_state(1, stores(&key, "https://old <b>")),
+        node_state(0, stored_value_change("another", "unseen")),
+        node_state(1, stored_value_change(&key, "https://old <b>")),
         node_state(1_000_000, StateChange::Nothing),
     ];
     let page = sample.html();

@@ -10,10 +10,10 @@ use crate::pipeline::Trial;
 use crate::tests::failing_run::find_failing_run;
 use crate::untrusted;
 
-const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+const REPO_ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const MAX_WORDS: usize = 600;
 
-fn report(Trial { case, recording, results }: &Trial) -> Report<'_> {
+fn report_for(Trial { case, recording, results }: &Trial) -> Report<'_> {
     Report { case, recording, results, replay: REPLAY_COMMAND, frequency: None }
 }
 
@@ -24,32 +24,32 @@ fn summary_line(report: &Report<'_>, label: &str) -> String {
 
 /// Counts the visible words before the first collapsed section, including the labels of the timeline.
 fn count_words_above_the_fold(page: &str) -> usize {
-    let top = &page[page.find("<body").unwrap()..page.find("<details").unwrap()];
+    let visible_html = &page[page.find("<body").unwrap()..page.find("<details").unwrap()];
     // The content of an SVG `title` is a tooltip.
-    let texts = top.split('<').filter(|tag| !tag.starts_with("title")).filter_map(|tag| tag.split_once('>'));
+    let texts = visible_html.split('<').filter(|tag| !tag.starts_with("title")).filter_map(|tag| tag.split_once('>'));
     texts.map(|(_, text)| text.split_whitespace().count()).sum()
 }
 
 fn assert_is_short_and_complete(trial: &Trial) {
-    let (report, name) = (report(trial), trial.case.system.name);
+    let (report, system_name) = (report_for(trial), trial.case.system.name);
     let mut labels: Vec<&str> = report.summary().into_iter().map(|(label, _)| label).collect();
     // Duplicated requests can explain a violation without the deliberate bug.
     if trial.case.nemesis == "duplication" && !labels.contains(&"Code") {
         labels.insert(4, "Code");
     }
-    assert_eq!(labels, ["Expected", "Observed", "Trigger", "Cause", "Code", "Fix"], "{name}");
+    assert_eq!(labels, ["Expected", "Observed", "Trigger", "Cause", "Code", "Fix"], "{system_name}");
     let page = report.html();
-    let words = count_words_above_the_fold(&page);
-    assert!(words <= MAX_WORDS, "{name} has {words} words before the first fold");
-    assert_eq!(page.matches("<h2").count(), 5, "{name}");
-    assert!(page.find("<svg").unwrap() < page.find("<table").unwrap(), "{name} must start with the timeline");
+    let word_count = count_words_above_the_fold(&page);
+    assert!(word_count <= MAX_WORDS, "{system_name} has {word_count} words before the first fold");
+    assert_eq!(page.matches("<h2").count(), 5, "{system_name}");
+    assert!(page.find("<svg").unwrap() < page.find("<table").unwrap(), "{system_name} must start with the timeline");
 }
 
 #[test]
 fn every_gallery_report_has_a_short_and_complete_summary() {
-    let entries = Path::new(ROOT).join("results/gallery").read_dir().expect("the repository contains the gallery");
-    for directory in entries.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()) {
-        let capsule: Capsule = untrusted::read_json(&directory.join("capsule.json")).unwrap();
+    let entries = Path::new(REPO_ROOT).join("results/gallery").read_dir().expect("the repository contains the gallery");
+    for run_dir in entries.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()) {
+        let capsule: Capsule = untrusted::read_json(&run_dir.join("capsule.json")).unwrap();
         let trial = Trial::run(Case::from_plan(capsule.plan, &Registry::builtin()).unwrap()).unwrap();
         assert_is_short_and_complete(&trial);
     }
@@ -59,30 +59,37 @@ fn every_gallery_report_has_a_short_and_complete_summary() {
 fn an_unshrunk_run_has_a_short_and_complete_summary() {
     let (trial, _) = find_failing_run("crdt-sum", "counter", "partition");
     assert_is_short_and_complete(&trial);
-    assert!(summary_line(&report(&trial), "Trigger").ends_with("Run `netsplit shrink` to find out."));
-    assert!(summary_line(&report(&trial), "Fix").ends_with("The correct implementation, crdt, has this fix."));
+    assert!(summary_line(&report_for(&trial), "Trigger").ends_with("Run `netsplit shrink` to find out."));
+    assert!(summary_line(&report_for(&trial), "Fix").ends_with("The correct implementation, crdt, has this fix."));
 }
 
 #[test]
 fn every_buggy_variant_has_a_location_and_a_fix_that_leads_to_a_correct_implementation() {
     let registry = Registry::builtin();
-    for name in Catalog::linked().bugs.iter().map(|bug| bug.system) {
-        let bug = DeliberateBug::for_system(name).unwrap_or_else(|| panic!("{name} has no entry in system/bugs.rs"));
-        let source = std::fs::read_to_string(Path::new(ROOT).join(bug.path)).unwrap();
+    for system_name in Catalog::linked().bugs.iter().map(|bug| bug.system) {
+        let bug = DeliberateBug::for_system(system_name)
+            .unwrap_or_else(|| panic!("{system_name} has no entry in system/bugs.rs"));
+        let source = std::fs::read_to_string(Path::new(REPO_ROOT).join(bug.path)).unwrap();
         let lines: Vec<&str> = source.lines().map(str::trim).collect();
-        assert_eq!(lines[bug.line - 2], format!("// Deliberate bug in `{name}`."));
-        assert!(!lines[bug.line - 1].is_empty() && !lines[bug.line - 1].starts_with("//"), "{name} points to no code");
+        assert_eq!(lines[bug.line - 2], format!("// Deliberate bug in `{system_name}`."));
+        assert!(
+            !lines[bug.line - 1].is_empty() && !lines[bug.line - 1].starts_with("//"),
+            "{system_name} points to no code"
+        );
 
         let mut sample = invalid_run("http://a");
-        sample.case.system = registry.system(name).unwrap();
+        sample.case.system = registry.system(system_name).unwrap();
         // No variant can run this plan, so the test does not simulate anything.
         sample.case.plan.workload = "unknown".into();
         assert_eq!(summary_line(&sample.report(), "Code"), format!("{}:{}", bug.path, bug.line));
         let fix = summary_line(&sample.report(), "Fix");
         let fix_parts = fix.split_once("The correct implementation").or_else(|| fix.split_once(" for this fix, and"));
-        let (_, rest) = fix_parts.unwrap_or_else(|| panic!("{name}: {fix}"));
-        let correct = rest.split([' ', ',', '.']).find(|word| !word.is_empty()).unwrap();
-        assert!(registry.system(correct).is_ok() && DeliberateBug::for_system(correct).is_none(), "{name}: {fix}");
+        let (_, rest) = fix_parts.unwrap_or_else(|| panic!("{system_name}: {fix}"));
+        let correct_system = rest.split([' ', ',', '.']).find(|word| !word.is_empty()).unwrap();
+        assert!(
+            registry.system(correct_system).is_ok() && DeliberateBug::for_system(correct_system).is_none(),
+            "{system_name}: {fix}"
+        );
     }
 }
 
@@ -92,7 +99,7 @@ fn the_location_is_a_link_only_inside_the_repository() {
     sample.case.system = &STALE_CACHE;
     let bug = DeliberateBug::for_system(STALE_CACHE.name).unwrap();
     let url = format!("../../../{}#L{}", bug.path, bug.line);
-    let root = Path::new(ROOT).canonicalize().unwrap();
+    let root = Path::new(REPO_ROOT).canonicalize().unwrap();
     let (page, markdown) = sample.report().files(&root.join("results/gallery/example"), None);
     assert!(page.contains(&format!("href=\"{url}\"")) && markdown.contains(&format!("]({url})")));
     let (page, _) = sample.report().files(Path::new("/elsewhere/run"), None);
@@ -100,31 +107,31 @@ fn the_location_is_a_link_only_inside_the_repository() {
 }
 
 #[test]
-fn expected_names_the_guarantee_of_the_checker_that_failed() {
+fn expected_line_names_the_guarantee_of_the_failed_checker() {
     let mut sample = invalid_run("http://a");
     for (checker, guarantee) in [("leader", "(mutual exclusion)"), ("swaps", "(atomicity"), ("mine", "mine checker")] {
         sample.results.verdicts[0].checker = checker.into();
-        let expected = summary_line(&sample.report(), "Expected");
-        assert!(expected.contains(guarantee) && !expected.contains("linearizability"), "{expected}");
+        let expected_line = summary_line(&sample.report(), "Expected");
+        assert!(expected_line.contains(guarantee) && !expected_line.contains("linearizability"), "{expected_line}");
         assert!(!sample.html().contains("Consistency model:"), "{checker}");
     }
 }
 
 #[test]
-fn expected_does_not_attribute_a_guarantee_to_a_built_in_server() {
-    for (name, ending) in [
+fn expected_line_does_not_attribute_a_guarantee_to_a_built_in_server() {
+    for (server_name, expected_suffix) in [
         ("etcd-serializable", "checked for linearizability, which this configuration does not guarantee."),
         ("redis-sentinel", "checked for linearizability, which this configuration does not guarantee."),
         ("etcd", "checked for linearizability."),
     ] {
-        let server = netsplit_programs::cluster::ready_made::BUILT_IN_CLUSTERS
+        let server = netsplit_programs::cluster::built_in::BUILT_IN_CLUSTERS
             .iter()
-            .find(|server| server.name == name)
+            .find(|server| server.name == server_name)
             .unwrap();
         let (mut sample, cluster) = (valid_run(), server.cluster());
         sample.case.system = cluster.system();
         sample.case.plan.cluster = Some(cluster);
-        let expected = summary_line(&sample.report(), "Expected");
-        assert!(expected.ends_with(ending), "{expected}");
+        let expected_line = summary_line(&sample.report(), "Expected");
+        assert!(expected_line.ends_with(expected_suffix), "{expected_line}");
     }
 }

@@ -16,18 +16,18 @@ mod untrusted;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_checker::stats::Stats;
+use netsplit_checker::history::stats::Stats;
 use netsplit_checker::{Actor, Cause, Event, Evidence, History, Kind, Value, Verdict};
 use netsplit_nemesis::{CutKind, Fault, MessageFault, Step};
 use netsplit_runtime::net::message_log::{Message, MessageEvent, MessageLog};
 use netsplit_systems::shortener::failover::REDIS_WAIT;
-use netsplit_systems::shortener::redis::weakened::STALE_CACHE;
+use netsplit_systems::shortener::redis::buggy::STALE_CACHE;
 
 use super::{Frequency, Report, TerminalOptions};
 use crate::judge::{CheckerResult, Effect, Overall, Results};
 use crate::plan::case::Case;
 use crate::plan::{Latency, Plan, RedisKind};
-use crate::recording::{Recording, Stuck};
+use crate::recording::{Recording, StuckNode};
 use crate::registry::Registry;
 
 const REPLAY_COMMAND: &str = "netsplit replay results/runs/redis-register-crash-7/capsule.json";
@@ -60,10 +60,11 @@ fn sample_plan() -> Plan {
     }
 }
 
-fn history(events: &[(u64, u64, Kind, &str, Value)]) -> History {
-    let event = |(index, (ms, process, kind, f, value)): (usize, &(u64, u64, Kind, &str, Value))| Event {
+/// Builds a history from `(time in ms, process, kind, function, value)` tuples. Every event is for key `a` on node n1.
+fn build_history(events: &[(u64, u64, Kind, &str, Value)]) -> History {
+    let make_event = |(index, (time_ms, process, kind, f, value)): (usize, &(u64, u64, Kind, &str, Value))| Event {
         index: index as u64,
-        time: Duration::from_millis(*ms),
+        time: Duration::from_millis(*time_ms),
         process: Actor::Process(*process),
         node: Some("n1".into()),
         kind: *kind,
@@ -72,12 +73,12 @@ fn history(events: &[(u64, u64, Kind, &str, Value)]) -> History {
         value: value.clone(),
         error: None,
     };
-    History { events: events.iter().enumerate().map(event).collect() }
+    History { events: events.iter().enumerate().map(make_event).collect() }
 }
 
 /// Returns a history with a write of `url`, a write with an unknown outcome, and a read that misses the first write.
 fn stale_read_history(url: &str) -> History {
-    history(&[
+    build_history(&[
         (100, 1, Kind::Invoke, "write", Value::from(url)),
         (120, 1, Kind::Ok, "write", Value::from(url)),
         (125, 2, Kind::Invoke, "write", Value::from("other")),
@@ -99,24 +100,24 @@ fn stale_read_evidence(text: &str) -> Evidence {
     }
 }
 
-fn results(history: &History, overall: Overall, verdict: Verdict) -> Results {
-    let effect = |step, interrupted| Effect {
+fn build_results(history: &History, overall: Overall, verdict: Verdict) -> Results {
+    let make_effect = |step, interrupted_count| Effect {
         step,
         fault: format!("crash n{step}"),
         window_ms: (100 + 300 * u64::from(step), 300 + 300 * u64::from(step)),
-        hits: BTreeMap::from([("operations interrupted".to_owned(), interrupted)])
+        hits: BTreeMap::from([("operations interrupted".to_owned(), interrupted_count)])
             .into_iter()
             .filter(|(_, count)| *count > 0)
             .collect(),
     };
-    let windows = [(Duration::from_millis(400), Duration::from_millis(600))];
+    let fault_windows = [(Duration::from_millis(400), Duration::from_millis(600))];
     Results {
         overall,
         verdicts: vec![CheckerResult { checker: "linearizable".into(), verdict }],
         vacuous: None,
         stuck: Vec::new(),
-        effects: vec![effect(1, 3), effect(2, 0)],
-        stats: Stats::from_history(history, &windows).unwrap(),
+        effects: vec![make_effect(1, 3), make_effect(2, 0)],
+        stats: Stats::from_history(history, &fault_windows).unwrap(),
         messages: 42,
         simulated: Duration::from_millis(2500),
         digest: "abcd".into(),
@@ -164,13 +165,13 @@ impl SampleRun {
 
 fn invalid_run(url: &str) -> SampleRun {
     let history = stale_read_history(url);
-    let results = results(&history, Overall::Invalid, Verdict::Invalid(vec![stale_read_evidence(url)]));
+    let results = build_results(&history, Overall::Invalid, Verdict::Invalid(vec![stale_read_evidence(url)]));
     SampleRun::new(history, results)
 }
 
 fn valid_run() -> SampleRun {
     let history = stale_read_history("x");
-    let results = results(&history, Overall::Valid, Verdict::VALID);
+    let results = build_results(&history, Overall::Valid, Verdict::VALID);
     SampleRun::new(history, results)
 }
 
@@ -342,8 +343,8 @@ fn reports_the_failure_frequency_if_it_was_measured() {
 
 #[test]
 fn reports_the_kept_and_lost_elements_of_a_set() {
-    let list = |urls: &[&str]| Value::list(urls.iter().map(|&url| Value::from(url)));
-    let history = history(&[
+    let url_list = |urls: &[&str]| Value::list(urls.iter().map(|&url| Value::from(url)));
+    let history = build_history(&[
         (100, 1, Kind::Invoke, "add", "a".into()),
         (120, 1, Kind::Ok, "add", "a".into()),
         (200, 1, Kind::Invoke, "add", "b".into()),
@@ -351,27 +352,27 @@ fn reports_the_kept_and_lost_elements_of_a_set() {
         (300, 1, Kind::Invoke, "add", "c".into()),
         (320, 1, Kind::Info, "add", Value::Nil),
         (900, 2, Kind::Invoke, "read", Value::Nil),
-        (950, 2, Kind::Ok, "read", list(&["b", "c"])),
+        (950, 2, Kind::Ok, "read", url_list(&["b", "c"])),
     ]);
     let case = Case::from_plan(Plan { workload: "set".into(), ..sample_plan() }, &Registry::builtin())
         .expect("the plan is valid");
     let verdicts = crate::judge::run_checkers(&case, &history, &Recording::default().contents.annotations.errors);
-    let results = Results { verdicts, ..results(&history, Overall::Invalid, Verdict::VALID) };
+    let results = Results { verdicts, ..build_results(&history, Overall::Invalid, Verdict::VALID) };
     let sample = SampleRun { case, ..SampleRun::new(history, results) };
-    let terminal = collapse_whitespace(&sample.terminal());
+    let terminal_text = collapse_whitespace(&sample.terminal());
     for expected in ["2 kept", "1 lost", "1 unacknowledged but present", "1 indeterminate"] {
-        assert!(terminal.contains(expected), "`{expected}` is missing in:\n{terminal}");
+        assert!(terminal_text.contains(expected), "`{expected}` is missing in:\n{terminal_text}");
     }
     for expected in
         ["Write #0 at n1 added link \"a\"", "780 ms later but did not include it", "must include \"a\"", "crash n1"]
     {
-        assert!(terminal.contains(expected), "`{expected}` is missing in:\n{terminal}");
+        assert!(terminal_text.contains(expected), "`{expected}` is missing in:\n{terminal_text}");
     }
 }
 
 #[test]
 fn reports_the_number_of_winners_per_auction_item() {
-    let history = history(&[
+    let history = build_history(&[
         (100, 1, Kind::Invoke, "bid", Value::Int(10)),
         (120, 1, Kind::Ok, "bid", Value::Int(10)),
         (200, 1, Kind::Invoke, "announce", Value::Nil),
@@ -379,11 +380,11 @@ fn reports_the_number_of_winners_per_auction_item() {
         (900, 2, Kind::Invoke, "announce", Value::Nil),
         (950, 2, Kind::Ok, "announce", Value::Int(20)),
     ]);
-    let mut results = results(&history, Overall::Valid, Verdict::VALID);
+    let mut results = build_results(&history, Overall::Valid, Verdict::VALID);
     results.verdicts[0].checker = "auction".into();
-    let terminal = collapse_whitespace(&SampleRun::new(history, results).terminal());
+    let terminal_text = collapse_whitespace(&SampleRun::new(history, results).terminal());
     for expected in ["1 items sold", "1 sold more than once", "2 maximum winners per item"] {
-        assert!(terminal.contains(expected), "`{expected}` is missing in:\n{terminal}");
+        assert!(terminal_text.contains(expected), "`{expected}` is missing in:\n{terminal_text}");
     }
 }
 
@@ -391,8 +392,8 @@ fn reports_the_number_of_winners_per_auction_item() {
 fn reports_unrecovered_nodes_and_why_a_checker_is_inconclusive() {
     let history = stale_read_history("x");
     let cause = Cause::Undecided("no read".into());
-    let mut results = results(&history, Overall::Unknown, Verdict::Unknown(cause));
-    results.stuck = vec![Stuck { node: "n2".into(), last_answer_ms: Some(1500), reason: "503".into() }];
+    let mut results = build_results(&history, Overall::Unknown, Verdict::Unknown(cause));
+    results.stuck = vec![StuckNode { node: "n2".into(), last_answer_ms: Some(1500), reason: "503".into() }];
     for text in SampleRun::new(history, results).render_all_formats() {
         assert!(text.contains("could not decide: no read"), "{text}");
         assert!(text.contains("Node n2 failed to recover") && text.contains("1.500 s"), "{text}");

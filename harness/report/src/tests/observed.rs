@@ -5,12 +5,12 @@ use std::path::Path;
 use netsplit_checker::{Operation, Outcome};
 
 use crate::capsule::Capsule;
+use crate::context::ReportContext;
 use crate::document::{TextFragment, split_references};
 use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::story::ReportContext;
 use crate::{Report, counterexample, headline};
 
 /// Counterexamples with at most this many operations must be described completely.
@@ -27,37 +27,40 @@ fn run_and_check(case: Case) -> Option<(String, String)> {
         frequency: None,
     });
     let (_, evidence) = context.counterexample()?;
-    let (title, observed) = (headline::heading(&context), headline::observed_line(&context));
+    let (title, observed_line) = (headline::heading(&context), headline::observed_line(&context));
     assert!(!title.ends_with("failed a check"), "{title}");
-    let mentioned = mentioned_operations(&context, &observed);
+    let mentioned_ops = mentioned_operations(&context, &observed_line);
     if evidence.operations.len() <= MAX_FULLY_DESCRIBED_OPERATIONS {
         for index in &evidence.operations {
-            assert!(mentioned.iter().any(|operation| operation.index() == *index), "#{index} is missing: {observed}");
+            assert!(
+                mentioned_ops.iter().any(|operation| operation.index() == *index),
+                "#{index} is missing: {observed_line}"
+            );
         }
     }
-    let counterexample_operations = counterexample::operations(&context, evidence);
-    for index in mentioned.iter().map(Operation::index) {
+    let counterexample_operations = counterexample::counterexample_operations(&context, evidence);
+    for index in mentioned_ops.iter().map(Operation::index) {
         assert!(
             counterexample_operations.iter().any(|operation| operation.index() == index),
-            "#{index} is not in the counterexample: {observed}"
+            "#{index} is not in the counterexample: {observed_line}"
         );
     }
-    if !mentioned.is_empty() {
-        check_values(&mentioned, &observed);
-        observed.split(". ").for_each(|sentence| check_sentence(&context, &mentioned, sentence));
+    if !mentioned_ops.is_empty() {
+        check_values(&mentioned_ops, &observed_line);
+        observed_line.split(". ").for_each(|sentence| check_sentence(&context, &mentioned_ops, sentence));
     }
-    Some((title, observed))
+    Some((title, observed_line))
 }
 
 /// Returns the operations that `text` mentions. For each phrase such as `#4 at n1`, asserts that the operation ran on
 /// that node.
 fn mentioned_operations<'a>(context: &ReportContext<'a>, text: &str) -> Vec<Operation<'a>> {
-    let pieces = split_references(text);
+    let fragments = split_references(text);
     let mut operations = Vec::new();
-    for (position, piece) in pieces.iter().enumerate() {
-        let TextFragment::Operation(index) = piece else { continue };
+    for (position, fragment) in fragments.iter().enumerate() {
+        let TextFragment::Operation(index) = fragment else { continue };
         let operation = *context.operation(*index).unwrap_or_else(|| panic!("#{index} does not exist: {text}"));
-        if let Some(TextFragment::Text(rest)) = pieces.get(position + 1)
+        if let Some(TextFragment::Text(rest)) = fragments.get(position + 1)
             && let Some(rest) = rest.strip_prefix(" at n")
         {
             let node = format!("n{}", rest.chars().take_while(char::is_ascii_digit).collect::<String>());
@@ -69,25 +72,29 @@ fn mentioned_operations<'a>(context: &ReportContext<'a>, text: &str) -> Vec<Oper
 }
 
 /// Checks that every quoted value is part of a request or response that the text mentions.
-fn check_values(mentioned: &[Operation<'_>], text: &str) {
-    let events = mentioned.iter().flat_map(|operation| [Some(operation.invocation), operation.completion]).flatten();
-    let recorded: Vec<String> = events.map(|event| format!("{} {}", event.key, event.value)).collect();
-    for quoted in text.split('"').skip(1).step_by(2).map(|value| format!("\"{value}\"")) {
-        assert!(recorded.iter().any(|event| event.contains(&quoted)), "{quoted} was not recorded: {text}");
+fn check_values(mentioned_ops: &[Operation<'_>], text: &str) {
+    let events =
+        mentioned_ops.iter().flat_map(|operation| [Some(operation.invocation), operation.completion]).flatten();
+    let recorded_events: Vec<String> = events.map(|event| format!("{} {}", event.key, event.value)).collect();
+    for quoted_value in text.split('"').skip(1).step_by(2).map(|value| format!("\"{value}\"")) {
+        assert!(
+            recorded_events.iter().any(|event| event.contains(&quoted_value)),
+            "{quoted_value} was not recorded: {text}"
+        );
     }
 }
 
 /// Checks the outcome and the start time that a sentence states for its first operation.
-fn check_sentence(context: &ReportContext<'_>, mentioned: &[Operation<'_>], sentence: &str) {
+fn check_sentence(context: &ReportContext<'_>, mentioned_ops: &[Operation<'_>], sentence: &str) {
     let Some(subject) = self::mentioned_operations(context, sentence).first().copied() else { return };
     if sentence.ends_with("and was acknowledged") {
         assert!(matches!(subject.outcome(), Outcome::Ok(result) if result.as_refused().is_none()), "{sentence}");
     }
-    let Some((before, _)) = sentence.split_once(" later but") else { return };
-    let [unit, amount] = before.rsplit(' ').take(2).collect::<Vec<_>>()[..] else { panic!("no time: {sentence}") };
+    let Some((prefix, _)) = sentence.split_once(" later but") else { return };
+    let [unit, amount] = prefix.rsplit(' ').take(2).collect::<Vec<_>>()[..] else { panic!("no time: {sentence}") };
     let amount: f64 = amount.parse().expect("the time is a number");
     let (stated_secs, tolerance_secs) = if unit == "s" { (amount, 0.0501) } else { (amount / 1000.0, 0.001) };
-    let mut gaps = mentioned.iter().filter_map(|other| subject.invocation.time.checked_sub(other.completion?.time));
+    let mut gaps = mentioned_ops.iter().filter_map(|other| subject.invocation.time.checked_sub(other.completion?.time));
     assert!(gaps.any(|gap| (gap.as_secs_f64() - stated_secs).abs() < tolerance_secs), "{sentence}");
 }
 
@@ -114,21 +121,21 @@ fn every_gallery_run_is_described_completely_and_accurately() {
 
 #[test]
 fn reads_that_disagree_are_described_with_both_concurrent_writes() {
-    for (title, observed) in [
+    for (title, observed_line) in [
         check_seeded_run("quorum-tied", "crowd", "swarm", 6820),
         check_seeded_run("tables-local-lock", "register", "power-loss,skew", 26),
     ] {
         assert!(title.starts_with("Inconsistent reads: "), "{title}");
-        assert!(observed.starts_with("Two concurrent writes set link "), "{observed}");
-        assert_eq!(observed.matches("Read #").count(), 2, "{observed}");
+        assert!(observed_line.starts_with("Two concurrent writes set link "), "{observed_line}");
+        assert_eq!(observed_line.matches("Read #").count(), 2, "{observed_line}");
     }
 }
 
 #[test]
 fn a_double_claim_is_reported_as_two_clients_winning_one_alias() {
-    let (title, observed) = check_seeded_run("tables-local-lock", "claim", "none", 1706);
+    let (title, observed_line) = check_seeded_run("tables-local-lock", "claim", "none", 1706);
     assert_eq!(title, "Double claim: tables-local-lock gave the same alias to two clients");
-    assert!(observed.starts_with("Two clients both won alias "), "{observed}");
+    assert!(observed_line.starts_with("Two clients both won alias "), "{observed_line}");
 }
 
 #[test]
@@ -136,13 +143,13 @@ fn a_missing_fence_is_reported_as_two_leaders() {
     // This is the shrunk run of `netsplit run leader-no-fence --seed 833`.
     let path = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/two_leaders.json"));
     let (_, case) = Capsule::read(path, &Registry::builtin()).expect("the capsule is valid");
-    let (title, observed) = run_and_check(case).expect("the run is invalid");
+    let (title, observed_line) = run_and_check(case).expect("the run is invalid");
     assert!(title.starts_with("Two leaders: leader-no-fence "), "{title}");
-    assert!(observed.starts_with("Two leaders ran the job: "), "{observed}");
+    assert!(observed_line.starts_with("Two leaders ran the job: "), "{observed_line}");
 }
 
 #[test]
 fn a_stale_read_under_timeline_consistency_is_a_final_read() {
-    let (_, observed) = check_seeded_run("redis-cache-deaf", "register", "mid-write,uneven-disks", 7677);
-    assert!(observed.ends_with("was a final read after the settle time"), "{observed}");
+    let (_, observed_line) = check_seeded_run("redis-cache-deaf", "register", "mid-write,uneven-disks", 7677);
+    assert!(observed_line.ends_with("was a final read after the settle time"), "{observed_line}");
 }

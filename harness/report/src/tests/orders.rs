@@ -24,17 +24,17 @@ fn omits_the_orders_section_if_a_valid_order_exists() {
 
 #[test]
 fn accounts_for_elements_added_outside_the_counterexample() {
-    let (first, second) = (Value::from("http://a"), Value::from("http://b"));
-    let history = history(&[
-        (100, 1, Kind::Invoke, "add", first.clone()),
-        (110, 1, Kind::Ok, "add", first.clone()),
-        (120, 1, Kind::Invoke, "add", second.clone()),
-        (130, 1, Kind::Ok, "add", second.clone()),
-        (600, 1, Kind::Invoke, "read", Value::list([first.clone(), second])),
-        (610, 1, Kind::Ok, "read", Value::list([first])),
+    let (first_url, second_url) = (Value::from("http://a"), Value::from("http://b"));
+    let history = build_history(&[
+        (100, 1, Kind::Invoke, "add", first_url.clone()),
+        (110, 1, Kind::Ok, "add", first_url.clone()),
+        (120, 1, Kind::Invoke, "add", second_url.clone()),
+        (130, 1, Kind::Ok, "add", second_url.clone()),
+        (600, 1, Kind::Invoke, "read", Value::list([first_url.clone(), second_url])),
+        (610, 1, Kind::Ok, "read", Value::list([first_url])),
     ]);
     let lost_write_evidence = Evidence { anomaly: "lost".into(), operations: vec![2, 4], ..Evidence::default() };
-    let mut results = results(&history, Overall::Invalid, Verdict::Invalid(vec![lost_write_evidence]));
+    let mut results = build_results(&history, Overall::Invalid, Verdict::Invalid(vec![lost_write_evidence]));
     results.verdicts[0].checker = "set-full".into();
     let case = Case::from_plan(Plan { workload: "set".into(), ..sample_plan() }, &Registry::builtin())
         .expect("the plan is valid");

@@ -8,17 +8,17 @@ use netsplit_nemesis::Fault;
 use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_runtime::node::monitor::states::StateChange;
 
+use crate::context::ReportContext;
 use crate::judge::Overall;
 use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::recording::log;
 use crate::registry::Registry;
-use crate::story::ReportContext;
 use crate::value_trace::{self, Fact, FactKind};
-use crate::{Report, words};
+use crate::{Report, formatting};
 
-const RUNS: [(&str, &str, &str); 7] = [
+const SCENARIOS: [(&str, &str, &str); 7] = [
     ("quorum-no-fsync", "retarget", "power-loss"),
     ("tables-early-start", "register", "crash"),
     ("redis-failover", "set", "partition"),
@@ -31,24 +31,26 @@ const SEED_COUNT: u64 = 8;
 
 /// Returns the nodes whose most recently reported state at time `at` includes `value`.
 fn nodes_with_value<'r>(context: &'r ReportContext<'_>, value: &str, at: Duration) -> Vec<&'r str> {
-    let mut latest: BTreeMap<(&str, &str), Option<&str>> = BTreeMap::new();
+    let mut latest_values: BTreeMap<(&str, &str), Option<&str>> = BTreeMap::new();
     for state in context.states().iter().filter(|state| state.at <= at) {
         match &state.says {
-            StateChange::Holds(key, stored_value) => _ = latest.insert((&state.node, key), stored_value.as_deref()),
-            StateChange::Nothing => latest.retain(|(node, _), _| *node != &*state.node),
+            StateChange::Holds(key, stored_value) => {
+                _ = latest_values.insert((&state.node, key), stored_value.as_deref())
+            }
+            StateChange::Nothing => latest_values.retain(|(node, _), _| *node != &*state.node),
             StateChange::Role(_) => {}
         }
     }
-    latest.retain(|_, stored_value| {
+    latest_values.retain(|_, stored_value| {
         stored_value.is_some_and(|stored_value| value_trace::contains_word(stored_value, value))
     });
-    latest.into_keys().map(|(node, _)| node).collect::<BTreeSet<_>>().into_iter().collect()
+    latest_values.into_keys().map(|(node, _)| node).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// Checks one fact and returns the name of its kind.
 fn check_fact(context: &ReportContext<'_>, value: &str, Fact { at, kind }: &Fact<'_>) -> &'static str {
     let at = *at;
-    let reports = |node: &str| -> Vec<&StateChange> {
+    let state_changes_of = |node: &str| -> Vec<&StateChange> {
         context
             .states()
             .iter()
@@ -59,20 +61,20 @@ fn check_fact(context: &ReportContext<'_>, value: &str, Fact { at, kind }: &Fact
     match kind {
         FactKind::Acknowledged { write, holders: reported_holders } => {
             let write = context.operation(*write).unwrap();
-            assert_eq!((words::outcome_class(write), write.completion.unwrap().time), ("ok", at));
+            assert_eq!((formatting::outcome_class(write), write.completion.unwrap().time), ("ok", at));
             assert_eq!(*reported_holders, nodes_with_value(context, value, at));
             "acknowledged"
         }
         FactKind::Elected { node, role } => {
             let role = role.replace(" (", ", ").replace(')', "");
-            assert!(reports(node).contains(&&StateChange::Role(role)));
+            assert!(state_changes_of(node).contains(&&StateChange::Role(role)));
             "elected"
         }
         FactKind::Dropped { nodes, has_stopped } => {
             assert_eq!(*nodes, nodes_with_value(context, value, at.saturating_sub(Duration::from_nanos(1))));
             assert_eq!(nodes_with_value(context, value, at), Vec::<&str>::new());
             for node in nodes {
-                assert_eq!(reports(node).contains(&&StateChange::Nothing), *has_stopped);
+                assert_eq!(state_changes_of(node).contains(&&StateChange::Nothing), *has_stopped);
                 let is_stop_event = |event: &Event| {
                     matches!(&*event.f, "crash" | "power-loss")
                         && event.time == at
@@ -87,8 +89,8 @@ fn check_fact(context: &ReportContext<'_>, value: &str, Fact { at, kind }: &Fact
             assert_eq!((read.invocation.time, read.invocation.node.as_deref()), (at, Some(*node)));
             // The log is independent of the reported states: the node has not loaded its tables since it last stopped.
             let last_stop_time = context.stop_times(node).into_iter().rfind(|stop| *stop <= at).unwrap_or_default();
-            let mut lines = log::lines(&context.recording.log)
-                .filter(|line| line.host == *node && last_stop_time < line.at && line.at < at);
+            let mut lines = log::parse_lines(&context.recording.log)
+                .filter(|line| line.host == *node && last_stop_time < line.time && line.time < at);
             assert!(!lines.any(|line| line.text.contains("loads the tables")));
             "starting"
         }
@@ -109,23 +111,23 @@ fn check_fact(context: &ReportContext<'_>, value: &str, Fact { at, kind }: &Fact
 /// Checks that each fault's start time matches the history, and that a host that is described as down sends no
 /// messages.
 fn check_faults(context: &ReportContext<'_>, checked_kinds: &mut BTreeSet<&str>) {
-    let (record, tick) = (&context.recording.record, Duration::from_millis(context.case.tick_ms));
+    let (message_log, tick) = (&context.recording.record, Duration::from_millis(context.case.tick_ms));
     let nemesis_events: Vec<_> =
         context.recording.history.events.iter().filter(|entry| matches!(entry.process, Actor::Other(_))).collect();
-    for (fault, step) in context.faults().zip(&context.case.schedule).filter(|(fault, _)| fault.effective) {
-        assert!(nemesis_events.iter().any(|event| event.time.abs_diff(fault.from) <= tick), "{}", fault.clause);
+    for (fault, step) in context.faults().zip(&context.case.schedule).filter(|(fault, _)| fault.is_effective) {
+        assert!(nemesis_events.iter().any(|event| event.time.abs_diff(fault.start_time) <= tick), "{}", fault.clause);
         let is_mentioned = |host: &str| fault.clause.split([' ', ',', '(', ')']).any(|word| word == host);
         if let Fault::Cut { sides, .. } = &step.fault {
             assert!(fault.clause.contains(" partitioned ") && sides.iter().flatten().all(|host| is_mentioned(host)));
             checked_kinds.insert("partitioned");
         }
         if step.fault.stops_processes() {
-            let downtime = fault.from + tick..fault.to;
-            let mut sent_messages = record.messages.iter().filter(|entry| {
+            let downtime = fault.start_time + tick..fault.end_time;
+            let mut sent_messages = message_log.messages.iter().filter(|entry| {
                 entry.what == MessageEvent::Send && downtime.contains(&Duration::from_nanos(entry.time_ns))
             });
             assert!(
-                !sent_messages.any(|message| is_mentioned(&record.hosts[usize::from(message.from)])),
+                !sent_messages.any(|message| is_mentioned(&message_log.hosts[usize::from(message.from)])),
                 "{}",
                 fault.clause
             );
@@ -136,8 +138,9 @@ fn check_faults(context: &ReportContext<'_>, checked_kinds: &mut BTreeSet<&str>)
 
 /// Checks that every node named in a row of the event table logged a line at the time of that row.
 fn check_event_rows(context: &ReportContext<'_>, markdown: &str, checked_kinds: &mut BTreeSet<&str>) {
-    let log_entries: BTreeSet<(String, &str)> =
-        log::lines(&context.recording.log).map(|line| (words::format_timestamp(line.at), line.host)).collect();
+    let log_entries: BTreeSet<(String, &str)> = log::parse_lines(&context.recording.log)
+        .map(|line| (formatting::format_timestamp(line.time), line.host))
+        .collect();
     let (_, table) = markdown.split_once("Events in chronological order").unwrap_or_default();
     for row in table.lines().skip(4).take_while(|row| row.starts_with('|')) {
         let cells: Vec<&str> = row.split('|').map(str::trim).collect();
@@ -153,7 +156,7 @@ fn check_event_rows(context: &ReportContext<'_>, markdown: &str, checked_kinds: 
 fn statements_about_time_and_node_state_match_the_recording() {
     let (registry, mut checked_kinds, mut failure_count) = (Registry::builtin(), BTreeSet::new(), 0);
     for ((system, workload, nemesis), seed) in
-        RUNS.into_iter().flat_map(|run| (0..SEED_COUNT).map(move |seed| (run, seed)))
+        SCENARIOS.into_iter().flat_map(|scenario| (0..SEED_COUNT).map(move |seed| (scenario, seed)))
     {
         let (system, workload, nemesis) = (system.into(), workload.into(), nemesis.into());
         let config =
@@ -167,7 +170,7 @@ fn statements_about_time_and_node_state_match_the_recording() {
         let report = Report { case, recording, results, replay: "", frequency: None };
         let (context, markdown) = (ReportContext::new(&report), report.markdown());
         println!("checking {}", context.run_label());
-        let (value, facts) = value_trace::facts(&context).unwrap_or_default();
+        let (value, facts) = value_trace::collect_facts(&context).unwrap_or_default();
         assert!(facts.is_sorted_by_key(|fact| fact.at), "{facts:?}");
         for fact in &facts {
             checked_kinds.insert(check_fact(&context, &value, fact));

@@ -3,11 +3,11 @@
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::*;
+use crate::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::program_cause;
-use crate::story::ReportContext;
-use netsplit_programs::cluster::ready_made::BUILT_IN_CLUSTERS;
+use netsplit_programs::cluster::built_in::BUILT_IN_CLUSTERS;
 
 fn summary_line(sample: &SampleRun, label: &str) -> Option<String> {
     sample.report().summary().into_iter().find(|(line_label, _)| *line_label == label).map(|(_, line)| line)
@@ -25,11 +25,11 @@ fn stale_read_after_two_writes(second_write_ms: u64) -> SampleRun {
         (220, 3, Kind::Ok, "read", Value::from("old")),
     ];
     events.sort_by_key(|event| event.0);
-    let history = history(&events);
+    let history = build_history(&events);
     let operations =
         history.events.iter().filter(|event| event.kind == Kind::Invoke).map(|event| event.index).collect();
     let evidence = Evidence { operations, culprit: Some(4), legal: vec!["\"new\"".into()], ..stale_read_evidence("a") };
-    let results = results(&history, Overall::Invalid, Verdict::Invalid(vec![evidence]));
+    let results = build_results(&history, Overall::Invalid, Verdict::Invalid(vec![evidence]));
     let mut sample = SampleRun::new(history, results);
     let stored_state = |node: &str, value: &str| NodeState {
         at: Duration::from_millis(150),
@@ -65,8 +65,8 @@ fn a_causality_violation_has_a_plain_title_and_lists_its_operations() {
     let Verdict::Invalid(evidence) = &mut sample.results.verdicts[0].verdict else { panic!("the sample is invalid") };
     evidence[0].anomaly = "WriteCORead".into();
     assert!(sample.report().heading().starts_with("Causality violation: "));
-    let observed = summary_line(&sample, "Observed").unwrap();
-    assert!(observed.ends_with("#4 at n1 (process 3) was read \"a\" → \"old\"."), "{observed}");
+    let observed_line = summary_line(&sample, "Observed").unwrap();
+    assert!(observed_line.ends_with("#4 at n1 (process 3) was read \"a\" → \"old\"."), "{observed_line}");
 }
 
 #[test]

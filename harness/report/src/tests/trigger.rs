@@ -71,18 +71,22 @@ fn an_experiment_that_fails_differently_is_not_reported_as_passing() {
 #[test]
 fn slow_disks_are_blamed_only_after_a_run_with_normal_disks() {
     let (trial, signature) = find_failing_run("mailbox-resend", "mail", "uneven-disks");
-    let trigger = |Trial { case, recording, results }: &Trial| {
+    let trigger_line = |Trial { case, recording, results }: &Trial| {
         let lines = Report { case, recording, results, replay: "", frequency: None }.summary();
         lines.into_iter().find(|(name, _)| *name == "Trigger").expect("an invalid run has a trigger").1
     };
-    assert!(trigger(&trial).ends_with("Normal disks were not tested."), "{}", trigger(&trial));
+    assert!(trigger_line(&trial).ends_with("Normal disks were not tested."), "{}", trigger_line(&trial));
     let options = Options { jobs: 2, budget: Duration::from_hours(1), stop: &|| false, progress: &|_, _| () };
     let shrunk_trial = shrink(trial, &signature, &options).expect("the run needs no external program").trial;
-    assert!(trigger(&shrunk_trial).ends_with("With normal disks, no violation occurs."), "{}", trigger(&shrunk_trial));
-    let with_normal_disks = Plan { syncs_ms: BTreeMap::new(), ..shrunk_trial.case.plan.clone() };
-    let with_normal_disks = Trial::run(shrunk_trial.case.with_plan(with_normal_disks).expect("the plan is valid"))
+    assert!(
+        trigger_line(&shrunk_trial).ends_with("With normal disks, no violation occurs."),
+        "{}",
+        trigger_line(&shrunk_trial)
+    );
+    let normal_disk_run = Plan { syncs_ms: BTreeMap::new(), ..shrunk_trial.case.plan.clone() };
+    let normal_disk_run = Trial::run(shrunk_trial.case.with_plan(normal_disk_run).expect("the plan is valid"))
         .expect("the run needs no external program");
-    assert_eq!(with_normal_disks.signatures(), []);
+    assert_eq!(normal_disk_run.signatures(), []);
 }
 
 #[test]
@@ -106,7 +110,7 @@ fn reports_a_fix_that_passes_by_rejecting_requests() {
 /// names as a trigger.
 #[test]
 fn removing_a_reported_trigger_removes_the_anomaly() {
-    let runs = [
+    let scenarios = [
         ("redis-failover", "set", "partition"),
         ("redis-everysec", "set", "power-loss"),
         ("raft-stale-read", "register", "partition,crash"),
@@ -114,14 +118,15 @@ fn removing_a_reported_trigger_removes_the_anomaly() {
         ("redis-stale-cache", "register", "partition"),
     ];
     let mut trigger_count = 0;
-    for (system, workload, nemesis) in runs {
+    for (system, workload, nemesis) in scenarios {
         let (trial, signature) = find_failing_run(system, workload, nemesis);
         let options = Options { jobs: 2, budget: Duration::from_hours(1), stop: &|| false, progress: &|_, _| () };
         let Trial { case, recording, results } =
             shrink(trial, &signature, &options).expect("the run needs no external program").trial;
         let report = Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None };
         let lines = report.summary();
-        let trigger = &lines.iter().find(|(name, _)| *name == "Trigger").expect("an invalid run has a trigger").1;
+        let trigger =
+            &lines.iter().find(|(fault_name, _)| *fault_name == "Trigger").expect("an invalid run has a trigger").1;
         let reproduces = |plan| {
             let trial = Trial::run(case.with_plan(plan).expect("the smaller plan is valid"))
                 .expect("the run needs no external program");
@@ -129,18 +134,18 @@ fn removing_a_reported_trigger_removes_the_anomaly() {
         };
         assert_eq!(case.schedule.is_empty(), trigger.contains("No fault is needed"), "{trigger}");
         for step in &case.schedule {
-            let name = &results
+            let fault_name = &results
                 .effects
                 .iter()
                 .find(|effect| effect.step == step.id)
                 .expect("every fault has an effect record")
                 .fault;
             let mut plan = case.plan.clone();
-            plan.schedule.retain(|other| other.id != step.id);
+            plan.schedule.retain(|other_step| other_step.id != step.id);
             assert!(
                 (trigger.contains("Without this fault") || trigger.contains("If any one of these faults"))
                     && !reproduces(plan),
-                "{name}: {trigger}"
+                "{fault_name}: {trigger}"
             );
             trigger_count += 1;
         }

@@ -31,9 +31,10 @@ fn escapes_values_from_the_history() {
         let is_allowed_link = |target: &&str| target.starts_with('#') || target.starts_with(crate::model::MODELS_URL);
         assert!(attribute_values(&page, "href").iter().all(is_allowed_link), "{url:?} is followed");
         for tag in ["svg", "title", "style", "a"] {
-            let (opening, closing) = (format!("<{tag}"), format!("</{tag}>"));
-            let opening = page.matches(&format!("{opening} ")).count() + page.matches(&format!("{opening}>")).count();
-            assert_eq!(opening, page.matches(&closing).count(), "{url:?} opens or closes a {tag}");
+            let (open_tag, close_tag) = (format!("<{tag}"), format!("</{tag}>"));
+            let open_tag =
+                page.matches(&format!("{open_tag} ")).count() + page.matches(&format!("{open_tag}>")).count();
+            assert_eq!(open_tag, page.matches(&close_tag).count(), "{url:?} opens or closes a {tag}");
         }
         let text = sample.report().markdown();
         assert!(!text.contains("<script") && !text.contains("<img") && !text.contains("[a](b)"), "{url:?}");
@@ -95,18 +96,18 @@ fn loads_no_external_resources_and_runs_only_built_in_scripts() {
 fn stays_below_half_a_megabyte_and_reports_omissions() {
     let url = "&".repeat(5000);
     let mut events = Vec::new();
-    for n in 0..20_000_u64 {
-        events.push((n, n % 500, Kind::Invoke, "write", Value::from(url.as_str())));
-        events.push((n + 1, n % 500, Kind::Ok, "write", Value::from(url.as_str())));
+    for index in 0..20_000_u64 {
+        events.push((index, index % 500, Kind::Invoke, "write", Value::from(url.as_str())));
+        events.push((index + 1, index % 500, Kind::Ok, "write", Value::from(url.as_str())));
     }
-    let history = history(&events);
+    let history = build_history(&events);
     let large_evidence = Evidence {
         operations: (0..40_000).collect(),
         steps: vec![url.clone(); 500],
         legal: vec![url.clone(); 500],
         ..stale_read_evidence(&url)
     };
-    let mut results = results(&history, Overall::Invalid, Verdict::Invalid(vec![large_evidence; 200]));
+    let mut results = build_results(&history, Overall::Invalid, Verdict::Invalid(vec![large_evidence; 200]));
     let effect = Effect { fault: "cut ".repeat(500), ..results.effects[0].clone() };
     results.effects = vec![effect; 10_000];
     let page = SampleRun::new(history, results).html();

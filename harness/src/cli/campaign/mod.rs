@@ -9,13 +9,13 @@ use std::path::PathBuf;
 use super::config::resolve_registry;
 use super::{CliError, cpu_count, interrupt, print_info};
 use crate::registry::Registry;
-use crate::report::count;
-use crate::unknown::line_of_string;
+use crate::report::format_count;
+use crate::suggestions::find_line_with_string;
 use crate::untrusted;
 use netsplit_campaign::CampaignError;
-use netsplit_campaign::file::CampaignOptions;
-use netsplit_campaign::folder;
+use netsplit_campaign::directory;
 use netsplit_campaign::jobs::Jobs;
+use netsplit_campaign::options::CampaignOptions;
 use netsplit_campaign::run::{Campaign, Event};
 use netsplit_campaign::shard::{Shard, gitlab_matrix_job};
 use netsplit_campaign::spec::Spec;
@@ -93,7 +93,7 @@ pub(super) struct Arguments {
     #[arg(help_heading = "Results", long, value_name = "DIR")]
     out: Option<PathBuf>,
     #[command(flatten)]
-    telling: outputs::Outputs,
+    telling: outputs::ReportingOptions,
     /// Re-record outdated regression tests instead of running a campaign. A test is outdated if it still passes but its
     /// replay no longer matches the recording
     #[arg(help_heading = "Execution", long)]
@@ -103,10 +103,10 @@ pub(super) struct Arguments {
 pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let options = campaign_options(arguments, registry)?;
     let parallelism = arguments.jobs.map_or_else(cpu_count, usize::from);
-    let regressions = regression_tests::resolve_dir(options.regressions.as_deref())?;
+    let regressions_dir = regression_tests::resolve_dir(options.regressions.as_deref())?;
     let known_issues = regression_tests::read_known_issues(options.accepted.as_deref())?;
     if arguments.renew {
-        return regression_tests::renew(regressions.as_deref(), registry, parallelism);
+        return regression_tests::renew(regressions_dir.as_deref(), registry, parallelism);
     }
     let registry = &super::config::with_observed_timeouts(resolve_registry(
         options.cluster.as_deref(),
@@ -114,28 +114,31 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
         registry,
     )?);
     let (spec, skipped_scenarios) = Spec::from_options(options, resolve_shard(arguments.shard)?, registry)?;
-    super::run::require_server(registry)?;
+    super::run::require_server_installed(registry)?;
     // Remember the config file, so that the commands printed by the campaign are allowed to run its programs.
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
-    let dir = arguments.out.clone().unwrap_or_else(|| folder::default_dir(&spec));
-    let campaign = Campaign { spec, folder: dir, regressions, accepted: known_issues, resume: arguments.resume };
-    let since = arguments.telling.resolve_baseline()?;
+    let dir = arguments.out.clone().unwrap_or_else(|| directory::default_dir(&spec));
+    let campaign =
+        Campaign { spec, folder: dir, regressions: regressions_dir, accepted: known_issues, resume: arguments.resume };
+    let baseline = arguments.telling.resolve_baseline()?;
     interrupt::install_handlers("stopping and saving partial results");
     let jobs = Jobs { at_a_time: parallelism, stop: &interrupt::stop_requested, progress: &|_, _| () };
     let mut progress = None;
     let outcome =
-        campaign.run_since(since.as_ref().map(|since| since.dir.as_path()), &jobs, &mut |event| match event {
-            Event::Begins(done) => {
-                print_header(&campaign, &skipped_scenarios);
-                outputs::print_event(event);
-                progress = Some(Progress::new(&campaign.spec, done));
+        campaign.run_with_baseline(baseline.as_ref().map(|baseline| baseline.dir.as_path()), &jobs, &mut |event| {
+            match event {
+                Event::Begins(completed_runs) => {
+                    print_header(&campaign, &skipped_scenarios);
+                    outputs::print_event(event);
+                    progress = Some(Progress::new(&campaign.spec, completed_runs));
+                }
+                Event::Ran(record) => progress.iter_mut().for_each(|progress| progress.record_run(record)),
+                Event::Shrinks(_) => {
+                    progress = None;
+                    outputs::print_event(event);
+                }
+                other_event => outputs::print_event(other_event),
             }
-            Event::Ran(record) => progress.iter_mut().for_each(|progress| progress.record_run(record)),
-            Event::Shrinks(_) => {
-                progress = None;
-                outputs::print_event(event);
-            }
-            other => outputs::print_event(other),
         });
     drop(progress);
     if let Err(CampaignError::Stopped(_)) = &outcome {
@@ -150,14 +153,14 @@ const MAX_CAMPAIGN_FILE_BYTES: u64 = 64 << 10;
 
 /// Merges the command-line flags with the campaign file. The flags take precedence.
 fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<CampaignOptions, CliError> {
-    let flags = arguments.options.clone();
-    let Some(path) = &arguments.file else { return Ok(flags) };
+    let cli_options = arguments.options.clone();
+    let Some(path) = &arguments.file else { return Ok(cli_options) };
     let file_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", path.display()));
     let text = untrusted::read_text(path, MAX_CAMPAIGN_FILE_BYTES).map_err(|error| file_error(&error))?;
-    let mut file = CampaignOptions::parse(&text).map_err(|error| file_error(&error))?;
+    let mut file_options = CampaignOptions::parse(&text).map_err(|error| file_error(&error))?;
     let stem = path.file_stem().map(|stem| stem.to_string_lossy().into_owned());
-    file.name = file.name.or(stem);
-    let options = flags.or(file);
+    file_options.name = file_options.name.or(stem);
+    let options = cli_options.or(file_options);
     check_names(&options, &text, registry).map_err(|error| file_error(&error))?;
     Ok(options)
 }
@@ -165,13 +168,15 @@ fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<Campai
 /// Reports an unknown nemesis, system or workload with its line in the campaign file `text`.
 fn check_names(options: &CampaignOptions, text: &str, registry: &Registry) -> Result<(), String> {
     let is_server = |name: &String| registry.builtin_servers().iter().any(|server| server.name == name);
-    let mut lookups: Vec<_> = options.nemeses.iter().map(|name| (name, registry.nemeses_named(name).err())).collect();
+    let mut name_errors: Vec<_> =
+        options.nemeses.iter().map(|name| (name, registry.parse_nemesis_list(name).err())).collect();
     // A real program has its own system and workloads, which are not in this registry.
     if options.cluster.is_none() && !options.systems.iter().any(is_server) {
-        lookups.extend(options.systems.iter().map(|name| (name, registry.system(name).err())));
-        lookups.extend(options.workloads.iter().map(|name| (name, registry.workload(name).err())));
+        name_errors.extend(options.systems.iter().map(|name| (name, registry.system(name).err())));
+        name_errors.extend(options.workloads.iter().map(|name| (name, registry.workload(name).err())));
     }
-    let first_error = lookups.into_iter().find_map(|(name, error)| Some((error?, line_of_string(text, name)?)));
+    let first_error =
+        name_errors.into_iter().find_map(|(name, error)| Some((error?, find_line_with_string(text, name)?)));
     first_error.map_or(Ok(()), |(error, line)| Err(format!("line {line}: {error}")))
 }
 
@@ -202,10 +207,15 @@ fn resolve_shard(flag: Option<Shard>) -> Result<Shard, CliError> {
 
 fn print_header(campaign: &Campaign, skipped_scenarios: &[String]) {
     let Campaign { spec, folder, .. } = campaign;
-    let runs =
-        spec.shard_runs().map_or_else(|| "as many runs as the budget allows".to_owned(), |total| count(total, "run"));
-    let scenarios = count(spec.cells.len(), "scenario");
-    print_info(&format!("campaign {}: {scenarios}, seeds {}, {runs}", spec.name, spec.format_seeds()));
+    let run_count_text = spec
+        .shard_runs()
+        .map_or_else(|| "as many runs as the budget allows".to_owned(), |total| format_count(total, "run"));
+    let scenario_count_text = format_count(spec.cells.len(), "scenario");
+    print_info(&format!(
+        "campaign {}: {scenario_count_text}, seeds {}, {run_count_text}",
+        spec.name,
+        spec.format_seeds()
+    ));
     for scenario in skipped_scenarios {
         print_info(&format!("skipped  {scenario}"));
     }

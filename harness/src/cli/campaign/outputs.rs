@@ -8,7 +8,7 @@ use tempfile::TempDir;
 
 use crate::cli::output::{self, print_important, print_info};
 use crate::cli::{CliError, write_error};
-use crate::report::count;
+use crate::report::format_count;
 use crate::rerun_command::Launcher;
 use netsplit_campaign::github::Artifact;
 use netsplit_campaign::outcome::Outcome;
@@ -19,7 +19,7 @@ use netsplit_campaign::{github, summary};
 /// Options for reporting a campaign, in addition to its output directory and the terminal.
 #[derive(Clone, Debug, clap::Args)]
 #[command(next_help_heading = "Results")]
-pub(in crate::cli) struct Outputs {
+pub(in crate::cli) struct ReportingOptions {
     /// Compare the results with an earlier campaign. Pass that campaign's output directory or the URL of its GitHub
     /// Actions artifact [default: the previous campaign in the same output location]
     #[arg(long, value_name = "DIR|URL")]
@@ -44,7 +44,7 @@ pub(in crate::cli) struct Baseline {
     _download_dir: Option<TempDir>,
 }
 
-impl Outputs {
+impl ReportingOptions {
     /// Resolves `--since` to a local directory. If the argument is a URL, downloads the artifact first.
     pub(in crate::cli) fn resolve_baseline(&self) -> Result<Option<Baseline>, CliError> {
         let Some(location) = &self.since else { return Ok(None) };
@@ -68,9 +68,11 @@ impl Outputs {
 pub(in crate::cli) fn print_event(event: Event<'_>) {
     match event {
         Event::Begins(0) | Event::Ran(_) => {}
-        Event::Begins(done) => print_info(&format!("resumed  {} already completed", count(done, "run"))),
-        Event::Replays(dir, capsules) => {
-            print_info(&format!("replay   {} in {}", count(capsules, "regression test"), dir.display()));
+        Event::Begins(completed_runs) => {
+            print_info(&format!("resumed  {} already completed", format_count(completed_runs, "run")))
+        }
+        Event::Replays(dir, capsule_count) => {
+            print_info(&format!("replay   {} in {}", format_count(capsule_count, "regression test"), dir.display()));
         }
         Event::Replayed(file, replay) => {
             let line = format!("{:<8} {}: {}", replay.kept.label(), file.display(), replay.why);
@@ -85,12 +87,16 @@ pub(in crate::cli) fn print_event(event: Event<'_>) {
         }
         Event::LeftOut(dir, reason) => print_important(&format!("skipped  {}: {reason}", dir.display())),
         Event::TriesAgain(finding) => print_info(&format!("recheck  {} (from an earlier campaign)", finding.title())),
-        Event::Shrinks(findings) => print_info(&format!("shrink   {}", count(findings, "finding"))),
+        Event::Shrinks(finding_count) => print_info(&format!("shrink   {}", format_count(finding_count, "finding"))),
     }
 }
 
 /// Reports the campaign's outcome to the terminal and, where applicable, to GitHub. Returns the exit code.
-pub(in crate::cli) fn report_outcome(outcome: &Outcome, dir: &Path, outputs: &Outputs) -> Result<u8, CliError> {
+pub(in crate::cli) fn report_outcome(
+    outcome: &Outcome,
+    dir: &Path,
+    options: &ReportingOptions,
+) -> Result<u8, CliError> {
     output::emit_json("campaign", outcome);
     print_info("");
     let changes = summary::change_lines(outcome);
@@ -109,10 +115,10 @@ pub(in crate::cli) fn report_outcome(outcome: &Outcome, dir: &Path, outputs: &Ou
         print_info(&format!("known    {line}"));
     }
     for finding in outcome.new_findings() {
-        print_important(&format!("finding  {}: {}", finding.title(), summary::frequency(finding)));
-        let evidence =
+        print_important(&format!("finding  {}: {}", finding.title(), summary::describe_frequency(finding)));
+        let violation_summary =
             finding.shrunk.as_ref().map(|shrunk| shrunk.summary.as_str()).filter(|summary| !summary.is_empty());
-        if let Some(summary) = evidence {
+        if let Some(summary) = violation_summary {
             print_important(&format!("         {summary}"));
         }
         for finding_dir in finding.folder.iter().map(|name| dir.join(name)) {
@@ -120,8 +126,8 @@ pub(in crate::cli) fn report_outcome(outcome: &Outcome, dir: &Path, outputs: &Ou
                 "         {}",
                 Launcher::current().replay_command(&finding_dir.join("capsule.json"))
             ));
-            if let Some(bisect) = summary::bisect_command(finding, &finding_dir, outcome) {
-                print_important(&format!("         {bisect}"));
+            if let Some(bisect_command) = summary::bisect_command(finding, &finding_dir, outcome) {
+                print_important(&format!("         {bisect_command}"));
             }
         }
     }
@@ -130,7 +136,7 @@ pub(in crate::cli) fn report_outcome(outcome: &Outcome, dir: &Path, outputs: &Ou
             "{:<8} {}: {}: {}",
             unfinished_group.kind,
             unfinished_group.first.cell,
-            count(unfinished_group.runs, "run"),
+            format_count(unfinished_group.runs, "run"),
             unfinished_group.why
         ));
         print_important(&format!("         {}", unfinished_group.command));
@@ -144,44 +150,47 @@ pub(in crate::cli) fn report_outcome(outcome: &Outcome, dir: &Path, outputs: &Ou
     for warning in outcome.warnings() {
         print_important(&format!("warning  {warning}"));
     }
-    append_to_job_summary(&summary::markdown(outcome))?;
+    append_to_job_summary(&summary::render_markdown(outcome))?;
     if std::env::var_os("GITHUB_ACTIONS").is_some() {
         for line in github::annotations(outcome) {
             output::print_workflow_command(&line);
         }
     }
-    if outputs.issues {
-        sync_issues(outcome, outputs)?;
+    if options.issues {
+        sync_issues(outcome, options)?;
     }
     Ok(outcome.exit_code)
 }
 
-fn sync_issues(outcome: &Outcome, outputs: &Outputs) -> Result<(), CliError> {
-    let commit = outcome.commit.as_ref().map(|commit| format!(" at commit {commit}")).unwrap_or_default();
+fn sync_issues(outcome: &Outcome, options: &ReportingOptions) -> Result<(), CliError> {
+    let commit_suffix =
+        outcome.commit.as_ref().map(|commit_suffix| format!(" at commit {commit_suffix}")).unwrap_or_default();
     let close_comment = format!(
-        "Closed by netsplit. The failure no longer reproduces{commit}, either in the recorded run or in variations of it."
+        "Closed by netsplit. The failure no longer reproduces{commit_suffix}, either in the recorded run or in variations of it."
     );
-    for fixed_finding in outcome.since.iter().flat_map(|since| &since.gone) {
-        if outputs.dry_run {
+    for fixed_finding in outcome.since.iter().flat_map(|comparison| &comparison.gone) {
+        if options.dry_run {
             print_important(&format!("\nissue    would close: netsplit: {}", fixed_finding.finding));
-        } else if github::close(&fixed_finding.finding, &close_comment).map_err(|error| issue_update_error(&error))? {
+        } else if github::close_issue(&fixed_finding.finding, &close_comment)
+            .map_err(|error| issue_update_error(&error))?
+        {
             print_info(&format!("issue    closed: netsplit: {}", fixed_finding.finding));
         }
     }
-    for issue in github::issues(outcome, outputs.most_issues) {
-        if outputs.dry_run {
+    for issue in github::issues(outcome, options.most_issues) {
+        if options.dry_run {
             print_important(&format!("\nissue    {}\n\n{}", issue.title, issue.body));
             continue;
         }
-        let was_opened = issue.file().map_err(|error| issue_update_error(&error))?;
+        let was_opened = issue.open_if_absent().map_err(|error| issue_update_error(&error))?;
         print_info(&format!("issue    {} {}", if was_opened { "opened:" } else { "already open:" }, issue.title));
     }
-    let skipped_count = outcome.findings.len().saturating_sub(outputs.most_issues);
+    let skipped_count = outcome.findings.len().saturating_sub(options.most_issues);
     if skipped_count > 0 {
         print_info(&format!(
             "issue    skipped {} because --max-issues is {}",
-            count(skipped_count, "finding"),
-            outputs.most_issues
+            format_count(skipped_count, "finding"),
+            options.most_issues
         ));
     }
     Ok(())

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::super::print_info;
-use crate::report::count;
+use crate::report::format_count;
 use netsplit_campaign::record::{RunOutcome, RunRecord};
 use netsplit_campaign::spec::Spec;
 
@@ -17,10 +17,11 @@ const STATUS_INTERVAL: Duration = Duration::from_mins(1);
 /// Tracks and displays the progress of a running campaign.
 pub(super) struct Progress {
     bar: ProgressBar,
-    total: Option<u64>,
-    budget: Option<Duration>,
+    /// The number of runs in this shard, or `None` if the number is unbounded.
+    total_runs: Option<u64>,
+    time_budget: Option<Duration>,
     started_at: Instant,
-    last_line_at: Instant,
+    last_status_at: Instant,
     /// The number of runs that were already complete when the campaign was resumed.
     resumed_runs: u64,
     completed_runs: u64,
@@ -32,16 +33,16 @@ impl Progress {
     pub(super) fn new(spec: &Spec, completed_runs: u64) -> Progress {
         let budget = spec.budget_seconds.map(Duration::from_secs);
         // If the number of runs is unbounded, the bar measures elapsed time instead.
-        let length = spec.shard_runs().or(spec.budget_seconds).unwrap_or(0);
+        let bar_length = spec.shard_runs().or(spec.budget_seconds).unwrap_or(0);
         let style = ProgressStyle::with_template("{bar:30} {msg}").expect("the template is well formed");
-        let bar = ProgressBar::new(length).with_style(style);
+        let bar = ProgressBar::new(bar_length).with_style(style);
         let (started_at, last_line_at) = (now(), now());
         Progress {
             bar,
-            total: spec.shard_runs(),
-            budget,
+            total_runs: spec.shard_runs(),
+            time_budget: budget,
             started_at,
-            last_line_at,
+            last_status_at: last_line_at,
             resumed_runs: completed_runs,
             completed_runs,
             seen_findings: BTreeSet::new(),
@@ -53,35 +54,35 @@ impl Progress {
         self.completed_runs += 1;
         self.print_new_findings(record);
         let line = self.status_line(self.started_at.elapsed());
-        self.bar.set_position(if self.total.is_some() {
+        self.bar.set_position(if self.total_runs.is_some() {
             self.completed_runs
         } else {
             self.started_at.elapsed().as_secs()
         });
         self.bar.set_message(line.clone());
-        if self.bar.is_hidden() && self.last_line_at.elapsed() >= STATUS_INTERVAL {
-            self.last_line_at = now();
+        if self.bar.is_hidden() && self.last_status_at.elapsed() >= STATUS_INTERVAL {
+            self.last_status_at = now();
             print_info(&line);
         }
     }
 
     /// Formats the status line, such as `1200 of 5000 runs, 85 runs/s, 2 findings, 44s left`.
     fn status_line(&self, elapsed: Duration) -> String {
-        let total_suffix = self.total.map(|total| format!(" of {total}")).unwrap_or_default();
+        let total_suffix = self.total_runs.map(|total| format!(" of {total}")).unwrap_or_default();
         let elapsed_ms = elapsed.as_millis().max(1);
         let new_runs = u128::from(self.completed_runs - self.resumed_runs);
-        let rate = new_runs * 1000 / elapsed_ms;
-        let secs_until_done = self.total.and_then(|total| {
+        let runs_per_sec = new_runs * 1000 / elapsed_ms;
+        let secs_until_done = self.total_runs.and_then(|total| {
             let remaining = u128::from(total.saturating_sub(self.completed_runs)) * elapsed_ms / new_runs.max(1);
             u64::try_from(remaining / 1000).ok()
         });
-        let secs_until_budget = self.budget.map(|budget| budget.saturating_sub(elapsed).as_secs());
-        let remaining = [secs_until_done, secs_until_budget].into_iter().flatten().min().unwrap_or(0);
+        let budget_secs_left = self.time_budget.map(|budget| budget.saturating_sub(elapsed).as_secs());
+        let remaining = [secs_until_done, budget_secs_left].into_iter().flatten().min().unwrap_or(0);
         let remaining = humantime::format_duration(Duration::from_secs(remaining));
         format!(
-            "{}{total_suffix} runs, {rate} runs/s, {}, {remaining} left",
+            "{}{total_suffix} runs, {runs_per_sec} runs/s, {}, {remaining} left",
             self.completed_runs,
-            count(self.seen_findings.len(), "finding")
+            format_count(self.seen_findings.len(), "finding")
         )
     }
 
@@ -90,13 +91,13 @@ impl Progress {
         if record.canary && record.ended.failure_kind().is_none() {
             return;
         }
-        let kinds = record.ended.failure_kind().map(|kind| format!("{}/{kind}", record.cell.system));
+        let failure_signature = record.ended.failure_kind().map(|kind| format!("{}/{kind}", record.cell.system));
         let findings = match &record.ended {
-            RunOutcome::Judged(numbers) => numbers.found.as_slice(),
+            RunOutcome::Judged(run_stats) => run_stats.found.as_slice(),
             _ => &[],
         };
         let findings = findings.iter().map(|findings| findings.signature(&record.cell.system).to_string());
-        for signature in kinds.into_iter().chain(findings) {
+        for signature in failure_signature.into_iter().chain(findings) {
             if self.seen_findings.insert(signature.clone()) {
                 self.bar
                     .suspend(|| print_info(&format!("found    {signature} in {}, seed {}", record.cell, record.seed)));
@@ -125,18 +126,18 @@ mod tests {
     use super::*;
 
     /// Uses the given numbers of cells and seeds, and a canary of seven runs.
-    fn spec(cells: usize, seeds: u64) -> Spec {
-        let cell =
+    fn sample_spec(scenario_count: usize, seed_count: u64) -> Spec {
+        let make_scenario =
             |number| Cell { system: "redis".into(), workload: "register".into(), nemesis: format!("nemesis-{number}") };
         Spec {
             what: FILE_TYPE.into(),
             netsplit: "0.0.0".into(),
             name: "test".into(),
-            cells: (0..cells).map(cell).collect(),
+            cells: (0..scenario_count).map(make_scenario).collect(),
             cluster: None,
             size: RunSize { nodes: 3, clients: 2, length_ms: 1000, rate: 10, ..RunSize::default() },
             first_seed: 100,
-            seeds: Some(seeds),
+            seeds: Some(seed_count),
             budget_seconds: None,
             shard: Shard::default(),
             canary_runs: 7,
@@ -147,7 +148,7 @@ mod tests {
 
     #[test]
     fn rate_excludes_resumed_runs_and_eta_uses_the_earliest_limit() {
-        let mut spec = spec(10, 100);
+        let mut spec = sample_spec(10, 100);
         let mut progress = Progress::new(&spec, 7);
         progress.completed_runs = 107;
         let line = progress.status_line(Duration::from_secs(2));

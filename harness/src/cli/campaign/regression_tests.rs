@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use super::super::{CliError, print_info};
 use crate::registry::Registry;
-use crate::report::count;
-use netsplit_campaign::accepted::{self, KnownIssue};
+use crate::report::format_count;
+use netsplit_campaign::known_issues::{self, KnownIssue};
 use netsplit_campaign::regressions::{self, DEFAULT_DIR, RegressionStatus};
 
 /// Returns the regression test directory, or `None` if no directory was specified and the default directory does not
@@ -20,25 +20,25 @@ pub(super) fn resolve_dir(explicit_path: Option<&Path>) -> Result<Option<PathBuf
 
 /// Reads the known issues. Returns an empty list if no file was specified and the default file does not exist.
 pub(in crate::cli) fn read_known_issues(explicit_path: Option<&Path>) -> Result<Vec<KnownIssue>, CliError> {
-    let default_path = Path::new(accepted::DEFAULT_FILE);
+    let default_path = Path::new(known_issues::DEFAULT_FILE);
     let file = explicit_path.or_else(|| default_path.is_file().then_some(default_path));
-    Ok(file.map(accepted::read).transpose()?.unwrap_or_default())
+    Ok(file.map(known_issues::read).transpose()?.unwrap_or_default())
 }
 
 /// Re-records each regression test that still passes but whose replay no longer matches its recording.
-pub(super) fn renew(dir: Option<&Path>, registry: &Registry, jobs: usize) -> Result<u8, CliError> {
+pub(super) fn renew(dir: Option<&Path>, registry: &Registry, parallelism: usize) -> Result<u8, CliError> {
     let Some(dir) = dir else {
         return Err(CliError::usage(format!("directory {DEFAULT_DIR} not found; specify one with --regressions DIR")));
     };
     let mut skipped_count = 0;
     for file in list_capsules(dir)? {
         let name = file.display();
-        let renewed = regressions::renew(&file, registry, jobs);
-        if renewed.map_err(|error| CliError::internal(format!("{name}: {error}")))?.is_some() {
+        let renew_result = regressions::rerecord(&file, registry, parallelism);
+        if renew_result.map_err(|error| CliError::internal(format!("{name}: {error}")))?.is_some() {
             print_info(&format!("renewed  {name}"));
             continue;
         }
-        let replay_result = regressions::replay(&file, registry, jobs, &|| ());
+        let replay_result = regressions::replay(&file, registry, parallelism, &|| ());
         if replay_result.kept != RegressionStatus::Same {
             skipped_count += 1;
             print_info(&format!("skipped  {name}: {}", replay_result.why));
@@ -49,7 +49,7 @@ pub(super) fn renew(dir: Option<&Path>, registry: &Registry, jobs: usize) -> Res
     }
     Err(CliError::internal(format!(
         "cannot renew {}; fix the bug, or replace or delete the capsule file",
-        count(skipped_count, "regression test")
+        format_count(skipped_count, "regression test")
     )))
 }
 

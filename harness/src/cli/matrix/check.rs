@@ -5,16 +5,16 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::{Arguments, GALLERY_PAGE, GALLERY_TABLE, of_servers};
+use super::{Arguments, GALLERY_CSV_FILE, GALLERY_README_FILE, of_servers};
 use crate::browse::index;
 use crate::capsule;
-use crate::cli::bar::with_bar;
 use crate::cli::planted_bugs::write_file;
+use crate::cli::progress_bar::with_bar;
 use crate::cli::replay::rerun;
 use crate::cli::{CliError, print_info, write_error};
 use crate::judge::signature::Signature;
 use crate::registry::Registry;
-use crate::report::{Frequency, count};
+use crate::report::{Frequency, format_count};
 use crate::shrink::with_experiments;
 use netsplit_campaign::cell::Cell;
 use netsplit_compare::comparison::aggregate::Aggregate;
@@ -24,80 +24,87 @@ use netsplit_report::table::{Row, Table};
 
 /// The saved comparison files.
 struct SavedResults {
-    csv: Table,
+    matrix_table: Table,
     markdown: String,
     html: String,
-    gallery: Table,
+    gallery_table: Table,
 }
 
 /// Verifies the saved results, measuring `sample_size` rows again. Returns exit code 1 if anything differs.
 pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usize) -> Result<u8, CliError> {
-    let out = arguments.out_dir();
-    let markdown = read_text(out, "matrix.md")?;
+    let out_dir = arguments.out_dir();
+    let markdown = read_text(out_dir, "matrix.md")?;
     let arguments = &arguments.with_saved_scope(&markdown)?;
     let scope = &arguments.scope(registry)?;
-    let saved = SavedResults {
-        csv: read_table(out, "matrix.csv")?,
+    let saved_results = SavedResults {
+        matrix_table: read_table(out_dir, "matrix.csv")?,
         markdown,
-        html: read_text(out, "matrix.html")?,
-        gallery: read_table(out, GALLERY_TABLE)?,
+        html: read_text(out_dir, "matrix.html")?,
+        gallery_table: read_table(out_dir, GALLERY_CSV_FILE)?,
     };
-    let mut differences = saved.diff_scope(scope, &arguments.command(scope));
+    let mut differences = saved_results.diff_scope(scope, &arguments.regenerate_command(scope));
     if differences.is_empty() {
-        differences.extend(saved.diff_sampled_rows(scope, sample_size, arguments.jobs())?);
-        differences.extend(diff_message_counts(scope, out, arguments.jobs())?);
+        differences.extend(saved_results.diff_sampled_rows(scope, sample_size, arguments.parallelism())?);
+        differences.extend(diff_message_counts(scope, out_dir, arguments.parallelism())?);
     }
-    differences.extend(saved.diff_gallery(scope, out)?);
-    differences.extend(diff_lessons(out, registry)?);
-    differences.extend(saved.diff_pages(out, &scope.registry)?);
+    differences.extend(saved_results.diff_gallery(scope, out_dir)?);
+    differences.extend(diff_lessons(out_dir, registry)?);
+    differences.extend(saved_results.diff_pages(out_dir, &scope.registry)?);
     for difference in &differences {
         print_info(difference);
     }
     if differences.is_empty() {
-        let (rows, counterexamples) = (saved.csv.rows.len(), count(saved.gallery.rows.len(), "counterexample"));
-        let sampled_count = sample_indexes(rows, sample_size).len();
+        let (row_count, counterexample_count_text) = (
+            saved_results.matrix_table.rows.len(),
+            format_count(saved_results.gallery_table.rows.len(), "counterexample"),
+        );
+        let sampled_count = sample_indexes(row_count, sample_size).len();
         print_info(&format!(
-            "{}: up to date (checked {sampled_count} of {rows} rows and {counterexamples})",
-            out.display()
+            "{}: up to date (checked {sampled_count} of {row_count} rows and {counterexample_count_text})",
+            out_dir.display()
         ));
         return Ok(0);
     }
-    print_info(&format!("{} is out of date. Regenerate it with `{}`", out.display(), arguments.command(scope)));
+    print_info(&format!(
+        "{} is out of date. Regenerate it with `{}`",
+        out_dir.display(),
+        arguments.regenerate_command(scope)
+    ));
     Ok(1)
 }
 
 /// Replays every saved counterexample and regenerates its files and the result pages, without searching for new
 /// counterexamples.
 pub(super) fn regenerate(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let out = arguments.out_dir();
-    let gallery = read_table(out, GALLERY_TABLE)?;
+    let out_dir = arguments.out_dir();
+    let gallery_table = read_table(out_dir, GALLERY_CSV_FILE)?;
     let scope = render_pages(arguments, registry)?;
-    for row in gallery.rows() {
+    for row in gallery_table.rows() {
         let name = row.text("exhibit");
-        let dir = out.join(counterexamples::GALLERY_DIR).join(name);
+        let dir = out_dir.join(counterexamples::GALLERY_DIR).join(name);
         let files = regenerate_counterexample(row, &scope, &dir)?;
-        capsule::write(&dir, &files).map_err(|error| write_error(&dir, &error))?;
+        capsule::write_run_dir(&dir, &files).map_err(|error| write_error(&dir, &error))?;
     }
-    write_file(&out.join(GALLERY_PAGE), &counterexamples::markdown(&gallery, &scope.registry))?;
-    if out.join(lessons::LESSONS_DIR).is_dir() {
-        super::write_lessons(out, registry)?;
+    write_file(&out_dir.join(GALLERY_README_FILE), &counterexamples::render_markdown(&gallery_table, &scope.registry))?;
+    if out_dir.join(lessons::LESSONS_DIR).is_dir() {
+        super::write_lessons(out_dir, registry)?;
     }
-    super::write_index(out)?;
+    super::write_index(out_dir)?;
     print_info(&format!(
         "{}: regenerated the pages and {}",
-        out.display(),
-        count(gallery.rows.len(), "counterexample")
+        out_dir.display(),
+        format_count(gallery_table.rows.len(), "counterexample")
     ));
     Ok(0)
 }
 
 /// Renders the pages from the saved tables, and returns the scope that produced those tables.
 pub(super) fn render_pages(arguments: &Arguments, registry: &Registry) -> Result<Scope, CliError> {
-    let out = arguments.out_dir();
-    let markdown = read_text(out, "matrix.md")?;
+    let out_dir = arguments.out_dir();
+    let markdown = read_text(out_dir, "matrix.md")?;
     let scope = arguments.with_saved_scope(&markdown)?.scope(registry)?;
     let command = describe::parse_command(&markdown).unwrap_or("netsplit matrix");
-    super::write_pages(out, &read_table(out, "matrix.csv")?, command, &scope.registry)?;
+    super::write_pages(out_dir, &read_table(out_dir, "matrix.csv")?, command, &scope.registry)?;
     Ok(scope)
 }
 
@@ -110,36 +117,36 @@ fn regenerate_counterexample(
     let (_, trial) = rerun(&dir.join("capsule.json"), &scope.registry)?;
     let [system, checker, anomaly] = ["system", "checker", "anomaly"].map(|column| row.text(column).to_owned());
     let trial = with_experiments(trial, &Signature { system, checker, anomaly }).map_err(CliError::internal)?;
-    let count = |column| row.text(column).parse().unwrap_or_default();
-    let frequency = Frequency { alike: count("alike"), runs: count("runs") };
+    let parse_count = |column| row.text(column).parse().unwrap_or_default();
+    let frequency = Frequency { alike: parse_count("alike"), runs: parse_count("runs") };
     let cell = Cell::new(row.text("system"), row.text("workload"), row.text("nemesis"));
-    let command = scope.run_params(&cell, 0).command_for(&format!("0..{}", frequency.runs));
+    let command = scope.run_params(&cell, 0).rerun_command_for_seeds(&format!("0..{}", frequency.runs));
     trial.files_with_frequency(dir, frequency, &command).map_err(CliError::internal)
 }
 
 /// Measures the message counts of the smallest cluster size again, and returns the differences from the saved table.
-fn diff_message_counts(scope: &Scope, out: &Path, jobs: usize) -> Result<Vec<String>, CliError> {
-    let saved = super::read_message_counts(out)?;
-    if saved.rows.is_empty() {
+fn diff_message_counts(scope: &Scope, out_dir: &Path, jobs: usize) -> Result<Vec<String>, CliError> {
+    let saved_counts = super::read_message_counts(out_dir)?;
+    if saved_counts.rows.is_empty() {
         return Ok(Vec::new());
     }
-    let current = with_bar(jobs, |jobs, _| messages::measure(scope, &messages::NODES[..1], jobs))?;
-    let differences = current.rows.iter().filter(|row| !saved.rows.contains(row));
+    let current_counts = with_bar(jobs, |jobs, _| messages::measure(scope, &messages::CLUSTER_SIZES[..1], jobs))?;
+    let differences = current_counts.rows.iter().filter(|row| !saved_counts.rows.contains(row));
     Ok(differences
-        .map(|row| format!("{}: the row for {} should be {}", messages::FILE, row[0], row.join(",")))
+        .map(|row| format!("{}: the row for {} should be {}", messages::CSV_FILE, row[0], row.join(",")))
         .collect())
 }
 
 /// Regenerates the lessons and returns the differences from the saved files. A missing lessons directory is not
 /// reported here, because the index check detects it.
-fn diff_lessons(out: &Path, registry: &Registry) -> Result<Vec<String>, CliError> {
-    let dir = out.join(lessons::LESSONS_DIR);
+fn diff_lessons(out_dir: &Path, registry: &Registry) -> Result<Vec<String>, CliError> {
+    let dir = out_dir.join(lessons::LESSONS_DIR);
     if !dir.is_dir() {
         return Ok(Vec::new());
     }
     let files = lessons::generate_files(registry).map_err(CliError::internal)?;
-    let is_outdated = |(name, current): &&(String, String)| {
-        !std::fs::read(dir.join(name)).is_ok_and(|saved_bytes| saved_bytes == current.as_bytes())
+    let is_outdated = |(name, current_text): &&(String, String)| {
+        !std::fs::read(dir.join(name)).is_ok_and(|saved_bytes| saved_bytes == current_text.as_bytes())
     };
     let differences = files.iter().filter(is_outdated);
     Ok(differences
@@ -147,40 +154,43 @@ fn diff_lessons(out: &Path, registry: &Registry) -> Result<Vec<String>, CliError
         .collect())
 }
 
-pub(super) fn read_text(out: &Path, name: &str) -> Result<String, CliError> {
-    let path = out.join(name);
+pub(super) fn read_text(out_dir: &Path, name: &str) -> Result<String, CliError> {
+    let path = out_dir.join(name);
     let file_error =
         |error| CliError::usage(format!("{}: {error}; run `netsplit matrix` to generate it", path.display()));
     std::fs::read_to_string(&path).map_err(file_error)
 }
 
-pub(super) fn read_table(out: &Path, name: &str) -> Result<Table, CliError> {
-    let file_error = |error| CliError::usage(format!("{}: {error}", out.join(name).display()));
-    Table::from_csv(&read_text(out, name)?).map_err(file_error)
+pub(super) fn read_table(out_dir: &Path, name: &str) -> Result<Table, CliError> {
+    let file_error = |error| CliError::usage(format!("{}: {error}", out_dir.join(name).display()));
+    Table::from_csv(&read_text(out_dir, name)?).map_err(file_error)
 }
 
-/// Returns up to `sample_size` evenly spaced indexes in `0..all`.
+/// Returns up to `sample_size` evenly spaced indexes in `0..total`.
 fn sample_indexes(total: usize, sample_size: usize) -> BTreeSet<usize> {
     let sample_size = sample_size.min(total);
-    (0..sample_size).map(|nth| (2 * nth + 1) * total / (2 * sample_size)).collect()
+    (0..sample_size).map(|position| (2 * position + 1) * total / (2 * sample_size)).collect()
 }
 
 impl SavedResults {
     /// Checks that the saved rows match the current systems and nemeses, and that `matrix.md` records `command`.
     /// Returns the differences.
     fn diff_scope(&self, scope: &Scope, command: &str) -> Vec<String> {
-        let mut current: Vec<(String, String)> =
+        let mut current_rows: Vec<(String, String)> =
             scope.cells().into_iter().map(|cell| (cell.system, cell.nemesis)).collect();
-        current.dedup();
-        let saved = |row: Row<'_>| (row.text("system").to_owned(), row.text("nemesis").to_owned());
-        let saved: Vec<(String, String)> = self.csv.rows().map(saved).collect();
-        let missing_from = |rows: &[(String, String)], problem: &str, other_rows: &[(String, String)]| -> Vec<String> {
-            let missing_from = rows.iter().filter(|pair| !other_rows.contains(pair));
-            missing_from.map(|(system, nemesis)| format!("matrix.csv: {system} under {nemesis} {problem}")).collect()
-        };
-        let mut differences = missing_from(&current, "is missing", &saved);
-        differences.extend(missing_from(&saved, "is obsolete", &current));
-        if differences.is_empty() && current != saved {
+        current_rows.dedup();
+        let saved_rows = |row: Row<'_>| (row.text("system").to_owned(), row.text("nemesis").to_owned());
+        let saved_rows: Vec<(String, String)> = self.matrix_table.rows().map(saved_rows).collect();
+        let missing_row_messages =
+            |rows: &[(String, String)], problem: &str, other_rows: &[(String, String)]| -> Vec<String> {
+                let missing_row_messages = rows.iter().filter(|pair| !other_rows.contains(pair));
+                missing_row_messages
+                    .map(|(system, nemesis)| format!("matrix.csv: {system} under {nemesis} {problem}"))
+                    .collect()
+            };
+        let mut differences = missing_row_messages(&current_rows, "is missing", &saved_rows);
+        differences.extend(missing_row_messages(&saved_rows, "is obsolete", &current_rows));
+        if differences.is_empty() && current_rows != saved_rows {
             differences.push("matrix.csv: the rows are in the wrong order".to_owned());
         }
         // Files written by version 0.2.0 use the flag's old name, `--cluster`.
@@ -192,10 +202,11 @@ impl SavedResults {
 
     /// Measures a sample of the rows again and returns the differences.
     fn diff_sampled_rows(&self, scope: &Scope, sample_size: usize, jobs: usize) -> Result<Vec<String>, CliError> {
-        let indexes = sample_indexes(self.csv.rows.len(), sample_size);
-        let pairs: Vec<(&str, &str)> = self.csv.rows().map(|row| (row.text("system"), row.text("nemesis"))).collect();
+        let indexes = sample_indexes(self.matrix_table.rows.len(), sample_size);
+        let row_keys: Vec<(&str, &str)> =
+            self.matrix_table.rows().map(|row| (row.text("system"), row.text("nemesis"))).collect();
         let mut cells = scope.cells();
-        cells.retain(|cell| indexes.iter().any(|index| pairs[*index] == (&*cell.system, &*cell.nemesis)));
+        cells.retain(|cell| indexes.iter().any(|index| row_keys[*index] == (&*cell.system, &*cell.nemesis)));
         let aggregates = with_bar(jobs, |jobs, _| scope.measure(&cells, jobs))?;
         Ok(indexes.iter().zip(&aggregates).flat_map(|(index, aggregate)| self.diff_row(*index, aggregate)).collect())
     }
@@ -206,19 +217,21 @@ impl SavedResults {
             differences.push(format!("{name}: {} under {}{difference}", aggregate.system, aggregate.nemesis));
         };
         let current = describe::data_table(std::slice::from_ref(aggregate));
-        for ((column, current), saved) in current.head.iter().zip(&current.rows[0]).zip(&self.csv.rows[index]) {
-            if current != saved {
-                add_difference("matrix.csv", format!(": {column} is {saved} but should be {current}"));
+        for ((column, current), saved_value) in
+            current.head.iter().zip(&current.rows[0]).zip(&self.matrix_table.rows[index])
+        {
+            if current != saved_value {
+                add_difference("matrix.csv", format!(": {column} is {saved_value} but should be {current}"));
             }
         }
         differences
     }
 
-    fn diff_gallery(&self, scope: &Scope, out: &Path) -> Result<Vec<String>, CliError> {
+    fn diff_gallery(&self, scope: &Scope, out_dir: &Path) -> Result<Vec<String>, CliError> {
         let mut differences = Vec::new();
-        for row in self.gallery.rows() {
+        for row in self.gallery_table.rows() {
             let name = row.text("exhibit");
-            let dir = out.join(counterexamples::GALLERY_DIR).join(name);
+            let dir = out_dir.join(counterexamples::GALLERY_DIR).join(name);
             let is_outdated = |(file, bytes): &&(&str, Vec<u8>)| {
                 !std::fs::read(dir.join(file)).is_ok_and(|saved_bytes| saved_bytes == *bytes)
             };
@@ -232,34 +245,35 @@ impl SavedResults {
 
     /// Checks that the summary pages match the saved tables, and that every linked counterexample exists. Returns the
     /// differences.
-    fn diff_pages(&self, out: &Path, registry: &Registry) -> Result<Vec<String>, CliError> {
+    fn diff_pages(&self, out_dir: &Path, registry: &Registry) -> Result<Vec<String>, CliError> {
         let mut differences = Vec::new();
-        let linked_examples: BTreeSet<&str> = self.csv.rows().map(|row| row.text("counterexample")).collect();
+        let linked_examples: BTreeSet<&str> = self.matrix_table.rows().map(|row| row.text("counterexample")).collect();
         let missing_examples =
-            linked_examples.iter().filter(|name| !name.is_empty() && !out.join(name).join("report.html").is_file());
+            linked_examples.iter().filter(|name| !name.is_empty() && !out_dir.join(name).join("report.html").is_file());
         differences.extend(
             missing_examples.map(|name| format!("{name}: matrix.csv links to this counterexample, but it is missing")),
         );
-        let aggregates = stored::parse_aggregates(&self.csv);
+        let aggregates = stored::parse_aggregates(&self.matrix_table);
         let command = describe::parse_command(&self.markdown).unwrap_or_default();
-        let servers = super::servers::read_saved_table(out)?;
-        for (name, is_same) in [
+        let servers_table = super::servers::read_saved_table(out_dir)?;
+        for (name, is_up_to_date) in [
             (
                 of_servers::PAGE_FILE,
-                servers.rows.is_empty() || read_text(out, of_servers::PAGE_FILE)? == of_servers::markdown(&servers),
+                servers_table.rows.is_empty()
+                    || read_text(out_dir, of_servers::PAGE_FILE)? == of_servers::render_markdown(&servers_table),
             ),
-            ("matrix.md", self.markdown == describe::markdown(&aggregates, command, registry)),
-            ("matrix.html", self.html == super::render_html(out, &aggregates, command, registry)?),
+            ("matrix.md", self.markdown == describe::render_markdown(&aggregates, command, registry)),
+            ("matrix.html", self.html == super::render_html(out_dir, &aggregates, command, registry)?),
         ] {
-            if !is_same {
+            if !is_up_to_date {
                 differences.push(format!("{name}: does not match matrix.csv; run `netsplit matrix --render-only`"));
             }
         }
-        if read_text(out, GALLERY_PAGE)? != counterexamples::markdown(&self.gallery, registry) {
-            differences.push(format!("{GALLERY_PAGE}: does not match {GALLERY_TABLE}"));
+        if read_text(out_dir, GALLERY_README_FILE)? != counterexamples::render_markdown(&self.gallery_table, registry) {
+            differences.push(format!("{GALLERY_README_FILE}: does not match {GALLERY_CSV_FILE}"));
         }
-        if read_text(out, index::FILE)?
-            != index::text(out, &[counterexamples::GALLERY_DIR]).map_err(CliError::internal)?
+        if read_text(out_dir, index::FILE)?
+            != index::render_html(out_dir, &[counterexamples::GALLERY_DIR]).map_err(CliError::internal)?
         {
             differences.push(format!("{}: does not match the gallery", index::FILE));
         }

@@ -6,7 +6,7 @@ use super::{Arguments, check};
 use crate::capsule;
 use crate::cli::planted_bugs::{emit_json_rows, write_file};
 use crate::cli::{CliError, create_output_dir, interrupt, print_info, write_error};
-use crate::cluster::ready_made::BuiltInServer;
+use crate::cluster::built_in::BuiltInServer;
 use crate::registry::Registry;
 use crate::simulate::require_engine;
 use netsplit_compare::servers::describe::{self, PAGE_FILE, TABLE_FILE};
@@ -18,14 +18,14 @@ const DEFAULT_MAX_SEEDS: u64 = 50;
 
 /// Tests the servers one at a time, and saves each server's row as soon as that server finishes.
 pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let (out, selected_servers) = (arguments.out_dir(), select_servers(&arguments.only)?);
+    let (out_dir, selected_servers) = (arguments.out_dir(), select_servers(&arguments.only)?);
     let budget = Budget {
         seeds: arguments.seeds.unwrap_or(DEFAULT_MAX_SEEDS),
         cpu: arguments.budget,
         stop: &interrupt::stop_requested,
     };
     require_engine().map_err(CliError::internal)?;
-    create_output_dir(out)?;
+    create_output_dir(out_dir)?;
     let mut new_rows = Table::default();
     for server in selected_servers {
         if let Some(program) = server.first_missing_dependency() {
@@ -37,37 +37,37 @@ pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, 
         }
         let result = servers::reproduce_finding(server, budget, registry)?;
         if interrupt::stop_requested() {
-            let message = format!("interrupted. Completed results are in {}", out.join(TABLE_FILE).display());
-            return Err(CliError { exit_code: interrupt::INTERRUPTED, message });
+            let message = format!("interrupted. Completed results are in {}", out_dir.join(TABLE_FILE).display());
+            return Err(CliError { exit_code: interrupt::EXIT_INTERRUPTED, message });
         }
-        let row = describe::row(&result);
-        let table = describe::merge_tables(&read_saved_table(out)?, &row);
-        write_file(&out.join(TABLE_FILE), &table.csv())?;
-        write_file(&out.join(PAGE_FILE), &describe::markdown(&table))?;
-        write_runs(&result, out)?;
+        let row = describe::single_row_table(&result);
+        let table = describe::merge_tables(&read_saved_table(out_dir)?, &row);
+        write_file(&out_dir.join(TABLE_FILE), &table.csv())?;
+        write_file(&out_dir.join(PAGE_FILE), &describe::render_markdown(&table))?;
+        write_runs(&result, out_dir)?;
         new_rows = describe::merge_tables(&new_rows, &row);
     }
-    if out.join("matrix.md").is_file() {
+    if out_dir.join("matrix.md").is_file() {
         check::render_pages(arguments, registry)?;
     }
     emit_json_rows("servers", &new_rows);
     print_info(describe::display_table(&new_rows).to_plain_text().trim_end());
-    print_info(&format!("table   {}", out.join(PAGE_FILE).display()));
+    print_info(&format!("table   {}", out_dir.join(PAGE_FILE).display()));
     Ok(0)
 }
 
 /// Reads the saved server results. Returns an empty table if there are none.
-pub(super) fn read_saved_table(out: &Path) -> Result<Table, CliError> {
-    if out.join(TABLE_FILE).is_file() { check::read_table(out, TABLE_FILE) } else { Ok(Table::default()) }
+pub(super) fn read_saved_table(out_dir: &Path) -> Result<Table, CliError> {
+    if out_dir.join(TABLE_FILE).is_file() { check::read_table(out_dir, TABLE_FILE) } else { Ok(Table::default()) }
 }
 
-/// Writes the failing runs and the shrunk run to the `runs` directory under `out`.
-fn write_runs(result: &ServerResult, out: &Path) -> Result<(), CliError> {
+/// Writes the failing runs and the shrunk run to the `runs` directory under `out_dir`.
+fn write_runs(result: &ServerResult, out_dir: &Path) -> Result<(), CliError> {
     let safer_config_failures = result.holds.iter().flat_map(|(_, runs)| &runs.first);
     let full_runs = result.runs.first.iter().chain(safer_config_failures).map(|(trial, _)| (trial, ""));
     for (trial, suffix) in full_runs.chain(result.smallest.iter().map(|shrunk| (&shrunk.trial, "-shrunk"))) {
-        let dir = out.join("runs").join(capsule::run_dir_name(&trial.case) + suffix);
-        create_output_dir(&out.join("runs"))?;
+        let dir = out_dir.join("runs").join(capsule::run_dir_name(&trial.case) + suffix);
+        create_output_dir(&out_dir.join("runs"))?;
         trial.write(&dir, None).map_err(|error| write_error(&dir, &error))?;
         print_info(&format!("report  {}", dir.join("report.html").display()));
     }
@@ -76,14 +76,17 @@ fn write_runs(result: &ServerResult, out: &Path) -> Result<(), CliError> {
 
 /// Returns the servers with the given names, or all servers with a published finding if `names` is empty.
 fn select_servers(names: &[String]) -> Result<Vec<&'static BuiltInServer>, CliError> {
-    if let Some(unknown_name) = names.iter().find(|name| !servers::servers().any(|server| server.name == name.as_str()))
+    if let Some(unknown_name) =
+        names.iter().find(|name| !servers::servers_with_findings().any(|server| server.name == name.as_str()))
     {
-        let known_names: Vec<&str> = servers::servers().map(|server| server.name).collect();
+        let known_names: Vec<&str> = servers::servers_with_findings().map(|server| server.name).collect();
         let unknown_name = unknown_name.escape_debug();
         return Err(CliError::usage(format!(
             "--only: no server named `{unknown_name}` has a published finding. Choose from: {}",
             known_names.join(", ")
         )));
     }
-    Ok(servers::servers().filter(|server| names.is_empty() || names.iter().any(|name| name == server.name)).collect())
+    Ok(servers::servers_with_findings()
+        .filter(|server| names.is_empty() || names.iter().any(|name| name == server.name))
+        .collect())
 }

@@ -49,8 +49,8 @@ impl<'c> Service<'c> {
     /// Returns the number of replicas, or 1 if the key is missing or contains a variable. The number saturates on
     /// overflow.
     pub(super) fn replicas(self) -> usize {
-        let number = self.definition["deploy"]["replicas"].as_str().or(self.definition["scale"].as_str());
-        match number.map(str::parse::<usize>) {
+        let replicas_text = self.definition["deploy"]["replicas"].as_str().or(self.definition["scale"].as_str());
+        match replicas_text.map(str::parse::<usize>) {
             Some(Ok(replicas)) => replicas,
             Some(Err(error)) if *error.kind() == IntErrorKind::PosOverflow => usize::MAX,
             _ => 1,
@@ -80,9 +80,9 @@ impl<'c> Service<'c> {
             "nats" => "nats-server",
             "mariadb" => "mariadbd",
             "mysql" => "mysqld",
-            other => other,
+            image_name => image_name,
         };
-        self.explicit_command().first().is_none_or(|first| first.starts_with('-')).then_some(program)
+        self.explicit_command().first().is_none_or(|first_arg| first_arg.starts_with('-')).then_some(program)
     }
 
     pub(super) fn command(self) -> Vec<String> {
@@ -90,14 +90,14 @@ impl<'c> Service<'c> {
     }
 
     pub(super) fn environment(self) -> BTreeMap<String, String> {
-        let variable = |name: &str, value: Option<&str>| {
+        let make_entry = |name: &str, value: Option<&str>| {
             (name.to_owned(), value.map_or_else(|| format!("${{{name}}}"), str::to_owned))
         };
         let parse_assignment = |line: &str| {
-            line.split_once('=').map_or_else(|| variable(line, None), |(name, value)| variable(name, Some(value)))
+            line.split_once('=').map_or_else(|| make_entry(line, None), |(name, value)| make_entry(name, Some(value)))
         };
         match &self.definition["environment"] {
-            Json::Object(fields) => fields.iter().map(|(name, value)| variable(name, value.as_str())).collect(),
+            Json::Object(fields) => fields.iter().map(|(name, value)| make_entry(name, value.as_str())).collect(),
             lines => as_list(lines).iter().filter_map(Json::as_str).map(parse_assignment).collect(),
         }
     }

@@ -23,41 +23,41 @@ pub(super) fn read(text: &str) -> Result<Json, String> {
 
 /// The size and nesting depth of a value after its aliases are expanded.
 #[derive(Clone, Copy, Default)]
-struct Extent {
+struct ExpandedSize {
     bytes: usize,
     depth: usize,
 }
 
 /// Measures the document from the parser's events, before the loader expands any alias.
 fn check_size(text: &str) -> Result<(), String> {
-    let (mut parser, mut anchors, mut total_bytes) = (Parser::new_from_str(text), BTreeMap::new(), 0);
-    // The stack of unclosed collections, each with its anchor and its extent so far.
-    let mut open_collections: Vec<(usize, Extent)> = Vec::new();
+    let (mut parser, mut sizes_by_anchor, mut total_bytes) = (Parser::new_from_str(text), BTreeMap::new(), 0);
+    // The stack of unclosed collections, each with its anchor and its expanded size so far.
+    let mut open_collections: Vec<(usize, ExpandedSize)> = Vec::new();
     loop {
-        let (anchor, extent) = match parser.next_token().map_err(|error| error.to_string())?.0 {
+        let (anchor, size) = match parser.next_token().map_err(|error| error.to_string())?.0 {
             Event::StreamEnd => return Ok(()),
             Event::SequenceStart(anchor, _) | Event::MappingStart(anchor, _) => {
-                open_collections.push((anchor, Extent { bytes: VALUE_OVERHEAD_BYTES, depth: 1 }));
+                open_collections.push((anchor, ExpandedSize { bytes: VALUE_OVERHEAD_BYTES, depth: 1 }));
                 total_bytes += VALUE_OVERHEAD_BYTES;
-                (0, Extent::default())
+                (0, ExpandedSize::default())
             }
             Event::SequenceEnd | Event::MappingEnd => open_collections.pop().unwrap_or_default(),
             Event::Scalar(text, _, anchor, _) => {
                 total_bytes += VALUE_OVERHEAD_BYTES + text.len();
-                (anchor, Extent { bytes: VALUE_OVERHEAD_BYTES + text.len(), depth: 0 })
+                (anchor, ExpandedSize { bytes: VALUE_OVERHEAD_BYTES + text.len(), depth: 0 })
             }
             Event::Alias(anchor) => {
-                let extent: Extent = anchors.get(&anchor).copied().unwrap_or_default();
-                total_bytes += extent.bytes;
-                (0, extent)
+                let size: ExpandedSize = sizes_by_anchor.get(&anchor).copied().unwrap_or_default();
+                total_bytes += size.bytes;
+                (0, size)
             }
             _ => continue,
         };
         // An anchor ID of 0 means that there is no anchor. The loader keeps a copy of every anchored value, so count
         // the value again.
         if anchor != 0 {
-            anchors.insert(anchor, extent);
-            total_bytes += extent.bytes;
+            sizes_by_anchor.insert(anchor, size);
+            total_bytes += size.bytes;
         }
         if total_bytes > MAX_EXPANDED_BYTES {
             return Err(format!(
@@ -65,13 +65,13 @@ fn check_size(text: &str) -> Result<(), String> {
                 MAX_EXPANDED_BYTES >> 20
             ));
         }
-        if open_collections.len() + extent.depth > MAX_DEPTH {
+        if open_collections.len() + size.depth > MAX_DEPTH {
             return Err(format!(
                 "the nesting is too deep: more than {MAX_DEPTH} levels after its aliases are expanded"
             ));
         }
         if let Some((_, parent)) = open_collections.last_mut() {
-            *parent = Extent { bytes: parent.bytes + extent.bytes, depth: parent.depth.max(extent.depth + 1) };
+            *parent = ExpandedSize { bytes: parent.bytes + size.bytes, depth: parent.depth.max(size.depth + 1) };
         }
     }
 }
@@ -89,8 +89,8 @@ fn to_json(yaml: &Yaml) -> Json {
                 .iter()
                 .filter_map(|(key, value)| Some((to_json(key).as_str()?.to_owned(), to_json(value))))
                 .collect();
-            let merged = fields.remove("<<").unwrap_or_default();
-            for (key, value) in as_list(&merged).iter().filter_map(Json::as_object).flatten() {
+            let merge_sources = fields.remove("<<").unwrap_or_default();
+            for (key, value) in as_list(&merge_sources).iter().filter_map(Json::as_object).flatten() {
                 fields.entry(key).or_insert_with(|| value.clone());
             }
             fields.into()
@@ -113,10 +113,13 @@ pub(super) fn as_list(json: &Json) -> &[Json] {
 fn expand_defaults(text: &str) -> String {
     let expand_variable = |part: &str| {
         let rest = part.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || c == '_');
-        let (expand_variable, after) = rest.strip_prefix(":-").or(rest.strip_prefix('-'))?.split_once('}')?;
-        Some([expand_variable, after].concat())
+        let (expand_variable, suffix) = rest.strip_prefix(":-").or(rest.strip_prefix('-'))?.split_once('}')?;
+        Some([expand_variable, suffix].concat())
     };
     let mut parts = text.split("${");
-    let first = parts.next().map(str::to_owned);
-    first.into_iter().chain(parts.map(|part| expand_variable(part).unwrap_or_else(|| ["${", part].concat()))).collect()
+    let leading_text = parts.next().map(str::to_owned);
+    leading_text
+        .into_iter()
+        .chain(parts.map(|part| expand_variable(part).unwrap_or_else(|| ["${", part].concat())))
+        .collect()
 }

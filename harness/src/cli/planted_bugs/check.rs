@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use super::{Arguments, CSV_FILE, select_bugs};
-use crate::cli::bar::with_bar;
+use crate::cli::progress_bar::with_bar;
 use crate::cli::{CliError, print_important, print_info};
 use crate::registry::Registry;
 use netsplit_campaign::SweepError;
@@ -19,7 +19,7 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     let rows: Vec<Option<Row<'_>>> =
         bugs.iter().map(|bug| table.rows().find(|row| describe::is_row_for(*row, bug))).collect();
     let rows: Vec<(Option<Row<'_>>, Bug)> = rows.into_iter().zip(bugs).collect();
-    let row_differences = with_bar(arguments.jobs(), |jobs, _| {
+    let row_differences = with_bar(arguments.parallelism(), |jobs, _| {
         jobs.try_map(&rows, |(row, bug)| {
             row.map_or(Ok(Some("missing from the table".to_owned())), |row| diff_row(row, bug, registry))
         })
@@ -34,11 +34,11 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     for message in &differences {
         print_important(message);
     }
-    let (total, path) = (rows.len(), path.display());
+    let (row_count, path) = (rows.len(), path.display());
     match differences.len() {
         0 => print_info(&format!("{path}: up to date")),
         outdated_count => print_important(&format!(
-            "{path}: {outdated_count} of {total} rows are out of date; run `netsplit planted-bugs` to regenerate them"
+            "{path}: {outdated_count} of {row_count} rows are out of date; run `netsplit planted-bugs` to regenerate them"
         )),
     }
     Ok(u8::from(!differences.is_empty()))

@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use netsplit_systems::node::REDIS;
-use netsplit_systems::system::{Fsync, System};
+use netsplit_systems::node::REDIS_HOST;
+use netsplit_systems::system::{FsyncPolicy, System};
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::net::TcpStream;
@@ -62,18 +62,18 @@ pub(super) fn run(arguments: &Arguments, system: &System, external_redis: Option
         Some(_) => None,
         None => Some(tempfile::Builder::new().prefix("netsplit-serve-").tempdir().map_err(CliError::internal)?),
     };
-    let data = match (&arguments.data, &temp_dir) {
+    let data_dir = match (&arguments.data, &temp_dir) {
         (Some(path), _) => std::path::absolute(path).map_err(CliError::internal)?,
         (None, dir) => dir.as_ref().map(|dir| dir.path().to_owned()).unwrap_or_default(),
     };
-    let mut cluster = LocalCluster { arguments, system, layout, data_dir: data, temp_dir };
+    let mut cluster = LocalCluster { arguments, system, layout, data_dir, temp_dir };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
     let result = runtime.block_on(async {
         let mut children = Vec::new();
         let startup_error = tokio::select! {
             biased;
             () = stop::wait_for_shutdown(false) => None,
-            failure = cluster.serve(external_redis, &mut children) => Some(failure),
+            cli_error = cluster.serve(external_redis, &mut children) => Some(cli_error),
         };
         stop_children(children).await?;
         startup_error.map_or(Ok(()), Err)
@@ -99,7 +99,7 @@ impl LocalCluster<'_> {
     async fn serve(&mut self, external_redis: Option<SocketAddr>, children: &mut Vec<ChildProcess>) -> CliError {
         match self.start(external_redis, children).await {
             Ok(()) => report_exits(children).await,
-            Err(failure) => failure,
+            Err(error) => error,
         }
     }
 
@@ -116,7 +116,7 @@ impl LocalCluster<'_> {
             self.layout = self.layout.clone().with_redis(Some(address));
         }
         let first_node_index = children.len();
-        for name in self.layout.names() {
+        for name in self.layout.node_names() {
             children.push(self.start_node(name)?);
         }
         for node in &mut children[first_node_index..] {
@@ -128,27 +128,28 @@ impl LocalCluster<'_> {
     }
 
     fn start_node(&self, name: Arc<str>) -> Result<ChildProcess, CliError> {
-        let LocalCluster { arguments, system, layout, data_dir: data, .. } = self;
+        let LocalCluster { arguments, system, layout, data_dir, .. } = self;
         let mut command = Command::new(std::env::current_exe().map_err(CliError::internal)?);
         command.args(["serve", system.name, "--until-eof", "--node", &name, "--cookie", &arguments.cookie]);
         command.args(["--nodes", &arguments.nodes.to_string(), "--port", &layout.first_port().to_string()]);
-        command.arg("--data").arg(data);
-        if let Some(redis) = layout.redis() {
-            command.args(["--redis", &format!("redis://{redis}")]);
+        command.arg("--data").arg(data_dir);
+        if let Some(redis_addr) = layout.redis() {
+            command.args(["--redis", &format!("redis://{redis_addr}")]);
         }
-        let restart_command = format!("{} {name}", describe::restart_command(system, layout, data, &arguments.cookie));
+        let restart_command =
+            format!("{} {name}", describe::restart_command(system, layout, data_dir, &arguments.cookie));
         spawn_child(name, &mut command, restart_command)
     }
 
     /// Starts a private Redis server and returns its address.
-    async fn start_redis(&self, fsync: Fsync, children: &mut Vec<ChildProcess>) -> Result<SocketAddr, CliError> {
-        redis_server::version().map_err(|error| {
+    async fn start_redis(&self, fsync: FsyncPolicy, children: &mut Vec<ChildProcess>) -> Result<SocketAddr, CliError> {
+        redis_server::installed_version().map_err(|error| {
             let system = self.system.name;
             CliError::internal(format!(
                 "`{system}` needs Redis: {error}. To use a running server, pass --redis redis://HOST:PORT"
             ))
         })?;
-        let dir = host_data_dir(&self.data_dir, self.system, REDIS);
+        let dir = host_data_dir(&self.data_dir, self.system, REDIS_HOST);
         std::fs::create_dir_all(&dir).map_err(|error| CliError::internal(format!("{}: {error}", dir.display())))?;
         let port = free_port().map_err(CliError::internal)?;
         let server_args = redis::server_args(port, &dir, fsync);
@@ -157,53 +158,53 @@ impl LocalCluster<'_> {
         let args = server_args.iter().map(|arg| arg.to_string_lossy().into_owned());
         let restart_command = describe::shell_command(["redis-server".to_owned()].into_iter().chain(args));
         // Register the child immediately, so that it is stopped with the other children even if a later step fails.
-        children.push(spawn_child(REDIS.into(), &mut command, restart_command)?);
+        children.push(spawn_child(REDIS_HOST.into(), &mut command, restart_command)?);
         let guard = children.last_mut().expect("the child was just pushed");
-        let output = guard.child.stdout.take().expect("stdout is piped");
-        let pid = BufReader::new(output).lines().next_line().await.map_err(CliError::internal)?;
+        let stdout = guard.child.stdout.take().expect("stdout is piped");
+        let pid = BufReader::new(stdout).lines().next_line().await.map_err(CliError::internal)?;
         guard.pid = pid.and_then(|pid| pid.parse().ok()).unwrap_or(guard.pid);
         let address = SocketAddr::from(([127, 0, 0, 1], port));
         wait_until_ready(guard, async || redis::probe(address, fsync).is_ok()).await?;
         Ok(address)
     }
 
-    fn print_instructions(&self, private_redis: bool, children: &[ChildProcess]) {
-        let LocalCluster { system, layout, data_dir: data, .. } = self;
-        let count = layout.names().len();
+    fn print_instructions(&self, is_private_redis: bool, children: &[ChildProcess]) {
+        let LocalCluster { system, layout, data_dir, .. } = self;
+        let node_count = layout.node_names().len();
         print_info(&format!(
-            "{}: {count} node{} running (press Ctrl-C to stop)",
+            "{}: {node_count} node{} running (press Ctrl-C to stop)",
             system.name,
-            if count == 1 { "" } else { "s" }
+            if node_count == 1 { "" } else { "s" }
         ));
-        for ChildProcess { name, pid, .. } in children.iter().filter(|process| process.name.as_ref() != REDIS) {
+        for ChildProcess { name, pid, .. } in children.iter().filter(|process| process.name.as_ref() != REDIS_HOST) {
             print_info(&format!("  {name:<6} http://{}  process {pid}", layout.client_addr(name)));
         }
         if let (Some(address), Some(fsync)) = (layout.redis(), system.redis) {
-            let ownership = if private_redis {
-                let pid = children.iter().find(|child| child.name.as_ref() == REDIS).map_or(0, |child| child.pid);
+            let redis_details = if is_private_redis {
+                let pid = children.iter().find(|child| child.name.as_ref() == REDIS_HOST).map_or(0, |child| child.pid);
                 format!("process {pid}, appendfsync {}", redis::appendfsync_value(fsync))
             } else {
                 "external (netsplit does not start, stop or flush it)".to_owned()
             };
-            print_info(&format!("  {REDIS:<6} redis://{address}  {ownership}"));
+            print_info(&format!("  {REDIS_HOST:<6} redis://{address}  {redis_details}"));
         }
-        let retention =
+        let retention_note =
             if self.temp_dir.is_some() { "deleted on exit (use --data DIR to keep it)" } else { "kept on exit" };
-        print_info(&format!("  data   {}  {retention}", data.display()));
+        print_info(&format!("  data   {}  {retention_note}", data_dir.display()));
         print_info("Try these requests in order:");
         for line in example_requests(system, layout) {
             print_info(&format!("  {line}"));
         }
-        if let Some(last) = children.last() {
-            print_info(&format!("To kill and restart {}:", last.name));
-            print_info(&format!("  kill -9 {}", last.pid));
-            print_info(&format!("  {}", last.restart_command));
+        if let Some(last_child) = children.last() {
+            print_info(&format!("To kill and restart {}:", last_child.name));
+            print_info(&format!("  kill -9 {}", last_child.pid));
+            print_info(&format!("  {}", last_child.restart_command));
         }
     }
 }
 
 /// Checks that an external Redis server responds, and prints a warning if its configuration is insufficient.
-fn check_external_redis(address: SocketAddr, fsync: Fsync) -> Result<SocketAddr, CliError> {
+fn check_external_redis(address: SocketAddr, fsync: FsyncPolicy) -> Result<SocketAddr, CliError> {
     if let Some(warning) = redis::probe(address, fsync).map_err(CliError::usage)? {
         warn(&format!("redis://{address}: {warning}"));
     }

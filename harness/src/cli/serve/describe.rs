@@ -8,14 +8,14 @@ use crate::serve::layout::Layout;
 use crate::untrusted::shell_quote;
 
 /// Returns the command that restarts a node. The caller appends the node's name.
-pub(super) fn restart_command(system: &System, layout: &Layout, data: &Path, cookie: &str) -> String {
+pub(super) fn restart_command(system: &System, layout: &Layout, data_dir: &Path, cookie: &str) -> String {
     let program = std::env::args().next().unwrap_or_else(|| "netsplit".into());
     let mut args = vec![program, "serve".into(), system.name.into()];
-    args.extend(["--nodes".into(), layout.names().len().to_string()]);
+    args.extend(["--nodes".into(), layout.node_names().len().to_string()]);
     args.extend(["--port".into(), layout.first_port().to_string()]);
-    args.extend(["--data".into(), data.display().to_string()]);
-    if let Some(redis) = layout.redis() {
-        args.extend(["--redis".into(), format!("redis://{redis}")]);
+    args.extend(["--data".into(), data_dir.display().to_string()]);
+    if let Some(redis_addr) = layout.redis() {
+        args.extend(["--redis".into(), format!("redis://{redis_addr}")]);
     }
     if cookie != super::DEFAULT_COOKIE {
         args.extend(["--cookie".into(), cookie.to_owned()]);

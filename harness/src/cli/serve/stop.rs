@@ -29,14 +29,14 @@ async fn wait_for_signal(signal: impl Future<Output = io::Result<()>>) {
 #[cfg(unix)]
 async fn wait_for_termination() {
     use tokio::signal::unix::{SignalKind, signal};
-    let receive = |kind| async move {
+    let receive_signal = |kind| async move {
         signal(kind)?.recv().await;
         Ok(())
     };
     tokio::select! {
         biased;
-        () = wait_for_signal(receive(SignalKind::terminate())) => {}
-        () = wait_for_signal(receive(SignalKind::hangup())) => {}
+        () = wait_for_signal(receive_signal(SignalKind::terminate())) => {}
+        () = wait_for_signal(receive_signal(SignalKind::hangup())) => {}
     }
 }
 
@@ -56,5 +56,5 @@ async fn wait_for_stdin_eof() {
         drop(sender);
     });
     // The thread signals end of input by dropping the sender.
-    let _dropped = receiver.await;
+    let _recv_result = receiver.await;
 }

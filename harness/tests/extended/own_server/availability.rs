@@ -3,8 +3,8 @@
 use super::{Project, run_expecting_exit};
 
 /// Creates a project with a single correct server and additional config keys.
-fn single_server(extra_config: &str) -> Project {
-    Project::store_server("plain", extra_config, "").replace_in_config("nodes = 2", "nodes = 1")
+fn single_server_project(extra_config: &str) -> Project {
+    Project::with_store_server("plain", extra_config, "").replace_in_config("nodes = 2", "nodes = 1")
 }
 
 /// Returns the config for a second program that clients never contact.
@@ -14,7 +14,7 @@ fn worker_config(script: &str) -> String {
 
 #[test]
 fn reads_that_mostly_time_out_without_faults_are_a_finding() {
-    let project = single_server("deadline = '200ms'");
+    let project = single_server_project("deadline = '200ms'");
     let drop_reads_code =
         "        if method == 'GET' and time.monotonic() - started < 3.5: continue\n        status, body";
     let project =
@@ -25,7 +25,7 @@ fn reads_that_mostly_time_out_without_faults_are_a_finding() {
 #[test]
 fn a_run_under_faults_with_few_successful_requests_is_inconclusive() {
     let fault = "at = '1050ms'\nfor = '2950ms'\ncrash = 'n1'";
-    let project = single_server("deadline = '100ms'");
+    let project = single_server_project("deadline = '100ms'");
     let durable_write_code = "        values[key] = value\n        open('ended', 'w').write(repr(values))\n";
     let project = project
         .with_file("store.py", &include_str!("store.py").replace("        values[key] = value\n", durable_write_code));
@@ -38,24 +38,24 @@ fn a_run_under_faults_with_few_successful_requests_is_inconclusive() {
 
 #[test]
 fn a_crash_loop_that_clients_do_not_notice_is_a_finding() {
-    let project = single_server(&worker_config("echo bad config; exit 3"));
+    let project = single_server_project(&worker_config("echo bad config; exit 3"));
     project
         .run(1)
         .assert_output_contains("Node worker1 is in a crash loop")
         .assert_output_contains("status 3: bad config");
-    single_server(&worker_config("echo job done")).run(0);
+    single_server_project(&worker_config("echo job done")).run(0);
 }
 
 #[test]
 fn a_crash_loop_during_startup_is_reported_before_the_startup_time_is_over() {
-    let broken_server = |extra_config: &str| {
-        single_server(extra_config)
+    let crashing_project = |extra_config: &str| {
+        single_server_project(extra_config)
             .replace_in_config("start = '1s'", "start = '60s'")
             .with_file("store.py", "raise SystemExit('bad config')")
     };
-    let output = run_expecting_exit(70, &mut broken_server("").run_command("")).combined_output();
+    let output = run_expecting_exit(70, &mut crashing_project("").run_command("")).combined_output();
     assert!(output.contains("crash loop and failed 5 times") && output.contains("bad config"), "{output}");
-    let project = single_server(&worker_config("exit 3")).replace_in_config("start = '1s'", "start = '60s'");
+    let project = single_server_project(&worker_config("exit 3")).replace_in_config("start = '1s'", "start = '60s'");
     let output = run_expecting_exit(70, &mut project.run_command("")).combined_output();
     assert!(output.contains("worker1 did not start") && output.contains("crash loop"), "{output}");
 }
@@ -63,8 +63,9 @@ fn a_crash_loop_during_startup_is_reported_before_the_startup_time_is_over() {
 #[test]
 fn a_program_may_fail_until_its_dependency_is_up() {
     let connect_script = "/usr/bin/python3 -I -S -c \"import socket, sys; socket.create_connection((sys.argv[1], 80))\" {n1} && sleep 100";
-    let project = single_server(&worker_config(connect_script)).replace_in_config("start = '1s'", "start = '17s'");
+    let project =
+        single_server_project(&worker_config(connect_script)).replace_in_config("start = '1s'", "start = '17s'");
     let run =
         project.with_file("store.py", &format!("import time\ntime.sleep(14)\n{}", include_str!("store.py"))).run(0);
-    assert!(run.count("info", "exit") > 10);
+    assert!(run.count_events("info", "exit") > 10);
 }

@@ -13,8 +13,8 @@ fn redis_project(workload: &str, mode: &str, extra_config: &str) -> Project {
 #[test]
 fn a_lock_has_two_holders_only_if_it_is_held_for_longer_than_its_lease() {
     let run = redis_project("lock", "unsure", "").run(0);
-    assert!(run.count("fail", "acquire") > 0 && run.count("fail", "release") > 5);
-    assert!(run.count("invoke", "release") <= run.count("ok", "acquire"), "only holders release");
+    assert!(run.count_events("fail", "acquire") > 0 && run.count_events("fail", "release") > 5);
+    assert!(run.count_events("invoke", "release") <= run.count_events("ok", "acquire"), "only holders release");
     redis_project("lock", "plain", "hold = '600ms'").run(1).assert_output_contains("two-holders");
 }
 
@@ -49,7 +49,7 @@ fn items_in_an_undrained_queue_are_not_reported_as_lost() {
 fn client_keeps_running_after_an_info_and_reports_the_responding_node() {
     let project = redis_project("exactly-once-queue", "unsure", "");
     let run = project.run(0);
-    assert!(run.count("info", "dequeue") > 10);
+    assert!(run.count_events("info", "dequeue") > 10);
     assert_eq!(project.read("runs/latest/log.txt").matches("the client starts").count(), 3);
-    assert_eq!([run.nodes("invoke", "enqueue"), run.nodes("ok", "enqueue")], [["n1"], ["n1"]]);
+    assert_eq!([run.nodes_of_events("invoke", "enqueue"), run.nodes_of_events("ok", "enqueue")], [["n1"], ["n1"]]);
 }

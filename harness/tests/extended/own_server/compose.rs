@@ -6,10 +6,10 @@ use crate::program::run_expecting_exit;
 const CONVERT_ARGS: &str = "new --compose compose.yml";
 
 #[track_caller]
-fn convert_compose(code: i32, compose: &str) -> (Project, String) {
-    let project =
-        Project(tempfile::tempdir().expect("a temporary directory can be created")).with_file("compose.yml", compose);
-    let output = run_expecting_exit(code, &mut project.netsplit(CONVERT_ARGS)).combined_output();
+fn convert_compose(expected_exit_code: i32, compose_yaml: &str) -> (Project, String) {
+    let project = Project(tempfile::tempdir().expect("a temporary directory can be created"))
+        .with_file("compose.yml", compose_yaml);
+    let output = run_expecting_exit(expected_exit_code, &mut project.netsplit(CONVERT_ARGS)).combined_output();
     (project, output)
 }
 
@@ -58,14 +58,17 @@ fn reports_settings_that_cannot_be_converted() {
     {
         assert!(output.contains(warning), "{warning}: {output}");
     }
-    let cluster = netsplit::cluster::read(&project.0.path().join("netsplit.toml")).unwrap();
-    let nodes = cluster.node_names(cluster.nodes);
+    let cluster_config = netsplit::cluster::read(&project.0.path().join("netsplit.toml")).unwrap();
+    let nodes = cluster_config.node_names(cluster_config.nodes);
     assert_eq!(nodes, ["n1", "n2", "postgres1", "worker1"]);
-    let web = &cluster.programs(&nodes, 0)["n2"];
-    assert_eq!(web.command, ["./shop", "--log", "{level} x", "--name", "web"]);
-    let env_values = ["URL", "DB_HOST", "DB_USER"].map(|name| &web.environment[name]);
+    let web_program = &cluster_config.programs(&nodes, 0)["n2"];
+    assert_eq!(web_program.command, ["./shop", "--log", "{level} x", "--name", "web"]);
+    let env_values = ["URL", "DB_HOST", "DB_USER"].map(|name| &web_program.environment[name]);
     assert_eq!(env_values, ["postgres://postgres:x@10.0.0.3/postgres", "10.0.0.3", "postgres"]);
-    assert_eq!((cluster.port, cluster.ready.unwrap().port, cluster.start.as_secs()), (8080, Some(9090), 20));
+    assert_eq!(
+        (cluster_config.port, cluster_config.ready.unwrap().port, cluster_config.start.as_secs()),
+        (8080, Some(9090), 20)
+    );
 }
 
 #[test]
@@ -75,18 +78,18 @@ fn rejects_invalid_and_oversized_compose_files() {
     let oversized_yaml = format!("a0: &a0 x\n{}", doubling_aliases.concat());
     let nested_aliases: Vec<String> = (0..70).map(|level| format!("a{0}: &a{0} [*a{level}]\n", level + 1)).collect();
     let deeply_nested_yaml = format!("a0: &a0 x\n{}", nested_aliases.concat());
-    let replicas =
+    let compose_with_replicas =
         |count: &str| format!("services: {{ a: {{ deploy: {{ replicas: {count} }} }}, b: {{ scale: 64 }} }}");
-    for (text, expected_error) in [
+    for (compose_yaml, expected_error) in [
         ("", "no `services`"),
         ("services: [", "line"),
         (&oversized_yaml, "too large"),
         (&deeply_nested_yaml, "too deep"),
-        (&replicas("65"), "more than 128 nodes"),
-        (&replicas("60000"), "more than 128 nodes"),
-        (&replicas("400000000000000000000"), "more than 128 nodes"),
+        (&compose_with_replicas("65"), "more than 128 nodes"),
+        (&compose_with_replicas("60000"), "more than 128 nodes"),
+        (&compose_with_replicas("400000000000000000000"), "more than 128 nodes"),
     ] {
-        let (project, output) = convert_compose(64, text);
+        let (project, output) = convert_compose(64, compose_yaml);
         assert!(output.contains(expected_error) && !project.0.path().join("netsplit.toml").exists(), "{output}");
     }
 }

@@ -14,7 +14,7 @@ def beat():
 threading.Thread(target=beat).start()
 threading.Timer(2.5, print).start()
 ";
-    Project::store_server("plain", "", "")
+    Project::with_store_server("plain", "", "")
         .with_file("store.py", &format!("{heartbeat_code}{}", include_str!("store.py")))
 }
 
@@ -26,12 +26,12 @@ fn paused_nodes(project: Project, target: &str) -> String {
 
 #[test]
 fn leader_is_the_reported_node_or_else_the_node_that_acknowledges_writes() {
-    let inferred_leader = paused_nodes(Project::store_server("plain", "", ""), "leader");
+    let inferred_leader = paused_nodes(Project::with_store_server("plain", "", ""), "leader");
     assert!(inferred_leader.contains("n1"), "{inferred_leader}");
     let leader_reporting_script =
         include_str!("store.py").replace("(200, \"\", \"\") if ready", "(200, \"10.0.0.2:80\", \"\") if ready");
     let reported_leader = paused_nodes(
-        Project::store_server("plain", "leader = { get = '/', port = 81 }", "")
+        Project::with_store_server("plain", "leader = { get = '/', port = 81 }", "")
             .with_file("store.py", &leader_reporting_script),
         "leader",
     );
@@ -54,7 +54,7 @@ fn fault_free_run_discovers_the_servers_timeouts() {
 #[test]
 fn slow_disks_do_not_prevent_startup() {
     let fsync_code = "import os\nfor _ in range(20):\n    os.fsync(os.open('store', os.O_CREAT | os.O_WRONLY))\n";
-    let project = Project::store_server("plain", "", "")
+    let project = Project::with_store_server("plain", "", "")
         .with_file("store.py", &format!("{fsync_code}{}", include_str!("store.py")));
     let schedule = "[disks]\nn1 = '200ms'\n[[fault]]\nat = '2s'\nfor = '100ms'\npause = 'n1'";
     project.with_file("faults.toml", schedule).run(0).assert_output_contains("fsync takes 200 ms on n1");
@@ -63,9 +63,9 @@ fn slow_disks_do_not_prevent_startup() {
 #[test]
 fn startup_failure_skips_the_remaining_seeds_only_on_the_first_seed() {
     let fail_on_seed_1_code = "import sys\nif sys.argv[3] == '1':\n    sys.exit('unlucky')\n";
-    let project = Project::store_server("{seed}", "", "")
+    let project = Project::with_store_server("{seed}", "", "")
         .with_file("store.py", &format!("{fail_on_seed_1_code}{}", include_str!("store.py")));
-    let run = |seeds: &str| {
+    let run_seeds = |seeds: &str| {
         let size_args = "--nemesis none --time-limit 1s --clients 2 --rate 40 --jobs 1";
         run_expecting_exit(
             70,
@@ -73,6 +73,6 @@ fn startup_failure_skips_the_remaining_seeds_only_on_the_first_seed() {
         )
         .combined_output()
     };
-    assert!(run("0..10").contains("10 runs: 9 valid, 1 could not run"), "more than can be in flight");
-    assert!(run("1..20").contains(" skipped"), "requests in flight may complete");
+    assert!(run_seeds("0..10").contains("10 runs: 9 valid, 1 could not run"), "more than can be in flight");
+    assert!(run_seeds("1..20").contains(" skipped"), "requests in flight may complete");
 }

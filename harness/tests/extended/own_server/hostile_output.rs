@@ -6,15 +6,15 @@ use crate::program::{run_expecting_exit, run_to_completion};
 const HOSTILE_COMMAND: &str = "/usr/bin/python3 -I -S hostile.py";
 const REGISTER_REQUESTS: &str = "[registers]\nread = { get = '/{key}' }\nwrite = { put = '/{key}/{value}' }";
 
-fn hostile_project(mode: &str, tables: &str) -> Project {
-    Project::new(&format!("nodes = 1\nstart = '1s'\ncommand = '{HOSTILE_COMMAND} {mode}'\n{tables}"))
+fn hostile_project(mode: &str, config_tables: &str) -> Project {
+    Project::new(&format!("nodes = 1\nstart = '1s'\ncommand = '{HOSTILE_COMMAND} {mode}'\n{config_tables}"))
         .with_file("hostile.py", include_str!("hostile.py"))
 }
 
 #[track_caller]
-fn assert_escaped(name: &str, text: &str) {
-    assert!(!text.contains(['\x1b', '\r', '\u{202e}']) && !text.contains("##["), "{name}: {text}");
-    assert!(!text.lines().any(|line| line.trim_start().starts_with("::")), "{name}: {text}");
+fn assert_escaped(output_name: &str, text: &str) {
+    assert!(!text.contains(['\x1b', '\r', '\u{202e}']) && !text.contains("##["), "{output_name}: {text}");
+    assert!(!text.lines().any(|line| line.trim_start().starts_with("::")), "{output_name}: {text}");
 }
 
 #[test]
@@ -46,14 +46,14 @@ fn log_of_a_server_that_fails_to_start_is_escaped() {
 
 #[test]
 fn a_flood_of_logs_or_datagrams_ends_the_run() {
-    for (mode, flags, limit) in [
+    for (mode, flags, expected_message) in [
         ("large-write", "", "logged more than 256 MiB"),
         ("large-file", "--real-time", "logged more than 256 MiB"),
         ("datagrams", "", "128 MiB in one second"),
     ] {
         let run = run_to_completion(&mut hostile_project(mode, REGISTER_REQUESTS).run_command(flags));
         assert!(
-            run.code == 1 && run.combined_output().contains(limit),
+            run.code == 1 && run.combined_output().contains(expected_message),
             "{mode}: {} {}",
             run.code,
             run.combined_output()
@@ -63,7 +63,7 @@ fn a_flood_of_logs_or_datagrams_ends_the_run() {
 
 #[test]
 fn a_flood_from_a_client_program_is_a_setup_error() {
-    for (mode, limit) in [
+    for (mode, expected_message) in [
         ("large-write", "printed or sent more than 64 MiB without a pause"),
         ("endless-line", "printed a line longer than 16 MiB"),
         ("many-lines", "printed more than 25000 lines in one second"),
@@ -71,7 +71,7 @@ fn a_flood_from_a_client_program_is_a_setup_error() {
         let project =
             hostile_project("refuse", &format!("[client]\ncommand = '{HOSTILE_COMMAND} {mode}'\ndoes = ['registers']"));
         let output = run_expecting_exit(70, &mut project.run_command("")).combined_output();
-        assert!(output.contains(&format!("a client program {limit}")), "{output}");
+        assert!(output.contains(&format!("a client program {expected_message}")), "{output}");
     }
 }
 
@@ -79,6 +79,6 @@ fn a_flood_from_a_client_program_is_a_setup_error() {
 fn a_flood_from_a_maelstrom_node_is_a_finding() {
     for flags in ["", "--real-time"] {
         let project = hostile_project("endless-line", "[maelstrom]\nworkload = 'echo'");
-        project.run_with(1, flags).assert_output_contains("printed a line longer than 16 MiB");
+        project.run_with_args(1, flags).assert_output_contains("printed a line longer than 16 MiB");
     }
 }

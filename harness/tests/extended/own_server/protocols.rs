@@ -5,18 +5,18 @@ use super::{Project, require_package};
 #[test]
 fn clients_discover_the_master_through_a_sentinel() {
     require_package("/usr/bin/redis-server", "redis-server");
-    let config = include_str!("../../../programs/src/cluster/ready_made/redis-sentinel.toml");
+    let config = include_str!("../../../programs/src/cluster/built_in/redis-sentinel.toml");
     let run = Project::new(&format!("retry = 'never'\n{config}")).run(0);
-    assert_eq!(run.assert_output_contains("100.0% succeeded").nodes("ok", "add"), ["n1"]);
-    assert_eq!(run.nodes("ok", "read"), ["n1", "n2", "n3"]);
+    assert_eq!(run.assert_output_contains("100.0% succeeded").nodes_of_events("ok", "add"), ["n1"]);
+    assert_eq!(run.nodes_of_events("ok", "read"), ["n1", "n2", "n3"]);
 }
 
 #[test]
 fn clients_follow_moved_to_every_master_of_a_redis_cluster() {
     require_package("/usr/bin/redis-server", "redis-server");
-    let config = include_str!("../../../programs/src/cluster/ready_made/redis-cluster.toml");
+    let config = include_str!("../../../programs/src/cluster/built_in/redis-cluster.toml");
     let run = Project::new(&format!("retry = 'redirects'\n{config}")).run(0);
-    assert_eq!(run.assert_output_contains("100.0% succeeded").nodes("ok", "add"), ["n1", "n2", "n3"]);
+    assert_eq!(run.assert_output_contains("100.0% succeeded").nodes_of_events("ok", "add"), ["n1", "n2", "n3"]);
 }
 
 /// Shell commands that start migrating the slot of key `k2` from n1 to n2.
@@ -27,9 +27,9 @@ const START_SLOT_MIGRATION: &str =
 #[test]
 fn clients_follow_ask_redirects_while_a_slot_migrates() {
     require_package("/usr/bin/redis-server", "redis-server");
-    let project = Project::new(include_str!("../../../programs/src/cluster/ready_made/redis-cluster.toml"));
+    let project = Project::new(include_str!("../../../programs/src/cluster/built_in/redis-cluster.toml"));
     let run = project.replace_in_config("done &", START_SLOT_MIGRATION).replace_in_config("15s", "1s").run(0);
-    assert_eq!(run.assert_output_contains("100.0% succeeded").nodes("ok", "add"), ["n2", "n3"]);
+    assert_eq!(run.assert_output_contains("100.0% succeeded").nodes_of_events("ok", "add"), ["n2", "n3"]);
 }
 
 const LUA_SCRIPT_CONFIG: &str = r#"
@@ -57,7 +57,7 @@ fn write_that_returns_null_is_recorded_as_info() {
         Project::new(LUA_SCRIPT_CONFIG)
             .replace_in_config("redis.call('LPOP', KEYS[1])", "nil")
             .run(0)
-            .count("info", "write")
+            .count_events("info", "write")
             > 0
     );
 }
@@ -88,10 +88,10 @@ append.mysql = "INSERT INTO test.t VALUES ('{key}', {value}) ON DUPLICATE KEY UP
 fn mariadb_serves_registers_sets_and_transactions() {
     require_package("/usr/sbin/mariadbd", "mariadb-server");
     let project = Project::new(MARIADB_CONFIG);
-    assert!(project.run_with(0, "--workload registers").count("ok", "cas") > 0);
+    assert!(project.run_with_args(0, "--workload registers").count_events("ok", "cas") > 0);
     assert!(
-        project.run_with(0, "--workload set").count("fail", "add") > 0,
+        project.run_with_args(0, "--workload set").count_events("fail", "add") > 0,
         "a count of 0 says that these are not there"
     );
-    assert!(project.run_with(0, "--workload transactions").count("ok", "txn") > 10);
+    assert!(project.run_with_args(0, "--workload transactions").count_events("ok", "txn") > 10);
 }

@@ -10,45 +10,50 @@ read = { get = '/kv/{key}', headers.Host = 'store.test' }
 write.post = '/kv/{key}/{value}'
 cas = { post = '/kv/{key}/{old}/{value}', refused = [204] }";
 
-fn http_store(style: &str, tables: &str) -> Project {
-    let config = format!("nodes = 1\nstart = '1s'\ncommand = '/usr/bin/python3 -I -S styles.py {style}'\n{tables}");
+fn http_store_project(response_style: &str, config_tables: &str) -> Project {
+    let config = format!(
+        "nodes = 1\nstart = '1s'\ncommand = '/usr/bin/python3 -I -S styles.py {response_style}'\n{config_tables}"
+    );
     Project::new(&config).with_file("styles.py", include_str!("styles.py"))
 }
 
 #[test]
 fn http_registers_with_uncertain_writes_and_compressed_bodies_are_valid() {
-    let run = http_store("plain", REGISTER_REQUESTS).run(0);
-    assert_eq!(run.count("fail", "read") + run.count("fail", "write"), 0);
-    assert!([("info", "write"), ("ok", "cas"), ("fail", "cas")].iter().all(|(kind, f)| run.count(kind, f) > 0));
+    let run = http_store_project("plain", REGISTER_REQUESTS).run(0);
+    assert_eq!(run.count_events("fail", "read") + run.count_events("fail", "write"), 0);
+    assert!([("info", "write"), ("ok", "cas"), ("fail", "cas")].iter().all(|(kind, f)| run.count_events(kind, f) > 0));
 }
 
 #[test]
 fn http_sets_are_read_as_objects_or_by_membership() {
-    for (style, read) in [
+    for (style, read_request) in [
         ("plain", "{ get = '/set', value = '/items/*/id' }"),
         ("empty-if-present", "{ get = '/set/{value}' }"),
         ("empty-if-absent", "{ get = '/set/{value}' }"),
     ] {
-        let run = http_store(style, &format!("[set]\nadd.post = '/set/{{value}}'\nread = {read}")).run(0);
+        let run =
+            http_store_project(style, &format!("[set]\nadd.post = '/set/{{value}}'\nread = {read_request}")).run(0);
         let element_count = run.events("ok", "read").last().unwrap()["value"].as_array().unwrap().len();
-        assert!(element_count == run.count("invoke", "add") && run.count("info", "add") > 0, "{style}");
+        assert!(element_count == run.count_events("invoke", "add") && run.count_events("info", "add") > 0, "{style}");
     }
 }
 
 #[test]
 fn uninterpretable_final_reads_are_inconclusive_instead_of_a_recovery_failure() {
-    http_store("object-when-large", REGISTER_REQUESTS)
+    http_store_project("object-when-large", REGISTER_REQUESTS)
         .run(2)
         .assert_output_contains("the final reads could not be interpreted");
 }
 
 #[test]
 fn rejects_oversized_http_responses() {
-    for (style, first_error) in [("huge-chunks", "exceeds the limit of 16 MiB"), ("huge-header", "head is too large")] {
-        let run = http_store(style, &format!("deadline = '9s'\n{REGISTER_REQUESTS}")).run(2);
+    for (style, expected_error) in
+        [("huge-chunks", "exceeds the limit of 16 MiB"), ("huge-header", "head is too large")]
+    {
+        let run = http_store_project(style, &format!("deadline = '9s'\n{REGISTER_REQUESTS}")).run(2);
         let errors: Vec<&str> = run.events("fail", "read").filter_map(|read| read["error"].as_str()).collect();
-        assert!(errors.iter().any(|error| error.contains(first_error)), "{errors:?}");
-        assert!(errors.iter().all(|error| error.contains(first_error) || error.contains("16 MiB")), "{errors:?}");
+        assert!(errors.iter().any(|error| error.contains(expected_error)), "{errors:?}");
+        assert!(errors.iter().all(|error| error.contains(expected_error) || error.contains("16 MiB")), "{errors:?}");
         run.assert_output_contains("exceeds the limit of 16 MiB");
     }
 }
@@ -58,7 +63,7 @@ fn server_crash_after_a_rejected_oversized_response_is_not_a_finding() {
     let server_script = "import socket\nlistener = socket.create_server(('', 80))
 while not (connection := listener.accept()[0]).recv(99): pass
 while True: connection.sendall(b'*1\\r\\n' * 9999)";
-    let project = http_store("", "[registers]\nread.redis = 'GET {key}'\nwrite.redis = 'SET {key} {value}'");
+    let project = http_store_project("", "[registers]\nread.redis = 'GET {key}'\nwrite.redis = 'SET {key} {value}'");
     project.with_file("styles.py", server_script).run(2).assert_output_contains("exceeds the limit of 128 levels");
 }
 
@@ -101,7 +106,11 @@ cas.sql = "BEGIN; UPDATE t SET v = '[{value}]' WHERE k = '{key}' AND v = '[{old}
 fn postgres_accepts_a_scram_login_and_explicit_transactions() {
     require_package("/usr/lib/postgresql", "postgresql");
     let run = Project::new(POSTGRES_CONFIG).run(0);
-    assert!(run.count("ok", "cas") > 0 && run.count("fail", "cas") > 0 && run.count("info", "cas") == 0);
+    assert!(
+        run.count_events("ok", "cas") > 0
+            && run.count_events("fail", "cas") > 0
+            && run.count_events("info", "cas") == 0
+    );
 }
 
 const MARIADB_CONFIG: &str = r#"
@@ -129,20 +138,24 @@ cas.mysql = "BEGIN; UPDATE t SET v = IF(v = {old} AND v % 2 = 0, {value}, v) WHE
 fn mariadb_accepts_a_password_procedures_and_several_statements() {
     require_package("/usr/sbin/mariadbd", "mariadb-server");
     let run = Project::new(MARIADB_CONFIG).run(0);
-    assert!(run.count("ok", "cas") > 0 && run.count("fail", "cas") > 0 && run.count("info", "cas") == 0);
+    assert!(
+        run.count_events("ok", "cas") > 0
+            && run.count_events("fail", "cas") > 0
+            && run.count_events("info", "cas") == 0
+    );
 }
 
 #[test]
-fn the_plan_format_and_not_the_date_decides_whether_redirects_are_followed() {
-    let project = Project::store_server("plain", "timeouts = []", "");
+fn redirect_following_depends_on_the_plan_format_not_the_date() {
+    let project = Project::with_store_server("plain", "timeouts = []", "");
     project.run(0);
     let mut capsule: Json = serde_json::from_str(&project.read("runs/latest/capsule.json")).unwrap();
     capsule["plan"]["cluster"].as_object_mut().unwrap().remove("date").unwrap();
-    for (format, verdict) in [(5, "valid"), (4, "failed to recover")] {
-        capsule["plan"]["format"] = format.into();
+    for (plan_format, expected_verdict) in [(5, "valid"), (4, "failed to recover")] {
+        capsule["plan"]["format"] = plan_format.into();
         std::fs::write(project.0.path().join("undated.json"), capsule.to_string()).unwrap();
         let output = project.netsplit("replay undated.json --run-programs").output().unwrap();
         let stdout = String::from_utf8_lossy(&output.stdout);
-        assert!(stdout.contains(&format!("verdict  {verdict} ")), "{stdout}");
+        assert!(stdout.contains(&format!("verdict  {expected_verdict} ")), "{stdout}");
     }
 }

@@ -4,13 +4,13 @@ use super::{Project, require_package};
 
 #[test]
 fn run_is_inconclusive_if_the_nodes_never_formed_a_cluster() {
-    let disconnected_project =
-        Project::store_server("apart", "", "").with_fault("at = '3s'\nfor = '500ms'\nisolate = ['n1']\nkind = 'drop'");
+    let disconnected_project = Project::with_store_server("apart", "", "")
+        .with_fault("at = '3s'\nfor = '500ms'\nisolate = ['n1']\nkind = 'drop'");
     disconnected_project
         .run(2)
         .assert_output_contains("not checked: the nodes never formed a cluster")
         .assert_output_contains("logged: error: could not join");
-    Project::store_server("leaderless", "", "")
+    Project::with_store_server("leaderless", "", "")
         .run(2)
         .assert_output_contains("not checked: no write was acknowledged")
         .assert_output_contains("logged: election failed");
@@ -31,7 +31,7 @@ fn run_is_inconclusive_if_no_read_returns_a_written_value() {
         ("value = 'Value: {value}'\nget = '/", "does not match `Value: {value}`"),
         ("get = '/other-", "reads and writes use the same location"),
     ] {
-        let run = Project::store_server("json", "", "").replace_in_config("get = '/", read_config).run(2);
+        let run = Project::with_store_server("json", "", "").replace_in_config("get = '/", read_config).run(2);
         assert!(
             !run.assert_output_contains("not checked: no read returned a written value")
                 .assert_output_contains(expected_message)
@@ -55,17 +55,17 @@ fn crash_that_loses_every_write_is_still_reported_as_data_loss() {
 
 #[test]
 fn a_program_that_throws_is_a_finding() {
-    Project::store_server("throws", "", "")
+    Project::with_store_server("throws", "", "")
         .run(1)
         .assert_output_contains("Node n1 crashed: it exited with status 1: KeyError: 'term'");
 }
 
 #[test]
 fn program_may_exit_deliberately_or_after_a_disk_failure() {
-    assert_eq!(Project::store_server("resigns", "", "").run(0).count("info", "exit"), 1);
-    let failing_disk_project = Project::store_server("plain", "tolerates = ['failed-sync']", "")
+    assert_eq!(Project::with_store_server("resigns", "", "").run(0).count_events("info", "exit"), 1);
+    let failing_disk_project = Project::with_store_server("plain", "tolerates = ['failed-sync']", "")
         .with_fault("at = '2s'\nfor = '1s'\ndisk = ['n1']\ntrouble = 'sync-fails'");
-    assert_eq!(failing_disk_project.run(0).count("info", "exit"), 1);
+    assert_eq!(failing_disk_project.run(0).count_events("info", "exit"), 1);
     assert!(failing_disk_project.read("runs/latest/log.txt").contains("Traceback"));
 }
 
@@ -86,7 +86,7 @@ fn longer_quiet_period_extends_the_recovery_timeout_shown_in_the_verdict() {
     let slow_restart_project = |seconds: u32| {
         let delay_restart_code =
             format!("import os, time\ntime.sleep({seconds} * os.path.exists('started'))\nopen('started', 'w')\n");
-        let project = Project::store_server("plain", "quiet = '10s'", "");
+        let project = Project::with_store_server("plain", "quiet = '10s'", "");
         let project = project.with_file("store.py", &format!("{delay_restart_code}{}", include_str!("store.py")));
         project.with_fault("at = '3500ms'\nfor = '500ms'\ncrash = 'n2'")
     };

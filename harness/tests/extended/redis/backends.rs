@@ -9,7 +9,7 @@ use redis_protocol::resp2::types::BytesFrame;
 use super::generate::{KEYS, SESSION_COUNT};
 
 /// Starts a real server. Panics with an installation hint if `redis-server` is missing.
-pub(crate) fn start_server_or_skip() -> RedisServer {
+pub(crate) fn start_real_redis() -> RedisServer {
     RedisServer::start_temporary().unwrap_or_else(|error| panic!("{error}"))
 }
 
@@ -51,9 +51,9 @@ impl RealRedis {
     }
 
     pub(crate) fn connect_and_flush(server: &RedisServer) -> RealRedis {
-        let mut real = RealRedis::connect(server);
-        assert_eq!(real.execute(0, &["flushall".into()]), "+OK\r\n");
-        real
+        let mut real_redis = RealRedis::connect(server);
+        assert_eq!(real_redis.execute(0, &["flushall".into()]), "+OK\r\n");
+        real_redis
     }
 }
 
@@ -81,14 +81,14 @@ pub(crate) struct ReplyNormalizer {
 
 impl ReplyNormalizer {
     pub(crate) fn normalize(&mut self, request: &[Bytes], reply: &Bytes) -> NormalizedReply {
-        let name = request[0].to_ascii_lowercase();
+        let command_name = request[0].to_ascii_lowercase();
         if reply == "+QUEUED\r\n" {
             self.queued_requests.push(request.to_vec());
         }
-        let needs_sorting = if name == b"exec" && reply.starts_with(b"*") && reply != "*-1\r\n" {
-            self.queued_requests.iter().any(|request| is_unordered(request))
+        let needs_sorting = if command_name == b"exec" && reply.starts_with(b"*") && reply != "*-1\r\n" {
+            self.queued_requests.iter().any(|request| has_unordered_reply(request))
         } else {
-            is_unordered(request) && reply.starts_with(b"*")
+            has_unordered_reply(request) && reply.starts_with(b"*")
         };
         let normalized_reply = if needs_sorting {
             let (frame, _) = decode_bytes(reply).expect("RESP2").expect("a whole reply");
@@ -97,8 +97,8 @@ impl ReplyNormalizer {
             NormalizedReply::Exact(reply.clone())
         };
         // A rejected DISCARD or a nested MULTI keeps the queue. A rejected EXEC clears it.
-        let clears_queue = [&b"multi"[..], b"discard", b"reset"].contains(&name.as_slice());
-        if name == b"exec" || (clears_queue && !reply.starts_with(b"-")) {
+        let clears_queue = [&b"multi"[..], b"discard", b"reset"].contains(&command_name.as_slice());
+        if command_name == b"exec" || (clears_queue && !reply.starts_with(b"-")) {
             self.queued_requests.clear();
         }
         normalized_reply
@@ -111,32 +111,31 @@ impl ReplyNormalizer {
             members[7] = BytesFrame::Null;
             return format!("{members:?}");
         }
-        if is_unordered(request) {
+        if has_unordered_reply(request) {
             let entry_width = if request[0].eq_ignore_ascii_case(b"hgetall") { 2 } else { 1 };
             let mut members: Vec<_> = members.chunks(entry_width).map(|entry| format!("{entry:?}")).collect();
             members.sort();
             return format!("{members:?}");
         }
         let replies = members.into_iter().zip(&self.queued_requests);
-        let replies: Vec<_> = replies
-            .map(
-                |(reply, request)| {
-                    if is_unordered(request) { self.format_sorted(request, reply) } else { format!("{reply:?}") }
-                },
-            )
-            .collect();
+        let replies: Vec<_> =
+            replies
+                .map(|(reply, request)| {
+                    if has_unordered_reply(request) { self.format_sorted(request, reply) } else { format!("{reply:?}") }
+                })
+                .collect();
         format!("{replies:?}")
     }
 }
 
 /// Returns whether the reply to `request` may differ in ways that clients cannot rely on, such as the order of members.
-fn is_unordered(request: &[Bytes]) -> bool {
+fn has_unordered_reply(request: &[Bytes]) -> bool {
     let unordered_commands = ["hgetall", "hkeys", "hvals", "smembers", "keys", "hello"];
     unordered_commands.iter().any(|name| request[0].eq_ignore_ascii_case(name.as_bytes()))
 }
 
 /// Reads every key with each read command, and returns the requests with their normalized replies.
-pub(crate) fn dump(redis: &mut impl Redis) -> Vec<(Vec<Bytes>, NormalizedReply)> {
+pub(crate) fn dump_all_keys(redis: &mut impl Redis) -> Vec<(Vec<Bytes>, NormalizedReply)> {
     let read_commands = ["type", "get", "hgetall", "smembers", "lrange"];
     let queries = KEYS.iter().flat_map(|key| read_commands.map(|name| (name, *key)));
     queries

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use proptest::test_runner::{Config, TestCaseError, TestRunner};
 use proptest::{prop_assert_eq, test_runner};
 
-use super::backends::{EmbeddedRedis, RealRedis, Redis, ReplyNormalizer, dump, start_server_or_skip};
+use super::backends::{EmbeddedRedis, RealRedis, Redis, ReplyNormalizer, dump_all_keys, start_real_redis};
 use super::generate::{SESSION_COUNT, Step, steps_strategy};
 
 /// Returns a proptest runner that runs `PROPTEST_CASES` cases. A failing case is shrunk and printed, but not saved.
@@ -12,26 +12,26 @@ pub(crate) fn proptest_runner() -> TestRunner {
     TestRunner::new(Config { failure_persistence: None, ..Config::default() })
 }
 
-fn compare_replies(steps: &[Step], real: &mut RealRedis) -> Result<(), TestCaseError> {
-    let mut embedded = EmbeddedRedis::default();
-    let mut readers: [(ReplyNormalizer, ReplyNormalizer); SESSION_COUNT] = Default::default();
+fn compare_replies(steps: &[Step], real_redis: &mut RealRedis) -> Result<(), TestCaseError> {
+    let mut embedded_redis = EmbeddedRedis::default();
+    let mut normalizers: [(ReplyNormalizer, ReplyNormalizer); SESSION_COUNT] = Default::default();
     for (index, Step { session, request }) in steps.iter().enumerate() {
-        let (embedded_side, real_side) = &mut readers[*session];
-        let embedded_side = embedded_side.normalize(request, &embedded.execute(*session, request));
-        let real_side = real_side.normalize(request, &real.execute(*session, request));
+        let (embedded_side, real_side) = &mut normalizers[*session];
+        let embedded_side = embedded_side.normalize(request, &embedded_redis.execute(*session, request));
+        let real_side = real_side.normalize(request, &real_redis.execute(*session, request));
         prop_assert_eq!(embedded_side, real_side, "step {}: {:?}", index, request);
     }
     for session in 0..SESSION_COUNT {
-        let reset = [Bytes::from("reset")];
-        prop_assert_eq!(embedded.execute(session, &reset), real.execute(session, &reset));
+        let reset_request = [Bytes::from("reset")];
+        prop_assert_eq!(embedded_redis.execute(session, &reset_request), real_redis.execute(session, &reset_request));
     }
-    prop_assert_eq!(dump(&mut embedded), dump(real));
+    prop_assert_eq!(dump_all_keys(&mut embedded_redis), dump_all_keys(real_redis));
     Ok(())
 }
 
 #[test]
 fn matches_real_redis_on_random_commands() {
-    let server = start_server_or_skip();
+    let server = start_real_redis();
     let result = proptest_runner()
         .run(&steps_strategy(60), |steps| compare_replies(&steps, &mut RealRedis::connect_and_flush(&server)));
     result.unwrap_or_else(|failure: test_runner::TestError<_>| panic!("{failure}"));
@@ -40,7 +40,7 @@ fn matches_real_redis_on_random_commands() {
 /// Covers sequences that random generation rarely produces.
 #[test]
 fn matches_real_redis_on_handwritten_sequences() {
-    let server = start_server_or_skip();
+    let server = start_real_redis();
     let long_argument = "y".repeat(150);
     let unknown_command = format!("0 nosuch {long_argument} more");
     let many_args = format!("0 nosuch {}", "0123456789 ".repeat(15).trim_end());

@@ -11,7 +11,7 @@ use crate::engine::tasks::{ResumeAction, ThreadId, WatchedFd};
 
 /// The assumption under which the kernel may execute a thread's call.
 #[derive(Debug)]
-pub(crate) enum Approval {
+pub(crate) enum SyscallApproval {
     /// One of these descriptors is ready, so the call does not block.
     Ready(Vec<WatchedFd>),
     /// The call closes this descriptor, so the engine must not remember the descriptor.
@@ -19,22 +19,22 @@ pub(crate) enum Approval {
 }
 
 impl Engine {
-    /// Lets the kernel execute a blocking call because one of `watched` is ready.
-    pub(crate) fn approve_ready(&mut self, call: &Call, watched: Vec<WatchedFd>) -> Action {
-        self.thread(call.thread).approval = Some(Approval::Ready(watched));
-        Action::Kernel
+    /// Lets the kernel execute a blocking call because one of `watched_fds` is ready.
+    pub(crate) fn approve_ready(&mut self, call: &Call, watched_fds: Vec<WatchedFd>) -> Action {
+        self.thread(call.thread).approval = Some(SyscallApproval::Ready(watched_fds));
+        Action::PassToKernel
     }
 
     /// Checks the approval from a thread's previous turn. If it no longer holds, the call is handled again.
-    pub(crate) fn confirm_approval(&mut self, id: ThreadId) {
-        let thread = self.thread(id);
+    pub(crate) fn confirm_approval(&mut self, thread_id: ThreadId) {
+        let thread = self.thread(thread_id);
         match thread.approval.take() {
-            Some(Approval::Ready(watched))
+            Some(SyscallApproval::Ready(watched))
                 if matches!(thread.resume_action, ResumeAction::Resume) && !is_ready(&watched) =>
             {
                 (thread.resume_action, thread.in_long_call) = (ResumeAction::HandleAgain, false);
             }
-            Some(Approval::Closes(fd)) => {
+            Some(SyscallApproval::Closes(fd)) => {
                 let process = thread.process;
                 self.tasks.processes.get_mut(&process).map(|process| process.descriptors.remove(&fd));
             }

@@ -8,9 +8,9 @@ use nix::sys::ptrace;
 use nix::unistd::Pid;
 
 use crate::engine::Engine;
-use crate::engine::instructions::{LOOKBEHIND_BYTES, ends_with_call_or_function};
+use crate::engine::arch::{BREAKPOINT_INSTRUCTION, Registers};
+use crate::engine::instructions::{LOOKBEHIND_BYTES, ends_with_call_or_function_end};
 use crate::engine::memory::Memory;
-use crate::engine::processor::{BREAKPOINT, Registers};
 use crate::engine::start::poke;
 use crate::engine::tasks::{ProcessId, ThreadId};
 use crate::engine::turn::ignore_esrch;
@@ -22,13 +22,16 @@ pub(crate) type Breakpoints = BTreeMap<(ProcessId, u64), u8>;
 impl Engine {
     /// Sets a breakpoint at `address` if the preceding code suggests that it is a function entry or a return address.
     pub(crate) fn try_set_breakpoint(&mut self, process: ProcessId, tid: Pid, address: u64) -> Result<(), Error> {
-        let (owner, start) = (self.tasks.memory_owner(process), address.saturating_sub(LOOKBEHIND_BYTES as u64));
-        let Ok(mut code) = Memory(tid).read::<LOOKBEHIND_BYTES>(start) else { return Ok(()) };
+        let (memory_owner, start_address) =
+            (self.tasks.memory_owner(process), address.saturating_sub(LOOKBEHIND_BYTES as u64));
+        let Ok(mut code) = Memory(tid).read::<LOOKBEHIND_BYTES>(start_address) else { return Ok(()) };
         // Decode the original bytes, not the breakpoints that have replaced them.
-        for (&(_, breakpoint_address), &original_byte) in self.breakpoints.range((owner, start)..(owner, address)) {
-            code[(breakpoint_address - start) as usize] = original_byte;
+        for (&(_, breakpoint_address), &original_byte) in
+            self.breakpoints.range((memory_owner, start_address)..(memory_owner, address))
+        {
+            code[(breakpoint_address - start_address) as usize] = original_byte;
         }
-        if ends_with_call_or_function(&code) { self.set_breakpoint(process, tid, address) } else { Ok(()) }
+        if ends_with_call_or_function_end(&code) { self.set_breakpoint(process, tid, address) } else { Ok(()) }
     }
 
     /// Sets a breakpoint at `address`, which must be the start of an instruction.
@@ -38,7 +41,7 @@ impl Engine {
             return Ok(());
         }
         let Ok([original_byte]) = Memory(tid).read::<1>(address) else { return Ok(()) };
-        match poke(tid, address, &[BREAKPOINT]) {
+        match poke(tid, address, &[BREAKPOINT_INSTRUCTION]) {
             Ok(()) => drop(self.breakpoints.insert((process, address), original_byte)),
             // The code is not writable, so skip this breakpoint.
             Err(Errno::EIO | Errno::EFAULT | Errno::ESRCH) => {}
@@ -49,16 +52,16 @@ impl Engine {
 
     /// Returns whether the thread was trapped by a breakpoint. The address alone is not enough, because single-stepping
     /// a jump can also stop just after a breakpoint.
-    pub(crate) fn is_after_breakpoint(&self, id: ThreadId, registers: &Registers) -> bool {
-        let (process, tid) = (self.tasks.threads[&id].process, self.tasks.threads[&id].tid);
+    pub(crate) fn is_after_breakpoint(&self, thread_id: ThreadId, registers: &Registers) -> bool {
+        let (process, tid) = (self.tasks.threads[&thread_id].process, self.tasks.threads[&thread_id].tid);
         self.breakpoints.contains_key(&(self.tasks.memory_owner(process), registers.rip.wrapping_sub(1)))
             && ptrace::getsiginfo(tid).is_ok_and(|signal| signal.si_code == libc::SI_KERNEL)
     }
 
     /// If the thread has hit a breakpoint, removes the breakpoint, rewinds `rip` to its address and returns `true`.
-    pub(crate) fn handle_breakpoint_hit(&mut self, id: ThreadId, registers: &Registers) -> Result<bool, Error> {
-        let (process, tid) = (self.tasks.threads[&id].process, self.tasks.threads[&id].tid);
-        if !self.is_after_breakpoint(id, registers) {
+    pub(crate) fn handle_breakpoint_hit(&mut self, thread_id: ThreadId, registers: &Registers) -> Result<bool, Error> {
+        let (process, tid) = (self.tasks.threads[&thread_id].process, self.tasks.threads[&thread_id].tid);
+        if !self.is_after_breakpoint(thread_id, registers) {
             return Ok(false);
         }
         let address = registers.rip - 1;

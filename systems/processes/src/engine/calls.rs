@@ -9,8 +9,8 @@ use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
+use crate::engine::arch::{self, Registers};
 use crate::engine::memory::Memory;
-use crate::engine::processor::{self, Registers};
 use crate::engine::tasks::{ExitAction, ProcessId, ThreadId, Wait};
 use crate::error::Error;
 use crate::program::NodeId;
@@ -18,13 +18,17 @@ use crate::program::NodeId;
 /// A system call that a thread is stopped at the entry of.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Call {
+    /// The engine's ID for the calling thread.
     pub(crate) thread: ThreadId,
     pub(crate) process: ProcessId,
     pub(crate) node: NodeId,
+    /// The host kernel's ID for the calling thread.
     pub(crate) tid: Pid,
+    /// The system call number.
     pub(crate) number: S,
     pub(crate) args: [u64; 6],
-    pub(crate) entry: Registers,
+    /// The thread's registers at system call entry.
+    pub(crate) entry_registers: Registers,
 }
 
 impl Call {
@@ -38,15 +42,15 @@ impl Call {
     }
 
     /// Returns registers for the same system call with modified arguments.
-    pub(crate) fn with_args(&self, change: impl FnOnce(&mut [u64; 6])) -> Registers {
-        self.replace_with(self.number, change)
+    pub(crate) fn with_args(&self, modify_args: impl FnOnce(&mut [u64; 6])) -> Registers {
+        self.replace_with(self.number, modify_args)
     }
 
     /// Returns registers that replace this call with the system call `number` and modified arguments.
-    pub(crate) fn replace_with(&self, number: S, change: impl FnOnce(&mut [u64; 6])) -> Registers {
+    pub(crate) fn replace_with(&self, number: S, modify_args: impl FnOnce(&mut [u64; 6])) -> Registers {
         let mut args = self.args;
-        change(&mut args);
-        processor::replace_syscall(&self.entry, number.id() as u64, args)
+        modify_args(&mut args);
+        arch::replace_syscall(&self.entry_registers, number.id() as u64, args)
     }
 }
 
@@ -54,9 +58,9 @@ impl Call {
 #[derive(Debug)]
 pub(crate) enum Action {
     /// The kernel executes the call unchanged.
-    Kernel,
+    PassToKernel,
     /// The kernel executes the call in these registers, and the engine post-processes the result.
-    KernelThen(Registers, ExitAction),
+    PassToKernelThen(Registers, ExitAction),
     /// The engine emulates the call and returns this value.
     Return(i64),
     /// The engine emulates the call and lets other threads run first.
@@ -87,9 +91,9 @@ impl From<Error> for CallError {
 }
 
 impl Engine {
-    /// Dispatches the call to its handler in [`crate::engine::routes`].
+    /// Dispatches the call to its handler in [`crate::engine::dispatch`].
     pub(crate) fn dispatch_call(&mut self, call: &Call) -> Result<Action, CallError> {
-        match self.routes.get(call.number.id() as usize).copied().flatten() {
+        match self.handlers.get(call.number.id() as usize).copied().flatten() {
             Some(handler) => handler(self, call),
             None => Err(self.handle_unknown(call)),
         }
@@ -112,18 +116,18 @@ impl Engine {
     }
 
     /// Handles miscellaneous calls that depend only on the state of the simulated machine.
-    pub(crate) fn handle_machine(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_misc_syscall(&mut self, call: &Call) -> Result<Action, CallError> {
         match call.number {
             S::getrandom => self.handle_getrandom(call),
             S::sysinfo => self.handle_sysinfo(call),
             // Exiting threads abandon the mutexes that they hold.
             S::exit => {
                 self.release_robust_mutexes(call.thread);
-                Ok(Action::Kernel)
+                Ok(Action::PassToKernel)
             }
             S::exit_group => {
                 self.release_all_robust_mutexes(call.process);
-                Ok(Action::Kernel)
+                Ok(Action::PassToKernel)
             }
             S::getcpu => {
                 for address in call.args[..2].iter().filter(|&&address| address != 0) {
@@ -138,7 +142,7 @@ impl Engine {
 
     fn handle_getrandom(&mut self, call: &Call) -> Result<Action, CallError> {
         let count = call.args[1].min(1 << 20) as usize;
-        let bytes = crate::engine::random::bytes(&mut self.node(call).rng, count);
+        let bytes = crate::engine::random::random_bytes(&mut self.node(call).rng, count);
         call.memory().write(call.args[0], &bytes)?;
         Ok(Action::Return(count as i64))
     }
@@ -146,9 +150,9 @@ impl Engine {
     /// Emulates `sysinfo`. Every node reports 8 GiB of memory, half of it free.
     fn handle_sysinfo(&mut self, call: &Call) -> Result<Action, CallError> {
         let uptime = self.node(call).clock.read(libc::CLOCK_BOOTTIME).as_secs();
-        let mut words = [0; 14];
-        (words[0], words[4], words[5], words[13]) = (uptime, 8 << 30, 4 << 30, 1);
-        call.memory().write_words(call.args[0], &words)?;
+        let mut sysinfo_words = [0; 14];
+        (sysinfo_words[0], sysinfo_words[4], sysinfo_words[5], sysinfo_words[13]) = (uptime, 8 << 30, 4 << 30, 1);
+        call.memory().write_words(call.args[0], &sysinfo_words)?;
         Ok(Action::Return(0))
     }
 }
@@ -156,7 +160,7 @@ impl Engine {
 /// Passes a call to the kernel unchanged. This is for calls that the engine only needs to observe.
 #[expect(clippy::unnecessary_wraps, reason = "every system call handler returns a Result")]
 pub(crate) fn pass_through(_: &mut Engine, _: &Call) -> Result<Action, CallError> {
-    Ok(Action::Kernel)
+    Ok(Action::PassToKernel)
 }
 
 /// Fails a call with `EPERM`. This is for privileged calls and calls that access other processes.

@@ -16,6 +16,7 @@ use crate::engine::time::encode_rusage;
 #[derive(Clone, Copy, Debug)]
 struct WaitRequest {
     target: WaitTarget,
+    /// The `options` argument of the call, such as `WNOHANG`.
     options: i32,
 }
 
@@ -41,8 +42,10 @@ impl Engine {
     pub(crate) fn handle_wait(&mut self, call: &Call) -> Result<Action, CallError> {
         let request = self.parse_wait_request(call)?;
         let parent = &self.tasks.processes[&call.process];
-        let mut zombies =
-            parent.zombie_children.iter().filter(|(child_pid, child)| request.matches(**child_pid, child.group));
+        let mut zombies = parent
+            .zombie_children
+            .iter()
+            .filter(|(child_pid, child)| request.matches(**child_pid, child.process_group_id));
         if let Some((&child_pid, child)) = zombies.next().filter(|_| request.options & libc::WEXITED != 0) {
             // Wait for this exact PID, because the kernel could otherwise pick a different child.
             let host_pid = child.pid.as_raw() as u64;
@@ -51,18 +54,20 @@ impl Engine {
                 S::waitid => (args[0], args[1]) = (u64::from(libc::P_PID), host_pid),
                 _ => args[0] = host_pid,
             });
-            return Ok(Action::KernelThen(registers, ExitAction::Callback(finish_wait)));
+            return Ok(Action::PassToKernelThen(registers, ExitAction::Callback(finish_wait)));
         }
         let mut has_live_child = false;
-        for (&id, child) in self.tasks.processes.iter().filter(|(_, process)| process.parent == Some(call.process)) {
-            if request.matches(child.virtual_pid, child.group) {
+        for (&child_id, child) in
+            self.tasks.processes.iter().filter(|(_, process)| process.parent == Some(call.process))
+        {
+            if request.matches(child.virtual_pid, child.process_group_id) {
                 has_live_child = true;
                 let is_requested = |change: &ChildStateChange| match change.code {
                     libc::CLD_STOPPED => request.options & libc::WSTOPPED != 0,
                     _ => request.options & libc::WCONTINUED != 0,
                 };
                 if let Some(change) = child.unreported_state_change.filter(is_requested) {
-                    return self.report_child_state_change(call, id, change, request.options);
+                    return self.report_child_state_change(call, child_id, change, request.options);
                 }
             }
         }
@@ -70,7 +75,7 @@ impl Engine {
             return Err(Errno::ECHILD.into());
         }
         if request.options & libc::WNOHANG == 0 {
-            return Ok(Action::Wait(Wait::Child, None));
+            return Ok(Action::Wait(Wait::ChildExit, None));
         }
         if call.number == S::waitid && call.args[2] != 0 {
             call.memory().write(call.args[2], &[0; 128])?;
@@ -79,18 +84,18 @@ impl Engine {
     }
 
     fn parse_wait_request(&mut self, call: &Call) -> Result<WaitRequest, CallError> {
-        let caller_pgid = self.process(call).group;
-        let id = call.int_arg(usize::from(call.number == S::waitid));
+        let caller_pgid = self.process(call).process_group_id;
+        let target_id = call.int_arg(usize::from(call.number == S::waitid));
         let target = match (call.number, call.int_arg(0) as u32) {
             (S::waitid, libc::P_ALL) => WaitTarget::Any,
-            (S::waitid, libc::P_PID) => WaitTarget::Process(id),
-            (S::waitid, libc::P_PGID) => WaitTarget::Group(if id == 0 { caller_pgid } else { id }),
-            (S::waitid, libc::P_PIDFD) => WaitTarget::Process(self.virtual_pid_from_pidfd(call, id)?),
+            (S::waitid, libc::P_PID) => WaitTarget::Process(target_id),
+            (S::waitid, libc::P_PGID) => WaitTarget::Group(if target_id == 0 { caller_pgid } else { target_id }),
+            (S::waitid, libc::P_PIDFD) => WaitTarget::Process(self.virtual_pid_from_pidfd(call, target_id)?),
             (S::waitid, _) => return Err(Errno::EINVAL.into()),
-            _ if id == -1 => WaitTarget::Any,
-            _ if id == 0 => WaitTarget::Group(caller_pgid),
-            _ if id < 0 => WaitTarget::Group(-id),
-            _ => WaitTarget::Process(id),
+            _ if target_id == -1 => WaitTarget::Any,
+            _ if target_id == 0 => WaitTarget::Group(caller_pgid),
+            _ if target_id < 0 => WaitTarget::Group(-target_id),
+            _ => WaitTarget::Process(target_id),
         };
         let options = if call.number == S::waitid { call.int_arg(3) } else { call.int_arg(2) | libc::WEXITED };
         Ok(WaitRequest { target, options })
@@ -125,11 +130,16 @@ impl Engine {
 
     /// Wakes the threads of `parent` that are blocked waiting for a child, so that they retry the call.
     pub(crate) fn wake_waiting_parent(&mut self, parent: ProcessId) {
-        let is_waiting = |thread: &Thread| thread.process == parent && matches!(thread.wait, Some(Wait::Child));
-        let waiters: Vec<ThreadId> =
-            self.tasks.threads.iter().filter(|(_, thread)| is_waiting(thread)).map(|(&id, _)| id).collect();
-        for id in waiters {
-            self.wake(id, ResumeAction::HandleAgain);
+        let is_waiting = |thread: &Thread| thread.process == parent && matches!(thread.wait, Some(Wait::ChildExit));
+        let waiters: Vec<ThreadId> = self
+            .tasks
+            .threads
+            .iter()
+            .filter(|(_, thread)| is_waiting(thread))
+            .map(|(&thread_id, _)| thread_id)
+            .collect();
+        for thread_id in waiters {
+            self.wake(thread_id, ResumeAction::HandleAgain);
         }
     }
 }

@@ -6,7 +6,7 @@
 //! |---|---|
 //! | 0 | The time since the start of the run, in nanoseconds |
 //! | 1 | The number of clock reads. 32 reads add a microsecond, so that busy-waiting on the clock terminates. |
-//! | 2 | The number of remaining [direct calls](super::direct) |
+//! | 2 | The number of remaining [direct calls](super::direct_calls) |
 //! | 3 | The descriptor that a direct call has closed |
 //! | 4 | The number of remaining empty polls. The upper half says whether those polls must still trap. |
 //! | 5 | The virtual thread ID and process ID of the running thread |
@@ -28,14 +28,14 @@ use nix::sys::memfd::{MFdFlags, memfd_create};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::RngCore;
 
-use crate::engine::direct::{MAX_DIRECT_FDS, OTHER_TRANSFER_CALLS, READ_CALLS as READS_OF_FILES};
-use crate::engine::processor::{CLOCK_CODE, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS};
+use crate::engine::arch::{CLOCK_CODE, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS};
+use crate::engine::direct_calls::{MAX_DIRECT_FDS, OTHER_TRANSFER_CALLS, READ_CALLS as READS_OF_FILES};
 use crate::engine::random;
 use crate::engine::sys::SharedPage;
 use crate::error::Error;
 
 /// The default wall-clock time at the start of a run, which is in November 2023.
-pub(crate) const WALL_START: Duration = Duration::from_secs(1_700_000_000);
+pub(crate) const DEFAULT_START_DATE: Duration = Duration::from_secs(1_700_000_000);
 
 pub(crate) const READS_PER_MICROSECOND: u64 = 32;
 
@@ -64,9 +64,12 @@ const SCRATCH_OFFSET: u64 = 256;
 
 #[derive(Debug)]
 pub(crate) struct Clock {
-    page: File,
-    words: SharedPage,
-    code: SharedPage,
+    /// The memfd that backs the data page and the code page.
+    memfd: File,
+    /// The page that holds the time and the direct call budget. Programs can write to this page.
+    data_page: SharedPage,
+    /// The page that holds the clock code and the limits for direct calls.
+    code_page: SharedPage,
     /// The engine's time when the page was last updated.
     last_update: Duration,
     /// The offset of an unskewed wall clock from the time since the start of the run.
@@ -84,33 +87,35 @@ impl Clock {
     /// Creates a clock with a random start offset. The offset keeps programs that seed an RNG from the time from
     /// getting the same seed on every node.
     pub(crate) fn new(rng: &mut ChaCha8Rng, date: Duration) -> Result<Clock, Error> {
-        let page = memfd_create(c"clock", MFdFlags::MFD_CLOEXEC | MFdFlags::MFD_ALLOW_SEALING)
+        let memfd = memfd_create(c"clock", MFdFlags::MFD_CLOEXEC | MFdFlags::MFD_ALLOW_SEALING)
             .map_err(Error::system("creating a node's clock page"))?;
-        let page = File::from(page);
-        page.set_len(0x2000)
-            .and_then(|()| page.write_all_at(&CLOCK_CODE, CLOCK_CODE_ADDRESS - CLOCK_PAGE_ADDRESS))
+        let memfd = File::from(memfd);
+        memfd
+            .set_len(0x2000)
+            .and_then(|()| memfd.write_all_at(&CLOCK_CODE, CLOCK_CODE_ADDRESS - CLOCK_PAGE_ADDRESS))
             .map_err(Error::system("writing a node's clock page"))?;
         // Every program on the node inherits the file. The seals prevent it from resizing the file or blocking writes.
         let seals = SealFlag::F_SEAL_SHRINK | SealFlag::F_SEAL_GROW | SealFlag::F_SEAL_SEAL;
-        fcntl(&page, FcntlArg::F_ADD_SEALS(seals)).map_err(Error::system("sealing a node's clock page"))?;
-        let map_page = |offset| SharedPage::new(&page, offset).map_err(Error::system("mapping a node's clock page"));
-        let (words, code) = (map_page(0)?, map_page(CLOCK_CODE_ADDRESS - CLOCK_PAGE_ADDRESS)?);
+        fcntl(&memfd, FcntlArg::F_ADD_SEALS(seals)).map_err(Error::system("sealing a node's clock page"))?;
+        let map_page =
+            |start_jitter| SharedPage::new(&memfd, start_jitter).map_err(Error::system("mapping a node's clock page"));
+        let (data_page, code_page) = (map_page(0)?, map_page(CLOCK_CODE_ADDRESS - CLOCK_PAGE_ADDRESS)?);
         for (index, calls) in [&READS_OF_FILES[..], &OTHER_TRANSFER_CALLS].into_iter().enumerate() {
-            code.set(CALL_BITMAPS_WORD + index, calls.iter().fold(0, |bits, call| bits | 1 << call.id()));
+            code_page.set(CALL_BITMAPS_WORD + index, calls.iter().fold(0, |bits, call| bits | 1 << call.id()));
         }
-        words.set(CLOSED_FD_WORD, NO_FD);
-        let offset = Duration::from_nanos(rng.next_u64() % 1_000_000);
-        let monotonic = 1_000_000_000_000 + rng.next_u64() % 1_000_000_000_000;
-        let boot_id = random::uuid(rng);
+        data_page.set(CLOSED_FD_WORD, NO_FD);
+        let start_jitter = Duration::from_nanos(rng.next_u64() % 1_000_000);
+        let monotonic_offset_ns = 1_000_000_000_000 + rng.next_u64() % 1_000_000_000_000;
+        let boot_id = random::random_uuid(rng);
         let mut clock = Clock {
-            page,
-            words,
-            code,
+            memfd,
+            data_page,
+            code_page,
             last_update: Duration::ZERO,
             wall_offset_ns: 0,
-            monotonic_offset_ns: monotonic,
+            monotonic_offset_ns,
             skew_ns: 0,
-            start_jitter: offset,
+            start_jitter,
             boot_id,
         };
         clock.set_date(date);
@@ -118,20 +123,20 @@ impl Clock {
     }
 
     pub(crate) fn page_fd(&self) -> RawFd {
-        self.page.as_raw_fd()
+        self.memfd.as_raw_fd()
     }
 
     /// Sets the unskewed wall-clock time at the start of the run.
     pub(crate) fn set_date(&mut self, date: Duration) {
-        self.wall_offset_ns = nanoseconds(date + self.start_jitter);
+        self.wall_offset_ns = to_nanos(date + self.start_jitter);
         self.write_offsets();
     }
 
     /// Simulates a reboot, such as after a power loss. This resets the uptime and generates a new boot ID.
     pub(crate) fn reboot(&mut self, rng: &mut ChaCha8Rng) {
         let uptime_ns = 5_000_000_000 + rng.next_u64() % 5_000_000_000;
-        self.monotonic_offset_ns = uptime_ns.wrapping_sub(nanoseconds(self.since_start()));
-        self.boot_id = random::uuid(rng);
+        self.monotonic_offset_ns = uptime_ns.wrapping_sub(to_nanos(self.time_since_run_start()));
+        self.boot_id = random::random_uuid(rng);
         self.write_offsets();
     }
 
@@ -144,8 +149,8 @@ impl Clock {
     /// that it never goes backward.
     pub(crate) fn advance_to(&mut self, now: Duration) {
         if self.last_update != now {
-            self.words.set(TIME_WORD, nanoseconds(self.since_start().max(now)));
-            self.words.set(READ_COUNT_WORD, 0);
+            self.data_page.set(TIME_WORD, to_nanos(self.time_since_run_start().max(now)));
+            self.data_page.set(READ_COUNT_WORD, 0);
             self.last_update = now;
         }
     }
@@ -158,64 +163,72 @@ impl Clock {
 
     fn write_offsets(&self) {
         for clock_id in 0..CLOCK_COUNT {
-            self.words.set(FIRST_OFFSET_WORD + clock_id as usize, self.clock_offset_ns(clock_id));
+            self.data_page.set(FIRST_OFFSET_WORD + clock_id as usize, self.clock_offset_ns(clock_id));
         }
     }
 
     /// Sets the CPU-time clocks for the process and thread that run next.
-    pub(crate) fn set_cpu_times(&self, process: Duration, thread: Duration) {
-        let now = nanoseconds(self.since_start());
-        for (clock, cpu_time) in [(libc::CLOCK_PROCESS_CPUTIME_ID, process), (libc::CLOCK_THREAD_CPUTIME_ID, thread)] {
-            self.words.set(FIRST_OFFSET_WORD + clock as usize, nanoseconds(cpu_time).wrapping_sub(now));
+    pub(crate) fn set_cpu_times(&self, process_cpu_time: Duration, thread_cpu_time: Duration) {
+        let now = to_nanos(self.time_since_run_start());
+        for (clock, cpu_time) in
+            [(libc::CLOCK_PROCESS_CPUTIME_ID, process_cpu_time), (libc::CLOCK_THREAD_CPUTIME_ID, thread_cpu_time)]
+        {
+            self.data_page.set(FIRST_OFFSET_WORD + clock as usize, to_nanos(cpu_time).wrapping_sub(now));
         }
     }
 
-    /// Allows the program to make `calls` direct calls, of which `empty_polls` may be polls that find no input. The
-    /// budget expires at `until`, measured from the start of the run. If `may_have_input` is set, the engine may have
-    /// more input to deliver, so empty polls still trap.
-    pub(crate) fn grant_direct_calls(&self, calls: u64, empty_polls: u32, may_have_input: bool, until: Duration) {
-        let remaining_ns = nanoseconds(until).saturating_sub(self.words.get(TIME_WORD));
-        self.code.set(MAX_READS_WORD, remaining_ns.div_ceil(1000) * READS_PER_MICROSECOND);
-        self.words.set(CALL_BUDGET_WORD, calls);
-        self.words.set(POLL_BUDGET_WORD, u64::from(empty_polls) | u64::from(may_have_input) << 32);
+    /// Allows the program to make `max_calls` direct calls, of which `max_empty_polls` may be polls that find no input.
+    /// The budget expires at `expires_at`, measured from the start of the run. If `may_have_input` is set, the engine
+    /// may have more input to deliver, so empty polls still trap.
+    pub(crate) fn grant_direct_calls(
+        &self,
+        max_calls: u64,
+        max_empty_polls: u32,
+        may_have_input: bool,
+        expires_at: Duration,
+    ) {
+        let remaining_ns = to_nanos(expires_at).saturating_sub(self.data_page.get(TIME_WORD));
+        self.code_page.set(MAX_READS_WORD, remaining_ns.div_ceil(1000) * READS_PER_MICROSECOND);
+        self.data_page.set(CALL_BUDGET_WORD, max_calls);
+        self.data_page.set(POLL_BUDGET_WORD, u64::from(max_empty_polls) | u64::from(may_have_input) << 32);
     }
 
     /// Publishes the virtual thread ID and process ID of the thread that runs next.
     pub(crate) fn publish_ids(&self, tid: i32, pid: i32) {
-        self.words.set(TID_PID_WORD, u64::from(tid as u32) | u64::from(pid as u32) << 32);
+        self.data_page.set(TID_PID_WORD, u64::from(tid as u32) | u64::from(pid as u32) << 32);
     }
 
     /// Revokes the direct call budget, and returns the number of unused calls and unused empty polls.
-    pub(crate) fn take_grant(&self) -> (u64, u32) {
-        let remaining_calls = self.words.get(CALL_BUDGET_WORD) as u32 as i32;
-        self.words.set(CALL_BUDGET_WORD, 0);
-        (remaining_calls.max(0) as u64, self.words.get(POLL_BUDGET_WORD) as u32)
+    pub(crate) fn revoke_direct_call_budget(&self) -> (u64, u32) {
+        let remaining_calls = self.data_page.get(CALL_BUDGET_WORD) as u32 as i32;
+        self.data_page.set(CALL_BUDGET_WORD, 0);
+        (remaining_calls.max(0) as u64, self.data_page.get(POLL_BUDGET_WORD) as u32)
     }
 
     /// Returns and clears the descriptor that a direct call has closed, if any.
     pub(crate) fn take_closed_fd(&self) -> Option<i32> {
-        let closed_fd = self.words.get(CLOSED_FD_WORD);
-        self.words.set(CLOSED_FD_WORD, NO_FD);
+        let closed_fd = self.data_page.get(CLOSED_FD_WORD);
+        self.data_page.set(CLOSED_FD_WORD, NO_FD);
         (closed_fd != NO_FD).then_some(closed_fd as i32)
     }
 
     /// Publishes three bitmaps: the descriptors that direct calls may read, may use for other operations, and may
     /// close.
-    pub(crate) fn publish_direct_fds(&self, descriptors: &[[u64; MAX_DIRECT_FDS / 64]; 3]) {
-        for (index, &bits) in descriptors.iter().flatten().enumerate() {
-            self.code.set(FD_BITMAPS_WORD + index, bits);
+    pub(crate) fn publish_direct_fds(&self, fd_bitmaps: &[[u64; MAX_DIRECT_FDS / 64]; 3]) {
+        for (index, &bits) in fd_bitmaps.iter().flatten().enumerate() {
+            self.code_page.set(FD_BITMAPS_WORD + index, bits);
         }
     }
 
-    /// Advances the clock by the cost of `reads` clock reads.
-    pub(crate) fn charge_reads(&self, reads: u64) {
-        self.words.set(READ_COUNT_WORD, self.words.get(READ_COUNT_WORD) + reads);
+    /// Advances the clock by the cost of `read_count` clock reads.
+    pub(crate) fn charge_reads(&self, read_count: u64) {
+        self.data_page.set(READ_COUNT_WORD, self.data_page.get(READ_COUNT_WORD) + read_count);
     }
 
     /// Returns the time since the start of the run, including the cost of clock reads.
-    pub(crate) fn since_start(&self) -> Duration {
-        let reads = self.words.get(READ_COUNT_WORD);
-        Duration::from_nanos(self.words.get(TIME_WORD)) + Duration::from_micros(reads / READS_PER_MICROSECOND)
+    pub(crate) fn time_since_run_start(&self) -> Duration {
+        let reads = self.data_page.get(READ_COUNT_WORD);
+        Duration::from_nanos(self.data_page.get(TIME_WORD)) + Duration::from_micros(reads / READS_PER_MICROSECOND)
     }
 
     /// Returns the current value of the given clock, and charges for one read.
@@ -223,16 +236,16 @@ impl Clock {
         self.charge_reads(1);
         let offset_ns = match clock_id {
             libc::CLOCK_PROCESS_CPUTIME_ID | libc::CLOCK_THREAD_CPUTIME_ID => {
-                self.words.get(FIRST_OFFSET_WORD + clock_id as usize)
+                self.data_page.get(FIRST_OFFSET_WORD + clock_id as usize)
             }
             _ => self.clock_offset_ns(clock_id),
         };
-        Duration::from_nanos(nanoseconds(self.since_start()).wrapping_add(offset_ns))
+        Duration::from_nanos(to_nanos(self.time_since_run_start()).wrapping_add(offset_ns))
     }
 
     /// Converts a time since the start of the run to the node's uptime.
-    pub(crate) fn since_boot(&self, time: Duration) -> Duration {
-        Duration::from_nanos(nanoseconds(time).wrapping_add(self.monotonic_offset_ns))
+    pub(crate) fn to_uptime(&self, time: Duration) -> Duration {
+        Duration::from_nanos(to_nanos(time).wrapping_add(self.monotonic_offset_ns))
     }
 
     /// Returns the given clock's offset from the time since the start of the run.
@@ -247,14 +260,14 @@ impl Clock {
     /// Converts `time` on the given clock to a time since the start of the run. Returns the current time if `time` has
     /// already passed.
     pub(crate) fn to_run_time(&self, clock_id: i32, time: Duration) -> Duration {
-        let now = self.since_start();
-        let clock_now = Duration::from_nanos(nanoseconds(now).wrapping_add(self.clock_offset_ns(clock_id)));
+        let now = self.time_since_run_start();
+        let clock_now = Duration::from_nanos(to_nanos(now).wrapping_add(self.clock_offset_ns(clock_id)));
         now + time.saturating_sub(clock_now)
     }
 
     /// Returns the time remaining until the given clock reaches `time`.
     pub(crate) fn time_until(&self, clock_id: i32, time: Duration) -> Duration {
-        self.to_run_time(clock_id, time).saturating_sub(self.since_start())
+        self.to_run_time(clock_id, time).saturating_sub(self.time_since_run_start())
     }
 
     /// Copies `bytes` to scratch space that the node's processes can read and write, and returns its address. The next
@@ -269,7 +282,7 @@ impl Clock {
         if bytes.len() as u64 > 0x1000 - SCRATCH_OFFSET {
             return Err(Errno::ENAMETOOLONG);
         }
-        self.page.write_all_at(bytes, SCRATCH_OFFSET).expect("the clock's memfd is large enough");
+        self.memfd.write_all_at(bytes, SCRATCH_OFFSET).expect("the clock's memfd is large enough");
         Ok(CLOCK_PAGE_ADDRESS + SCRATCH_OFFSET)
     }
 }
@@ -280,7 +293,7 @@ pub(crate) fn is_wall_clock(clock_id: i32) -> bool {
     matches!(clock_id, libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | CLOCK_REALTIME_ALARM | libc::CLOCK_TAI)
 }
 
-pub(crate) fn nanoseconds(time: Duration) -> u64 {
+pub(crate) fn to_nanos(time: Duration) -> u64 {
     u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)
 }
 
@@ -289,28 +302,28 @@ mod tests {
     use super::*;
 
     fn new_clock() -> Clock {
-        Clock::new(&mut random::node_rng(1, 0, 0), WALL_START).unwrap()
+        Clock::new(&mut random::node_rng(1, 0, 0), DEFAULT_START_DATE).unwrap()
     }
 
     #[test]
     fn clock_file_cannot_be_resized_or_sealed_against_writes() {
         let mut clock = new_clock();
         for length in [0, 0x1000, 0x3000] {
-            assert_eq!(clock.page.set_len(length).unwrap_err().raw_os_error(), Some(libc::EPERM), "length {length}");
+            assert_eq!(clock.memfd.set_len(length).unwrap_err().raw_os_error(), Some(libc::EPERM), "length {length}");
         }
-        assert_eq!(fcntl(&clock.page, FcntlArg::F_ADD_SEALS(SealFlag::F_SEAL_FUTURE_WRITE)), Err(Errno::EPERM));
+        assert_eq!(fcntl(&clock.memfd, FcntlArg::F_ADD_SEALS(SealFlag::F_SEAL_FUTURE_WRITE)), Err(Errno::EPERM));
         clock.advance_to(Duration::from_secs(1));
-        assert_eq!(clock.since_start(), Duration::from_secs(1));
+        assert_eq!(clock.time_since_run_start(), Duration::from_secs(1));
         assert_eq!(clock.try_write_scratch(b"still writable"), Ok(CLOCK_PAGE_ADDRESS + SCRATCH_OFFSET));
     }
 
     #[test]
     fn mapping_requires_a_sealed_file_that_contains_the_page() {
-        let unsealed = File::from(memfd_create(c"unsealed", MFdFlags::MFD_CLOEXEC).unwrap());
-        unsealed.set_len(0x1000).unwrap();
-        assert!(SharedPage::new(&unsealed, 0).is_err());
+        let unsealed_file = File::from(memfd_create(c"unsealed", MFdFlags::MFD_CLOEXEC).unwrap());
+        unsealed_file.set_len(0x1000).unwrap();
+        assert!(SharedPage::new(&unsealed_file, 0).is_err());
         let clock = new_clock();
-        assert!(SharedPage::new(&clock.page, 0x1000).is_ok());
-        assert!(SharedPage::new(&clock.page, 0x2000).is_err());
+        assert!(SharedPage::new(&clock.memfd, 0x1000).is_ok());
+        assert!(SharedPage::new(&clock.memfd, 0x2000).is_err());
     }
 }

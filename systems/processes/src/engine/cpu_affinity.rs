@@ -11,7 +11,7 @@ use nix::unistd::Pid;
 #[derive(Debug)]
 pub(crate) struct CpuPin {
     /// The previous affinity mask and the chosen CPU, or `None` if pinning failed.
-    pinned: Option<(CpuSet, usize)>,
+    previous_mask_and_cpu: Option<(CpuSet, usize)>,
 }
 
 /// The number of this process's engines that are pinned to each CPU.
@@ -23,7 +23,7 @@ impl CpuPin {
     pub(crate) fn new() -> CpuPin {
         let this_thread = Pid::from_raw(0);
         let (Ok(previous_mask), Ok(current_cpu)) = (sched_getaffinity(this_thread), sched_getcpu()) else {
-            return CpuPin { pinned: None };
+            return CpuPin { previous_mask_and_cpu: None };
         };
         let allowed_cpus = (0..CpuSet::count()).filter(|&cpu| previous_mask.is_set(cpu) == Ok(true));
         let mut engine_counts = lock_engine_counts();
@@ -36,13 +36,13 @@ impl CpuPin {
         if let Some(cpu) = pinned_cpu {
             *engine_counts.entry(cpu).or_default() += 1;
         }
-        CpuPin { pinned: pinned_cpu.map(|cpu| (previous_mask, cpu)) }
+        CpuPin { previous_mask_and_cpu: pinned_cpu.map(|cpu| (previous_mask, cpu)) }
     }
 }
 
 impl Drop for CpuPin {
     fn drop(&mut self) {
-        if let Some((previous_mask, cpu)) = &self.pinned {
+        if let Some((previous_mask, cpu)) = &self.previous_mask_and_cpu {
             lock_engine_counts().entry(*cpu).and_modify(|count| *count -= 1);
             // Restoring a mask that was valid before should not fail.
             let _ = sched_setaffinity(Pid::from_raw(0), previous_mask);

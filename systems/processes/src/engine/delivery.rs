@@ -12,8 +12,8 @@ use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
+use crate::engine::arch;
 use crate::engine::memory::Memory;
-use crate::engine::processor;
 use crate::engine::tasks::{ProcessId, ResumeAction, Thread, ThreadId, Wait};
 
 /// Kernel-internal error codes for an interrupted call, which programs never see. The kernel restarts the call if the
@@ -25,12 +25,15 @@ const ERESTARTNOINTR: i64 = 513;
 /// A thread's signal masks, as reported by `/proc/<tid>/status`.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct SignalStatus {
-    /// The signals pending for this thread. The next field holds those pending for the whole process.
+    /// The signals pending for this thread.
     thread_pending: u64,
+    /// The signals pending for the whole process.
     process_pending: u64,
-    blocked: u64,
-    ignored: u64,
-    pub(crate) caught: u64,
+    blocked_mask: u64,
+    ignored_mask: u64,
+    /// The signals that have a handler.
+    pub(crate) caught_mask: u64,
+    /// Whether the thread is a zombie or has exited.
     pub(crate) is_dead: bool,
 }
 
@@ -41,46 +44,46 @@ impl SignalStatus {
     /// Reads the signal status of a thread. Returns `None` if the thread no longer exists.
     pub(crate) fn read(tid: Pid) -> Option<SignalStatus> {
         let text = fs::read_to_string(format!("/proc/{tid}/status")).ok()?;
-        let mut signals = SignalStatus::default();
+        let mut status = SignalStatus::default();
         for line in text.lines() {
             let Some((name, value)) = line.split_once(":\t") else { continue };
             let mask = || u64::from_str_radix(value, 16).unwrap_or_default();
             match name {
-                "State" => signals.is_dead = value.starts_with(['Z', 'X']),
+                "State" => status.is_dead = value.starts_with(['Z', 'X']),
                 // The watchdog uses `SIGSTOP` to stop threads. It is never delivered to the program.
-                "SigPnd" => signals.thread_pending = mask() & !signal_bit(libc::SIGSTOP),
-                "ShdPnd" => signals.process_pending = mask(),
-                "SigBlk" => signals.blocked = mask(),
-                "SigIgn" => signals.ignored = mask(),
-                "SigCgt" => signals.caught = mask(),
+                "SigPnd" => status.thread_pending = mask() & !signal_bit(libc::SIGSTOP),
+                "ShdPnd" => status.process_pending = mask(),
+                "SigBlk" => status.blocked_mask = mask(),
+                "SigIgn" => status.ignored_mask = mask(),
+                "SigCgt" => status.caught_mask = mask(),
                 _ => {}
             }
         }
-        Some(signals)
+        Some(status)
     }
 
-    pub(crate) fn pending(&self) -> u64 {
+    pub(crate) fn pending_mask(&self) -> u64 {
         self.thread_pending | self.process_pending
     }
 
     /// Returns the mask of signals that have an effect when they are delivered.
     fn effective_mask(&self) -> u64 {
-        self.caught | !(self.ignored | IGNORED_BY_DEFAULT)
+        self.caught_mask | !(self.ignored_mask | IGNORED_BY_DEFAULT)
     }
 
     pub(crate) fn ignores(&self, signal: i32) -> bool {
-        self.ignored & signal_bit(signal) != 0
+        self.ignored_mask & signal_bit(signal) != 0
     }
 
     /// Returns whether `signal` terminates the process.
     pub(crate) fn is_fatal(&self, signal: i32) -> bool {
-        self.effective_mask() & !self.caught & signal_bit(signal) != 0
+        self.effective_mask() & !self.caught_mask & signal_bit(signal) != 0
     }
 
     /// Returns whether a pending signal would interrupt the thread. `mask`, if given, replaces the thread's blocked
     /// set.
     pub(crate) fn would_interrupt(&self, mask: Option<u64>) -> bool {
-        self.pending() & self.effective_mask() & !mask.unwrap_or(self.blocked) != 0
+        self.pending_mask() & self.effective_mask() & !mask.unwrap_or(self.blocked_mask) != 0
     }
 }
 
@@ -92,7 +95,7 @@ pub(crate) fn signal_bit(signal: i32) -> u64 {
 impl Engine {
     /// Chooses recipients for the signals sent since the last turn, and schedules those threads first.
     pub(crate) fn deliver_signals(&mut self) {
-        for process in self.signals.take_marked() {
+        for process in self.signals.take_marked_processes() {
             if self.tasks.processes.contains_key(&process) {
                 self.choose_signal_recipients(process);
                 self.notify_signalfds(process);
@@ -101,37 +104,43 @@ impl Engine {
     }
 
     fn choose_signal_recipients(&mut self, process: ProcessId) {
-        let threads: Vec<ThreadId> =
-            self.tasks.threads.iter().filter(|(_, thread)| thread.process == process).map(|(&id, _)| id).collect();
-        let (mut assigned_mask, mut pending) = (0, 0);
-        for id in threads {
-            let thread = &self.tasks.threads[&id];
-            let Some(signals) = SignalStatus::read(thread.tid) else { continue };
-            pending |= signals.pending();
-            let deliverable_mask =
-                thread.awaited_signals | signals.effective_mask() & !thread.wait_sigmask.unwrap_or(signals.blocked);
-            let received_mask = (signals.thread_pending | signals.process_pending & !assigned_mask) & deliverable_mask;
+        let threads: Vec<ThreadId> = self
+            .tasks
+            .threads
+            .iter()
+            .filter(|(_, thread)| thread.process == process)
+            .map(|(&thread_id, _)| thread_id)
+            .collect();
+        let (mut assigned_mask, mut pending_mask) = (0, 0);
+        for thread_id in threads {
+            let thread = &self.tasks.threads[&thread_id];
+            let Some(signal_status) = SignalStatus::read(thread.tid) else { continue };
+            pending_mask |= signal_status.pending_mask();
+            let deliverable_mask = thread.awaited_signals
+                | signal_status.effective_mask() & !thread.wait_sigmask.unwrap_or(signal_status.blocked_mask);
+            let received_mask =
+                (signal_status.thread_pending | signal_status.process_pending & !assigned_mask) & deliverable_mask;
             if received_mask != 0 {
                 assigned_mask |= received_mask;
-                self.interrupt_wait(id, received_mask);
-                self.run_queue.prioritize(id);
+                self.interrupt_wait(thread_id, received_mask);
+                self.run_queue.prioritize(thread_id);
             }
         }
-        self.tasks.processes.entry(process).and_modify(|process| process.has_pending_signal = pending != 0);
+        self.tasks.processes.entry(process).and_modify(|process| process.has_pending_signal = pending_mask != 0);
     }
 
     /// Interrupts the wait of a thread that is about to receive the given signals.
-    fn interrupt_wait(&mut self, id: ThreadId, received_mask: u64) {
-        let thread = self.thread(id);
+    fn interrupt_wait(&mut self, thread_id: ThreadId, received_mask: u64) {
+        let thread = self.thread(thread_id);
         thread.has_signal = true;
-        let next = match thread.wait {
+        let resume_action = match thread.wait {
             // Waits for disk I/O and for a `vfork` child are not interruptible.
             None | Some(Wait::VforkChild(_) | Wait::Disk) => return,
             // The thread is not in a system call.
             Some(Wait::Spin | Wait::Retry) => ResumeAction::Resume,
-            _ if thread.partial_transfer.is_some() => {
-                ResumeAction::Return(thread.partial_transfer.take().map_or(0, |partial| partial.done as i64))
-            }
+            _ if thread.partial_transfer.is_some() => ResumeAction::Return(
+                thread.partial_transfer.take().map_or(0, |partial| partial.bytes_transferred as i64),
+            ),
             Some(Wait::Throttled) => ResumeAction::Interrupted(ERESTARTNOINTR),
             // The thread is in `sigtimedwait` and is waiting for one of these signals.
             Some(Wait::Signal) if thread.awaited_signals & received_mask != 0 => ResumeAction::HandleAgain,
@@ -140,32 +149,32 @@ impl Engine {
             _ => ResumeAction::Interrupted(restart_code(thread)),
         };
         if matches!(thread.wait, Some(Wait::Sleep)) {
-            self.write_remaining_sleep(id);
+            self.write_remaining_sleep(thread_id);
         }
-        self.wake(id, next);
-        self.thread(id).previous_deadline = None;
+        self.wake(thread_id, resume_action);
+        self.thread(thread_id).previous_deadline = None;
     }
 
-    /// Writes the remaining time of an interrupted sleep to the call's `rem` argument.
-    fn write_remaining_sleep(&self, id: ThreadId) {
-        let Thread { tid, deadline, entry_registers: entry, .. } = &self.tasks.threads[&id];
-        let (number, args) = processor::decode_syscall(entry);
-        let rem = match S::new(number as usize) {
+    /// Writes the remaining time of an interrupted sleep to the call's `rem_address` argument.
+    fn write_remaining_sleep(&self, thread_id: ThreadId) {
+        let Thread { tid, deadline, entry_registers: entry, .. } = &self.tasks.threads[&thread_id];
+        let (number, args) = arch::decode_syscall(entry);
+        let rem_address = match S::new(number as usize) {
             Some(S::nanosleep) => args[1],
             Some(S::clock_nanosleep) if args[1] & libc::TIMER_ABSTIME as u64 == 0 => args[3],
             _ => 0,
         };
         let remaining = deadline.unwrap_or_default().saturating_sub(self.time.now());
-        if rem != 0 {
+        if rem_address != 0 {
             // Ignore the error if the program passed a bad address.
-            let _ = Memory(*tid).write_timespec(rem, remaining);
+            let _ = Memory(*tid).write_timespec(rem_address, remaining);
         }
     }
 }
 
 /// Returns the error code that determines whether the thread's interrupted call is restarted. See `signal(7)`.
 fn restart_code(thread: &Thread) -> i64 {
-    match S::new(processor::decode_syscall(&thread.entry_registers).0 as usize) {
+    match S::new(arch::decode_syscall(&thread.entry_registers).0 as usize) {
         Some(S::epoll_wait | S::epoll_pwait | S::epoll_pwait2 | S::rt_sigtimedwait | S::connect) => Errno::EINTR as i64,
         Some(S::pause | S::poll | S::ppoll | S::select | S::pselect6) => ERESTARTNOHAND,
         _ if thread.deadline.is_some() => ERESTARTNOHAND,

@@ -18,20 +18,22 @@ use nix::libc;
 use nix::unistd::{Pid, Whence, lseek};
 
 use crate::engine::Engine;
+use crate::engine::arch;
 use crate::engine::calls::{Call, CallError};
-use crate::engine::processor;
 use crate::engine::sys::{self, CHANNEL_FD, ResumeMode};
 use crate::error::Error;
 
+/// Cached information about one of a program's file descriptors.
 #[derive(Clone, Debug)]
 pub(crate) struct Descriptor {
-    pub(crate) kind: Kind,
+    pub(crate) kind: DescriptorKind,
     pub(crate) inode: u64,
     /// Whether reads and writes never block.
     pub(crate) nonblocking: bool,
-    /// The kernel's id of an eventfd. All eventfds share one inode.
-    pub(crate) event_id: Option<u32>,
-    pub(crate) copy: Option<Rc<OwnedFd>>,
+    /// The kernel's ID of an eventfd. All eventfds share one inode.
+    pub(crate) eventfd_id: Option<u32>,
+    /// The engine's duplicate of the descriptor, if the engine has fetched it.
+    pub(crate) engine_copy: Option<Rc<OwnedFd>>,
     /// The number of writes to the descriptor, if it is a file.
     pub(crate) write_count: u32,
     /// Whether reads may bypass the engine. If the descriptor is not a file, writes may bypass it too.
@@ -42,13 +44,13 @@ pub(crate) struct Descriptor {
 #[derive(Debug, Default)]
 pub(crate) struct Descriptors {
     entries: BTreeMap<i32, Descriptor>,
-    changed: bool,
+    has_changed: bool,
 }
 
 impl Descriptors {
     /// Returns whether any descriptor may have changed since the last call.
     pub(crate) fn take_changed(&mut self) -> bool {
-        std::mem::take(&mut self.changed)
+        std::mem::take(&mut self.has_changed)
     }
 }
 
@@ -62,13 +64,13 @@ impl Deref for Descriptors {
 
 impl DerefMut for Descriptors {
     fn deref_mut(&mut self) -> &mut Self::Target {
-        self.changed = true;
+        self.has_changed = true;
         &mut self.entries
     }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub(crate) enum DescriptorKind {
     /// A regular file or a directory.
     File,
     /// `/dev/urandom` or `/dev/random`.
@@ -76,7 +78,7 @@ pub(crate) enum Kind {
     Socket,
     Pipe,
     /// The standard output pipe of a program that communicates over standard input and output.
-    Output,
+    StdoutPipe,
     /// Any other descriptor, such as an eventfd, an epoll instance or `/dev/null`.
     Other,
 }
@@ -90,37 +92,44 @@ impl Engine {
         }
         let metadata = fs::metadata(format!("/proc/{}/fd/{fd}", call.tid)).map_err(|_| Errno::EBADF)?;
         let (inode, device) = (metadata.ino(), metadata.rdev());
-        let output_inode = self.node(call).talk.as_ref().map(|talk| talk.output_inode);
+        let output_inode = self.node(call).stdio_pipes.as_ref().map(|stdio| stdio.output_inode);
         let kind = match metadata.file_type() {
-            file_type if file_type.is_file() || file_type.is_dir() => Kind::File,
-            file_type if file_type.is_socket() => Kind::Socket,
-            file_type if file_type.is_fifo() && Some(inode) == output_inode => Kind::Output,
-            file_type if file_type.is_fifo() => Kind::Pipe,
+            file_type if file_type.is_file() || file_type.is_dir() => DescriptorKind::File,
+            file_type if file_type.is_socket() => DescriptorKind::Socket,
+            file_type if file_type.is_fifo() && Some(inode) == output_inode => DescriptorKind::StdoutPipe,
+            file_type if file_type.is_fifo() => DescriptorKind::Pipe,
             file_type
                 if file_type.is_char_device() && (device == libc::makedev(1, 8) || device == libc::makedev(1, 9)) =>
             {
-                Kind::Random
+                DescriptorKind::Random
             }
-            _ => Kind::Other,
+            _ => DescriptorKind::Other,
         };
-        let can_block = matches!(kind, Kind::Socket | Kind::Pipe | Kind::Other);
+        let can_block = matches!(kind, DescriptorKind::Socket | DescriptorKind::Pipe | DescriptorKind::Other);
         let fd_info = can_block.then(|| query_fd_info(call, fd, None)).transpose()?;
         let nonblocking = fd_info.as_ref().is_none_or(|fd_info| fd_info.flags & libc::O_NONBLOCK != 0);
-        let event_id = fd_info.and_then(|fd_info| fd_info.event_id);
-        let descriptor =
-            Descriptor { kind, inode, nonblocking, event_id, copy: None, write_count: 0, allows_direct: false };
+        let eventfd_id = fd_info.and_then(|fd_info| fd_info.eventfd_id);
+        let descriptor = Descriptor {
+            kind,
+            inode,
+            nonblocking,
+            eventfd_id,
+            engine_copy: None,
+            write_count: 0,
+            allows_direct: false,
+        };
         self.process(call).descriptors.insert(fd, descriptor.clone());
         Ok(descriptor)
     }
 
     /// Returns the engine's copy of a descriptor, fetching it from the program on first use.
     pub(crate) fn copy_descriptor(&mut self, call: &Call, fd: i32) -> Result<Rc<OwnedFd>, CallError> {
-        if let Some(copy) = self.descriptor(call, fd)?.copy {
+        if let Some(copy) = self.descriptor(call, fd)?.engine_copy {
             return Ok(copy);
         }
-        let copy = Rc::new(self.fetch_copy(call, fd)?);
+        let copy = Rc::new(self.fetch_descriptor_copy(call, fd)?);
         if let Some(cached) = self.process(call).descriptors.get_mut(&fd) {
-            cached.copy = Some(copy.clone());
+            cached.engine_copy = Some(copy.clone());
         }
         Ok(copy)
     }
@@ -133,19 +142,20 @@ impl Engine {
         if let Some(descriptor) = self.process(call).descriptors.get_mut(&fd) {
             descriptor.write_count += 1;
         }
-        if descriptor.copy.is_none() && descriptor.write_count >= MIN_WRITES_FOR_COPY {
-            descriptor.copy = Some(self.copy_descriptor(call, fd)?);
+        if descriptor.engine_copy.is_none() && descriptor.write_count >= MIN_WRITES_FOR_COPY {
+            descriptor.engine_copy = Some(self.copy_descriptor(call, fd)?);
         }
-        Ok(descriptor.copy)
+        Ok(descriptor.engine_copy)
     }
 
-    fn fetch_copy(&mut self, call: &Call, fd: i32) -> Result<OwnedFd, CallError> {
+    fn fetch_descriptor_copy(&mut self, call: &Call, fd: i32) -> Result<OwnedFd, CallError> {
         // The scratch space holds a `msghdr`, its single `iovec`, one data byte and the `SCM_RIGHTS` control message.
-        let scratch_address = crate::engine::processor::CLOCK_PAGE_ADDRESS + 256;
-        let header = [0, 0, scratch_address + 56, 1, scratch_address + 80, 24, 0];
-        let data = [scratch_address + 72, 1, 0];
-        let control = [20, (libc::SOL_SOCKET as u64) | (libc::SCM_RIGHTS as u64) << 32, fd as u64];
-        let message: Vec<u8> = header.iter().chain(&data).chain(&control).flat_map(|word| word.to_le_bytes()).collect();
+        let scratch_address = crate::engine::arch::CLOCK_PAGE_ADDRESS + 256;
+        let msghdr_words = [0, 0, scratch_address + 56, 1, scratch_address + 80, 24, 0];
+        let iovec_words = [scratch_address + 72, 1, 0];
+        let control_words = [20, (libc::SOL_SOCKET as u64) | (libc::SCM_RIGHTS as u64) << 32, fd as u64];
+        let message: Vec<u8> =
+            msghdr_words.iter().chain(&iovec_words).chain(&control_words).flat_map(|word| word.to_le_bytes()).collect();
         let address = self.node(call).clock.write_scratch(&message);
         debug_assert_eq!(address, scratch_address);
         let flags = (libc::MSG_DONTWAIT | libc::MSG_NOSIGNAL) as u64;
@@ -162,28 +172,34 @@ impl Engine {
     pub(crate) fn inject_syscall(&mut self, call: &Call, number: u64, arguments: [u64; 6]) -> Result<i64, CallError> {
         let map_error = || Error::system("injecting a system call into a program");
         let set_registers = |registers| nix::sys::ptrace::setregs(call.tid, registers).map_err(map_error());
-        set_registers(processor::replace_syscall(&call.entry, number, arguments))?;
-        self.run_until_stop(call, ResumeMode::UntilSyscallExit, sys::Stop::SyscallExit)?;
+        set_registers(arch::replace_syscall(&call.entry_registers, number, arguments))?;
+        self.run_until_stop(call, ResumeMode::UntilSyscallExit, sys::StopReason::SyscallExit)?;
         let result = nix::sys::ptrace::getregs(call.tid).map_err(map_error())?.rax as i64;
-        set_registers(processor::repeat_syscall(&call.entry))?;
-        self.run_until_stop(call, ResumeMode::Continue, sys::Stop::Event(libc::PTRACE_EVENT_SECCOMP))?;
-        set_registers(call.entry)?;
+        set_registers(arch::repeat_syscall(&call.entry_registers))?;
+        self.run_until_stop(call, ResumeMode::Continue, sys::StopReason::Event(libc::PTRACE_EVENT_SECCOMP))?;
+        set_registers(call.entry_registers)?;
         self.resend_postponed_signals(call);
         Ok(result)
     }
 
-    fn run_until_stop(&mut self, call: &Call, until: ResumeMode, expected_stop: sys::Stop) -> Result<(), CallError> {
-        sys::resume(call.tid, until, 0).map_err(Error::system("injecting a system call into a program"))?;
+    fn run_until_stop(
+        &mut self,
+        call: &Call,
+        resume_mode: ResumeMode,
+        expected_stop: sys::StopReason,
+    ) -> Result<(), CallError> {
+        sys::resume(call.tid, resume_mode, 0).map_err(Error::system("injecting a system call into a program"))?;
         loop {
             let (_, stop) = sys::wait(Some(call.tid)).map_err(Error::system("waiting for a program"))?;
             match stop {
                 stop if stop == expected_stop => return Ok(()),
                 // Defer the signal. It is sent again after the injected call.
-                sys::Stop::Signal(_) => {
+                sys::StopReason::Signal(_) => {
                     self.postpone_signal(call);
-                    sys::resume(call.tid, until, 0).map_err(Error::system("injecting a system call into a program"))?;
+                    sys::resume(call.tid, resume_mode, 0)
+                        .map_err(Error::system("injecting a system call into a program"))?;
                 }
-                _ => return Err(self.died_in_call(call)),
+                _ => return Err(self.died_in_call_error(call)),
             }
         }
     }
@@ -193,14 +209,14 @@ impl Engine {
 pub(crate) struct FdInfo {
     pub(crate) flags: i32,
     pub(crate) position: u64,
-    pub(crate) event_id: Option<u32>,
+    pub(crate) eventfd_id: Option<u32>,
 }
 
 /// Returns the flags and file offset of a descriptor. Uses `copy` if there is one, which avoids reading `/proc`.
 pub(crate) fn query_fd_info(call: &Call, fd: i32, copy: Option<&OwnedFd>) -> Result<FdInfo, Errno> {
     if let Some(copy) = copy {
         let position = lseek(copy, 0, Whence::SeekCur).map_or(0, |position| position as u64);
-        return Ok(FdInfo { flags: fcntl(copy, FcntlArg::F_GETFL)?, position, event_id: None });
+        return Ok(FdInfo { flags: fcntl(copy, FcntlArg::F_GETFL)?, position, eventfd_id: None });
     }
     read_fdinfo(call.tid, fd)
 }
@@ -213,6 +229,6 @@ pub(crate) fn read_fdinfo(tid: Pid, fd: i32) -> Result<FdInfo, Errno> {
     Ok(FdInfo {
         flags,
         position: field("pos:").parse().unwrap_or_default(),
-        event_id: field("eventfd-id:").parse().ok(),
+        eventfd_id: field("eventfd-id:").parse().ok(),
     })
 }

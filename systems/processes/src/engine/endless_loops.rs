@@ -1,9 +1,9 @@
-//! Proves that a loop cannot end unless another thread changes memory, as in `while (!stop) rounds++`.
+//! Proves that a loop cannot end unless another thread changes memory, as in `while (!stop) count++`.
 //!
-//! The proof executes rounds of the loop by single-stepping, and undoes them afterwards. A value that differs after a
-//! round is [tainted](Taint), and so is everything computed from it. Both sides of a branch on a tainted value are
-//! executed. If every path comes back to the first instruction with all untainted values unchanged, the loop is endless
-//! whatever the tainted values are. Anything that the analysis does not understand makes the proof fail.
+//! The proof executes iterations of the loop by single-stepping, and undoes them afterward. A value that differs after
+//! an iteration is [tainted](Taint), and so is everything computed from it. Both sides of a branch on a tainted value
+//! are executed. If every path returns to the first instruction with all untainted values unchanged, the loop is
+//! endless regardless of the tainted values. Anything that the analysis does not understand makes the proof fail.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,58 +12,66 @@ use nix::libc;
 use nix::sys::ptrace;
 use nix::unistd::Pid;
 
+use crate::engine::arch::Registers;
 use crate::engine::memory::Memory;
-use crate::engine::processor::Registers;
-use crate::engine::sys::{self, ResumeMode, Stop};
-use crate::engine::taint::{Step, Taint};
+use crate::engine::sys::{self, ResumeMode, StopReason};
+use crate::engine::taint::{DecodedInstruction, Taint};
 
 /// The proof gives up after this many instructions.
 const MAX_STEPS: usize = 2000;
 
-/// A point in a loop: the stack pointer and the instruction pointer.
-pub(crate) type Point = (u64, u64);
+/// A location in a loop: the stack pointer and the instruction pointer.
+pub(crate) type CodeLocation = (u64, u64);
 
 /// A loop that only another thread can end.
 #[derive(Debug)]
 pub(crate) struct EndlessLoop {
-    /// The points that every round passes exactly once.
-    pub(crate) points: BTreeSet<Point>,
+    /// The locations that every iteration passes exactly once.
+    pub(crate) once_per_iteration_locations: BTreeSet<CodeLocation>,
     /// The address and size of each memory operand that could end the loop.
-    pub(crate) inputs: BTreeSet<(u64, usize)>,
+    pub(crate) exit_condition_operands: BTreeSet<(u64, usize)>,
 }
 
 /// The reason that a proof failed.
 #[derive(Debug)]
-pub(crate) enum Unproven {
-    MayEnd,
+pub(crate) enum ProofError {
+    /// The loop might end on its own, or the analysis gave up.
+    LoopMayEnd,
     /// The thread was killed during the proof.
-    Ended(Stop),
+    ThreadExited(StopReason),
 }
 
 /// A path through the loop that has been executed up to `registers`.
 #[derive(Clone)]
-struct Path {
+struct LoopPath {
     registers: Registers,
     taint: Taint,
-    points: Vec<Point>,
+    visited_locations: Vec<CodeLocation>,
     /// The length of the undo log at this point.
-    writes: usize,
+    undo_log_len: usize,
 }
 
-struct Explorer {
+/// Executes the paths through a loop by single-stepping a thread.
+struct LoopExplorer {
     tid: Pid,
-    start: Registers,
+    start_registers: Registers,
     /// The previous contents of the memory that the current path has written.
     undo_log: Vec<(u64, Vec<u8>)>,
     steps_left: usize,
-    factory: InstructionInfoFactory,
+    instruction_info_factory: InstructionInfoFactory,
 }
 
 /// Tries to prove that a stopped thread is in an endless loop. The thread's registers and memory are unchanged
 /// afterwards.
-pub(crate) fn prove_endless(tid: Pid, start: Registers) -> Result<EndlessLoop, Unproven> {
+pub(crate) fn prove_endless(tid: Pid, start_registers: Registers) -> Result<EndlessLoop, ProofError> {
     let factory = InstructionInfoFactory::new();
-    let mut explorer = Explorer { tid, start, undo_log: Vec::new(), steps_left: MAX_STEPS, factory };
+    let mut explorer = LoopExplorer {
+        tid,
+        start_registers,
+        undo_log: Vec::new(),
+        steps_left: MAX_STEPS,
+        instruction_info_factory: factory,
+    };
     let mut taint = Taint::default();
     let result = loop {
         let assumed_taint = taint.clone();
@@ -74,68 +82,81 @@ pub(crate) fn prove_endless(tid: Pid, start: Registers) -> Result<EndlessLoop, U
     };
     explorer.undo(0);
     // This fails only if the thread was killed, which the next wait reports.
-    let _ = ptrace::setregs(tid, start);
+    let _ = ptrace::setregs(tid, start_registers);
     result
 }
 
-impl Explorer {
-    /// Executes every path of one round under the assumption `taint`, and taints the values that the paths change.
-    fn explore(&mut self, taint: &mut Taint) -> Result<EndlessLoop, Unproven> {
-        let mut pending = vec![Path { registers: self.start, taint: taint.clone(), points: Vec::new(), writes: 0 }];
-        let (mut common_points, mut inputs) = (None::<BTreeSet<Point>>, BTreeSet::new());
-        while let Some(mut path) = pending.pop() {
-            self.undo(path.writes);
-            while path.points.is_empty() || point(&path.registers) != point(&self.start) {
-                self.step(&mut path, &mut pending, &mut inputs)?;
+impl LoopExplorer {
+    /// Executes every path of one iteration, assuming that the values in `taint` are tainted. Adds the values that the
+    /// paths change to `taint`.
+    fn explore(&mut self, taint: &mut Taint) -> Result<EndlessLoop, ProofError> {
+        let mut pending_paths = vec![LoopPath {
+            registers: self.start_registers,
+            taint: taint.clone(),
+            visited_locations: Vec::new(),
+            undo_log_len: 0,
+        }];
+        let (mut common_locations, mut read_operands) = (None::<BTreeSet<CodeLocation>>, BTreeSet::new());
+        while let Some(mut path) = pending_paths.pop() {
+            self.undo(path.undo_log_len);
+            while path.visited_locations.is_empty()
+                || code_location(&path.registers) != code_location(&self.start_registers)
+            {
+                self.step(&mut path, &mut pending_paths, &mut read_operands)?;
             }
             taint.merge(&path.taint);
-            taint.add_changed_registers(&self.start, &path.registers);
-            taint.add_bytes(self.changed_bytes());
-            let unique_points = visited_once(path.points);
-            common_points = Some(
-                common_points.map_or_else(|| unique_points.clone(), |common_points| &common_points & &unique_points),
+            taint.add_changed_registers(&self.start_registers, &path.registers);
+            taint.taint_addresses(self.changed_bytes());
+            let unique_locations = locations_visited_once(path.visited_locations);
+            common_locations = Some(
+                common_locations
+                    .map_or_else(|| unique_locations.clone(), |common_locations| &common_locations & &unique_locations),
             );
         }
-        inputs.retain(|&(address, size)| !taint.has_memory(address, size));
-        Ok(EndlessLoop { points: common_points.unwrap_or_default(), inputs })
+        read_operands.retain(|&(address, size)| !taint.is_memory_tainted(address, size));
+        Ok(EndlessLoop {
+            once_per_iteration_locations: common_locations.unwrap_or_default(),
+            exit_condition_operands: read_operands,
+        })
     }
 
-    /// Advances `path` by one instruction. At a tainted branch, the other side is added to `pending`.
+    /// Advances `path` by one instruction. At a tainted branch, the other side is added to `pending_paths`.
     fn step(
         &mut self,
-        path: &mut Path,
-        pending: &mut Vec<Path>,
-        inputs: &mut BTreeSet<(u64, usize)>,
-    ) -> Result<(), Unproven> {
-        self.steps_left = self.steps_left.checked_sub(1).ok_or(Unproven::MayEnd)?;
+        path: &mut LoopPath,
+        pending_paths: &mut Vec<LoopPath>,
+        read_operands: &mut BTreeSet<(u64, usize)>,
+    ) -> Result<(), ProofError> {
+        self.steps_left = self.steps_left.checked_sub(1).ok_or(ProofError::LoopMayEnd)?;
         let memory = Memory(self.tid);
-        let step = Step::decode(&mut self.factory, memory, &path.registers).ok_or(Unproven::MayEnd)?;
-        path.points.push(point(&path.registers));
-        if let Some([taken, not_taken]) = path.taint.undecided_branch(&step) {
-            let registers = Registers { rip: taken, ..path.registers };
-            pending.push(Path { registers, writes: self.undo_log.len(), ..path.clone() });
-            path.registers.rip = not_taken;
+        let step = DecodedInstruction::decode(&mut self.instruction_info_factory, memory, &path.registers)
+            .ok_or(ProofError::LoopMayEnd)?;
+        path.visited_locations.push(code_location(&path.registers));
+        if let Some([taken_address, fallthrough_address]) = path.taint.tainted_branch_targets(&step) {
+            let registers = Registers { rip: taken_address, ..path.registers };
+            pending_paths.push(LoopPath { registers, undo_log_len: self.undo_log.len(), ..path.clone() });
+            path.registers.rip = fallthrough_address;
             return Ok(());
         }
         if !path.taint.propagate(&step) {
-            return Err(Unproven::MayEnd);
+            return Err(ProofError::LoopMayEnd);
         }
-        inputs.extend(step.reads());
-        for (address, size) in step.writes() {
-            self.undo_log.push((address, memory.read_bytes(address, size).map_err(|_| Unproven::MayEnd)?));
+        read_operands.extend(step.memory_reads());
+        for (address, size) in step.memory_writes() {
+            self.undo_log.push((address, memory.read_bytes(address, size).map_err(|_| ProofError::LoopMayEnd)?));
         }
-        ptrace::setregs(self.tid, path.registers).map_err(|_| Unproven::MayEnd)?;
+        ptrace::setregs(self.tid, path.registers).map_err(|_| ProofError::LoopMayEnd)?;
         loop {
-            sys::resume(self.tid, ResumeMode::Step, 0).map_err(|_| Unproven::MayEnd)?;
+            sys::resume(self.tid, ResumeMode::Step, 0).map_err(|_| ProofError::LoopMayEnd)?;
             match sys::wait(Some(self.tid)) {
-                Ok((_, Stop::Signal(libc::SIGSTOP))) => {}
-                Ok((_, Stop::Signal(libc::SIGTRAP))) => break,
-                Ok((_, ended @ Stop::Exited(_))) => return Err(Unproven::Ended(ended)),
+                Ok((_, StopReason::Signal(libc::SIGSTOP))) => {}
+                Ok((_, StopReason::Signal(libc::SIGTRAP))) => break,
+                Ok((_, exit_stop @ StopReason::Exited(_))) => return Err(ProofError::ThreadExited(exit_stop)),
                 // The instruction faulted. If the program really takes this path, it faults again.
-                _ => return Err(Unproven::MayEnd),
+                _ => return Err(ProofError::LoopMayEnd),
             }
         }
-        path.registers = ptrace::getregs(self.tid).map_err(|_| Unproven::MayEnd)?;
+        path.registers = ptrace::getregs(self.tid).map_err(|_| ProofError::LoopMayEnd)?;
         Ok(())
     }
 
@@ -143,10 +164,10 @@ impl Explorer {
     fn changed_bytes(&self) -> Vec<u64> {
         // The oldest entry for a byte has its original value, and is inserted last.
         let entries = self.undo_log.iter().rev().flat_map(|(address, bytes)| (*address..).zip(bytes.iter().copied()));
-        let mut original = BTreeMap::new();
-        original.extend(entries);
-        original.retain(|&address, byte| Memory(self.tid).read(address) != Ok([*byte]));
-        original.into_keys().collect()
+        let mut original_bytes = BTreeMap::new();
+        original_bytes.extend(entries);
+        original_bytes.retain(|&address, byte| Memory(self.tid).read(address) != Ok([*byte]));
+        original_bytes.into_keys().collect()
     }
 
     /// Undoes all writes except the first `keep_count`.
@@ -158,15 +179,15 @@ impl Explorer {
     }
 }
 
-pub(crate) fn point(registers: &Registers) -> Point {
+pub(crate) fn code_location(registers: &Registers) -> CodeLocation {
     (registers.rsp, registers.rip)
 }
 
-/// Returns the points that occur exactly once.
-pub(crate) fn visited_once(points: impl IntoIterator<Item = Point>) -> BTreeSet<Point> {
-    let mut visits: BTreeMap<Point, usize> = BTreeMap::new();
-    for point in points {
-        *visits.entry(point).or_default() += 1;
+/// Returns the locations that occur exactly once.
+pub(crate) fn locations_visited_once(locations: impl IntoIterator<Item = CodeLocation>) -> BTreeSet<CodeLocation> {
+    let mut visit_counts: BTreeMap<CodeLocation, usize> = BTreeMap::new();
+    for location in locations {
+        *visit_counts.entry(location).or_default() += 1;
     }
-    visits.into_iter().filter(|&(_, count)| count == 1).map(|(point, _)| point).collect()
+    visit_counts.into_iter().filter(|&(_, count)| count == 1).map(|(location, _)| location).collect()
 }

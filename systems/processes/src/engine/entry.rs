@@ -5,28 +5,32 @@ use nix::sys::ptrace;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
+use crate::engine::arch::{self, Registers};
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::processor::{self, Registers};
 use crate::engine::tasks::{ResumeAction, ThreadId, Wait};
 use crate::engine::turn::{MAX_CALLS_PER_INSTANT, TIME_SLICE, ignore_esrch, try_read_registers};
 use crate::error::Error;
 
 impl Engine {
     /// Handles a thread's stop at system call entry. Returns whether the thread can keep running.
-    pub(super) fn handle_syscall_entry(&mut self, id: ThreadId) -> Result<bool, Error> {
-        let Some(entry) = try_read_registers(self.tasks.threads[&id].tid)? else { return Ok(true) };
-        self.handle_syscall_with_registers(id, entry)
+    pub(super) fn handle_syscall_entry(&mut self, thread_id: ThreadId) -> Result<bool, Error> {
+        let Some(entry_registers) = try_read_registers(self.tasks.threads[&thread_id].tid)? else { return Ok(true) };
+        self.handle_syscall_with_registers(thread_id, entry_registers)
     }
 
     /// Like `handle_syscall_entry`, for a thread whose registers have already been read.
-    pub(super) fn handle_syscall_with_registers(&mut self, id: ThreadId, entry: Registers) -> Result<bool, Error> {
-        let thread = self.thread(id);
-        (thread.entry_registers, thread.restart_code, thread.spin_inspections) = (entry, None, 0);
-        if S::new(processor::decode_syscall(&entry).0 as usize).is_none() {
+    pub(super) fn handle_syscall_with_registers(
+        &mut self,
+        thread_id: ThreadId,
+        entry_registers: Registers,
+    ) -> Result<bool, Error> {
+        let thread = self.thread(thread_id);
+        (thread.entry_registers, thread.restart_code, thread.spin_inspection_count) = (entry_registers, None, 0);
+        if S::new(arch::decode_syscall(&entry_registers).0 as usize).is_none() {
             thread.resume_action = ResumeAction::Return(-(Errno::ENOSYS as i64));
             return Ok(true);
         }
-        let call = self.decode_call(id, entry)?;
+        let call = self.decode_call(thread_id, entry_registers)?;
         let now = self.time.now();
         let node = self.node(&call);
         node.calls_this_instant += 1;
@@ -35,9 +39,9 @@ impl Engine {
         // A node that never blocks would stop virtual time, so delay it once it has used up its calls or its time
         // slice.
         if call_count > MAX_CALLS_PER_INSTANT || elapsed >= TIME_SLICE {
-            self.tasks.charge_cpu_time(call.process, id, TIME_SLICE.saturating_sub(elapsed));
+            self.tasks.charge_cpu_time(call.process, thread_id, TIME_SLICE.saturating_sub(elapsed));
             let resume_at = node_time.max(now + TIME_SLICE);
-            self.block_thread(id, Wait::Throttled, Some(resume_at));
+            self.block_thread(thread_id, Wait::Throttled, Some(resume_at));
             return Ok(false);
         }
         self.count_call(&call);
@@ -62,15 +66,15 @@ impl Engine {
             Err(CallError::Fatal(error)) => return Err(error),
         };
         match action {
-            Action::Kernel => {
+            Action::PassToKernel => {
                 if let Some(registers) = self.try_make_direct(&call, is_direct_close)? {
-                    self.thread(id).entry_registers = registers;
+                    self.thread(thread_id).entry_registers = registers;
                     ignore_esrch(ptrace::setregs(call.tid, registers))?;
                 }
             }
-            Action::KernelThen(registers, after) => {
-                self.thread(id).exit_action = Some(after);
-                if registers != call.entry {
+            Action::PassToKernelThen(registers, exit_action) => {
+                self.thread(thread_id).exit_action = Some(exit_action);
+                if registers != call.entry_registers {
                     ignore_esrch(ptrace::setregs(call.tid, registers))?;
                 }
             }
@@ -78,43 +82,51 @@ impl Engine {
                 if matches!(call.number, S::getpid | S::gettid)
                     && let Some(registers) = self.try_make_direct(&call, false)?
                 {
-                    self.thread(id).entry_registers = registers;
+                    self.thread(thread_id).entry_registers = registers;
                 }
-                self.thread(id).resume_action = ResumeAction::Return(value);
+                self.thread(thread_id).resume_action = ResumeAction::Return(value);
             }
             Action::Yield => {
-                self.thread(id).resume_action = ResumeAction::Return(0);
-                self.deprioritize_thread(id);
+                self.thread(thread_id).resume_action = ResumeAction::Return(0);
+                self.deprioritize_thread(thread_id);
                 return Ok(false);
             }
             Action::Wait(wait, deadline) => {
-                self.block_thread(id, wait, deadline);
+                self.block_thread(thread_id, wait, deadline);
                 return Ok(false);
             }
         }
         Ok(true)
     }
 
-    pub(crate) fn decode_call(&self, id: ThreadId, entry: Registers) -> Result<Call, Error> {
-        let thread = &self.tasks.threads[&id];
-        let (number, args) = processor::decode_syscall(&entry);
+    pub(crate) fn decode_call(&self, thread_id: ThreadId, entry_registers: Registers) -> Result<Call, Error> {
+        let thread = &self.tasks.threads[&thread_id];
+        let (number, args) = arch::decode_syscall(&entry_registers);
         let Some(number) = S::new(number as usize) else {
             let (node, program) = self.node_and_program_names(thread.process);
             return Err(Error::NotRepeatable { node, program, call: format!("system call {number}") });
         };
-        Ok(Call { thread: id, process: thread.process, node: thread.node, tid: thread.tid, number, args, entry })
+        Ok(Call {
+            thread: thread_id,
+            process: thread.process,
+            node: thread.node,
+            tid: thread.tid,
+            number,
+            args,
+            entry_registers,
+        })
     }
 
     /// Handles the exit stop of a system call whose result the engine post-processes.
-    pub(super) fn handle_syscall_exit(&mut self, id: ThreadId) -> Result<(), Error> {
-        let thread = self.thread(id);
-        let Some(after) = thread.exit_action.take() else { return Ok(()) };
-        let (tid, entry) = (thread.tid, thread.entry_registers);
+    pub(super) fn handle_syscall_exit(&mut self, thread_id: ThreadId) -> Result<(), Error> {
+        let thread = self.thread(thread_id);
+        let Some(exit_action) = thread.exit_action.take() else { return Ok(()) };
+        let (tid, entry_registers) = (thread.tid, thread.entry_registers);
         let Some(exit_registers) = try_read_registers(tid)? else { return Ok(()) };
-        let call = self.decode_call(id, entry)?;
-        let registers = match self.finish_syscall(&call, after, exit_registers.rax as i64) {
+        let call = self.decode_call(thread_id, entry_registers)?;
+        let registers = match self.finish_syscall(&call, exit_action, exit_registers.rax as i64) {
             Ok(registers) => registers,
-            Err(CallError::Errno(error)) => processor::finish_syscall(&entry, -(error as i64)),
+            Err(CallError::Errno(error)) => arch::finish_syscall(&entry_registers, -(error as i64)),
             Err(CallError::Fatal(error)) => return Err(error),
         };
         ignore_esrch(ptrace::setregs(tid, registers))

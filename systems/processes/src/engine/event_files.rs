@@ -1,8 +1,8 @@
-//! The lifetime of timerfds and signalfds, which the engine emulates with eventfds.
+//! Manages the lifetime of timerfds and signalfds, which the engine emulates with eventfds.
 //!
-//! The engine keeps the state of each under one descriptor of one process, its home. Programs can duplicate that
-//! descriptor without the engine noticing, so duplicates are recognized by the eventfd's id. When the home is closed,
-//! the state moves to a remaining duplicate.
+//! The engine stores the state of each such file under one descriptor of one process, called the owning descriptor.
+//! Programs can duplicate that descriptor without the engine noticing, so duplicates are recognized by the eventfd's
+//! ID. When the owning descriptor is closed, the state moves to a remaining duplicate.
 
 use std::fs;
 use std::os::fd::OwnedFd;
@@ -23,12 +23,13 @@ use crate::engine::timers::TIMERFD_ID_BASE;
 /// An eventfd that emulates a timerfd or a signalfd.
 #[derive(Clone, Debug)]
 pub(crate) struct EventFile {
-    /// Kernels before 5.2 have no ids. Duplicates are not recognized there.
-    id: Option<u32>,
-    /// The engine's descriptor, which also keeps the kernel from reusing the id.
-    pub(crate) copy: Rc<OwnedFd>,
+    /// The kernel's ID of the eventfd. Kernels before 5.2 report no ID, so duplicates are not recognized on those
+    /// kernels.
+    eventfd_id: Option<u32>,
+    /// The engine's duplicate of the descriptor, which also keeps the kernel from reusing the ID.
+    pub(crate) engine_copy: Rc<OwnedFd>,
     /// The signal mask of a signalfd, or `None` for a timerfd.
-    pub(crate) signals: Option<u64>,
+    pub(crate) signal_mask: Option<u64>,
 }
 
 impl Engine {
@@ -37,49 +38,53 @@ impl Engine {
         &mut self,
         call: &Call,
         flags: u64,
-        signals: Option<u64>,
+        signal_mask: Option<u64>,
     ) -> Result<i32, CallError> {
         let fd = self.inject_syscall(call, S::eventfd2.id() as u64, [0, flags, 0, 0, 0, 0])? as i32;
         if fd < 0 {
             return Err(Errno::from_raw(-fd).into());
         }
-        let file =
-            EventFile { id: self.descriptor(call, fd)?.event_id, copy: self.copy_descriptor(call, fd)?, signals };
+        let file = EventFile {
+            eventfd_id: self.descriptor(call, fd)?.eventfd_id,
+            engine_copy: self.copy_descriptor(call, fd)?,
+            signal_mask,
+        };
         self.process(call).event_files.insert(fd, file);
         Ok(fd)
     }
 
-    /// Returns the home of the event file that the caller's descriptor `fd` refers to, and the file.
+    /// Looks up the event file that the caller's descriptor `fd` refers to. Returns the owning process, the owning
+    /// descriptor and the file.
     pub(crate) fn find_event_file(&mut self, call: &Call, fd: i32) -> Option<(ProcessId, i32, EventFile)> {
         if let Some(file) = self.process(call).event_files.get(&fd) {
             return Some((call.process, fd, file.clone()));
         }
-        let id = self.descriptor(call, fd).ok()?.event_id?;
-        // Each process has its own home for an inherited signalfd.
+        let eventfd_id = self.descriptor(call, fd).ok()?.eventfd_id?;
+        // Each process has its own owning descriptor for an inherited signalfd, so search the caller first.
         let caller = (&call.process, &self.tasks.processes[&call.process]);
-        std::iter::once(caller).chain(&self.tasks.processes).find_map(|(&home, process)| {
-            let (&fd, file) = process.event_files.iter().find(|(_, file)| file.id == Some(id))?;
-            Some((home, fd, file.clone()))
+        std::iter::once(caller).chain(&self.tasks.processes).find_map(|(&owner_id, process)| {
+            let (&fd, file) = process.event_files.iter().find(|(_, file)| file.eventfd_id == Some(eventfd_id))?;
+            Some((owner_id, fd, file.clone()))
         })
     }
 
-    /// Moves or drops the event files whose home descriptors in `process` are being closed.
+    /// Moves or drops the event files whose owning descriptors in `process` are being closed.
     pub(crate) fn release_event_files(&mut self, process: ProcessId, is_closed: impl Fn(i32) -> bool) {
         let Some(owner) = self.tasks.processes.get_mut(&process) else { return };
         let node = owner.node;
-        let closed: Vec<_> = owner.event_files.extract_if(.., |&fd, _| is_closed(fd)).collect();
-        let timers: Vec<_> = closed.iter().map(|(fd, _)| owner.timers.remove(&(TIMERFD_ID_BASE + fd))).collect();
-        for ((_, file), timer) in closed.into_iter().zip(timers) {
+        let closed_files: Vec<_> = owner.event_files.extract_if(.., |&fd, _| is_closed(fd)).collect();
+        let timers: Vec<_> = closed_files.iter().map(|(fd, _)| owner.timers.remove(&(TIMERFD_ID_BASE + fd))).collect();
+        for ((_, file), timer) in closed_files.into_iter().zip(timers) {
             let may_inherit = |other: ProcessId| other == process || timer.is_some();
             let mut candidates =
                 self.tasks.processes.iter_mut().filter(|(id, other)| other.node == node && may_inherit(**id));
-            let new_home = candidates.find_map(|(&id, other)| {
-                let duplicates = find_duplicates(other.pid, file.id?);
+            let new_owner = candidates.find_map(|(&id, other)| {
+                let duplicates = find_duplicates(other.pid, file.eventfd_id?);
                 Some((duplicates.into_iter().filter(|&fd| id != process || !is_closed(fd)).min()?, other))
             });
-            if let Some((fd, new_home)) = new_home {
-                new_home.timers.extend(timer.map(|timer| (TIMERFD_ID_BASE + fd, timer)));
-                new_home.event_files.insert(fd, file);
+            if let Some((fd, new_owner)) = new_owner {
+                new_owner.timers.extend(timer.map(|timer| (TIMERFD_ID_BASE + fd, timer)));
+                new_owner.event_files.insert(fd, file);
             }
         }
     }
@@ -91,20 +96,20 @@ impl Engine {
     }
 }
 
-/// Lists the descriptors of a process that refer to the eventfd `id`.
-fn find_duplicates(pid: Pid, id: u32) -> Vec<i32> {
+/// Lists the descriptors of a process that refer to the eventfd `eventfd_id`.
+fn find_duplicates(pid: Pid, eventfd_id: u32) -> Vec<i32> {
     let entries = fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
     entries
         .filter(|entry| fs::read_link(entry.path()).is_ok_and(|target| target.as_os_str() == "anon_inode:[eventfd]"))
         .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
-        .filter(|&fd| read_fdinfo(pid, fd).is_ok_and(|fd_info| fd_info.event_id == Some(id)))
+        .filter(|&fd| read_fdinfo(pid, fd).is_ok_and(|fd_info| fd_info.eventfd_id == Some(eventfd_id)))
         .collect()
 }
 
 /// Resets the counter of an eventfd, so that the eventfd is no longer ready.
-pub(crate) fn drain(copy: &Rc<OwnedFd>) -> Result<(), Errno> {
-    if is_ready(&[WatchedFd { copy: copy.clone(), events: PollFlags::POLLIN }]) {
-        nix::unistd::read(copy, &mut [0; 8])?;
+pub(crate) fn drain_eventfd(eventfd: &Rc<OwnedFd>) -> Result<(), Errno> {
+    if is_ready(&[WatchedFd { fd_copy: eventfd.clone(), events: PollFlags::POLLIN }]) {
+        nix::unistd::read(eventfd, &mut [0; 8])?;
     }
     Ok(())
 }

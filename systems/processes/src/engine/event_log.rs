@@ -9,8 +9,8 @@ use crate::program::NodeId;
 /// Collects the events that [`Engine::run`](super::Engine::run) returns.
 #[derive(Debug, Default)]
 pub(crate) struct EventLog {
-    // In the order in which the events happened.
-    pending: Vec<Event>,
+    // The unreported events, in the order in which they happened.
+    pending_events: Vec<Event>,
     // Covers each nonempty batch that `take` has returned, with its time. A step without events changes nothing, so
     // the digest does not depend on how often the caller steps an idle engine.
     digest: DefaultHasher,
@@ -19,17 +19,18 @@ pub(crate) struct EventLog {
 impl EventLog {
     /// Appends an event to the next batch.
     pub(crate) fn push(&mut self, event: Event) {
-        self.pending.push(event);
+        self.pending_events.push(event);
     }
 
     /// Discards the unreported [`Event::Exited`] events of a node.
     pub(crate) fn discard_exits(&mut self, node: NodeId) {
-        self.pending.retain(|event| !matches!(event, Event::Exited { node: exited, .. } if *exited == node));
+        self.pending_events
+            .retain(|event| !matches!(event, Event::Exited { node: exited_node, .. } if *exited_node == node));
     }
 
     /// Returns the unreported events, and adds them to the digest with the time `now`.
     pub(crate) fn take(&mut self, now: Duration) -> Vec<Event> {
-        let events = std::mem::take(&mut self.pending);
+        let events = std::mem::take(&mut self.pending_events);
         if !events.is_empty() {
             (now, &events).hash(&mut self.digest);
         }

@@ -14,13 +14,13 @@ impl Engine {
 
     /// Pauses every process on a node. Data still arrives, and the node's clock keeps running.
     pub fn pause(&mut self, node: NodeId) {
-        self.nodes[node.0].paused = true;
+        self.nodes[node.0].is_paused = true;
     }
 
     /// Resumes a paused node.
     pub fn resume(&mut self, node: NodeId) {
-        self.nodes[node.0].paused = false;
-        self.nodes[node.0].may_be_ready = true;
+        self.nodes[node.0].is_paused = false;
+        self.nodes[node.0].needs_readiness_check = true;
         self.advance_to(self.time.now());
     }
 

@@ -22,7 +22,7 @@ pub(crate) struct FutexLocation {
     pub(crate) process: ProcessId,
     pub(crate) address: u64,
     /// Whether other processes may use the futex.
-    pub(crate) shared: bool,
+    pub(crate) is_shared: bool,
 }
 
 impl Engine {
@@ -38,21 +38,23 @@ impl Engine {
             _ => {}
         }
         let [uaddr, op, val, val2, uaddr2, val3] = call.args;
-        let shared = op as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
+        let is_shared = op as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
         let val3_bits = val3 as u32;
         match op as i32 & libc::FUTEX_CMD_MASK {
-            libc::FUTEX_WAIT => self.wait_futex(call, shared, u32::MAX, false),
-            libc::FUTEX_WAIT_BITSET => self.wait_futex(call, shared, val3_bits, true),
-            libc::FUTEX_WAKE => Ok(Action::Return(self.wake_futex(call, uaddr, shared, val as i32, u32::MAX))),
-            libc::FUTEX_WAKE_BITSET => Ok(Action::Return(self.wake_futex(call, uaddr, shared, val as i32, val3_bits))),
+            libc::FUTEX_WAIT => self.wait_futex(call, is_shared, u32::MAX, false),
+            libc::FUTEX_WAIT_BITSET => self.wait_futex(call, is_shared, val3_bits, true),
+            libc::FUTEX_WAKE => Ok(Action::Return(self.wake_futex(call, uaddr, is_shared, val as i32, u32::MAX))),
+            libc::FUTEX_WAKE_BITSET => {
+                Ok(Action::Return(self.wake_futex(call, uaddr, is_shared, val as i32, val3_bits)))
+            }
             command @ (libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE) => {
                 if command == libc::FUTEX_CMP_REQUEUE && call.memory().read_u32(uaddr)? != val3_bits {
                     return Err(Errno::EAGAIN.into());
                 }
-                let woken = self.wake_futex(call, uaddr, shared, val as i32, u32::MAX);
-                Ok(Action::Return(woken + self.requeue_waiters(call, uaddr, shared, val2 as i32, uaddr2)))
+                let woken_count = self.wake_futex(call, uaddr, is_shared, val as i32, u32::MAX);
+                Ok(Action::Return(woken_count + self.requeue_waiters(call, uaddr, is_shared, val2 as i32, uaddr2)))
             }
-            libc::FUTEX_WAKE_OP => self.futex_wake_op(call, shared),
+            libc::FUTEX_WAKE_OP => self.futex_wake_op(call, is_shared),
             command @ (libc::FUTEX_LOCK_PI | FUTEX_LOCK_PI2) => {
                 // `FUTEX_LOCK_PI` has no clock flag and always uses the wall clock.
                 let is_realtime = command == libc::FUTEX_LOCK_PI || op as i32 & libc::FUTEX_CLOCK_REALTIME != 0;
@@ -65,7 +67,13 @@ impl Engine {
         }
     }
 
-    fn wait_futex(&mut self, call: &Call, shared: bool, bitset: u32, is_absolute: bool) -> Result<Action, CallError> {
+    fn wait_futex(
+        &mut self,
+        call: &Call,
+        is_shared: bool,
+        bitset: u32,
+        is_absolute: bool,
+    ) -> Result<Action, CallError> {
         let [uaddr, op, val, ..] = call.args;
         let current_value = call.memory().read_u32(uaddr)?;
         if current_value != val as u32 {
@@ -73,9 +81,9 @@ impl Engine {
         }
         let is_realtime = op as i32 & libc::FUTEX_CLOCK_REALTIME != 0;
         let deadline = self.futex_deadline(call, is_absolute.then_some(is_realtime))?;
-        let ticket = self.wait_queues.next_futex_ticket();
+        let wait_order = self.wait_queues.next_futex_ticket();
         Ok(Action::Wait(
-            Wait::Futex { address: uaddr, shared, bitset, expected_value: current_value, wait_order: ticket },
+            Wait::Futex { address: uaddr, is_shared, bitset, expected_value: current_value, wait_order },
             deadline,
         ))
     }
@@ -90,44 +98,48 @@ impl Engine {
         let clock = |is_realtime| if is_realtime { libc::CLOCK_REALTIME } else { libc::CLOCK_MONOTONIC };
         let timeout = absolute_realtime
             .map_or(timeout, |is_realtime| self.absolute_to_relative_timeout(call, clock(is_realtime), timeout));
-        Ok(Some(self.deadline(call, timeout)))
+        Ok(Some(self.deadline_after(call, timeout)))
     }
 
     /// Returns the threads that wait on a futex with a bitset that overlaps `mask`, in FIFO order.
     pub(crate) fn find_futex_waiters(&self, location: FutexLocation, mask: u32) -> Vec<ThreadId> {
         let node = self.tasks.processes[&location.process].node;
         // Another process may have mapped the shared memory at a different address.
-        let (from, to) = if location.shared { (0, u64::MAX) } else { (location.address, location.address) };
+        let (min_address, max_address) =
+            if location.is_shared { (0, u64::MAX) } else { (location.address, location.address) };
         let candidates: Vec<(u64, ThreadId, FutexLocation)> = self
             .wait_queues
-            .futex_waiters(from, to)
+            .futex_waiters(min_address, max_address)
             .filter_map(|id| Some((id, self.tasks.threads.get(&id).filter(|thread| thread.node == node)?)))
             .filter_map(|(id, thread)| match thread.wait {
-                Some(Wait::Futex { address, bitset: bits, wait_order: ticket, shared, .. }) if bits & mask != 0 => {
-                    Some((ticket, id, FutexLocation { process: thread.process, address, shared }))
+                Some(Wait::Futex { address, bitset: waiter_bitset, wait_order: order, is_shared: shared, .. })
+                    if waiter_bitset & mask != 0 =>
+                {
+                    Some((order, id, FutexLocation { process: thread.process, address, is_shared: shared }))
                 }
                 _ => None,
             })
             .collect();
-        let mut matching: Vec<(u64, ThreadId)> = Vec::new();
-        for (ticket, id, other) in candidates {
-            let is_same_futex = other.process == location.process && other.address == location.address
-                || other.shared
-                    && location.shared
-                    && self.is_same_word(location, Memory(self.tasks.threads[&id].tid), other.address);
+        let mut waiters: Vec<(u64, ThreadId)> = Vec::new();
+        for (order, id, waiter_location) in candidates {
+            let is_same_futex = waiter_location.process == location.process
+                && waiter_location.address == location.address
+                || waiter_location.is_shared
+                    && location.is_shared
+                    && self.is_same_word(location, Memory(self.tasks.threads[&id].tid), waiter_location.address);
             if is_same_futex {
-                matching.push((ticket, id));
+                waiters.push((order, id));
             }
         }
-        matching.sort_unstable();
-        matching.into_iter().map(|(_, id)| id).collect()
+        waiters.sort_unstable();
+        waiters.into_iter().map(|(_, id)| id).collect()
     }
 
     /// Returns whether `location` and the word at `address` in `memory` are the same physical memory.
     ///
-    /// The engine does not see `munmap` or `mremap`, so it cannot cache mappings. It changes one word briefly and reads
-    /// the other instead. No
-    /// program can notice this, because all threads are stopped.
+    /// The engine does not see `munmap` or `mremap`, so it cannot cache mappings. Instead, it briefly changes the first
+    /// word and checks whether the second word changed too. No program can notice this, because all threads are
+    /// stopped.
     fn is_same_word(&self, location: FutexLocation, memory: Memory, address: u64) -> bool {
         const PAGE_SIZE: u64 = 4096;
         if location.address % PAGE_SIZE != address % PAGE_SIZE {
@@ -135,46 +147,55 @@ impl Engine {
         }
         // The main thread may have exited, and then its memory cannot be read.
         let mut threads = self.tasks.threads.values().filter(|thread| thread.process == location.process);
-        let own_memory =
+        let futex_memory =
             threads.find_map(|thread| Some((Memory(thread.tid), Memory(thread.tid).read_u32(location.address).ok()?)));
-        let Some((own_memory, value)) = own_memory.filter(|&(_, value)| memory.read_u32(address) == Ok(value)) else {
+        let Some((futex_memory, value)) = futex_memory.filter(|&(_, value)| memory.read_u32(address) == Ok(value))
+        else {
             return false;
         };
         let sees_write = |(writer, write_address): (Memory, u64), (reader, read_address): (Memory, u64)| {
             writer.write(write_address, &(!value).to_le_bytes())?;
-            let seen = reader.read_u32(read_address);
+            let observed_value = reader.read_u32(read_address);
             writer.write(write_address, &value.to_le_bytes())?;
-            Ok::<_, Errno>(seen? != value)
+            Ok::<_, Errno>(observed_value? != value)
         };
         // Either mapping may be read-only.
-        let (first, second) = ((own_memory, location.address), (memory, address));
-        sees_write(first, second).or_else(|_| sees_write(second, first)).unwrap_or(false)
+        let (first_word, second_word) = ((futex_memory, location.address), (memory, address));
+        sees_write(first_word, second_word).or_else(|_| sees_write(second_word, first_word)).unwrap_or(false)
     }
 
-    fn wake_futex(&mut self, call: &Call, address: u64, shared: bool, count: i32, bits: u32) -> i64 {
-        let waiters = self.find_futex_waiters(FutexLocation { process: call.process, address, shared }, bits);
-        let woken = waiters.into_iter().take(usize::try_from(count).unwrap_or_default());
-        woken.map(|id| self.wake(id, ResumeAction::Return(0))).count() as i64
+    fn wake_futex(&mut self, call: &Call, address: u64, is_shared: bool, max_waiters: i32, bitset: u32) -> i64 {
+        let waiters = self.find_futex_waiters(FutexLocation { process: call.process, address, is_shared }, bitset);
+        let waiters_to_wake = waiters.into_iter().take(usize::try_from(max_waiters).unwrap_or_default());
+        waiters_to_wake.map(|id| self.wake(id, ResumeAction::Return(0))).count() as i64
     }
 
-    fn requeue_waiters(&mut self, call: &Call, from: u64, shared: bool, count: i32, to: u64) -> i64 {
-        let waiters = self.find_futex_waiters(FutexLocation { process: call.process, address: from, shared }, u32::MAX);
-        let mut moved = 0;
-        for id in waiters.into_iter().take(usize::try_from(count).unwrap_or_default()) {
+    fn requeue_waiters(
+        &mut self,
+        call: &Call,
+        source_address: u64,
+        is_shared: bool,
+        max_waiters: i32,
+        target_address: u64,
+    ) -> i64 {
+        let waiters = self
+            .find_futex_waiters(FutexLocation { process: call.process, address: source_address, is_shared }, u32::MAX);
+        let mut requeued_count = 0;
+        for id in waiters.into_iter().take(usize::try_from(max_waiters).unwrap_or_default()) {
             if let Some(Wait::Futex { address, .. }) = &mut self.thread(id).wait {
                 // The waiter may have mapped the memory at another address than the caller.
-                let to = address.wrapping_add(to.wrapping_sub(from));
-                let old_address = std::mem::replace(address, to);
-                self.wait_queues.requeue_futex(id, old_address, to);
-                moved += 1;
+                let target_address = address.wrapping_add(target_address.wrapping_sub(source_address));
+                let old_address = std::mem::replace(address, target_address);
+                self.wait_queues.requeue_futex(id, old_address, target_address);
+                requeued_count += 1;
             }
         }
-        moved
+        requeued_count
     }
 
     /// Implements `FUTEX_WAKE_OP`, which old C libraries use for condition variables. See futex(2) for the encoding of
     /// `val3`.
-    fn futex_wake_op(&mut self, call: &Call, shared: bool) -> Result<Action, CallError> {
+    fn futex_wake_op(&mut self, call: &Call, is_shared: bool) -> Result<Action, CallError> {
         let [uaddr, _, val, val2, uaddr2, val3] = call.args;
         let sign_extend = |value: u64| (value as i32) << 20 >> 20;
         let (oparg, cmparg) = (sign_extend(val3 >> 12 & 0xfff), sign_extend(val3 & 0xfff));
@@ -198,11 +219,11 @@ impl Engine {
             5 => old_value >= cmparg,
             _ => return Err(Errno::ENOSYS.into()),
         };
-        let mut woken = self.wake_futex(call, uaddr, shared, val as i32, u32::MAX);
+        let mut woken_count = self.wake_futex(call, uaddr, is_shared, val as i32, u32::MAX);
         if condition_holds {
-            woken += self.wake_futex(call, uaddr2, shared, val2 as i32, u32::MAX);
+            woken_count += self.wake_futex(call, uaddr2, is_shared, val2 as i32, u32::MAX);
         }
-        Ok(Action::Return(woken))
+        Ok(Action::Return(woken_count))
     }
 
     /// Wakes the threads whose futex word has changed. When a thread exits, the kernel clears its thread ID word, which
@@ -210,8 +231,8 @@ impl Engine {
     pub(crate) fn wake_joiners(&mut self, process: ProcessId) {
         let mut joiners = Vec::new();
         for (&id, thread) in self.tasks.threads.iter().filter(|(_, thread)| thread.process == process) {
-            if let Some(Wait::Futex { address, expected_value: seen, .. }) = thread.wait
-                && Memory(thread.tid).read_u32(address).is_ok_and(|value| value != seen)
+            if let Some(Wait::Futex { address, expected_value: value_at_wait, .. }) = thread.wait
+                && Memory(thread.tid).read_u32(address).is_ok_and(|value| value != value_at_wait)
             {
                 joiners.push(id);
             }

@@ -17,7 +17,7 @@ pub(crate) struct HostFiles {
     // the length of the map is a unique index for the next copy.
     patched_libraries: BTreeMap<PathBuf, Option<PathBuf>>,
     // Keyed by the real path, which is different for each node.
-    generated: BTreeMap<PathBuf, GeneratedFile>,
+    generated_files: BTreeMap<PathBuf, GeneratedFile>,
 }
 
 /// A file that programs open instead of a system file such as `/proc/meminfo`.
@@ -57,15 +57,15 @@ impl HostFiles {
 
     /// Updates a generated file and returns its inode number. Returns `None` if the file has not been created yet.
     pub(crate) fn update_generated(&mut self, path: &Path, content: &str) -> io::Result<Option<u64>> {
-        let Some(generated) = self.generated.get_mut(path) else { return Ok(None) };
-        if generated.content != content {
-            generated.file.write_all_at(content.as_bytes(), 0)?;
-            if content.len() != generated.content.len() {
-                generated.file.set_len(content.len() as u64)?;
+        let Some(generated_file) = self.generated_files.get_mut(path) else { return Ok(None) };
+        if generated_file.content != content {
+            generated_file.file.write_all_at(content.as_bytes(), 0)?;
+            if content.len() != generated_file.content.len() {
+                generated_file.file.set_len(content.len() as u64)?;
             }
-            content.clone_into(&mut generated.content);
+            content.clone_into(&mut generated_file.content);
         }
-        Ok(Some(generated.inode))
+        Ok(Some(generated_file.inode))
     }
 
     /// Creates a generated file and returns its metadata.
@@ -73,7 +73,7 @@ impl HostFiles {
         let mut file = File::create(path)?;
         file.write_all(content.as_bytes())?;
         let metadata = file.metadata()?;
-        self.generated.insert(path.to_owned(), GeneratedFile { inode: metadata.ino(), file, content });
+        self.generated_files.insert(path.to_owned(), GeneratedFile { inode: metadata.ino(), file, content });
         Ok(metadata)
     }
 }

@@ -32,13 +32,13 @@ pub(crate) fn handle_credentials(_: &mut Engine, call: &Call) -> Result<Action, 
         // An unprivileged user cannot change its groups or capabilities.
         S::setgroups | S::capset => Err(Errno::EPERM.into()),
         _ => {
-            let count = match call.number {
+            let id_count = match call.number {
                 S::setresuid | S::setresgid => 3,
                 S::setreuid | S::setregid => 2,
                 _ => 1,
             };
             // -1 leaves an id unchanged.
-            let is_allowed = call.args[..count].iter().all(|&id| [VIRTUAL_UID, u32::MAX].contains(&(id as u32)));
+            let is_allowed = call.args[..id_count].iter().all(|&id| [VIRTUAL_UID, u32::MAX].contains(&(id as u32)));
             if is_allowed { Ok(Action::Return(0)) } else { Err(Errno::EPERM.into()) }
         }
     }
@@ -47,29 +47,29 @@ pub(crate) fn handle_credentials(_: &mut Engine, call: &Call) -> Result<Action, 
 impl Engine {
     pub(crate) fn handle_identity(&mut self, call: &Call) -> Result<Action, CallError> {
         let caller = self.process(call);
-        let (caller_pid, parent, group) = (caller.virtual_pid, caller.parent, caller.group);
-        let [first, second, third, fourth, ..] = call.args;
+        let (caller_pid, parent_tid_ptr, group) = (caller.virtual_pid, caller.parent, caller.process_group_id);
+        let [arg0, arg1, arg2, arg3, ..] = call.args;
         self.check_scheduling_target(call)?;
         let result = match call.number {
             S::getpid => caller_pid,
             S::gettid => self.tasks.threads[&call.thread].virtual_tid,
-            S::getppid => parent.map_or(1, |parent| self.tasks.processes[&parent].virtual_pid),
+            S::getppid => parent_tid_ptr.map_or(1, |parent_tid_ptr| self.tasks.processes[&parent_tid_ptr].virtual_pid),
             S::getpgrp => group,
-            S::getpgid => self.process_by_pid(call, first as i32)?.group,
-            S::getsid => self.process_by_pid(call, first as i32)?.session,
+            S::getpgid => self.process_by_pid(call, arg0 as i32)?.process_group_id,
+            S::getsid => self.process_by_pid(call, arg0 as i32)?.session_id,
             S::setsid => self.handle_setsid(call)?,
             S::setpgid => self.handle_setpgid(call)?,
             S::sched_getparam => {
-                call.memory().write(second, &[0; 4])?;
+                call.memory().write(arg1, &[0; 4])?;
                 0
             }
             S::sched_rr_get_interval => {
-                call.memory().write_timespec(second, std::time::Duration::from_millis(100))?;
+                call.memory().write_timespec(arg1, std::time::Duration::from_millis(100))?;
                 0
             }
             S::getpriority | S::setpriority | S::ioprio_get | S::ioprio_set => return self.handle_priority(call),
             // A node has a single CPU, so the mask must include CPU 0.
-            S::sched_setaffinity if second == 0 || call.memory().read::<1>(third)?[0] & 1 == 0 => {
+            S::sched_setaffinity if arg1 == 0 || call.memory().read::<1>(arg2)?[0] & 1 == 0 => {
                 return Err(Errno::EINVAL.into());
             }
             S::sched_setaffinity
@@ -78,36 +78,39 @@ impl Engine {
             | S::sched_setparam
             | S::sched_setattr => 0,
             S::sched_getattr => return Err(Errno::EPERM.into()),
-            S::sched_getaffinity if second < 8 => return Err(Errno::EINVAL.into()),
+            S::sched_getaffinity if arg1 < 8 => return Err(Errno::EINVAL.into()),
             S::sched_getaffinity => {
-                call.memory().write_words(third, &[1])?;
+                call.memory().write_words(arg2, &[1])?;
                 8
             }
             S::pidfd_open if call.int_arg(0) <= 0 => return Err(Errno::EINVAL.into()),
             S::pidfd_open => {
-                let target = self.tasks.find_process(call.node, first as i32);
-                let child = self.process(call).zombie_children.get(&(first as i32)).map(|child| child.pid);
-                let pid = child.map_or_else(|| target.map(|id| self.tasks.processes[&id].pid), Ok)?;
-                return Ok(Action::KernelThen(
+                let target = self.tasks.find_process(call.node, arg0 as i32);
+                let zombie_pid =
+                    self.process(call).zombie_children.get(&(arg0 as i32)).map(|zombie_pid| zombie_pid.pid);
+                let pid = zombie_pid.map_or_else(|| target.map(|id| self.tasks.processes[&id].pid), Ok)?;
+                return Ok(Action::PassToKernelThen(
                     call.with_args(|args| args[0] = pid.as_raw() as u64),
                     ExitAction::Restore,
                 ));
             }
-            S::set_tid_address => return Ok(Action::KernelThen(call.entry, ExitAction::Callback(return_virtual_tid))),
+            S::set_tid_address => {
+                return Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(return_virtual_tid)));
+            }
             S::prlimit64 => {
-                let target_pid = self.process_by_pid(call, first as i32)?.pid.as_raw() as u64;
-                return Ok(Action::KernelThen(call.with_args(|args| args[0] = target_pid), ExitAction::Restore));
+                let target_pid = self.process_by_pid(call, arg0 as i32)?.pid.as_raw() as u64;
+                return Ok(Action::PassToKernelThen(call.with_args(|args| args[0] = target_pid), ExitAction::Restore));
             }
             S::fork | S::vfork => return Ok(clone_action(call, 0, 0, 0)),
-            S::clone => return Ok(clone_action(call, first, third, fourth)),
+            S::clone => return Ok(clone_action(call, arg0, arg2, arg3)),
             S::clone3 => {
                 let memory = call.memory();
-                let (flags, child, parent) =
-                    (memory.read_u64(first)?, memory.read_u64(first + 16)?, memory.read_u64(first + 24)?);
-                if second < 64 {
+                let (flags, child_tid_ptr, parent_tid_ptr) =
+                    (memory.read_u64(arg0)?, memory.read_u64(arg0 + 16)?, memory.read_u64(arg0 + 24)?);
+                if arg1 < 64 {
                     return Err(Errno::EINVAL.into());
                 }
-                return Ok(clone_action(call, flags, parent, child));
+                return Ok(clone_action(call, flags, parent_tid_ptr, child_tid_ptr));
             }
             _ => return Err(Errno::ENOSYS.into()),
         };
@@ -145,7 +148,7 @@ impl Engine {
             }
             _ => 0,
         };
-        Ok(Action::KernelThen(
+        Ok(Action::PassToKernelThen(
             call.with_args(|args| (args[0], args[1]) = (which_process, target_tid)),
             ExitAction::Restore,
         ))
@@ -159,11 +162,11 @@ impl Engine {
 
     fn handle_setsid(&mut self, call: &Call) -> Result<i32, Errno> {
         let pid = self.process(call).virtual_pid;
-        if self.tasks.processes.values().any(|process| process.node == call.node && process.group == pid) {
+        if self.tasks.processes.values().any(|process| process.node == call.node && process.process_group_id == pid) {
             return Err(Errno::EPERM);
         }
         let process = self.process(call);
-        (process.group, process.session) = (pid, pid);
+        (process.process_group_id, process.session_id) = (pid, pid);
         Ok(pid)
     }
 
@@ -171,28 +174,29 @@ impl Engine {
     /// session.
     fn handle_setpgid(&mut self, call: &Call) -> Result<i32, Errno> {
         let process = self.process_by_pid(call, call.int_arg(0))?;
-        let (pid, session) = (process.virtual_pid, process.session);
+        let (pid, session) = (process.virtual_pid, process.session_id);
         let group = if call.int_arg(1) == 0 { pid } else { call.int_arg(1) };
         if pid != self.process(call).virtual_pid && self.process_by_pid(call, pid)?.parent != Some(call.process) {
             return Err(Errno::ESRCH);
         }
-        let is_in_target_group =
-            |process: &Process| process.node == call.node && process.group == group && process.session == session;
+        let is_in_target_group = |process: &Process| {
+            process.node == call.node && process.process_group_id == group && process.session_id == session
+        };
         if session == pid
-            || session != self.process(call).session
+            || session != self.process(call).session_id
             || group != pid && !self.tasks.processes.values().any(is_in_target_group)
         {
             return Err(Errno::EPERM);
         }
         let id = self.tasks.find_process(call.node, pid)?;
-        self.tasks.processes.get_mut(&id).expect("the entry was looked up above").group = group;
+        self.tasks.processes.get_mut(&id).expect("the entry was looked up above").process_group_id = group;
         Ok(0)
     }
 
     /// Returns the names of a process's node and program, for error messages.
     pub(crate) fn node_and_program_names(&self, process: ProcessId) -> (String, String) {
         let process = &self.tasks.processes[&process];
-        (self.nodes[process.node.0].machine.name.clone(), process.program.clone())
+        (self.nodes[process.node.0].machine.name.clone(), process.program_name.clone())
     }
 }
 
@@ -204,13 +208,13 @@ fn clone_action(call: &Call, flags: u64, parent_tid: u64, child_tid: u64) -> Act
     let has_flag = |flag: i32| flags & flag as u64 != 0;
     let parent_tid = if has_flag(libc::CLONE_PARENT_SETTID) { parent_tid } else { 0 };
     let child_tid = if has_flag(libc::CLONE_CHILD_SETTID) { child_tid } else { 0 };
-    Action::KernelThen(
-        call.entry,
+    Action::PassToKernelThen(
+        call.entry_registers,
         ExitAction::Clone {
             is_thread: has_flag(libc::CLONE_THREAD),
             parent_tid_ptr: parent_tid,
             child_tid_ptr: child_tid,
-            child: None,
+            child_virtual_tid: None,
         },
     )
 }
@@ -220,22 +224,22 @@ pub(crate) fn handle_prctl(engine: &mut Engine, call: &Call) -> Result<Action, C
     match call.int_arg(0) {
         libc::PR_SET_CHILD_SUBREAPER => {
             engine.process(call).is_subreaper = call.args[1] != 0;
-            Ok(Action::Kernel)
+            Ok(Action::PassToKernel)
         }
         // Only record this setting, because the engine must be able to read every program's memory.
         libc::PR_SET_DUMPABLE => {
-            engine.process(call).hardening.undumpable = call.args[1] == 0;
+            engine.process(call).restrictions.is_undumpable = call.args[1] == 0;
             Ok(Action::Return(0))
         }
         // `no_new_privs` is already set for all programs, so that the engine can run unprivileged.
         libc::PR_SET_NO_NEW_PRIVS if call.args[1] == 1 => {
-            engine.process(call).hardening.no_new_privs = true;
+            engine.process(call).restrictions.no_new_privs = true;
             Ok(Action::Return(0))
         }
-        libc::PR_GET_NO_NEW_PRIVS => Ok(Action::Return(i64::from(engine.process(call).hardening.no_new_privs))),
+        libc::PR_GET_NO_NEW_PRIVS => Ok(Action::Return(i64::from(engine.process(call).restrictions.no_new_privs))),
         libc::PR_SET_SECCOMP => engine.handle_seccomp(call),
-        libc::PR_GET_SECCOMP => Ok(Action::Return(2 * i64::from(engine.process(call).hardening.has_seccomp_filter))),
-        libc::PR_GET_DUMPABLE => Ok(Action::Return(i64::from(!engine.process(call).hardening.undumpable))),
+        libc::PR_GET_SECCOMP => Ok(Action::Return(2 * i64::from(engine.process(call).restrictions.has_seccomp_filter))),
+        libc::PR_GET_DUMPABLE => Ok(Action::Return(i64::from(!engine.process(call).restrictions.is_undumpable))),
         libc::PR_GET_TSC => {
             call.memory().write(call.args[1], &libc::PR_TSC_ENABLE.to_le_bytes())?;
             Ok(Action::Return(0))
@@ -245,9 +249,9 @@ pub(crate) fn handle_prctl(engine: &mut Engine, call: &Call) -> Result<Action, C
         libc::PR_CAP_AMBIENT if call.int_arg(1) == libc::PR_CAP_AMBIENT_RAISE => Err(Errno::EPERM.into()),
         libc::PR_SET_TSC | libc::PR_CAP_AMBIENT => Ok(Action::Return(0)),
         libc::PR_SET_NAME => {
-            engine.process(call).name = OnceCell::new();
-            Ok(Action::Kernel)
+            engine.process(call).comm_name = OnceCell::new();
+            Ok(Action::PassToKernel)
         }
-        _ => Ok(Action::Kernel),
+        _ => Ok(Action::PassToKernel),
     }
 }

@@ -18,8 +18,8 @@ use rand_chacha::rand_core::RngCore;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
+use crate::engine::arch::Registers;
 use crate::engine::calls::Call;
-use crate::engine::processor::Registers;
 use crate::engine::program_code::ProgramCode;
 use crate::engine::tasks::{ResumeAction, ThreadId, Wait};
 use crate::error::Error;
@@ -103,8 +103,7 @@ impl Interleaving {
         self.rng.next_u32() % bound
     }
 
-    /// Returns a random number from 1 up to, but not including, twice 2^`max_log2`. Each power-of-two range is equally
-    /// likely.
+    /// Returns a random number in `1..2^(max_log2 + 1)`. Each power-of-two range is equally likely.
     fn random_log_uniform(&mut self, max_log2: u32) -> u32 {
         let power = 1 << self.random_below(max_log2 + 1);
         power + self.random_below(power)
@@ -118,11 +117,11 @@ impl Interleaving {
 
     /// Returns the scheduling change to make at this call, if any. Changes are more likely at `clone` and `futex`,
     /// where threads start and synchronize.
-    fn next_change(&mut self, call: S) -> Option<SchedulingChange> {
-        if matches!(call, S::clone | S::clone3) && self.random_below(4) > 0 {
+    fn next_change(&mut self, syscall: S) -> Option<SchedulingChange> {
+        if matches!(syscall, S::clone | S::clone3) && self.random_below(4) > 0 {
             return Some(SchedulingChange::SingleStep);
         }
-        if call != S::futex || self.random_below(4) > 0 {
+        if syscall != S::futex || self.random_below(4) > 0 {
             if self.calls_until_change > 0 {
                 self.calls_until_change -= 1;
                 return None;
@@ -191,29 +190,30 @@ impl Engine {
         self.nodes[node.0].interleaving.as_mut().map_or(0, |interleaving| std::mem::take(&mut interleaving.delay_count))
     }
 
-    /// Returns the thread to run in place of `scheduled`, which is the highest-priority runnable thread on the same
-    /// node. Returns `scheduled` if interleaving is off.
-    pub(crate) fn pick_interleaved_thread(&mut self, scheduled: ThreadId) -> Result<ThreadId, Error> {
-        let node = self.tasks.threads[&scheduled].node;
+    /// Returns the thread to run in place of `scheduled_thread`, which is the highest-priority runnable thread on the
+    /// same node. Returns `scheduled_thread` if interleaving is off.
+    pub(crate) fn pick_interleaved_thread(&mut self, scheduled_thread: ThreadId) -> Result<ThreadId, Error> {
+        let node = self.tasks.threads[&scheduled_thread].node;
         if self.nodes[node.0].interleaving.is_none() {
-            return Ok(scheduled);
+            return Ok(scheduled_thread);
         }
-        let runnable: Vec<ThreadId> =
+        let runnable_threads: Vec<ThreadId> =
             self.run_queue.iter().filter(|&id| self.tasks.threads[&id].node == node && self.may_run(id)).collect();
         let mut threads_to_step = Vec::new();
-        let Some(interleaving) = &mut self.nodes[node.0].interleaving else { return Ok(scheduled) };
-        for &id in &runnable {
+        let Some(interleaving) = &mut self.nodes[node.0].interleaving else { return Ok(scheduled_thread) };
+        for &id in &runnable_threads {
             if !interleaving.priorities.contains_key(&id) {
                 let priority = i64::from(interleaving.rng.next_u32());
                 interleaving.priorities.insert(id, priority);
                 threads_to_step.extend((interleaving.random_below(4) > 0).then_some(id));
             }
         }
-        let highest_priority = runnable.into_iter().max_by_key(|id| interleaving.priorities[id]).unwrap_or(scheduled);
+        let highest_priority_thread =
+            runnable_threads.into_iter().max_by_key(|id| interleaving.priorities[id]).unwrap_or(scheduled_thread);
         for id in threads_to_step {
             self.step_from_thread_start(id)?;
         }
-        Ok(highest_priority)
+        Ok(highest_priority_thread)
     }
 
     /// Sets a breakpoint at a new thread's start function, because many threads do all their work without a system
@@ -258,7 +258,8 @@ impl Engine {
             Some(SchedulingChange::SingleStep) if is_fork_or_exec(call) => Ok(false),
             Some(SchedulingChange::SingleStep) => {
                 let frame_index = interleaving.random_below(4) as usize;
-                let return_addresses = ProgramCode::from_tid(call.tid).return_addresses(call.tid, call.entry.rsp);
+                let return_addresses =
+                    ProgramCode::from_tid(call.tid).return_addresses(call.tid, call.entry_registers.rsp);
                 if let Some(&address) = return_addresses.get(frame_index).or(return_addresses.first()) {
                     self.try_set_breakpoint(call.process, call.tid, address)?;
                 }

@@ -9,9 +9,9 @@ use nix::unistd::Pid;
 use crate::engine::Engine;
 use crate::engine::calls::Call;
 use crate::engine::delivery::SignalStatus;
-use crate::engine::direct::CallSites;
+use crate::engine::direct_calls::CallSites;
 use crate::engine::memory::Memory;
-use crate::engine::sys::{self, Exit, ResumeMode, Stop};
+use crate::engine::sys::{self, Exit, ResumeMode, StopReason};
 use crate::engine::tasks::{ExitAction, Process, ProcessId, ResumeAction, Thread, ThreadId, Wait, Zombie};
 use crate::engine::turn::{event_tid, ignore_esrch};
 use crate::error::Error;
@@ -35,20 +35,21 @@ impl Engine {
     /// Registers the thread or process that thread `id` has just created, and returns the new thread's process.
     fn register_child(&mut self, id: ThreadId) -> Result<ProcessId, Error> {
         let parent = &self.tasks.threads[&id];
-        let (tid, node, parent_process, entry) = (parent.tid, parent.node, parent.process, parent.entry_registers);
-        let child = event_tid(tid)?;
+        let (tid, node, parent_process, entry_registers) =
+            (parent.tid, parent.node, parent.process, parent.entry_registers);
+        let child_tid = event_tid(tid)?;
         // The child's initial stop may have been reported before the parent's event.
-        if !self.tasks.take_early_stop(child) {
-            sys::wait(Some(child)).map_err(Error::system("waiting for a new thread"))?;
+        if !self.tasks.take_early_stop(child_tid) {
+            sys::wait(Some(child_tid)).map_err(Error::system("waiting for a new thread"))?;
         }
         let child_id = self.tasks.allocate_id();
         self.nodes[node.0].last_tid += 1;
         let virtual_tid = self.nodes[node.0].last_tid;
         let Some(ExitAction::Clone {
-            is_thread: thread,
-            parent_tid_ptr: parent_number,
-            child_tid_ptr: child_number,
-            child: child_slot,
+            is_thread: creates_thread,
+            parent_tid_ptr: parent_tid_address,
+            child_tid_ptr: child_tid_address,
+            child_virtual_tid: child_process,
         }) = &mut self.thread(id).exit_action
         else {
             return Err(Error::System {
@@ -56,21 +57,26 @@ impl Engine {
                 error: std::io::ErrorKind::Other.into(),
             });
         };
-        *child_slot = Some(virtual_tid);
-        let (thread, tid_addresses) = (*thread, [(tid, *parent_number), (child, *child_number)]);
+        *child_process = Some(virtual_tid);
+        let (creates_thread, tid_addresses) =
+            (*creates_thread, [(tid, *parent_tid_address), (child_tid, *child_tid_address)]);
         for (target_tid, address) in tid_addresses.into_iter().filter(|&(_, address)| address != 0) {
             // Ignore a bad address, because the kernel's own write to it failed too.
             let _ = Memory(target_tid).write(address, &virtual_tid.to_le_bytes());
         }
-        let process = if thread { parent_process } else { ProcessId(child_id.0) };
-        if !thread {
+        let process = if creates_thread { parent_process } else { ProcessId(child_id.0) };
+        if !creates_thread {
             let parent = &self.tasks.processes[&parent_process];
-            self.watchdog.watch(child, node, &parent.program);
-            let child_slot =
-                parent.new_child(parent_process, child, virtual_tid, self.nodes[node.0].clock.since_start());
-            self.tasks.processes.insert(process, child_slot);
+            self.watchdog.watch(child_tid, node, &parent.program_name);
+            let child_process = parent.new_child(
+                parent_process,
+                child_tid,
+                virtual_tid,
+                self.nodes[node.0].clock.time_since_run_start(),
+            );
+            self.tasks.processes.insert(process, child_process);
         }
-        self.tasks.insert_thread(child_id, Thread::new(child, virtual_tid, process, node, entry));
+        self.tasks.insert_thread(child_id, Thread::new(child_tid, virtual_tid, process, node, entry_registers));
         self.run_queue.insert(child_id);
         self.check_threads(node, process)?;
         Ok(process)
@@ -79,8 +85,10 @@ impl Engine {
     /// Handles `execve` by a non-leader thread. The calling thread takes over the leader's thread ID, and the old
     /// leader disappears.
     pub(crate) fn replace_leader(&mut self, id: ThreadId, leader: ThreadId) {
-        let Some(Thread { tid, virtual_tid: number, .. }) = self.remove_exited_thread(leader) else { return };
-        self.tasks.renumber_thread(id, tid, number);
+        let Some(Thread { tid, virtual_tid: leader_virtual_tid, .. }) = self.remove_exited_thread(leader) else {
+            return;
+        };
+        self.tasks.renumber_thread(id, tid, leader_virtual_tid);
     }
 
     /// Resets the per-program state of a process after `execve`, and prepares the new program to run.
@@ -88,18 +96,18 @@ impl Engine {
         let Thread { tid, process, .. } = self.tasks.threads[&id];
         let process_state = self.tasks.processes.get_mut(&process).expect("a live thread has a live process");
         process_state.descriptors.clear();
-        process_state.sites = CallSites::default();
-        process_state.name = OnceCell::new();
+        process_state.call_sites = CallSites::default();
+        process_state.comm_name = OnceCell::new();
         process_state.spin_loops.clear();
         process_state.timers.retain(|timer_id, _| !(0..crate::engine::timers::TIMERFD_ID_BASE).contains(timer_id));
         if let Ok(program) = fs::read_link(format!("/proc/{tid}/exe")) {
             self.host_files.record_read(&program);
-            process_state.program = program.file_name().unwrap_or_default().to_string_lossy().into_owned();
+            process_state.program_name = program.file_name().unwrap_or_default().to_string_lossy().into_owned();
         }
         let thread = self.thread(id);
         (thread.exit_action, thread.breakpoint_count) = (None, 0);
         ignore_esrch(sys::resume(tid, ResumeMode::UntilSyscallExit, 0))?;
-        while let (_, Stop::Signal(libc::SIGSTOP)) =
+        while let (_, StopReason::Signal(libc::SIGSTOP)) =
             sys::wait(Some(tid)).map_err(Error::system("waiting for a program"))?
         {
             ignore_esrch(sys::resume(tid, ResumeMode::UntilSyscallExit, 0))?;
@@ -142,8 +150,8 @@ impl Engine {
             .tasks
             .threads
             .iter()
-            .filter(|(_, other)| other.process == thread.process)
-            .map(|(&id, other)| (id, other.tid))
+            .filter(|(_, sibling)| sibling.process == thread.process)
+            .map(|(&id, sibling)| (id, sibling.tid))
             .collect();
         let leader = self.tasks.processes[&thread.process].pid;
         if thread.exited_alone()
@@ -170,7 +178,7 @@ impl Engine {
         self.watchdog.unwatch(process.pid);
         let node = &mut self.nodes[process.node.0];
         node.exited_pids.insert(process.pid.as_raw(), process.virtual_pid);
-        node.may_be_ready = true;
+        node.needs_readiness_check = true;
         self.signals.remove_io_owner(id);
         self.resume_vfork_parents(id);
         self.reparent_children(id, &process);
@@ -180,11 +188,11 @@ impl Engine {
         {
             if SignalStatus::read(parent_state.pid).is_some_and(|signals| !signals.ignores(libc::SIGCHLD)) {
                 let cpu_time = process.cpu_time + process.children_cpu_time;
-                let zombie = Zombie { pid: process.pid, group: process.group, cpu_time };
+                let zombie = Zombie { pid: process.pid, process_group_id: process.process_group_id, cpu_time };
                 parent_state.zombie_children.insert(process.virtual_pid, zombie);
             }
             self.wake_waiting_parent(parent);
-            self.signals.mark(parent);
+            self.signals.mark_maybe_pending(parent);
         }
         if self.nodes[process.node.0].main == Some(id) {
             self.handle_main_exit(&process, exit);
@@ -210,9 +218,10 @@ impl Engine {
     /// Handles the exit of a node's main process. If the process daemonized, the daemon becomes the node's main
     /// process.
     fn handle_main_exit(&mut self, process: &Process, exit: Exit) {
-        let is_daemon =
-            |other: &Process| other.node == process.node && other.parent.is_none() && other.session != process.session;
-        let daemon = self.tasks.processes.iter().find(|(_, other)| is_daemon(other)).map(|(&id, _)| id);
+        let is_daemon = |candidate: &Process| {
+            candidate.node == process.node && candidate.parent.is_none() && candidate.session_id != process.session_id
+        };
+        let daemon = self.tasks.processes.iter().find(|(_, candidate)| is_daemon(candidate)).map(|(&id, _)| id);
         let node = &mut self.nodes[process.node.0];
         node.main = daemon.filter(|_| exit == Exit::Code(0));
         if node.main.is_some() {
@@ -262,7 +271,7 @@ impl Engine {
 fn wait_for_exit(tid: Pid) -> Result<Exit, Error> {
     loop {
         match sys::wait(Some(tid)) {
-            Ok((_, Stop::Exited(exit))) => return Ok(exit),
+            Ok((_, StopReason::Exited(exit))) => return Ok(exit),
             Ok(_) => ignore_esrch(sys::resume(tid, ResumeMode::Continue, 0))?,
             Err(nix::errno::Errno::ECHILD) => return Ok(Exit::Signal(libc::SIGKILL)),
             Err(error) => return Err(Error::system("waiting for a program to exit")(error)),

@@ -65,9 +65,9 @@ impl Memory {
 
     pub(crate) fn write(self, address: u64, bytes: &[u8]) -> Result<(), Errno> {
         let remote_iov = [RemoteIoVec { base: address as usize, len: bytes.len() }];
-        let written =
+        let bytes_written =
             if bytes.is_empty() { 0 } else { process_vm_writev(self.0, &[IoSlice::new(bytes)], &remote_iov)? };
-        if written == bytes.len() { Ok(()) } else { Err(Errno::EFAULT) }
+        if bytes_written == bytes.len() { Ok(()) } else { Err(Errno::EFAULT) }
     }
 
     pub(crate) fn write_words(self, address: u64, words: &[u64]) -> Result<(), Errno> {
@@ -75,7 +75,7 @@ impl Memory {
         self.write(address, &bytes)
     }
 
-    /// Reads a `read_timespec`. A negative time has already passed, so it is returned as zero.
+    /// Reads a `struct timespec`. A negative time has already passed, so it is returned as zero.
     pub(crate) fn read_timespec(self, address: u64) -> Result<Duration, Errno> {
         let (seconds, nanoseconds) = self.read_u64_pair(address)?;
         if nanoseconds >= 1_000_000_000 {
@@ -84,7 +84,7 @@ impl Memory {
         Ok(u64::try_from(seconds as i64).map_or(Duration::ZERO, |seconds| Duration::new(seconds, nanoseconds as u32)))
     }
 
-    /// Reads a `read_timeval`. A negative time is returned as zero.
+    /// Reads a `struct timeval`. A negative time is returned as zero.
     pub(crate) fn read_timeval(self, address: u64) -> Result<Duration, Errno> {
         let (seconds, microseconds) = self.read_u64_pair(address)?;
         if microseconds >= 1_000_000 {

@@ -21,47 +21,48 @@
 //! |---|---|
 //! | Randomized thread scheduling | `interleave`, `breakpoints`, `program_code`, `instructions` |
 //! | Scheduling and running a thread's turn | `scheduler`, `turn`, `entry`, `approval` |
-//! | Detecting spin loops | `spinning`, `endless_loops`, `taint` |
-//! | System call dispatch | The table in `routes`, and one module for each family of calls |
-//! | System calls that skip the ptrace stop | `direct` |
-//! | Reading, writing and polling descriptors | `transfer`, `partial`, `poll` |
+//! | Detecting spin loops | `spin_detection`, `endless_loops`, `taint` |
+//! | System call dispatch | The table in `dispatch`, and one module for each family of calls |
+//! | System calls that skip the ptrace stop | `direct_calls` |
+//! | Reading, writing and polling descriptors | `transfer`, `partial_transfer`, `poll` |
 //! | Clocks, sleeps and timers | `clock`, `time`, `timers`, `event_files` |
 //! | Futexes, and robust and priority-inheritance mutexes | `futex`, `robust_futex` |
 //! | Random numbers | `random` |
-//! | TCP | `sockets`, `connections`, `opening`, `sending`, `reset` |
+//! | TCP | `sockets`, `connections`, `connect`, `sending`, `reset` |
 //! | Files and power loss | `files`, `disk` |
 //! | Each node's private file system | `vfs`, `paths` |
 //! | Generated system files, such as those in `/proc` | `system_files`, `process_files`, `network_files` |
-//! | Standard input and output | `stdio`, `output`, `floods`, `terminals` |
+//! | Standard input and output | `stdio`, `output`, `output_counters`, `terminals` |
 //! | Signals and their delivery | `signals`, `delivery`, `siginfo`, `signalfd` |
-//! | Programs that install seccomp filters | `seccomp`, `filters` |
+//! | Programs that install seccomp filters | `seccomp`, `seccomp_filters` |
 //! | Interpreter scripts | `scripts` |
 //! | Process IDs, process groups and waiting for children | `identity`, `children` |
 //! | System V IPC | `ipc` |
-//! | Architecture-specific code | `processor` |
+//! | Architecture-specific code | `arch` |
 //! | All `unsafe` code | `sys` |
 
 mod approval;
+mod arch;
 mod breakpoints;
 mod calls;
 mod children;
 mod clock;
+mod connect;
 mod connections;
-mod counts;
 mod cpu_affinity;
 mod delivery;
 mod descriptor_channel;
 mod descriptors;
-mod direct;
+mod direct_calls;
 mod disk;
+mod dispatch;
 mod endless_loops;
 mod entry;
 mod event_files;
 mod event_log;
 mod faults;
+mod fd_table;
 mod files;
-mod filters;
-mod floods;
 mod futex;
 mod host_files;
 mod identity;
@@ -72,36 +73,35 @@ mod lifecycle;
 mod memory;
 mod network_files;
 mod node;
-mod opening;
 mod output;
-mod partial;
+mod output_counters;
+mod partial_transfer;
 mod paths;
 mod poll;
 mod process_files;
-mod processor;
 mod program_code;
 mod random;
 mod reset;
 mod robust_futex;
-mod routes;
 mod run_queue;
 mod scheduler;
 mod scripts;
 mod seccomp;
+mod seccomp_filters;
 mod sending;
 mod siginfo;
 mod signal_queues;
 mod signalfd;
 mod signals;
 mod sockets;
-mod spinning;
+mod spawn_lock;
+mod spin_detection;
 mod stable_hash;
 mod start;
-mod starts;
 mod stdio;
 mod sys;
+mod syscall_counts;
 mod system_files;
-mod table;
 mod taint;
 mod task_table;
 mod tasks;
@@ -128,11 +128,11 @@ use crate::engine::clock::Clock;
 use crate::engine::connections::Sockets;
 use crate::engine::cpu_affinity::CpuPin;
 use crate::engine::descriptor_channel::DescriptorChannel;
+use crate::engine::dispatch::Handler;
 use crate::engine::event_log::EventLog;
-use crate::engine::floods::OutputCounters;
 use crate::engine::host_files::HostFiles;
 use crate::engine::node::Node;
-use crate::engine::routes::Handler;
+use crate::engine::output_counters::OutputCounters;
 use crate::engine::run_queue::RunQueue;
 use crate::engine::signal_queues::SignalQueues;
 #[cfg(test)]
@@ -171,11 +171,11 @@ pub struct Engine {
     /// targets of the links in `/proc`.
     pub(crate) dir: PathBuf,
     /// The resource limits. A program that exceeds a limit ends the run.
-    pub(crate) bounds: Bounds,
+    pub(crate) limits: Bounds,
     /// Whether direct calls are disabled, so that every system call traps. Tests use this as a baseline.
     pub(crate) direct_calls_disabled: bool,
     /// The system call handlers, indexed by system call number.
-    routes: Vec<Option<Handler>>,
+    handlers: Vec<Option<Handler>>,
 
     // The subsystems. `Engine::drop` kills every program before any field is dropped, so no program outlives the
     // clock pages, shared memory segments and descriptors that these fields own.
@@ -196,7 +196,7 @@ pub struct Engine {
     output_counters: OutputCounters,
     pub(crate) watchdog: Watchdog,
     // Created after `watchdog`, so that the watchdog's thread does not share a CPU with a spinning program.
-    _placement: CpuPin,
+    _cpu_pin: CpuPin,
     /// Makes the engine `!Send`, because ptrace ties each tracee to one thread.
     _not_send: PhantomData<*const ()>,
 }
@@ -209,9 +209,9 @@ impl Engine {
         Ok(Engine {
             seed,
             dir: dir.canonicalize().map_err(Error::system("creating the cluster's directory"))?,
-            bounds,
+            limits: bounds,
             direct_calls_disabled: false,
-            routes: crate::engine::routes::build_handler_table(),
+            handlers: crate::engine::dispatch::build_handler_table(),
             time: Timeline::new(),
             nodes: Vec::new(),
             tasks: TaskTable::default(),
@@ -226,7 +226,7 @@ impl Engine {
             events: EventLog::default(),
             output_counters: OutputCounters::default(),
             watchdog: Watchdog::new(bounds),
-            _placement: CpuPin::new(),
+            _cpu_pin: CpuPin::new(),
             _not_send: PhantomData,
         })
     }
@@ -237,9 +237,9 @@ impl Engine {
         let dir = self.dir.join(&machine.name);
         let files = FileSystem::new(&self.dir, &machine.name).map_err(Error::system("creating a node's directory"))?;
         let mut rng = crate::engine::random::node_rng(self.seed, node.0, u64::MAX);
-        let clock = Clock::new(&mut rng, self.time.date())?;
+        let clock = Clock::new(&mut rng, self.time.start_date())?;
         let mut new_node = Node::new(machine, dir, files, clock, rng);
-        new_node.disk.inodes.start_date = self.time.date();
+        new_node.disk.inodes.start_date = self.time.start_date();
         self.nodes.push(new_node);
         Ok(node)
     }
@@ -295,14 +295,15 @@ impl Engine {
         &mut self.nodes[call.node.0]
     }
 
-    pub(crate) fn limit_error(&self, process: ProcessId, excess: String) -> Error {
+    /// Returns the error for a process that has exceeded a resource limit.
+    pub(crate) fn limit_error(&self, process: ProcessId, description: String) -> Error {
         let (node, program) = self.node_and_program_names(process);
-        Error::Excess { node, program, excess }
+        Error::Excess { node, program, excess: description }
     }
 
     /// Returns an error if a node has exceeded its thread limit.
     pub(crate) fn check_threads(&self, node: NodeId, process: ProcessId) -> Result<(), Error> {
-        let max_threads = self.bounds.threads;
+        let max_threads = self.limits.threads;
         if self.tasks.node_threads(node).count() > max_threads {
             return Err(self.limit_error(process, format!("has more than {max_threads} threads")));
         }
@@ -321,7 +322,7 @@ impl Engine {
     }
 
     /// Returns the error for a program that died during an injected system call.
-    pub(crate) fn died_in_call(&self, call: &Call) -> CallError {
+    pub(crate) fn died_in_call_error(&self, call: &Call) -> CallError {
         let _ = call;
         match self.check_watchdog() {
             Err(error) => error.into(),

@@ -7,7 +7,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::RngCore;
 
 use crate::engine::clock::Clock;
-use crate::engine::direct::DirectCallBudget;
+use crate::engine::direct_calls::DirectCallBudget;
 use crate::engine::disk::Disk;
 use crate::engine::interleave::Interleaving;
 use crate::engine::ipc::Ipc;
@@ -30,14 +30,15 @@ pub(crate) struct Node {
     /// The inode of the log file that captures the programs' standard error.
     pub(crate) log_inode: u64,
     pub(crate) rng: ChaCha8Rng,
+    /// The number of times that a program has been started on this node.
     pub(crate) start_count: u64,
     /// The node's main process, while it is running.
     pub(crate) main: Option<ProcessId>,
     /// The virtual PID of each exited process, by host PID.
     pub(crate) exited_pids: BTreeMap<i32, i32>,
-    pub(crate) paused: bool,
+    pub(crate) is_paused: bool,
     /// Whether something has happened that may have made a descriptor ready.
-    pub(crate) may_be_ready: bool,
+    pub(crate) needs_readiness_check: bool,
     /// Whether any thread has run since the last call to [`Engine::take_ran`](crate::Engine::take_ran).
     pub(crate) has_run: bool,
     /// The most recently assigned virtual thread ID.
@@ -48,8 +49,10 @@ pub(crate) struct Node {
     pub(crate) calls_this_instant: u32,
     pub(crate) direct_budget: DirectCallBudget,
     pub(crate) written_bytes: u64,
-    pub(crate) lacks: Vec<&'static str>,
-    pub(crate) talk: Option<StdioPipes>,
+    /// The unsupported features that have already been reported for this node.
+    pub(crate) unsupported_features: Vec<&'static str>,
+    /// The pipes to the main program's standard input and output, if the engine's caller uses them.
+    pub(crate) stdio_pipes: Option<StdioPipes>,
     /// The randomized scheduler, if thread interleaving is enabled.
     pub(crate) interleaving: Option<Interleaving>,
     /// The number of times that each system call was made, indexed by system call number.
@@ -74,23 +77,23 @@ impl Node {
             start_count: 0,
             main: None,
             exited_pids: BTreeMap::new(),
-            paused: false,
-            may_be_ready: false,
+            is_paused: false,
+            needs_readiness_check: false,
             has_run: false,
             last_tid,
             next_port: 32768,
             calls_this_instant: 0,
             direct_budget: DirectCallBudget::default(),
             written_bytes: 0,
-            lacks: Vec::new(),
-            talk: None,
+            unsupported_features: Vec::new(),
+            stdio_pipes: None,
             interleaving: None,
             call_counts: Vec::new(),
         }
     }
 
     /// Allocates the ephemeral port for an outgoing connection.
-    pub(crate) fn take_port(&mut self) -> u16 {
+    pub(crate) fn allocate_port(&mut self) -> u16 {
         let port = self.next_port;
         self.next_port = if port == 60999 { 32768 } else { port + 1 };
         port

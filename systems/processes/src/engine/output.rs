@@ -13,19 +13,19 @@ use crate::engine::vfs::ResolvedPath;
 use crate::program::NodeId;
 
 /// The log's file name in the node's directory.
-pub(crate) const LOG: &str = "log";
+pub(crate) const LOG_FILE_NAME: &str = "log";
 
 /// The log's path as programs would see it.
-pub(crate) const VISIBLE_LOG: &str = "/node/log";
+pub(crate) const VISIBLE_LOG_PATH: &str = "/node/log";
 
 /// The log's file name in the node's system directory.
-pub(crate) const OUTPUT: &str = "output";
+pub(crate) const OUTPUT_FILE_NAME: &str = "output";
 
 impl Engine {
     /// Returns the path of the file that captures a node's standard output and standard error. It is independent of any
     /// `log` file that a program creates, and it exists once the first program has started.
     pub fn output(&self, node: NodeId) -> PathBuf {
-        self.nodes[node.0].system_dir().join(OUTPUT)
+        self.nodes[node.0].system_dir().join(OUTPUT_FILE_NAME)
     }
 
     /// Opens the log for a program that is starting.
@@ -42,20 +42,20 @@ impl Engine {
         for node in self.nodes.iter_mut().filter(|node| node.disk.hides_log) {
             node.disk.hides_log = false;
             // This fails if a program has its own `log` file or the caller has removed the directory.
-            let _ = fs::hard_link(node.system_dir().join(OUTPUT), node.dir.join(LOG));
+            let _ = fs::hard_link(node.system_dir().join(OUTPUT_FILE_NAME), node.dir.join(LOG_FILE_NAME));
         }
     }
 
-    /// Removes the name `log` from the captured output when a program refers to that name. Returns whether the name was
-    /// removed.
+    /// Unlinks the name `log_path` from the captured output file when a program refers to that name. Returns whether
+    /// the name was unlinked.
     pub(crate) fn hide_output(&mut self, node: NodeId, file: &ResolvedPath) -> bool {
         let node = &mut self.nodes[node.0];
-        if node.disk.hides_log || file.logical.as_os_str().as_encoded_bytes() != VISIBLE_LOG.as_bytes() {
+        if node.disk.hides_log || file.logical_path.as_os_str().as_encoded_bytes() != VISIBLE_LOG_PATH.as_bytes() {
             return false;
         }
-        let log = node.dir.join(LOG);
-        let is_output = log.symlink_metadata().is_ok_and(|metadata| metadata.ino() == node.log_inode);
-        node.disk.hides_log = is_output && fs::remove_file(log).is_ok();
+        let log_path = node.dir.join(LOG_FILE_NAME);
+        let is_output = log_path.symlink_metadata().is_ok_and(|metadata| metadata.ino() == node.log_inode);
+        node.disk.hides_log = is_output && fs::remove_file(log_path).is_ok();
         node.disk.hides_log
     }
 }

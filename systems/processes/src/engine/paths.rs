@@ -9,10 +9,10 @@ use nix::libc::{self, AT_FDCWD};
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
+use crate::engine::arch::Registers;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::processor::Registers;
 use crate::engine::tasks::ExitAction;
-use crate::engine::vfs::{Access, Caller, Copies, FinalLink, Layer, MountKind, ResolvedPath};
+use crate::engine::vfs::{Access, Caller, CopiedFiles, FinalLink, Layer, MountKind, ResolvedPath};
 
 /// Describes an argument of a system call that is a path.
 #[derive(Clone, Copy, Debug)]
@@ -26,17 +26,18 @@ pub(crate) struct PathArgument {
 }
 
 /// A system call whose paths were resolved and prepared for the access.
-pub(crate) struct Translated {
+pub(crate) struct TranslatedCall {
     /// The registers for the kernel, or `None` if the original arguments already name the right files.
     pub(crate) registers: Option<Registers>,
     /// The files, in the order of the arguments. An empty or null path has no file.
     pub(crate) files: [Option<ResolvedPath>; 2],
 }
 
-impl Translated {
+impl TranslatedCall {
     /// Lets the kernel run the call, without stopping again unless the arguments must be restored.
     pub(crate) fn action(&self) -> Action {
-        self.registers.map_or(Action::Kernel, |registers| Action::KernelThen(registers, ExitAction::Restore))
+        self.registers
+            .map_or(Action::PassToKernel, |registers| Action::PassToKernelThen(registers, ExitAction::Restore))
     }
 }
 
@@ -48,44 +49,44 @@ impl Engine {
 
     /// Handles `access` and its variants. Host files are writable, because a write goes to a private copy.
     pub(crate) fn handle_access(&mut self, call: &Call) -> Result<Action, CallError> {
-        let mut translated = self.translate_paths(call)?;
+        let mut translation = self.translate_paths(call)?;
         let mode_index = if call.number == S::access { 1 } else { 2 };
-        if let [Some(file), _] = &translated.files
+        if let [Some(file), _] = &translation.files
             && call.int_arg(mode_index) & libc::W_OK != 0
             && file.layer() == Layer::Host
-            && !matches!(self.node(call).files.mount_kind(&file.logical), MountKind::Kernel | MountKind::Shared)
+            && !matches!(self.node(call).files.mount_kind(&file.logical_path), MountKind::Kernel | MountKind::Shared)
         {
-            let (_, args) = crate::engine::processor::decode_syscall(&translated.registers.unwrap_or(call.entry));
+            let (_, args) = crate::engine::arch::decode_syscall(&translation.registers.unwrap_or(call.entry_registers));
             let translated_call = Call { args, ..*call };
-            translated.registers = Some(translated_call.with_args(|args| args[mode_index] &= !(libc::W_OK as u64)));
+            translation.registers = Some(translated_call.with_args(|args| args[mode_index] &= !(libc::W_OK as u64)));
         }
-        Ok(translated.action())
+        Ok(translation.action())
     }
 
     /// Returns the registers with which the kernel acts on the node's version of every file that the call names.
     pub(crate) fn translated_registers(&mut self, call: &Call) -> Result<Registers, CallError> {
-        Ok(self.translate_paths(call)?.registers.unwrap_or(call.entry))
+        Ok(self.translate_paths(call)?.registers.unwrap_or(call.entry_registers))
     }
 
     /// Resolves the paths of a call, and copies the files that the call modifies to the private layer.
-    pub(crate) fn translate_paths(&mut self, call: &Call) -> Result<Translated, CallError> {
+    pub(crate) fn translate_paths(&mut self, call: &Call) -> Result<TranslatedCall, CallError> {
         let arguments = path_arguments(call)?;
         let mut files = [None, None];
         for (argument, file) in arguments.into_iter().flatten().zip(&mut files) {
             let address = call.args[argument.index];
             let path = if address == 0 { Vec::new() } else { call.memory().read_c_string(address)? };
             if !path.is_empty() {
-                let resolved = self.resolve_argument(call, argument, &path)?;
-                *file = Some(self.prepare_access(call, resolved, argument.access)?);
+                let resolved_path = self.resolve_argument(call, argument, &path)?;
+                *file = Some(self.prepare_access(call, resolved_path, argument.access)?);
             } else if argument.access == Access::Modify && acts_on_descriptor(call, address) {
                 *file = self.prepare_descriptor(call, argument)?;
             }
         }
-        if let [Some(from), Some(to)] = &files {
+        if let [Some(source), Some(target)] = &files {
             // A hard link or a rename would make a shared file subject to this node's power losses.
             let is_shared =
-                |file: &ResolvedPath| self.nodes[call.node.0].files.mount_kind(&file.logical) == MountKind::Shared;
-            if is_shared(from) != is_shared(to) {
+                |file: &ResolvedPath| self.nodes[call.node.0].files.mount_kind(&file.logical_path) == MountKind::Shared;
+            if is_shared(source) != is_shared(target) {
                 return Err(Errno::EXDEV.into());
             }
         }
@@ -96,7 +97,7 @@ impl Engine {
     /// path.
     fn prepare_descriptor(&mut self, call: &Call, argument: PathArgument) -> Result<Option<ResolvedPath>, CallError> {
         if argument.dirfd != AT_FDCWD {
-            return self.reopen_privately(call, argument.dirfd).map(|()| None);
+            return self.reopen_as_private_copy(call, argument.dirfd).map(|()| None);
         }
         let directory = self.resolve(call, AT_FDCWD, b".", FinalLink::Follow)?;
         self.prepare_access(call, directory, Access::Modify).map(Some)
@@ -108,7 +109,7 @@ impl Engine {
         call: &Call,
         arguments: [Option<PathArgument>; 2],
         files: [Option<ResolvedPath>; 2],
-    ) -> Result<Translated, CallError> {
+    ) -> Result<TranslatedCall, CallError> {
         let (mut paths, mut offsets) = (Vec::new(), Vec::new());
         for (argument, file) in arguments.into_iter().flatten().zip(&files) {
             if let Some(file) = file.as_ref().filter(|file| file.needs_rewrite()) {
@@ -117,12 +118,12 @@ impl Engine {
             }
         }
         if offsets.is_empty() {
-            return Ok(Translated { registers: None, files });
+            return Ok(TranslatedCall { registers: None, files });
         }
-        let start = self.node(call).clock.try_write_scratch(&paths)?;
-        let registers =
-            call.with_args(|args| offsets.into_iter().for_each(|(index, offset)| args[index] = start + offset));
-        Ok(Translated { registers: Some(registers), files })
+        let scratch_address = self.node(call).clock.try_write_scratch(&paths)?;
+        let registers = call
+            .with_args(|args| offsets.into_iter().for_each(|(index, offset)| args[index] = scratch_address + offset));
+        Ok(TranslatedCall { registers: Some(registers), files })
     }
 
     /// Resolves the path that a program passed as this argument.
@@ -154,15 +155,15 @@ impl Engine {
         if let Some(program) = node.resolve_program_link(path) {
             return Ok(program);
         }
-        let start = if path[0] == b'/' { PathBuf::from("/") } else { start_directory(call, dirfd)? };
-        let real_id = |virtual_tid| self.tasks.host_tid(call.node, virtual_tid).ok();
-        let caller = Caller { pid: self.tasks.processes[&call.process].pid, tid: call.tid, host_id: &real_id };
-        match self.proc_path_for_listing(call.node, &start) {
+        let start_dir = if path[0] == b'/' { PathBuf::from("/") } else { start_directory(call, dirfd)? };
+        let to_host_tid = |virtual_tid| self.tasks.host_tid(call.node, virtual_tid).ok();
+        let caller = Caller { pid: self.tasks.processes[&call.process].pid, tid: call.tid, to_host_tid: &to_host_tid };
+        match self.proc_path_for_listing(call.node, &start_dir) {
             Some(directory) => {
                 let path = [directory.as_os_str().as_bytes(), b"/", path].concat();
-                Ok(node.files.resolve(caller, &start, &path, final_link)?.always_rewritten())
+                Ok(node.files.resolve(caller, &start_dir, &path, final_link)?.with_forced_rewrite())
             }
-            None => node.files.resolve(caller, &start, path, final_link),
+            None => node.files.resolve(caller, &start_dir, path, final_link),
         }
     }
 
@@ -185,16 +186,16 @@ impl Engine {
         file: ResolvedPath,
         access: Access,
     ) -> Result<ResolvedPath, CallError> {
-        let budget_bytes = self.bounds.written_bytes.saturating_sub(self.node(call).written_bytes);
-        let mut copies = Copies::new(budget_bytes);
+        let budget_bytes = self.limits.written_bytes.saturating_sub(self.node(call).written_bytes);
+        let mut copies = CopiedFiles::new(budget_bytes);
         let node = self.node(call);
-        let prepared = node.files.prepare_for_access(file, access, &mut copies);
+        let prepare_result = node.files.prepare_for_access(file, access, &mut copies);
         for (original, copy) in &copies.files {
-            node.disk.add_copy(original, copy);
+            node.disk.record_private_copy(original, copy);
         }
-        let exceeds_budget = matches!(prepared, Err(Errno::EDQUOT));
-        self.count_written(call, if exceeds_budget { u64::MAX } else { budget_bytes - copies.budget_bytes })?;
-        Ok(prepared?)
+        let exceeds_budget = matches!(prepare_result, Err(Errno::EDQUOT));
+        self.count_written_by_call(call, if exceeds_budget { u64::MAX } else { budget_bytes - copies.budget_bytes })?;
+        Ok(prepare_result?)
     }
 }
 
@@ -211,7 +212,7 @@ fn descriptor_path(call: &Call, fd: i32) -> PathBuf {
 
 /// Returns whether an empty path, or a null pointer at this address, makes the call act on its directory descriptor.
 fn acts_on_descriptor(call: &Call, address: u64) -> bool {
-    let allows_empty = |flags: usize| call.int_arg(flags) & libc::AT_EMPTY_PATH != 0;
+    let allows_empty = |flags_index: usize| call.int_arg(flags_index) & libc::AT_EMPTY_PATH != 0;
     match call.number {
         S::utimensat | S::futimesat if address == 0 => call.int_arg(0) != AT_FDCWD,
         S::utimensat => allows_empty(3),
@@ -257,15 +258,15 @@ pub(crate) fn path_arguments(call: &Call) -> Result<[Option<PathArgument>; 2], E
     };
     let has_flag = |index: usize, flag: i32| call.int_arg(index) & flag != 0;
     let final_link_from_flags = |index| if has_flag(index, libc::AT_SYMLINK_NOFOLLOW) { NoFollow } else { Follow };
-    let first = match call.number {
+    let first_path = match call.number {
         S::rename => return Ok([cwd_relative(0, (Never, Move)), cwd_relative(1, (Never, Replace))]),
         S::renameat | S::renameat2 => {
-            let target = match call.number {
+            let target_access = match call.number {
                 S::renameat2 if has_flag(4, libc::RENAME_EXCHANGE as i32) => Move,
                 S::renameat2 if has_flag(4, libc::RENAME_NOREPLACE as i32) => Create,
                 _ => Replace,
             };
-            return Ok([dirfd_relative(1, (Never, Move)), dirfd_relative(3, (Never, target))]);
+            return Ok([dirfd_relative(1, (Never, Move)), dirfd_relative(3, (Never, target_access))]);
         }
         S::link => return Ok([cwd_relative(0, (NoFollow, Modify)), cwd_relative(1, (Never, Create))]),
         S::linkat => {
@@ -299,7 +300,7 @@ pub(crate) fn path_arguments(call: &Call) -> Result<[Option<PathArgument>; 2], E
             dirfd_relative(1, (Never, if has_flag(2, libc::AT_REMOVEDIR) { RemoveDirectory } else { Unlink }))
         }
         S::fstat | S::fstatfs | S::ftruncate | S::fchmod | S::fchown => None,
-        other => unreachable!("{other} is routed to a path handler but its arguments are not described"),
+        syscall => unreachable!("{syscall} is routed to a path handler but its arguments are not described"),
     };
-    Ok([first, None])
+    Ok([first_path, None])
 }

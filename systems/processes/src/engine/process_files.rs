@@ -43,15 +43,15 @@ impl Engine {
     /// Returns the contents of a per-process file in `/proc`, or `None` if the engine does not emulate the file.
     pub(crate) fn emulate_process_file(&mut self, call: &Call, path: &str) -> Option<String> {
         if let Some(name) = path.strip_prefix("/proc/net/") {
-            return Some(self.network_file(call, name));
+            return Some(self.network_file_contents(call, name));
         }
         let (process, thread, file) = self.parse_proc_path(call, path)?;
         if let Some(name) = file.strip_prefix("net/") {
-            return Some(self.network_file(call, name));
+            return Some(self.network_file_contents(call, name));
         }
         if file == "comm" && open_flags(call).is_ok_and(|flags| flags & libc::O_ACCMODE != libc::O_RDONLY) {
             // The program is about to rename a thread, which the kernel must see.
-            self.tasks.processes.get_mut(&process)?.name.take();
+            self.tasks.processes.get_mut(&process)?.comm_name.take();
             return None;
         }
         let process_info = &self.tasks.processes[&process];
@@ -78,20 +78,20 @@ impl Engine {
         let (pid_component, file) = path.strip_prefix("/proc/")?.split_once('/')?;
         let process = match pid_component {
             "self" | "thread-self" => call.process,
-            number => self.tasks.find_process(call.node, number.parse().ok()?).ok()?,
+            pid_text => self.tasks.find_process(call.node, pid_text.parse().ok()?).ok()?,
         };
         let Some((thread, file)) = file.strip_prefix("task/").and_then(|rest| rest.split_once('/')) else {
             return Some((process, None, file));
         };
         let thread = thread.parse().ok()?;
-        let is_named_thread = |other: &Thread| other.process == process && other.virtual_tid == thread;
+        let is_named_thread = |candidate: &Thread| candidate.process == process && candidate.virtual_tid == thread;
         self.tasks.threads.values().any(is_named_thread).then_some((process, Some(thread), file))
     }
 
     /// Returns the process's state letter, as shown in `/proc/<pid>/stat`.
     fn process_state_letter(&self, call: &Call, process: &Process) -> char {
         match () {
-            () if process.stopped => 'T',
+            () if process.is_stopped => 'T',
             () if process.virtual_pid == self.tasks.processes[&call.process].virtual_pid => 'R',
             () => 'S',
         }
@@ -105,12 +105,12 @@ impl Engine {
     }
 
     /// Returns the name of a process or thread. The default is the program's name.
-    fn task_comm(&self, process: &Process, thread: Option<i32>) -> String {
+    fn task_comm(&self, process: &Process, virtual_tid: Option<i32>) -> String {
         let read_comm =
             |host_id| fs::read_to_string(format!("/proc/{host_id}/comm")).unwrap_or_default().trim_end().to_owned();
-        match thread.and_then(|thread| self.tasks.host_tid(process.node, thread).ok()) {
+        match virtual_tid.and_then(|virtual_tid| self.tasks.host_tid(process.node, virtual_tid).ok()) {
             Some(host_id) => read_comm(host_id),
-            None => process.name.get_or_init(|| read_comm(process.pid)).clone(),
+            None => process.comm_name.get_or_init(|| read_comm(process.pid)).clone(),
         }
     }
 
@@ -120,19 +120,19 @@ impl Engine {
 
     /// Formats the 52 fields of `/proc/<pid>/stat` (see `proc_pid_stat(5)`). Redis reads this file ten times per
     /// second.
-    fn format_proc_stat(&self, call: &Call, process: &Process, thread: Option<i32>) -> String {
-        let Process { virtual_pid: number, group, session, .. } = process;
-        let (state, parent, threads) = (
+    fn format_proc_stat(&self, call: &Call, process: &Process, virtual_tid: Option<i32>) -> String {
+        let Process { virtual_pid: pid, process_group_id: group, session_id: session, .. } = process;
+        let (state, parent_pid, thread_count) = (
             self.process_state_letter(call, process),
             self.virtual_parent_pid(process),
             self.threads_of(process).count(),
         );
-        let start_ticks = to_clock_ticks(self.nodes[process.node.0].clock.since_boot(process.start_time));
+        let start_ticks = to_clock_ticks(self.nodes[process.node.0].clock.to_uptime(process.start_time));
         let cpu_ticks = [process.cpu_time, process.children_cpu_time].map(to_clock_ticks);
         format!(
-            "{} ({}) {state} {parent} {group} {session} 0 -1 0 0 0 0 0 {} 0 {} 0 20 0 {threads} 0 {start_ticks} {VIRTUAL_SIZE_BYTES} {RESIDENT_PAGES}{}\n",
-            thread.unwrap_or(*number),
-            self.task_comm(process, thread),
+            "{} ({}) {state} {parent_pid} {group} {session} 0 -1 0 0 0 0 0 {} 0 {} 0 20 0 {thread_count} 0 {start_ticks} {VIRTUAL_SIZE_BYTES} {RESIDENT_PAGES}{}\n",
+            virtual_tid.unwrap_or(*pid),
+            self.task_comm(process, virtual_tid),
             cpu_ticks[0],
             cpu_ticks[1],
             " 0".repeat(28)
@@ -141,11 +141,11 @@ impl Engine {
 
     /// Formats `/proc/<pid>/status`. The name, umask and signal masks come from the kernel. All other fields get
     /// deterministic values.
-    fn format_proc_status(&self, call: &Call, process: &Process, thread: Option<i32>) -> Option<String> {
+    fn format_proc_status(&self, call: &Call, process: &Process, virtual_tid: Option<i32>) -> Option<String> {
         let host_status = fs::read_to_string(format!("/proc/{}/status", process.pid)).ok()?;
         let tgid = process.virtual_pid.to_string();
         let (task_id, user_ids) = (
-            thread.map_or(tgid.clone(), |thread| thread.to_string()),
+            virtual_tid.map_or(tgid.clone(), |virtual_tid| virtual_tid.to_string()),
             format!("{VIRTUAL_UID}\t{VIRTUAL_UID}\t{VIRTUAL_UID}\t{VIRTUAL_UID}"),
         );
         let state = match self.process_state_letter(call, process) {
@@ -158,8 +158,8 @@ impl Engine {
             "Tgid" | "NStgid" => tgid.clone(),
             "Pid" | "NSpid" => task_id.clone(),
             "PPid" => self.virtual_parent_pid(process).to_string(),
-            "NSpgid" => process.group.to_string(),
-            "NSsid" => process.session.to_string(),
+            "NSpgid" => process.process_group_id.to_string(),
+            "NSsid" => process.session_id.to_string(),
             "Uid" | "Gid" => user_ids.clone(),
             "Groups" => String::new(),
             "FDSize" => "256".to_owned(),
@@ -189,8 +189,8 @@ impl Engine {
         let process_info = &self.tasks.processes[&process];
         let tids: Vec<i32> = self.threads_of(process_info).map(|thread| thread.virtual_tid).collect();
         let dir = system_dir.join(format!("task-{}", process_info.virtual_pid));
-        let result = recreate_dir(&dir)
-            .and_then(|()| tids.iter().try_for_each(|number| fs::create_dir(dir.join(number.to_string()))));
+        let result =
+            recreate_dir(&dir).and_then(|()| tids.iter().try_for_each(|tid| fs::create_dir(dir.join(tid.to_string()))));
         result.ok().map(|()| dir)
     }
 
@@ -198,7 +198,7 @@ impl Engine {
     pub(crate) fn proc_path_for_listing(&self, node: NodeId, host_path: &Path) -> Option<PathBuf> {
         let name = host_path.file_name()?.to_str()?;
         let directory = match name.strip_prefix("task-") {
-            Some(number) => format!("/proc/{number}/task"),
+            Some(pid) => format!("/proc/{pid}/task"),
             None => (name == "proc").then(|| "/proc".to_owned())?,
         };
         (host_path.parent()? == self.nodes[node.0].system_dir()).then(|| directory.into())
@@ -206,14 +206,15 @@ impl Engine {
 
     fn write_process_listing(&mut self, call: &Call, dir: PathBuf) -> std::io::Result<PathBuf> {
         recreate_dir(&dir)?;
-        for number in self.virtual_pids_on_node(call.node) {
-            let process_dir = dir.join(number.to_string());
+        for virtual_pid in self.virtual_pids_on_node(call.node) {
+            let process_dir = dir.join(virtual_pid.to_string());
             fs::create_dir(&process_dir)?;
             for file in EMULATED_FILES {
-                let content = self.emulate_process_file(call, &format!("/proc/{number}/{file}")).unwrap_or_default();
+                let content =
+                    self.emulate_process_file(call, &format!("/proc/{virtual_pid}/{file}")).unwrap_or_default();
                 fs::write(process_dir.join(file), content)?;
             }
-            let host_pid = self.tasks.find_process(call.node, number).map(|id| self.tasks.processes[&id].pid);
+            let host_pid = self.tasks.find_process(call.node, virtual_pid).map(|id| self.tasks.processes[&id].pid);
             let pid = host_pid.map_err(|_| Errno::ESRCH)?;
             fs::write(process_dir.join("cmdline"), fs::read(format!("/proc/{pid}/cmdline"))?)?;
         }

@@ -7,8 +7,8 @@ use std::path::Path;
 
 use nix::unistd::Pid;
 
+use crate::engine::arch::Registers;
 use crate::engine::memory::Memory;
-use crate::engine::processor::Registers;
 
 /// The number of stack bytes that are scanned for return addresses.
 const STACK_SCAN_BYTES: usize = 4096;
@@ -34,8 +34,8 @@ impl ProgramCode {
         };
         let code_range = |line: &str| {
             let path = line.contains(" r-xp ").then(|| line.find('/').map(|start| &line[start..]))??;
-            let (from, to) = line.split(' ').next()?.split_once('-')?;
-            let code_range = u64::from_str_radix(from, 16).ok()? + 8..u64::from_str_radix(to, 16).ok()?;
+            let (start_hex, end_hex) = line.split(' ').next()?.split_once('-')?;
+            let code_range = u64::from_str_radix(start_hex, 16).ok()? + 8..u64::from_str_radix(end_hex, 16).ok()?;
             is_application_code(path).then_some(code_range)
         };
         ProgramCode(maps.lines().filter_map(code_range).collect())
@@ -51,7 +51,7 @@ impl ProgramCode {
         let stack_bytes = (1..=8)
             .rev()
             .find_map(|eighths| Memory(tid).read_bytes(stack_pointer, STACK_SCAN_BYTES * eighths / 8).ok());
-        let mut addresses: Vec<u64> = words(&stack_bytes.unwrap_or_default())
+        let mut addresses: Vec<u64> = u64_words(&stack_bytes.unwrap_or_default())
             .filter(|&word| self.contains(word) && follows_a_call(tid, word))
             .collect();
         addresses.dedup();
@@ -62,18 +62,18 @@ impl ProgramCode {
     /// descriptor, and pass the descriptor to the thread in a register or on the stack.
     pub(crate) fn thread_entry_point(&self, tid: Pid, registers: &Registers) -> Option<u64> {
         let memory = Memory(tid);
-        let on_stack = [0, 8, 16].map(|offset| memory.read_u64(registers.rsp + offset).unwrap_or_default());
-        let candidate_pointers = [registers.rdx, registers.r8, registers.fs_base].into_iter().chain(on_stack);
+        let stack_words = [0, 8, 16].map(|offset| memory.read_u64(registers.rsp + offset).unwrap_or_default());
+        let candidate_pointers = [registers.rdx, registers.r8, registers.fs_base].into_iter().chain(stack_words);
         candidate_pointers.filter_map(|address| memory.read_bytes(address, THREAD_DESCRIPTOR_SCAN_BYTES).ok()).find_map(
             |descriptor| {
                 let is_function = |&word: &u64| self.contains(word) && !follows_a_call(tid, word);
-                words(&descriptor).find(is_function)
+                u64_words(&descriptor).find(is_function)
             },
         )
     }
 }
 
-fn words(bytes: &[u8]) -> impl Iterator<Item = u64> {
+fn u64_words(bytes: &[u8]) -> impl Iterator<Item = u64> {
     bytes.chunks_exact(8).map(|word| u64::from_le_bytes(word.try_into().expect("eight bytes")))
 }
 

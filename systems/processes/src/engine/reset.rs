@@ -18,7 +18,7 @@ use crate::event::{End, Timeouts};
 impl Engine {
     /// Ends a connection whose peer has stopped responding. The program receives `ETIMEDOUT`.
     pub fn expire(&mut self, end: End) -> Result<(), Error> {
-        if let Some(connection) = self.sockets.ends.get_mut(&end) {
+        if let Some(connection) = self.sockets.connections.get_mut(&end) {
             connection.error = Some(Errno::ETIMEDOUT);
             let inode = connection.inode;
             self.disable_direct_calls(inode);
@@ -28,7 +28,7 @@ impl Engine {
 
     /// Returns the timeouts that the program has set for ending this connection when the peer does not respond.
     pub fn timeouts(&self, end: End) -> Timeouts {
-        let inode = self.sockets.ends.get(&end).map(|connection| connection.inode);
+        let inode = self.sockets.connections.get(&end).map(|connection| connection.inode);
         let socket = inode.and_then(|inode| self.sockets.by_inode.get(&inode));
         socket.map(|socket| socket.options.timeouts()).unwrap_or_default()
     }
@@ -36,7 +36,7 @@ impl Engine {
     /// Resets a program's connection, so that its next read or write fails. If the program has not accepted the
     /// connection yet, the reset is deferred until it does.
     pub fn reset(&mut self, end: End) -> Result<(), Error> {
-        if self.sockets.ends.get(&end).is_some_and(|connection| connection.inode == 0) {
+        if self.sockets.connections.get(&end).is_some_and(|connection| connection.inode == 0) {
             self.sockets.reset_on_accept.insert(end);
             return Ok(());
         }
@@ -49,7 +49,7 @@ impl Engine {
     /// at the entry of `call`.
     pub(crate) fn apply_deferred_resets(&mut self, call: &Call) -> Result<(), Error> {
         let is_due = |end: &&End| {
-            let connection = self.sockets.ends.get(end);
+            let connection = self.sockets.connections.get(end);
             connection.is_none_or(|connection| connection.node == call.node && connection.inode != 0)
         };
         let due_ends: Vec<End> = self.sockets.reset_on_accept.iter().filter(is_due).copied().collect();
@@ -62,22 +62,22 @@ impl Engine {
     }
 
     fn close_with_reset(&mut self, end: End, program_socket: Option<Rc<OwnedFd>>) {
-        let Some(connection) = self.sockets.ends.get_mut(&end) else { return };
+        let Some(connection) = self.sockets.connections.get_mut(&end) else { return };
         // The kernel reports a reset only if the closed end has unread data, so send it a byte. The send fails if the
         // buffer is full, which is harmless. A program that has already read EOF sees the reset only when it writes.
         let _ = program_socket
             .filter(|_| !connection.peer_finished)
             .map(|socket_copy| send(socket_copy.as_raw_fd(), &[0], MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL));
         connection.engine_stream = None;
-        self.nodes[connection.node.0].may_be_ready = true;
+        self.nodes[connection.node.0].needs_readiness_check = true;
     }
 
     /// Returns a duplicate of the program's socket, or `None` if no thread can provide it.
     fn duplicate_program_socket(&mut self, end: End) -> Result<Option<Rc<OwnedFd>>, Error> {
-        let Some(&Connection { node, .. }) = self.sockets.ends.get(&end) else { return Ok(None) };
+        let Some(&Connection { node, .. }) = self.sockets.connections.get(&end) else { return Ok(None) };
         let is_blocked_in_syscall =
             |thread: &Thread| !matches!(thread.wait, None | Some(Wait::Retry | Wait::VforkChild(_)));
-        if let Some(call) = self.sockets.caller.filter(|call| call.node == node)
+        if let Some(call) = self.sockets.current_call.filter(|call| call.node == node)
             && let Some(socket_copy) = self.duplicate_socket_via(&call, end)?
         {
             return Ok(Some(socket_copy));
@@ -100,11 +100,13 @@ impl Engine {
     /// Duplicates a socket through the thread that is stopped at the entry of `call`. Returns `None` if that thread's
     /// process does not have the socket open.
     fn duplicate_socket_via(&mut self, call: &Call, end: End) -> Result<Option<Rc<OwnedFd>>, Error> {
-        let Some(&Connection { inode, .. }) = self.sockets.ends.get(&end) else { return Ok(None) };
-        let link = PathBuf::from(format!("socket:[{inode}]"));
+        let Some(&Connection { inode, .. }) = self.sockets.connections.get(&end) else { return Ok(None) };
+        let socket_link_target = PathBuf::from(format!("socket:[{inode}]"));
         // The process may have exited in the meantime.
         let Ok(fd_entries) = fs::read_dir(format!("/proc/{}/fd", call.tid)) else { return Ok(None) };
-        let fd = fd_entries.flatten().find(|entry| fs::read_link(entry.path()).is_ok_and(|target| target == link));
+        let fd = fd_entries
+            .flatten()
+            .find(|entry| fs::read_link(entry.path()).is_ok_and(|target| target == socket_link_target));
         let Some(fd) = fd.and_then(|entry| entry.file_name().to_string_lossy().parse().ok()) else {
             return Ok(None);
         };

@@ -28,36 +28,36 @@ impl Engine {
         is_trylock: bool,
         deadline: Option<std::time::Duration>,
     ) -> Result<Action, CallError> {
-        let (address, shared) = (call.args[0], call.args[1] as i32 & libc::FUTEX_PRIVATE_FLAG == 0);
-        let word = call.memory().read_u32(address)?;
+        let (address, is_shared) = (call.args[0], call.args[1] as i32 & libc::FUTEX_PRIVATE_FLAG == 0);
+        let futex_word = call.memory().read_u32(address)?;
         let caller_tid = self.tasks.threads[&call.thread].virtual_tid as u32;
-        if word & FUTEX_TID_MASK == 0 {
-            call.memory().write(address, &(caller_tid | word & !FUTEX_TID_MASK).to_le_bytes())?;
+        if futex_word & FUTEX_TID_MASK == 0 {
+            call.memory().write(address, &(caller_tid | futex_word & !FUTEX_TID_MASK).to_le_bytes())?;
             return Ok(Action::Return(0));
         }
-        if word & FUTEX_TID_MASK == caller_tid {
+        if futex_word & FUTEX_TID_MASK == caller_tid {
             return Err(Errno::EDEADLK.into());
         }
         if is_trylock {
             return Err(Errno::EAGAIN.into());
         }
-        let contended_word = word | FUTEX_WAITERS;
+        let contended_word = futex_word | FUTEX_WAITERS;
         call.memory().write(address, &contended_word.to_le_bytes())?;
-        let ticket = self.wait_queues.next_futex_ticket();
+        let wait_order = self.wait_queues.next_futex_ticket();
         Ok(Action::Wait(
-            Wait::Futex { address, shared, bitset: u32::MAX, expected_value: contended_word, wait_order: ticket },
+            Wait::Futex { address, is_shared, bitset: u32::MAX, expected_value: contended_word, wait_order },
             deadline,
         ))
     }
 
     /// Implements `FUTEX_UNLOCK_PI`. The mutex goes to the thread that has waited longest.
     pub(crate) fn futex_unlock_pi(&mut self, call: &Call) -> Result<Action, CallError> {
-        let word = call.memory().read_u32(call.args[0])?;
-        if word & FUTEX_TID_MASK != self.tasks.threads[&call.thread].virtual_tid as u32 {
+        let futex_word = call.memory().read_u32(call.args[0])?;
+        if futex_word & FUTEX_TID_MASK != self.tasks.threads[&call.thread].virtual_tid as u32 {
             return Err(Errno::EPERM.into());
         }
-        let shared = call.args[1] as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
-        self.hand_over_mutex(FutexLocation { process: call.process, address: call.args[0], shared }, 0)?;
+        let is_shared = call.args[1] as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
+        self.hand_over_mutex(FutexLocation { process: call.process, address: call.args[0], is_shared }, 0)?;
         Ok(Action::Return(0))
     }
 
@@ -65,12 +65,12 @@ impl Engine {
     /// futex word.
     fn hand_over_mutex(&mut self, location: FutexLocation, extra_bits: u32) -> Result<(), Errno> {
         let waiters = self.find_futex_waiters(location, u32::MAX);
-        let mut word = extra_bits;
+        let mut futex_word = extra_bits;
         if let Some(&next_owner) = waiters.first() {
-            word |=
+            futex_word |=
                 self.tasks.threads[&next_owner].virtual_tid as u32 | if waiters.len() > 1 { FUTEX_WAITERS } else { 0 };
         }
-        self.memory_of(location.process).write(location.address, &word.to_le_bytes())?;
+        self.memory_of(location.process).write(location.address, &futex_word.to_le_bytes())?;
         if let Some(&next_owner) = waiters.first() {
             self.wake(next_owner, ResumeAction::Return(0));
         }
@@ -93,45 +93,45 @@ impl Engine {
 
     /// Marks the robust mutexes that an exiting thread holds as having a dead owner. See `get_robust_list(2)`.
     pub(crate) fn release_robust_mutexes(&mut self, id: ThreadId) {
-        let Some(head) = sys::robust_list(self.tasks.threads[&id].tid).filter(|&head| head != 0) else { return };
+        let Some(head) = sys::robust_list_head(self.tasks.threads[&id].tid).filter(|&head| head != 0) else { return };
         // Ignore a corrupt list, as the kernel does.
         let _ = self.walk_robust_list(id, head);
     }
 
     fn walk_robust_list(&mut self, id: ThreadId, head: u64) -> Result<(), Errno> {
         let memory = Memory(self.tasks.threads[&id].tid);
-        let [mut entry, offset, pending] =
+        let [mut entry, futex_offset, pending_entry] =
             [memory.read_u64(head)?, memory.read_u64(head + 8)?, memory.read_u64(head + 16)?];
         for _ in 0..ROBUST_LIST_LIMIT {
             if entry & !1 == head {
                 break;
             }
             let next_entry = memory.read_u64(entry & !1)?;
-            if entry & !1 != pending & !1 {
-                self.release_robust_mutex(id, entry, offset)?;
+            if entry & !1 != pending_entry & !1 {
+                self.release_robust_mutex(id, entry, futex_offset)?;
             }
             entry = next_entry;
         }
-        if pending & !1 != 0 {
-            self.release_robust_mutex(id, pending, offset)?;
+        if pending_entry & !1 != 0 {
+            self.release_robust_mutex(id, pending_entry, futex_offset)?;
         }
         Ok(())
     }
 
     /// Releases one robust list entry if the thread owns it. The lowest bit of `entry` marks a PI mutex.
-    fn release_robust_mutex(&mut self, id: ThreadId, entry: u64, offset: u64) -> Result<(), Errno> {
+    fn release_robust_mutex(&mut self, id: ThreadId, entry: u64, futex_offset: u64) -> Result<(), Errno> {
         let (virtual_tid, process) = (self.tasks.threads[&id].virtual_tid as u32, self.tasks.threads[&id].process);
-        let address = (entry & !1).wrapping_add(offset);
+        let address = (entry & !1).wrapping_add(futex_offset);
         let memory = self.memory_of(process);
-        let word = memory.read_u32(address)?;
-        if word & FUTEX_TID_MASK != virtual_tid {
+        let futex_word = memory.read_u32(address)?;
+        if futex_word & FUTEX_TID_MASK != virtual_tid {
             return Ok(());
         }
-        let location = FutexLocation { process, address, shared: true };
+        let location = FutexLocation { process, address, is_shared: true };
         if entry & 1 == 1 {
             return self.hand_over_mutex(location, FUTEX_OWNER_DIED);
         }
-        memory.write(address, &(word & FUTEX_WAITERS | FUTEX_OWNER_DIED).to_le_bytes())?;
+        memory.write(address, &(futex_word & FUTEX_WAITERS | FUTEX_OWNER_DIED).to_le_bytes())?;
         if let Some(&waiter) = self.find_futex_waiters(location, u32::MAX).first() {
             self.wake(waiter, ResumeAction::Return(0));
         }

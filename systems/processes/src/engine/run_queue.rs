@@ -9,56 +9,59 @@ use crate::engine::tasks::ThreadId;
 #[derive(Debug)]
 pub(crate) struct RunQueue {
     // Includes the running thread and the threads of paused nodes and stopped processes. See `Engine::may_run`.
-    runnable: BTreeSet<ThreadId>,
-    // Only a position in the rotation: the thread may have blocked or exited since its turn.
-    last_turn: ThreadId,
+    runnable_threads: BTreeSet<ThreadId>,
+    // The thread that ran last. It only marks a position in the rotation, and may have blocked or exited since.
+    last_scheduled: ThreadId,
     // Entries are not removed when a thread blocks or exits. `pop_priority` skips such entries.
-    priority: VecDeque<ThreadId>,
+    priority_threads: VecDeque<ThreadId>,
 }
 
 impl RunQueue {
     /// Creates an empty queue.
     pub(crate) fn new() -> RunQueue {
-        RunQueue { runnable: BTreeSet::new(), last_turn: ThreadId(0), priority: VecDeque::new() }
+        RunQueue { runnable_threads: BTreeSet::new(), last_scheduled: ThreadId(0), priority_threads: VecDeque::new() }
     }
 
     /// Marks a thread as runnable.
     pub(crate) fn insert(&mut self, id: ThreadId) {
-        self.runnable.insert(id);
+        self.runnable_threads.insert(id);
     }
 
     /// Removes a thread that has blocked or exited.
     pub(crate) fn remove(&mut self, id: ThreadId) {
-        self.runnable.remove(&id);
+        self.runnable_threads.remove(&id);
     }
 
     /// Returns whether a thread is runnable.
     pub(crate) fn contains(&self, id: ThreadId) -> bool {
-        self.runnable.contains(&id)
+        self.runnable_threads.contains(&id)
     }
 
     /// Returns the runnable threads in the order of their creation.
     pub(crate) fn iter(&self) -> impl Iterator<Item = ThreadId> {
-        self.runnable.iter().copied()
+        self.runnable_threads.iter().copied()
     }
 
     /// Returns the runnable threads, starting after the thread that had the last turn. A thread can appear twice.
     pub(crate) fn round_robin(&self) -> impl Iterator<Item = ThreadId> {
-        self.runnable.range((Bound::Excluded(self.last_turn), Bound::Unbounded)).chain(&self.runnable).copied()
+        self.runnable_threads
+            .range((Bound::Excluded(self.last_scheduled), Bound::Unbounded))
+            .chain(&self.runnable_threads)
+            .copied()
     }
 
     /// Records that a thread gets a turn, so that the rotation continues after it.
     pub(crate) fn begin_turn(&mut self, id: ThreadId) {
-        self.last_turn = id;
+        self.last_scheduled = id;
     }
 
     /// Schedules a thread ahead of the rotation, because it has a signal to handle.
     pub(crate) fn prioritize(&mut self, id: ThreadId) {
-        self.priority.push_back(id);
+        self.priority_threads.push_back(id);
     }
 
     /// Removes and returns the earliest prioritized thread that is still runnable.
     pub(crate) fn pop_priority(&mut self) -> Option<ThreadId> {
-        std::iter::from_fn(|| self.priority.pop_front()).find(|id| self.runnable.contains(id))
+        std::iter::from_fn(|| self.priority_threads.pop_front()).find(|id| self.runnable_threads.contains(id))
     }
 }

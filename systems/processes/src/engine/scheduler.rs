@@ -7,8 +7,8 @@ use nix::errno::Errno;
 
 use crate::engine::Engine;
 use crate::engine::poll::poll_each;
-use crate::engine::spinning::has_new_input;
-use crate::engine::starts::block_spawns;
+use crate::engine::spawn_lock::block_spawns;
+use crate::engine::spin_detection::has_spin_input_changed;
 use crate::engine::tasks::{ProcessId, ResumeAction, Thread, ThreadId, Wait};
 use crate::engine::tsc::TscGuard;
 use crate::error::Error;
@@ -17,15 +17,15 @@ use crate::event::Event;
 impl Engine {
     /// Runs the programs until all threads are blocked, and returns the resulting events in order.
     pub fn run(&mut self) -> Result<Vec<Event>, Error> {
-        let _none_starts = block_spawns();
-        let without_counter = TscGuard::new();
+        let _spawn_guard = block_spawns();
+        let tsc_guard = TscGuard::new();
         loop {
-            if self.signals.has_marked() {
+            if self.signals.has_marked_processes() {
                 self.deliver_signals();
             }
             if let Some(thread) = self.next_thread()? {
                 self.run_queue.begin_turn(thread);
-                without_counter.disable_tsc();
+                tsc_guard.disable_tsc();
                 let turn_result = self.run_turn(thread);
                 self.check_watchdog()?;
                 turn_result?;
@@ -33,9 +33,10 @@ impl Engine {
             }
             let woke_thread = self.may_have_io_activity() && {
                 self.collect_program_io()?;
-                self.wake_ready()
+                self.wake_ready_threads()
             };
-            if !woke_thread && !self.signals.has_marked() && !self.run_queue.iter().any(|id| self.may_run(id)) {
+            if !woke_thread && !self.signals.has_marked_processes() && !self.run_queue.iter().any(|id| self.may_run(id))
+            {
                 self.watchdog.record_idle();
                 self.link_logs();
                 return Ok(self.events.take(self.time.now()));
@@ -46,10 +47,11 @@ impl Engine {
     /// Returns whether a descriptor may have become ready or data may have been sent. Most simulation steps have no
     /// such activity.
     fn may_have_io_activity(&mut self) -> bool {
-        let segment_due = self.sockets.loopback.next_arrival().is_some_and(|next| next <= self.time.now());
+        let is_segment_due =
+            self.sockets.loopback.next_arrival().is_some_and(|arrival_time| arrival_time <= self.time.now());
         std::mem::take(&mut self.sockets.has_new_watches)
-            || segment_due
-            || self.nodes.iter().any(|node| node.may_be_ready)
+            || is_segment_due
+            || self.nodes.iter().any(|node| node.needs_readiness_check)
     }
 
     /// Chooses the next thread to run. A thread with a signal to handle goes first. Other threads run round-robin or in
@@ -66,15 +68,15 @@ impl Engine {
 
     pub(crate) fn may_run(&self, id: ThreadId) -> bool {
         let thread = &self.tasks.threads[&id];
-        !self.nodes[thread.node.0].paused && !self.tasks.processes[&thread.process].stopped
+        !self.nodes[thread.node.0].is_paused && !self.tasks.processes[&thread.process].is_stopped
     }
 
     /// Blocks a thread until it is woken or `deadline` passes.
     pub(crate) fn block_thread(&mut self, id: ThreadId, wait: Wait, deadline: Option<Duration>) {
         self.run_queue.remove(id);
         let thread = self.thread(id);
-        let is_held_back = matches!(wait, Wait::Throttled);
-        let deadline = if is_held_back { deadline } else { thread.previous_deadline.take().or(deadline) };
+        let is_throttled = matches!(wait, Wait::Throttled);
+        let deadline = if is_throttled { deadline } else { thread.previous_deadline.take().or(deadline) };
         self.wait_queues.insert(id, &wait, deadline);
         let thread = self.thread(id);
         thread.wait = Some(wait);
@@ -84,10 +86,10 @@ impl Engine {
         }
     }
 
-    /// Makes a blocked thread runnable. `next` specifies how the thread continues.
-    pub(crate) fn wake(&mut self, id: ThreadId, next: ResumeAction) {
+    /// Makes a blocked thread runnable. `resume_action` specifies how the thread continues.
+    pub(crate) fn wake(&mut self, id: ThreadId, resume_action: ResumeAction) {
         self.clear_wait(id);
-        self.thread(id).resume_action = next;
+        self.thread(id).resume_action = resume_action;
         self.run_queue.insert(id);
     }
 
@@ -103,41 +105,43 @@ impl Engine {
 
     /// Wakes the threads whose descriptors are ready, on every node that had activity. Returns whether any thread was
     /// woken.
-    fn wake_ready(&mut self) -> bool {
-        let mut ready = Vec::new();
-        let (mut waiting, mut watched) = (Vec::new(), Vec::new());
-        for id in self.wait_queues.polling() {
+    fn wake_ready_threads(&mut self) -> bool {
+        let mut ready_threads = Vec::new();
+        let (mut fd_counts_by_thread, mut watched_fds) = (Vec::new(), Vec::new());
+        for id in self.wait_queues.polling_threads() {
             let thread = &self.tasks.threads[&id];
             let node = &self.nodes[thread.node.0];
-            if !node.may_be_ready || node.paused {
+            if !node.needs_readiness_check || node.is_paused {
                 continue;
             }
             match &thread.wait {
-                Some(Wait::Ready(descriptors)) => {
-                    waiting.push((id, descriptors.len()));
-                    watched.extend(descriptors.iter());
+                Some(Wait::FdReady(descriptors)) => {
+                    fd_counts_by_thread.push((id, descriptors.len()));
+                    watched_fds.extend(descriptors.iter());
                 }
-                Some(Wait::Until(condition)) if condition(self, id) => ready.push(id),
-                Some(Wait::Spin) if thread.deadline.is_none() || has_new_input(thread) => ready.push(id),
+                Some(Wait::Condition(condition)) if condition(self, id) => ready_threads.push(id),
+                Some(Wait::Spin) if thread.deadline.is_none() || has_spin_input_changed(thread) => {
+                    ready_threads.push(id)
+                }
                 _ => {}
             }
         }
         // Poll all descriptors with a single system call.
-        let mut states = poll_each(&watched).into_iter();
-        let id_if_ready = |(id, count)| {
-            states.by_ref().take(count).fold(false, |any_ready, is_ready| any_ready | is_ready).then_some(id)
+        let mut readiness = poll_each(&watched_fds).into_iter();
+        let id_if_ready = |(id, fd_count)| {
+            readiness.by_ref().take(fd_count).fold(false, |any_ready, is_ready| any_ready | is_ready).then_some(id)
         };
-        ready.extend(waiting.into_iter().filter_map(id_if_ready));
-        ready.sort_unstable();
+        ready_threads.extend(fd_counts_by_thread.into_iter().filter_map(id_if_ready));
+        ready_threads.sort_unstable();
         let has_activity = |id: ProcessId| {
             let node = &self.nodes[self.tasks.processes[&id].node.0];
-            node.may_be_ready && !node.paused
+            node.needs_readiness_check && !node.is_paused
         };
         self.signals.mark_io_owners(has_activity);
-        for node in self.nodes.iter_mut().filter(|node| !node.paused) {
-            node.may_be_ready = false;
+        for node in self.nodes.iter_mut().filter(|node| !node.is_paused) {
+            node.needs_readiness_check = false;
         }
-        for &id in &ready {
+        for &id in &ready_threads {
             // Another thread may consume the data first. This thread then blocks again with its original deadline.
             let Thread { deadline, ref wait, .. } = self.tasks.threads[&id];
             if matches!(wait, Some(Wait::Spin)) {
@@ -147,13 +151,13 @@ impl Engine {
             self.wake(id, ResumeAction::HandleAgain);
             self.thread(id).previous_deadline = deadline;
         }
-        !ready.is_empty()
+        !ready_threads.is_empty()
     }
 
     /// Returns the earliest time at which a thread, timer or alarm is due. Only network activity can cause anything to
     /// happen before then.
     pub fn next_timer(&self) -> Option<Duration> {
-        let is_unpaused = |id: &ThreadId| !self.nodes[self.tasks.threads[id].node.0].paused;
+        let is_unpaused = |id: &ThreadId| !self.nodes[self.tasks.threads[id].node.0].is_paused;
         let thread_deadline =
             self.wait_queues.deadlines().find(|(_, id)| is_unpaused(id)).map(|(deadline, _)| deadline);
         thread_deadline
@@ -169,8 +173,8 @@ impl Engine {
         if self.time.advance_to(time) {
             self.nodes.iter_mut().for_each(|node| node.calls_this_instant = 0);
         }
-        for id in self.wait_queues.expired(self.time.now()) {
-            if !self.nodes[self.tasks.threads[&id].node.0].paused {
+        for id in self.wait_queues.expired_threads(self.time.now()) {
+            if !self.nodes[self.tasks.threads[&id].node.0].is_paused {
                 self.time_out(id);
             }
         }
@@ -182,8 +186,8 @@ impl Engine {
         let return_value = match self.tasks.threads[&id].wait {
             Some(Wait::Futex { .. }) => -(Errno::ETIMEDOUT as i64),
             // sigtimedwait, semtimedop
-            Some(Wait::Signal | Wait::Until(_)) => -(Errno::EAGAIN as i64),
-            Some(Wait::Ready(_)) => self.timeout_result(id),
+            Some(Wait::Signal | Wait::Condition(_)) => -(Errno::EAGAIN as i64),
+            Some(Wait::FdReady(_)) => self.timeout_result(id),
             Some(Wait::Connection(_)) => -(Errno::EINPROGRESS as i64),
             Some(Wait::Retry | Wait::Spin) => return self.wake(id, ResumeAction::Resume),
             Some(Wait::Throttled) => return self.wake(id, ResumeAction::HandleAgain),

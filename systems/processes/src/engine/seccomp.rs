@@ -12,10 +12,10 @@ use nix::sys::ptrace;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
+use crate::engine::arch::CLOCK_CODE_ADDRESS;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::delivery::{SignalStatus, signal_bit};
-use crate::engine::filters::strictest_result;
-use crate::engine::processor::CLOCK_CODE_ADDRESS;
+use crate::engine::seccomp_filters::strictest_result;
 use crate::engine::siginfo::Siginfo;
 use crate::engine::start::poke;
 use crate::engine::sys;
@@ -34,7 +34,7 @@ const TRACE_DATA_TRAP: u32 = 0xfffe;
 #[derive(Clone, Debug)]
 pub(crate) struct PatchedFilter {
     address: u64,
-    original: Vec<u8>,
+    original_instructions: Vec<u8>,
 }
 
 impl Engine {
@@ -45,29 +45,31 @@ impl Engine {
             _ => call.int_arg(1) as u32 == libc::SECCOMP_MODE_FILTER,
         };
         if !installs_filter {
-            return Ok(Action::Kernel);
+            return Ok(Action::PassToKernel);
         }
         // A `sock_fprog` holds the instruction count and the address of the instructions.
         let memory = call.memory();
-        let (count, address) = (u64::from(memory.read_u32(call.args[2])? as u16), memory.read_u64(call.args[2] + 8)?);
-        let original = memory.read_bytes(address, count as usize * 8)?;
-        let patched: Vec<u8> = original.chunks_exact(8).flat_map(patch_instruction).collect();
+        let (instruction_count, address) =
+            (u64::from(memory.read_u32(call.args[2])? as u16), memory.read_u64(call.args[2] + 8)?);
+        let original_filter = memory.read_bytes(address, instruction_count as usize * 8)?;
+        let patched_filter: Vec<u8> = original_filter.chunks_exact(8).flat_map(patch_instruction).collect();
         // The filter may be in read-only memory.
-        poke(call.tid, address, &patched)?;
-        self.thread(call.thread).pending_filter = Some(PatchedFilter { address, original });
-        Ok(Action::KernelThen(call.entry, ExitAction::Callback(finish_filter_install)))
+        poke(call.tid, address, &patched_filter)?;
+        self.thread(call.thread).pending_filter =
+            Some(PatchedFilter { address, original_instructions: original_filter });
+        Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(finish_filter_install)))
     }
 
     /// Enforces the program's own filter. Returns the action to take if the filter denies the call, or `None`
     /// otherwise.
     pub(crate) fn enforce_program_filter(&mut self, call: &Call) -> Result<Option<Action>, Error> {
-        let from_clock = (CLOCK_CODE_ADDRESS..CLOCK_CODE_ADDRESS + 0x1000).contains(&call.entry.rip);
-        if !self.tasks.processes[&call.process].hardening.has_seccomp_filter || from_clock {
+        let is_from_clock_code = (CLOCK_CODE_ADDRESS..CLOCK_CODE_ADDRESS + 0x1000).contains(&call.entry_registers.rip);
+        if !self.tasks.processes[&call.process].restrictions.has_seccomp_filter || is_from_clock_code {
             return Ok(None);
         }
         let trace_data = ptrace::getevent(call.tid).map_err(Error::system("reading a ptrace event"))? as u32;
-        let Process { pid: process, filters, .. } = &self.tasks.processes[&call.process];
-        let process = *process;
+        let Process { pid: host_pid, seccomp_filters: filters, .. } = &self.tasks.processes[&call.process];
+        let host_pid = *host_pid;
         let trace_data = match filters.len() {
             _ if trace_data == 0 => return Ok(None),
             0 | 1 => trace_data,
@@ -75,17 +77,17 @@ impl Engine {
         };
         match trace_data {
             TRACE_DATA_KILL => {
-                let has_handler =
-                    SignalStatus::read(call.tid).is_some_and(|signals| signals.caught & signal_bit(libc::SIGSYS) != 0);
-                sys::signal_thread(process, call.tid, if has_handler { libc::SIGKILL } else { libc::SIGSYS });
+                let has_handler = SignalStatus::read(call.tid)
+                    .is_some_and(|signals| signals.caught_mask & signal_bit(libc::SIGSYS) != 0);
+                sys::signal_thread(host_pid, call.tid, if has_handler { libc::SIGKILL } else { libc::SIGSYS });
             }
             TRACE_DATA_TRAP => {
-                let siginfo = Siginfo::for_seccomp_trap(call.entry.rip, call.number.id());
+                let siginfo = Siginfo::for_seccomp_trap(call.entry_registers.rip, call.number.id());
                 self.signals.postpone(call.thread, siginfo);
-                sys::signal_thread(process, call.tid, libc::SIGSYS);
+                sys::signal_thread(host_pid, call.tid, libc::SIGSYS);
                 return Ok(Some(Action::Return(i64::from(call.number.id()))));
             }
-            error => return Ok(Some(Action::Return(-i64::from(error)))),
+            errno => return Ok(Some(Action::Return(-i64::from(errno)))),
         }
         Ok(Some(Action::Return(-(Errno::ENOSYS as i64))))
     }
@@ -93,14 +95,19 @@ impl Engine {
 
 /// Rewrites an instruction that denies a call to return `SECCOMP_RET_TRACE`. Other instructions are unchanged.
 fn patch_instruction(instruction: &[u8]) -> [u8; 8] {
-    let mut patched: [u8; 8] = instruction.try_into().expect("eight bytes");
-    let value = u32::from_le_bytes([patched[4], patched[5], patched[6], patched[7]]);
-    if u16::from_le_bytes([patched[0], patched[1]]) == BPF_RETURN_CONSTANT
-        && let Some(trace_data) = denial_trace_data(value)
+    let mut patched_instruction: [u8; 8] = instruction.try_into().expect("eight bytes");
+    let filter_result = u32::from_le_bytes([
+        patched_instruction[4],
+        patched_instruction[5],
+        patched_instruction[6],
+        patched_instruction[7],
+    ]);
+    if u16::from_le_bytes([patched_instruction[0], patched_instruction[1]]) == BPF_RETURN_CONSTANT
+        && let Some(trace_data) = denial_trace_data(filter_result)
     {
-        patched[4..].copy_from_slice(&(libc::SECCOMP_RET_TRACE | trace_data).to_le_bytes());
+        patched_instruction[4..].copy_from_slice(&(libc::SECCOMP_RET_TRACE | trace_data).to_le_bytes());
     }
-    patched
+    patched_instruction
 }
 
 /// Returns the trace data that encodes a filter's return value, or `None` if the value does not deny the call.
@@ -116,12 +123,14 @@ fn denial_trace_data(filter_result: u32) -> Option<u32> {
 /// Restores the original filter in the program's memory after the kernel has read it, and records the filter if it was
 /// installed.
 fn finish_filter_install(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
-    if let Some(PatchedFilter { address, original }) = engine.thread(call.thread).pending_filter.take() {
+    if let Some(PatchedFilter { address, original_instructions: original }) =
+        engine.thread(call.thread).pending_filter.take()
+    {
         poke(call.tid, address, &original)?;
         if result >= 0 {
-            engine.process(call).filters.push(Rc::new(original));
+            engine.process(call).seccomp_filters.push(Rc::new(original));
         }
     }
-    engine.process(call).hardening.has_seccomp_filter |= result >= 0;
+    engine.process(call).restrictions.has_seccomp_filter |= result >= 0;
     Ok(result)
 }

@@ -34,18 +34,18 @@ impl Siginfo {
     }
 
     /// Creates the `SIGCHLD` information for a child's state change. `code` is one of the `CLD_*` constants.
-    pub(crate) fn for_child(code: i32, child: i32, status: i32) -> Siginfo {
+    pub(crate) fn for_child(code: i32, child_pid: i32, status: i32) -> Siginfo {
         let mut info = Siginfo::new(libc::SIGCHLD, code);
-        info.write_i32(PID_OFFSET, child);
+        info.write_i32(PID_OFFSET, child_pid);
         info.write_i32(UID_OFFSET, VIRTUAL_UID as i32);
         info.write_i32(STATUS_OFFSET, status);
         info
     }
 
     /// Creates the information for a timer signal. `value` is the value that the timer was created with.
-    pub(crate) fn for_timer(signal: i32, timer: i32, value: u64) -> Siginfo {
+    pub(crate) fn for_timer(signal: i32, timer_id: i32, value: u64) -> Siginfo {
         let mut info = Siginfo::new(signal, SI_TIMER);
-        info.write_i32(TIMER_ID_OFFSET, timer);
+        info.write_i32(TIMER_ID_OFFSET, timer_id);
         info.0[VALUE_OFFSET..VALUE_OFFSET + 8].copy_from_slice(&value.to_le_bytes());
         info
     }
@@ -76,23 +76,23 @@ impl Siginfo {
     /// Converts the information to a `signalfd_siginfo`.
     pub(crate) fn to_signalfd_siginfo(self) -> [u8; 128] {
         let mut info = [0; 128];
-        let mut copy = |from: usize, to: usize, length: usize| {
-            info[to..to + length].copy_from_slice(&self.0[from..from + length]);
+        let mut copy_field = |source_offset: usize, target_offset: usize, length: usize| {
+            info[target_offset..target_offset + length].copy_from_slice(&self.0[source_offset..source_offset + length]);
         };
-        copy(SIGNO_OFFSET, 0, 4);
-        copy(CODE_OFFSET, 8, 4);
+        copy_field(SIGNO_OFFSET, 0, 4);
+        copy_field(CODE_OFFSET, 8, 4);
         if self.read_i32(CODE_OFFSET) == SI_TIMER {
-            copy(TIMER_ID_OFFSET, 24, 4);
-            copy(OVERRUN_OFFSET, 32, 4);
+            copy_field(TIMER_ID_OFFSET, 24, 4);
+            copy_field(OVERRUN_OFFSET, 32, 4);
         } else {
-            copy(PID_OFFSET, 12, 4);
-            copy(UID_OFFSET, 16, 4);
+            copy_field(PID_OFFSET, 12, 4);
+            copy_field(UID_OFFSET, 16, 4);
         }
         if self.signal() == libc::SIGCHLD {
-            copy(STATUS_OFFSET, 40, 4);
+            copy_field(STATUS_OFFSET, 40, 4);
         } else {
-            copy(VALUE_OFFSET, 44, 4);
-            copy(VALUE_OFFSET, 48, 8);
+            copy_field(VALUE_OFFSET, 44, 4);
+            copy_field(VALUE_OFFSET, 48, 8);
         }
         info
     }
@@ -116,12 +116,13 @@ impl Engine {
             }
             libc::SI_USER | libc::SI_TKILL if info.read_i32(PID_OFFSET) == std::process::id() as i32 => {
                 // The engine sent this signal on behalf of the kernel.
-                let sent =
+                let sent_siginfos =
                     &mut self.tasks.processes.get_mut(&receiver).expect("the signal's target is alive").sent_siginfos;
-                let position = sent.iter().position(|sent| sent.signal() == info.signal());
-                return position.map_or(Siginfo::new(info.signal(), SI_KERNEL), |index| sent.remove(index));
+                let position = sent_siginfos.iter().position(|sent_info| sent_info.signal() == info.signal());
+                return position.map_or(Siginfo::new(info.signal(), SI_KERNEL), |index| sent_siginfos.remove(index));
             }
-            // For the remaining codes, the sender fills in its own identity, so only these two need translation.
+            // The kernel fills in the sender's host IDs only for these two codes. For all other codes, the sender
+            // provides its own virtual IDs.
             libc::SI_USER | libc::SI_TKILL => {
                 info.write_i32(PID_OFFSET, self.virtual_pid_for_host_pid(node, info.read_i32(PID_OFFSET)));
                 info.write_i32(UID_OFFSET, VIRTUAL_UID as i32);

@@ -6,10 +6,10 @@ use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
+use crate::engine::arch::CLOCK_PAGE_ADDRESS;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::delivery::SignalStatus;
-use crate::engine::event_files::{EventFile, drain};
-use crate::engine::processor::CLOCK_PAGE_ADDRESS;
+use crate::engine::event_files::{EventFile, drain_eventfd};
 use crate::engine::siginfo::Siginfo;
 use crate::engine::tasks::ProcessId;
 
@@ -25,24 +25,24 @@ impl Engine {
             fd = self.create_event_file(call, flags, Some(mask))?;
         } else {
             self.descriptor(call, fd)?;
-            let event_file = self.find_event_file(call, fd).filter(|(.., file)| file.signals.is_some());
+            let event_file = self.find_event_file(call, fd).filter(|(.., file)| file.signal_mask.is_some());
             let (process, owner_fd, mut file) = event_file.ok_or(Errno::EINVAL)?;
-            file.signals = Some(mask);
+            file.signal_mask = Some(mask);
             let owner_fd = if process == call.process { owner_fd } else { fd };
             self.process(call).event_files.insert(owner_fd, file);
         }
-        self.signals.mark(call.process);
+        self.signals.mark_maybe_pending(call.process);
         Ok(Action::Return(i64::from(fd)))
     }
 
     /// Makes each signalfd of a process readable if a signal in its mask is pending.
     pub(crate) fn notify_signalfds(&mut self, id: ProcessId) {
         let process = &self.tasks.processes[&id];
-        for EventFile { copy, signals, .. } in process.event_files.values() {
+        for EventFile { engine_copy: copy, signal_mask: signals, .. } in process.event_files.values() {
             if signals.is_some_and(|mask| has_pending_signal(process.pid, mask)) {
                 // If the write fails, the descriptor is already readable.
                 let _ = nix::unistd::write(copy, &1_u64.to_le_bytes());
-                self.nodes[process.node.0].may_be_ready = true;
+                self.nodes[process.node.0].needs_readiness_check = true;
             }
         }
     }
@@ -52,7 +52,7 @@ impl Engine {
         let eventfd = self.copy_descriptor(call, call.int_arg(0))?;
         if !has_pending_signal(call.tid, mask) {
             // The signal that made the descriptor readable may have been consumed in another way.
-            drain(&eventfd)?;
+            drain_eventfd(&eventfd)?;
             let nonblocking = self.descriptor(call, call.int_arg(0))?.nonblocking;
             return if nonblocking { Err(Errno::EAGAIN.into()) } else { self.wait_for_input(call) };
         }
@@ -73,7 +73,7 @@ impl Engine {
         let info = self.translate_siginfo(call.process, Siginfo(call.memory().read(scratch_address + 24)?));
         call.memory().write(call.args[1], &info.to_signalfd_siginfo())?;
         if !has_pending_signal(call.tid, mask) {
-            drain(&eventfd)?;
+            drain_eventfd(&eventfd)?;
         }
         Ok(Action::Return(SIGNALFD_SIGINFO_BYTES as i64))
     }
@@ -81,5 +81,5 @@ impl Engine {
 
 /// Returns whether any signal in `mask` is pending for the thread.
 fn has_pending_signal(tid: Pid, mask: u64) -> bool {
-    SignalStatus::read(tid).is_some_and(|signals| signals.pending() & mask != 0)
+    SignalStatus::read(tid).is_some_and(|signals| signals.pending_mask() & mask != 0)
 }

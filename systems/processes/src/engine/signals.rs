@@ -9,9 +9,9 @@ use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
+use crate::engine::arch;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::delivery::{SignalStatus, signal_bit};
-use crate::engine::processor;
 use crate::engine::siginfo::Siginfo;
 use crate::engine::sys;
 use crate::engine::tasks::{ExitAction, Process, ProcessId, ThreadId, Wait};
@@ -38,18 +38,18 @@ impl Engine {
             let flags = call.memory().read_u64(call.args[1] + 8)?;
             self.process(call).ignores_child_stops = flags & libc::SA_NOCLDSTOP as u64 != 0;
         }
-        Ok(Action::Kernel)
+        Ok(Action::PassToKernel)
     }
 
     /// Handles `rt_sigtimedwait`, which waits for signals that are otherwise blocked.
     fn handle_sigtimedwait(&mut self, call: &Call) -> Result<Action, CallError> {
         let wait_mask = call.memory().read_u64(call.args[0])?;
-        if SignalStatus::read(call.tid).is_some_and(|signals| signals.pending() & wait_mask != 0) {
-            return Ok(Action::KernelThen(call.entry, ExitAction::Callback(finish_sigtimedwait)));
+        if SignalStatus::read(call.tid).is_some_and(|signals| signals.pending_mask() & wait_mask != 0) {
+            return Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(finish_sigtimedwait)));
         }
         let deadline = match call.args[2] {
             0 => None,
-            timeout_address => Some(self.deadline(call, call.memory().read_timespec(timeout_address)?)),
+            timeout_address => Some(self.deadline_after(call, call.memory().read_timespec(timeout_address)?)),
         };
         self.thread(call.thread).awaited_signals = wait_mask;
         Ok(Action::Wait(Wait::Signal, deadline))
@@ -79,7 +79,7 @@ impl Engine {
         }
         let pid = self.tasks.processes[&process].pid.as_raw() as u64;
         let registers = match call.number {
-            S::pidfd_send_signal => call.entry,
+            S::pidfd_send_signal => call.entry_registers,
             S::tkill => {
                 let thread = self.tasks.find_thread(call.node, target_id)?;
                 call.with_args(|args| args[0] = self.tasks.threads[&thread].tid.as_raw() as u64)
@@ -90,15 +90,16 @@ impl Engine {
             }
             _ => call.with_args(|args| args[0] = pid),
         };
-        Ok(Action::KernelThen(registers, ExitAction::Signalled(process)))
+        Ok(Action::PassToKernelThen(registers, ExitAction::SignalSent(process)))
     }
 
     /// Handles a `kill` that targets a process group, or every process on the node except the caller.
     fn signal_group(&mut self, call: &Call) -> Result<Action, CallError> {
         let (target_id, signal) = (call.int_arg(0), call.int_arg(1));
-        let group = if target_id == 0 { self.process(call).group } else { -target_id };
+        let group = if target_id == 0 { self.process(call).process_group_id } else { -target_id };
         let is_broadcast = target_id == -1;
-        let is_target = |process: &Process| process.node == call.node && (is_broadcast || process.group == group);
+        let is_target =
+            |process: &Process| process.node == call.node && (is_broadcast || process.process_group_id == group);
         let targets: Vec<ProcessId> = self
             .tasks
             .processes
@@ -110,7 +111,7 @@ impl Engine {
             return Err(Errno::ESRCH.into());
         }
         // Signal the caller last, because the signal may terminate it.
-        let (caller, other_targets): (Vec<_>, Vec<_>) = targets.into_iter().partition(|&id| id == call.process);
+        let (caller_targets, other_targets): (Vec<_>, Vec<_>) = targets.into_iter().partition(|&id| id == call.process);
         for id in other_targets {
             if !self.apply_job_control_signal(id, signal) {
                 let pid = self.tasks.processes[&id].pid.as_raw() as u64;
@@ -118,10 +119,10 @@ impl Engine {
                 self.after_signal_sent(id)?;
             }
         }
-        match caller.first() {
+        match caller_targets.first() {
             Some(&id) if !self.apply_job_control_signal(id, signal) => {
                 let pid = self.tasks.processes[&id].pid.as_raw() as u64;
-                Ok(Action::KernelThen(call.with_args(|args| args[0] = pid), ExitAction::Signalled(id)))
+                Ok(Action::PassToKernelThen(call.with_args(|args| args[0] = pid), ExitAction::SignalSent(id)))
             }
             _ => Ok(Action::Yield),
         }
@@ -132,22 +133,26 @@ impl Engine {
     pub(crate) fn after_signal_sent(&mut self, target: ProcessId) -> Result<(), CallError> {
         let Some(process) = self.tasks.processes.get(&target) else { return Ok(()) };
         // SIGKILL takes effect immediately, even on a stopped process.
-        let is_dying = |signals: SignalStatus| signals.is_dead || signals.pending() & signal_bit(libc::SIGKILL) != 0;
+        let is_dying =
+            |signals: SignalStatus| signals.is_dead || signals.pending_mask() & signal_bit(libc::SIGKILL) != 0;
         let (pid, virtual_pid) = (process.pid, process.virtual_pid);
         if SignalStatus::read(pid).is_none_or(is_dying) {
             self.kill_all(|process| process.pid == pid && process.virtual_pid == virtual_pid)?;
         }
-        self.signals.mark(target);
+        self.signals.mark_maybe_pending(target);
         Ok(())
     }
 
     /// Returns the virtual PID of the process that a pidfd refers to. The process can be a child that has exited.
-    pub(crate) fn virtual_pid_from_pidfd(&self, call: &Call, descriptor: i32) -> Result<i32, Errno> {
-        let pid = host_pid_from_pidfd(call, descriptor)?;
-        let child = self.tasks.processes[&call.process].zombie_children.iter().find(|(_, child)| child.pid == pid);
+    pub(crate) fn virtual_pid_from_pidfd(&self, call: &Call, pidfd: i32) -> Result<i32, Errno> {
+        let pid = host_pid_from_pidfd(call, pidfd)?;
+        let zombie_child = self.tasks.processes[&call.process]
+            .zombie_children
+            .iter()
+            .find(|(_, zombie_child)| zombie_child.pid == pid);
         let find_live_process =
             || self.tasks.processes.values().find(|process| process.pid == pid && process.node == call.node);
-        child
+        zombie_child
             .map(|(&virtual_pid, _)| virtual_pid)
             .or_else(|| find_live_process().map(|process| process.virtual_pid))
             .ok_or(Errno::ECHILD)
@@ -157,9 +162,12 @@ impl Engine {
     /// has handled it.
     pub(crate) fn prepare_signal_delivery(&mut self, id: ThreadId, signal: i32) -> Result<i32, Error> {
         let thread = self.thread(id);
-        let (tid, process, entry) = (thread.tid, thread.process, thread.entry_registers);
+        let (tid, process, entry_registers) = (thread.tid, thread.process, thread.entry_registers);
         if let Some(restart_errno) = thread.restart_code.take() {
-            crate::engine::turn::ignore_esrch(ptrace::setregs(tid, processor::finish_syscall(&entry, -restart_errno)))?;
+            crate::engine::turn::ignore_esrch(ptrace::setregs(
+                tid,
+                arch::finish_syscall(&entry_registers, -restart_errno),
+            ))?;
         }
         if signal == libc::SIGSTOP {
             // Only the engine sends a real SIGSTOP, which it uses to inspect a thread.
@@ -168,19 +176,19 @@ impl Engine {
         if is_stop_signal(signal) && self.apply_job_control_signal(process, signal) {
             return Ok(0);
         }
-        let postponed = self.signals.take_postponed(id, signal);
-        let info = postponed.or_else(|| sys::siginfo(tid).ok().map(|info| self.translate_siginfo(process, info)));
-        let signals = SignalStatus::read(tid);
-        if signals.is_some_and(|signals| signals.is_fatal(signal)) {
+        let postponed_info = self.signals.take_postponed(id, signal);
+        let info = postponed_info.or_else(|| sys::siginfo(tid).ok().map(|info| self.translate_siginfo(process, info)));
+        let signal_status = SignalStatus::read(tid);
+        if signal_status.is_some_and(|signal_status| signal_status.is_fatal(signal)) {
             self.release_all_robust_mutexes(process);
         }
-        if signals.is_some_and(|signals| signals.caught & signal_bit(signal) != 0)
-            && let Some(partial) = self.thread(id).partial_transfer.take()
+        if signal_status.is_some_and(|signal_status| signal_status.caught_mask & signal_bit(signal) != 0)
+            && let Some(transfer) = self.thread(id).partial_transfer.take()
         {
             // The thread was about to continue a long write. As on Linux, the write returns before the handler runs.
             crate::engine::turn::ignore_esrch(ptrace::setregs(
                 tid,
-                processor::finish_syscall(&entry, partial.done as i64),
+                arch::finish_syscall(&entry_registers, transfer.bytes_transferred as i64),
             ))?;
         }
         if let Some(info) = info {
@@ -202,9 +210,9 @@ impl Engine {
 
     /// Sends the postponed signals of a thread again.
     pub(crate) fn resend_postponed_signals(&mut self, call: &Call) {
-        for signal in self.signals.postponed_for(call.thread) {
+        for signal in self.signals.postponed_signals_for(call.thread) {
             sys::signal_thread(self.tasks.processes[&call.process].pid, call.tid, signal);
-            self.signals.mark(call.process);
+            self.signals.mark_maybe_pending(call.process);
         }
     }
 
@@ -212,18 +220,22 @@ impl Engine {
     /// handling.
     fn apply_job_control_signal(&mut self, id: ProcessId, signal: i32) -> bool {
         let process = self.tasks.processes.get_mut(&id).expect("signals are only sent to live processes");
-        let (pid, stopped) = (process.pid, process.stopped);
-        if signal == libc::SIGCONT && stopped {
-            process.stopped = false;
+        let (pid, is_stopped) = (process.pid, process.is_stopped);
+        if signal == libc::SIGCONT && is_stopped {
+            process.is_stopped = false;
             self.notify_parent_of_state_change(
                 id,
                 ChildStateChange { code: libc::CLD_CONTINUED, status: libc::SIGCONT },
             );
         }
-        let signals = if is_stop_signal(signal) { SignalStatus::read(pid) } else { None };
-        let Some(signals) = signals.filter(|signals| signals.caught & signal_bit(signal) == 0) else { return false };
-        if !stopped && (signal == libc::SIGSTOP || !signals.ignores(signal)) {
-            self.tasks.processes.get_mut(&id).expect("the entry was looked up above").stopped = true;
+        let signal_status = if is_stop_signal(signal) { SignalStatus::read(pid) } else { None };
+        let Some(signal_status) =
+            signal_status.filter(|signal_status| signal_status.caught_mask & signal_bit(signal) == 0)
+        else {
+            return false;
+        };
+        if !is_stopped && (signal == libc::SIGSTOP || !signal_status.ignores(signal)) {
+            self.tasks.processes.get_mut(&id).expect("the entry was looked up above").is_stopped = true;
             self.notify_parent_of_state_change(id, ChildStateChange { code: libc::CLD_STOPPED, status: signal });
         }
         true
@@ -238,7 +250,7 @@ impl Engine {
             if !parent_process.ignores_child_stops {
                 parent_process.sent_siginfos.push(Siginfo::for_child(change.code, virtual_pid, change.status));
                 sys::kill(parent_process.pid, libc::SIGCHLD);
-                self.signals.mark(parent);
+                self.signals.mark_maybe_pending(parent);
             }
             self.wake_waiting_parent(parent);
         }
@@ -253,15 +265,15 @@ pub(crate) struct ChildStateChange {
 }
 
 /// Returns the host PID of the process that a pidfd refers to.
-fn host_pid_from_pidfd(call: &Call, descriptor: i32) -> Result<Pid, Errno> {
-    let text = fs::read_to_string(format!("/proc/{}/fdinfo/{descriptor}", call.tid)).map_err(|_| Errno::EBADF)?;
-    let pid = text.lines().find_map(|line| line.strip_prefix("Pid:")).and_then(|pid| pid.trim().parse().ok());
+fn host_pid_from_pidfd(call: &Call, pidfd: i32) -> Result<Pid, Errno> {
+    let fdinfo = fs::read_to_string(format!("/proc/{}/fdinfo/{pidfd}", call.tid)).map_err(|_| Errno::EBADF)?;
+    let pid = fdinfo.lines().find_map(|line| line.strip_prefix("Pid:")).and_then(|pid| pid.trim().parse().ok());
     // `pidfd_send_signal` also accepts the directory `/proc/<pid>`.
-    let from_directory = || {
-        let directory = fs::read_link(format!("/proc/{}/fd/{descriptor}", call.tid)).ok()?;
+    let pid_from_proc_dir = || {
+        let directory = fs::read_link(format!("/proc/{}/fd/{pidfd}", call.tid)).ok()?;
         directory.to_str()?.strip_prefix("/proc/")?.parse().ok().filter(|_| call.number == S::pidfd_send_signal)
     };
-    pid.or_else(from_directory).map(Pid::from_raw).ok_or(Errno::EBADF)
+    pid.or_else(pid_from_proc_dir).map(Pid::from_raw).ok_or(Errno::EBADF)
 }
 
 fn is_stop_signal(signal: i32) -> bool {
@@ -270,7 +282,7 @@ fn is_stop_signal(signal: i32) -> bool {
 
 fn wait_for_signal(engine: &mut Engine, call: &Call, mask: Option<u64>) -> Action {
     if SignalStatus::read(call.tid).is_some_and(|signals| signals.would_interrupt(mask)) {
-        return Action::Kernel;
+        return Action::PassToKernel;
     }
     engine.thread(call.thread).wait_sigmask = mask;
     Action::Wait(Wait::Signal, None)

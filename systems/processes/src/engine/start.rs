@@ -17,12 +17,14 @@ use seccompiler::{
 };
 
 use crate::engine::Engine;
-use crate::engine::direct::stub_filter_prefix;
+use crate::engine::arch::{self, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS, SYSCALL_INSTRUCTION};
+use crate::engine::direct_calls::stub_filter_prefix;
+use crate::engine::dispatch::PASSTHROUGH_SYSCALLS;
 use crate::engine::memory::Memory;
-use crate::engine::processor::{self, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS, SYSCALL};
-use crate::engine::routes::KERNEL;
 use crate::engine::stdio::StdioPipes;
-use crate::engine::sys::{self, Exit, Image, PAGE_FD, ResumeMode, SpawnConfig, Stop, UNTRACED_EXIT};
+use crate::engine::sys::{
+    self, CLOCK_PAGE_FD, ExecImage, Exit, ResumeMode, SpawnConfig, StopReason, UNTRACED_EXIT_FLAG,
+};
 use crate::engine::tasks::{Process, ProcessId, Thread, ThreadId};
 use crate::error::Error;
 use crate::program::{NodeId, Program};
@@ -42,38 +44,38 @@ impl Engine {
     /// returned by the next [`Engine::run`].
     pub fn start(&mut self, node: NodeId, program: &Program) -> Result<(), Error> {
         let name = program.host_path().display().to_string();
-        let start_error = |error: io::Error| Error::NotStarted { program: name.clone(), error };
+        let start_error = |errno: io::Error| Error::NotStarted { program: name.clone(), error: errno };
         let log = self.open_output(node).map_err(start_error)?;
         let node_state = &mut self.nodes[node.0];
         node_state.files.mount_directories_of(program).map_err(start_error)?;
-        let launch = node_state.plan_first_launch(&program.path).map_err(|error| start_error(error.into()))?;
+        let exec_plan = node_state.plan_initial_exec(&program.path).map_err(|errno| start_error(errno.into()))?;
         let landlock = node_state.files.landlock_ruleset();
         node_state.rng = crate::engine::random::node_rng(self.seed, node.0, node_state.start_count);
         node_state.start_count += 1;
         let mut command = Command::new(&program.path);
         command.current_dir(&node_state.dir).stderr(log.try_clone().map_err(start_error)?);
-        node_state.talk = if program.has_piped_stdio {
-            let (input, output, pipes) = create_stdio_pipes().map_err(start_error)?;
-            command.stdin(input).stdout(output);
+        node_state.stdio_pipes = if program.has_piped_stdio {
+            let (stdin, stdout, pipes) = create_stdio_pipes().map_err(start_error)?;
+            command.stdin(stdin).stdout(stdout);
             Some(pipes)
         } else {
             command.stdin(Stdio::null()).stdout(log);
             None
         };
-        let (page, channel_sender, file_size_bytes) =
-            (node_state.clock.page_fd(), self.descriptor_channel.sender(), self.bounds.written_bytes);
-        let image = Image::new(program, launch).map_err(start_error)?;
+        let (page_fd, channel_sender, file_size_bytes) =
+            (node_state.clock.page_fd(), self.descriptor_channel.sender(), self.limits.written_bytes);
+        let image = ExecImage::new(program, exec_plan).map_err(start_error)?;
         let filter = build_seccomp_filter(&image).map_err(start_error)?;
         let dir = File::open(&self.nodes[node.0].dir).map_err(start_error)?.into();
         sys::configure_tracing(
             &mut command,
             SpawnConfig {
-                dir,
-                clock_page_fd: page,
+                node_dir: dir,
+                clock_page_fd: page_fd,
                 channel_fd: channel_sender,
-                filter,
-                file_size_bytes,
-                landlock,
+                seccomp_filter: filter,
+                max_file_size_bytes: file_size_bytes,
+                landlock_ruleset: landlock,
                 image,
             },
         );
@@ -82,12 +84,12 @@ impl Engine {
             let pid = Pid::from_raw(command.spawn()?.id() as i32);
             Ok((pid, sys::wait(Some(pid))))
         })
-        .map_err(|error: io::Error| match error.raw_os_error() {
-            Some(libc::EPERM | libc::ENOSYS) => Error::TracingForbidden(error),
-            _ => start_error(error),
+        .map_err(|errno: io::Error| match errno.raw_os_error() {
+            Some(libc::EPERM | libc::ENOSYS) => Error::TracingForbidden(errno),
+            _ => start_error(errno),
         })?;
-        if let (_, Stop::Exited(Exit::Code(error))) = stop.map_err(Error::system("waiting for a program"))? {
-            return Err(start_error(io::Error::from_raw_os_error(error)));
+        if let (_, StopReason::Exited(Exit::Code(errno))) = stop.map_err(Error::system("waiting for a program"))? {
+            return Err(start_error(io::Error::from_raw_os_error(errno)));
         }
         drop(command);
         self.register_started_process(node, pid, program)
@@ -103,7 +105,7 @@ impl Engine {
             | Options::PTRACE_O_TRACEVFORK
             | Options::PTRACE_O_TRACEEXEC;
         ptrace::setoptions(pid, options).map_err(Error::system("tracing a program"))?;
-        let entry = ptrace::getregs(pid).map_err(Error::system("reading registers"))?;
+        let entry_registers = ptrace::getregs(pid).map_err(Error::system("reading registers"))?;
         let id = self.tasks.allocate_id();
         let process = ProcessId(id.0);
         let node_state = &mut self.nodes[node.0];
@@ -113,7 +115,7 @@ impl Engine {
             (node_state.last_tid, program.path.file_name().unwrap_or_default().to_string_lossy().into_owned());
         self.watchdog.watch(pid, node, &file_name);
         self.tasks.processes.insert(process, Process::new(pid, virtual_pid, node, self.time.now(), file_name));
-        self.tasks.insert_thread(id, Thread::new(pid, virtual_pid, process, node, entry));
+        self.tasks.insert_thread(id, Thread::new(pid, virtual_pid, process, node, entry_registers));
         self.run_queue.insert(id);
 
         self.prepare_loaded_program(id)
@@ -130,14 +132,14 @@ impl Engine {
             (CLOCK_CODE_ADDRESS, libc::PROT_READ | libc::PROT_EXEC, 0x1000),
         ] {
             let flags = libc::MAP_SHARED | libc::MAP_FIXED;
-            let arguments = [address, 0x1000, prot as u64, flags as u64, PAGE_FD as u64, offset];
+            let arguments = [address, 0x1000, prot as u64, flags as u64, CLOCK_PAGE_FD as u64, offset];
             inject_syscall_at_entry(tid, libc::SYS_mmap as u64, arguments).map_err(prepare_error())?;
         }
-        let stack = ptrace::getregs(tid).map_err(prepare_error())?.rsp;
-        for (kind, value) in read_auxv(memory, stack).map_err(prepare_error())? {
-            match kind {
+        let stack_pointer = ptrace::getregs(tid).map_err(prepare_error())?.rsp;
+        for (aux_type, value) in read_auxv(memory, stack_pointer).map_err(prepare_error())? {
+            match aux_type {
                 libc::AT_RANDOM => {
-                    let bytes = crate::engine::random::bytes(&mut self.nodes[node.0].rng, 16);
+                    let bytes = crate::engine::random::random_bytes(&mut self.nodes[node.0].rng, 16);
                     memory.write(value, &bytes).map_err(prepare_error())?;
                 }
                 libc::AT_SYSINFO_EHDR => self.vdso.redirect_clock_functions(tid, value).map_err(prepare_error())?,
@@ -152,23 +154,24 @@ impl Engine {
 /// the engine's ends.
 fn create_stdio_pipes() -> io::Result<(OwnedFd, OwnedFd, StdioPipes)> {
     let (stdin_reader, stdin_writer) = io::pipe()?;
-    let (output, stdout_writer) = io::pipe()?;
-    let (stdin_writer, output) = (File::from(OwnedFd::from(stdin_writer)), File::from(OwnedFd::from(output)));
-    for file in [&stdin_writer, &output] {
+    let (stdout_reader, stdout_writer) = io::pipe()?;
+    let (stdin_writer, stdout_reader) =
+        (File::from(OwnedFd::from(stdin_writer)), File::from(OwnedFd::from(stdout_reader)));
+    for file in [&stdin_writer, &stdout_reader] {
         fcntl(file, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
     }
-    let output_inode = output.metadata()?.ino();
-    let (unread, printed) = Default::default();
+    let output_inode = stdout_reader.metadata()?.ino();
+    let (input_buffer, output_buffer) = Default::default();
     Ok((
         stdin_reader.into(),
         stdout_writer.into(),
         StdioPipes {
             input: Some(stdin_writer),
-            pending_input: unread,
+            pending_input: input_buffer,
             close_input_when_drained: false,
-            output,
+            output: stdout_reader,
             output_inode,
-            pending_output: printed,
+            pending_output: output_buffer,
         },
     ))
 }
@@ -182,32 +185,32 @@ fn create_stdio_pipes() -> io::Result<(OwnedFd, OwnedFd, StdioPipes)> {
 /// - `fcntl` with `F_GETFD`, `F_SETFD` or `F_GETFL`.
 /// - `rt_sigaction` for signals other than `SIGCHLD`.
 /// - `mmap`, unless it creates a shared, writable mapping of a program's file.
-fn build_seccomp_filter(image: &Image) -> io::Result<BpfProgram> {
-    let arg_rule = |arg_index, length, operator, value| {
-        SeccompCondition::new(arg_index, length, operator, value)
-            .and_then(|arg_rule| SeccompRule::new(vec![arg_rule]))
+fn build_seccomp_filter(image: &ExecImage) -> io::Result<BpfProgram> {
+    let condition = |arg_index, arg_width, operator, value| {
+        SeccompCondition::new(arg_index, arg_width, operator, value)
+            .and_then(|condition| SeccompRule::new(vec![condition]))
             .map_err(io::Error::other)
     };
-    let arg_equals = |arg_index, length, value| arg_rule(arg_index, length, SeccompCmpOp::Eq, value);
+    let arg_equals = |arg_index, arg_width, value| condition(arg_index, arg_width, SeccompCmpOp::Eq, value);
     let arg_masked_equals = |arg_index, flag: i32, value: i32| {
-        arg_rule(arg_index, SeccompCmpArgLen::Dword, SeccompCmpOp::MaskedEq(flag as u64), value as u64)
+        condition(arg_index, SeccompCmpArgLen::Dword, SeccompCmpOp::MaskedEq(flag as u64), value as u64)
     };
     let mmap_rules = vec![
         arg_masked_equals(2, libc::PROT_WRITE, 0)?,
         arg_masked_equals(3, libc::MAP_SHARED, 0)?,
         arg_masked_equals(3, libc::MAP_ANONYMOUS, libc::MAP_ANONYMOUS)?,
-        arg_equals(4, SeccompCmpArgLen::Dword, PAGE_FD as u64)?,
+        arg_equals(4, SeccompCmpArgLen::Dword, CLOCK_PAGE_FD as u64)?,
     ];
     let initial_execve = (libc::SYS_execve, vec![arg_equals(0, SeccompCmpArgLen::Qword, image.path_address())?]);
-    let is_load_failure = arg_rule(0, SeccompCmpArgLen::Qword, SeccompCmpOp::Ge, UNTRACED_EXIT)?;
+    let load_failure_rule = condition(0, SeccompCmpArgLen::Qword, SeccompCmpOp::Ge, UNTRACED_EXIT_FLAG)?;
     let prlimit_self = (libc::SYS_prlimit64, vec![arg_equals(0, SeccompCmpArgLen::Dword, 0)?]);
     let fcntl_rules = [libc::F_GETFD, libc::F_SETFD, libc::F_GETFL]
         .map(|command| arg_equals(1, SeccompCmpArgLen::Dword, command as u64));
     let fcntl_flags = (libc::SYS_fcntl, fcntl_rules.into_iter().collect::<io::Result<_>>()?);
-    let kernel_calls = KERNEL.into_iter().flatten().map(|call| (i64::from(call.id()), Vec::new()));
-    let is_not_sigchld = arg_rule(0, SeccompCmpArgLen::Dword, SeccompCmpOp::Ne, libc::SIGCHLD as u64)?;
-    let sigaction = (libc::SYS_rt_sigaction, vec![is_not_sigchld]);
-    let failure_exit = (libc::SYS_exit_group, vec![is_load_failure]);
+    let kernel_calls = PASSTHROUGH_SYSCALLS.into_iter().flatten().map(|call| (i64::from(call.id()), Vec::new()));
+    let not_sigchld_rule = condition(0, SeccompCmpArgLen::Dword, SeccompCmpOp::Ne, libc::SIGCHLD as u64)?;
+    let sigaction = (libc::SYS_rt_sigaction, vec![not_sigchld_rule]);
+    let failure_exit = (libc::SYS_exit_group, vec![load_failure_rule]);
     let rules = kernel_calls
         .chain([initial_execve, failure_exit, prlimit_self, fcntl_flags, sigaction, (libc::SYS_mmap, mmap_rules)])
         .collect();
@@ -219,17 +222,17 @@ fn build_seccomp_filter(image: &Image) -> io::Result<BpfProgram> {
 /// Injects a system call into a thread that is stopped at its program's first instruction. Restores the code and the
 /// registers afterward.
 fn inject_syscall_at_entry(tid: Pid, number: u64, arguments: [u64; 6]) -> Result<u64, Errno> {
-    let start = ptrace::getregs(tid)?;
-    let original_code = Memory(tid).read::<2>(start.rip)?;
-    poke(tid, start.rip, &SYSCALL)?;
-    ptrace::setregs(tid, processor::inject_syscall(&start, number, arguments))?;
+    let saved_registers = ptrace::getregs(tid)?;
+    let original_code = Memory(tid).read::<2>(saved_registers.rip)?;
+    poke(tid, saved_registers.rip, &SYSCALL_INSTRUCTION)?;
+    ptrace::setregs(tid, arch::inject_syscall(&saved_registers, number, arguments))?;
     sys::resume(tid, ResumeMode::Step, 0)?;
-    while let (_, Stop::Signal(libc::SIGSTOP)) = sys::wait(Some(tid))? {
+    while let (_, StopReason::Signal(libc::SIGSTOP)) = sys::wait(Some(tid))? {
         sys::resume(tid, ResumeMode::Step, 0)?;
     }
     let result = ptrace::getregs(tid)?.rax;
-    poke(tid, start.rip, &original_code)?;
-    ptrace::setregs(tid, start)?;
+    poke(tid, saved_registers.rip, &original_code)?;
+    ptrace::setregs(tid, saved_registers)?;
     let error = -(result as i64);
     if (1..4096).contains(&error) { Err(Errno::from_raw(error as i32)) } else { Ok(result) }
 }
@@ -247,19 +250,19 @@ pub(crate) fn poke(tid: Pid, address: u64, bytes: &[u8]) -> Result<(), Errno> {
 
 /// Reads the auxiliary vector as `(type, value)` pairs. The kernel places it on the initial stack, above the arguments
 /// and the environment.
-fn read_auxv(memory: Memory, stack: u64) -> Result<Vec<(u64, u64)>, Errno> {
-    let mut address = stack + 8 * (memory.read_u64(stack)? + 2);
+fn read_auxv(memory: Memory, stack_pointer: u64) -> Result<Vec<(u64, u64)>, Errno> {
+    let mut address = stack_pointer + 8 * (memory.read_u64(stack_pointer)? + 2);
     while memory.read_u64(address)? != 0 {
         address += 8;
     }
     address += 8;
     let mut entries = Vec::new();
     loop {
-        let (kind, value) = (memory.read_u64(address)?, memory.read_u64(address + 8)?);
-        if kind == libc::AT_NULL {
+        let (aux_type, value) = (memory.read_u64(address)?, memory.read_u64(address + 8)?);
+        if aux_type == libc::AT_NULL {
             return Ok(entries);
         }
-        entries.push((kind, value));
+        entries.push((aux_type, value));
         address += 16;
     }
 }

@@ -17,6 +17,7 @@ pub(crate) struct StdioPipes {
     pub(crate) pending_input: VecDeque<u8>,
     /// Whether to close standard input once all pending input has been written.
     pub(crate) close_input_when_drained: bool,
+    /// The read end of the program's standard output.
     pub(crate) output: File,
     pub(crate) output_inode: u64,
     /// Output that has not been reported as an event yet.
@@ -26,26 +27,26 @@ pub(crate) struct StdioPipes {
 impl Engine {
     /// Writes to the standard input of a node's program. The bytes are discarded if the program has exited.
     pub fn write_input(&mut self, node: NodeId, bytes: &[u8]) {
-        if let Some(pipes) = &mut self.nodes[node.0].talk {
+        if let Some(pipes) = &mut self.nodes[node.0].stdio_pipes {
             pipes.pending_input.extend(bytes);
             pipes.flush();
         }
-        self.nodes[node.0].may_be_ready = true;
+        self.nodes[node.0].needs_readiness_check = true;
     }
 
     /// Closes the standard input of a node's program, after any pending input has been written.
     pub fn end_input(&mut self, node: NodeId) {
-        if let Some(pipes) = &mut self.nodes[node.0].talk {
+        if let Some(pipes) = &mut self.nodes[node.0].stdio_pipes {
             pipes.close_input_when_drained = true;
             pipes.flush();
         }
-        self.nodes[node.0].may_be_ready = true;
+        self.nodes[node.0].needs_readiness_check = true;
     }
 
     /// Reports the programs' new standard output as events.
     pub(crate) fn collect_stdout(&mut self) {
-        for (index, node) in self.nodes.iter_mut().enumerate().filter(|(_, node)| node.may_be_ready) {
-            let Some(pipes) = &mut node.talk else { continue };
+        for (index, node) in self.nodes.iter_mut().enumerate().filter(|(_, node)| node.needs_readiness_check) {
+            let Some(pipes) = &mut node.stdio_pipes else { continue };
             pipes.flush();
             // The pipe holds only output that bypassed the engine through `sendfile`. An error means that the pipe is
             // empty or closed.
@@ -64,7 +65,7 @@ impl StdioPipes {
         let Some(input) = &mut self.input else { return };
         while !self.pending_input.is_empty() {
             match input.write(self.pending_input.as_slices().0) {
-                Ok(written) => drop(self.pending_input.drain(..written)),
+                Ok(bytes_written) => drop(self.pending_input.drain(..bytes_written)),
                 Err(error) if error.kind() == std::io::ErrorKind::WouldBlock => return,
                 // The program has closed its standard input.
                 Err(_) => self.pending_input.clear(),

@@ -25,14 +25,14 @@ use nix::sys::socket::{ControlMessageOwned, MsgFlags, recvmsg};
 use nix::unistd::Pid;
 use seccompiler::BpfProgram;
 
-use crate::engine::scripts::Launch;
+use crate::engine::scripts::ExecPlan;
 use crate::engine::siginfo::Siginfo;
 use crate::program::Program;
 
 /// The reserved descriptor through which a traced process accesses its node's directory.
 pub(crate) const NODE_DIR_FD: RawFd = 1021;
 /// The reserved descriptor for the shared pages that hold the node's clock.
-pub(crate) const PAGE_FD: RawFd = 1022;
+pub(crate) const CLOCK_PAGE_FD: RawFd = 1022;
 /// The reserved descriptor for the socket over which a traced process sends copies of its descriptors to the engine.
 pub(crate) const CHANNEL_FD: RawFd = 1023;
 
@@ -42,23 +42,23 @@ const MAX_OPEN_FILES: u64 = 4096;
 
 /// A flag in the exit status that lets `exit_group` bypass the seccomp filter before the engine handles seccomp stops.
 /// The kernel ignores the upper 32 bits of the status.
-pub(crate) const UNTRACED_EXIT: u64 = 1 << 32;
+pub(crate) const UNTRACED_EXIT_FLAG: u64 = 1 << 32;
 
 /// The descriptors, restrictions and program image with which a traced process starts.
 pub(crate) struct SpawnConfig {
-    pub(crate) dir: OwnedFd,
+    pub(crate) node_dir: OwnedFd,
     pub(crate) clock_page_fd: RawFd,
     pub(crate) channel_fd: RawFd,
-    pub(crate) filter: BpfProgram,
+    pub(crate) seccomp_filter: BpfProgram,
     /// The maximum size of any file that the program writes (`RLIMIT_FSIZE`).
-    pub(crate) file_size_bytes: u64,
-    /// The Landlock ruleset that restricts its writes, if the kernel supports one.
-    pub(crate) landlock: Option<OwnedFd>,
-    pub(crate) image: Image,
+    pub(crate) max_file_size_bytes: u64,
+    /// The Landlock ruleset that restricts the program's writes, if the kernel supports Landlock.
+    pub(crate) landlock_ruleset: Option<OwnedFd>,
+    pub(crate) image: ExecImage,
 }
 
 /// A program's path, arguments and environment, in the format that `execve` takes.
-pub(crate) struct Image {
+pub(crate) struct ExecImage {
     path: CString,
     /// Owns the strings that the two pointer arrays below point to.
     _strings: Vec<CString>,
@@ -66,28 +66,28 @@ pub(crate) struct Image {
     envp: Vec<usize>,
 }
 
-impl Image {
+impl ExecImage {
     /// Builds the arguments for `execve`. Fails if the path, an argument or an environment variable contains a null
     /// byte.
-    pub(crate) fn new(program: &Program, launch: Option<Launch>) -> io::Result<Image> {
+    pub(crate) fn new(program: &Program, exec_plan: Option<ExecPlan>) -> io::Result<ExecImage> {
         let program_path = program.path.as_os_str().as_bytes().to_vec();
-        let Launch { path, interpreter_arguments: mut first_arguments } =
-            launch.unwrap_or_else(|| Launch { path: program_path.clone(), interpreter_arguments: Vec::new() });
-        if first_arguments.is_empty() {
-            first_arguments.push(program_path);
+        let ExecPlan { path, interpreter_arguments: mut leading_arguments } =
+            exec_plan.unwrap_or_else(|| ExecPlan { path: program_path.clone(), interpreter_arguments: Vec::new() });
+        if leading_arguments.is_empty() {
+            leading_arguments.push(program_path);
         }
         let path = CString::new(path)?;
         let env_strings =
             program.environment.iter().map(|(name, value)| [name.as_bytes(), b"=", value.as_bytes()].concat());
         let env_strings = env_strings.map(CString::new).collect::<Result<Vec<_>, _>>()?;
         let arguments = program.arguments.iter().map(|argument| CString::new(argument.as_bytes()));
-        let mut strings = first_arguments.into_iter().map(CString::new).collect::<Result<Vec<_>, _>>()?;
+        let mut strings = leading_arguments.into_iter().map(CString::new).collect::<Result<Vec<_>, _>>()?;
         strings.extend(arguments.collect::<Result<Vec<_>, _>>()?);
         let to_pointer_array =
             |strings: &[CString]| strings.iter().map(|text| text.as_ptr() as usize).chain([0]).collect();
         let (arguments, envp) = (to_pointer_array(&strings), to_pointer_array(&env_strings));
         strings.extend(env_strings);
-        Ok(Image { path, _strings: strings, argv: arguments, envp })
+        Ok(ExecImage { path, _strings: strings, argv: arguments, envp })
     }
 
     /// Returns the address of the path. The address is also valid in the forked child until `execve` loads the program.
@@ -100,51 +100,51 @@ impl Image {
 /// program is loaded. If loading fails, the process exits with the `errno` value as its status.
 pub(crate) fn configure_tracing(command: &mut Command, config: SpawnConfig) {
     let pre_exec_hook = move || {
-        let check = |result: libc::c_int| if result < 0 { Err(io::Error::last_os_error()) } else { Ok(()) };
+        let check_errno = |result: libc::c_int| if result < 0 { Err(io::Error::last_os_error()) } else { Ok(()) };
         let set_limit = |resource, max: u64| {
             let max = getrlimit(resource)?.1.min(max);
             setrlimit(resource, max, max)
         };
-        set_limit(Resource::RLIMIT_FSIZE, config.file_size_bytes)?;
+        set_limit(Resource::RLIMIT_FSIZE, config.max_file_size_bytes)?;
         set_limit(Resource::RLIMIT_CORE, 0)?;
         // SAFETY: these calls take no pointers.
         unsafe {
-            check(libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL))?;
+            check_errno(libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL))?;
             // A new process group keeps Ctrl-C from reaching the programs. A new session would be slower on a busy
             // host, because the kernel divides CPU time between sessions and each system call switches between tracer
             // and tracee twice.
-            check(libc::setpgid(0, 0))?;
+            check_errno(libc::setpgid(0, 0))?;
             libc::umask(0o022);
-            if let Some(ruleset) = &config.landlock {
-                check(libc::prctl(libc::PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0))?;
+            if let Some(ruleset) = &config.landlock_ruleset {
+                check_errno(libc::prctl(libc::PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0))?;
                 // Landlock is only a backstop, so the program still starts if a container forbids the call.
                 libc::syscall(libc::SYS_landlock_restrict_self, ruleset.as_raw_fd(), 0);
             }
             // Programs must not inherit descriptors that the engine's caller left open. This call has no effect before
             // Linux 5.11.
-            for (first, last) in [(3, NODE_DIR_FD - 1), (CHANNEL_FD + 1, RawFd::MAX)] {
-                libc::syscall(libc::SYS_close_range, first, last, libc::CLOSE_RANGE_CLOEXEC);
+            for (first_fd, last_fd) in [(3, NODE_DIR_FD - 1), (CHANNEL_FD + 1, RawFd::MAX)] {
+                libc::syscall(libc::SYS_close_range, first_fd, last_fd, libc::CLOSE_RANGE_CLOEXEC);
             }
             // Containers may forbid this call. Addresses then differ between runs, but few programs expose them.
             libc::personality(libc::ADDR_NO_RANDOMIZE as libc::c_ulong);
-            check(libc::prctl(libc::PR_SET_TSC, libc::PR_TSC_SIGSEGV))?;
-            check(libc::ptrace(libc::PTRACE_TRACEME, 0, 0, 0) as libc::c_int)?;
+            check_errno(libc::prctl(libc::PR_SET_TSC, libc::PR_TSC_SIGSEGV))?;
+            check_errno(libc::ptrace(libc::PTRACE_TRACEME, 0, 0, 0) as libc::c_int)?;
         }
         // This comes late because it may overwrite the pipe on which the standard library reports errors.
         install_reserved_fds([
-            (config.dir.as_raw_fd(), NODE_DIR_FD),
-            (config.clock_page_fd, PAGE_FD),
+            (config.node_dir.as_raw_fd(), NODE_DIR_FD),
+            (config.clock_page_fd, CLOCK_PAGE_FD),
             (config.channel_fd, CHANNEL_FD),
         ])?;
         set_limit(Resource::RLIMIT_NOFILE, MAX_OPEN_FILES)?;
-        seccompiler::apply_filter(&config.filter).map_err(|_| io::Error::last_os_error())?;
-        let Image { path, argv: arguments, envp: variables, .. } = &config.image;
+        seccompiler::apply_filter(&config.seccomp_filter).map_err(|_| io::Error::last_os_error())?;
+        let ExecImage { path, argv: arguments, envp: env_pointers, .. } = &config.image;
         // From here on, most system calls fail until the engine traces them. That includes the calls with which the
         // standard library reports errors.
         // SAFETY: both arrays are null-terminated, and `config` owns the strings that they point to.
         unsafe {
-            libc::execve(path.as_ptr(), arguments.as_ptr().cast(), variables.as_ptr().cast());
-            libc::syscall(libc::SYS_exit_group, UNTRACED_EXIT | Errno::last_raw() as u64);
+            libc::execve(path.as_ptr(), arguments.as_ptr().cast(), env_pointers.as_ptr().cast());
+            libc::syscall(libc::SYS_exit_group, UNTRACED_EXIT_FLAG | Errno::last_raw() as u64);
         }
         Err(io::Error::last_os_error())
     };
@@ -173,17 +173,17 @@ fn install_reserved_fds<const N: usize>(mut pairs: [(RawFd, RawFd); N]) -> Resul
 /// Raises this process's soft limit on descriptors to the hard limit. The engine holds descriptors for every connection
 /// of every node.
 pub(crate) fn raise_descriptor_limit() {
-    if let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_NOFILE)
-        && soft < hard
+    if let Ok((soft_limit, hard_limit)) = getrlimit(Resource::RLIMIT_NOFILE)
+        && soft_limit < hard_limit
     {
         // Small clusters still run with the old limit, and large ones report EMFILE.
-        let _ = setrlimit(Resource::RLIMIT_NOFILE, hard, hard);
+        let _ = setrlimit(Resource::RLIMIT_NOFILE, hard_limit, hard_limit);
     }
 }
 
 /// The reason that a traced thread stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Stop {
+pub(crate) enum StopReason {
     /// The thread or its process has exited. The [`Exit`] of the thread group leader is the status of the process.
     Exited(Exit),
     /// The thread is about to receive this signal (signal-delivery-stop).
@@ -202,7 +202,7 @@ pub(crate) enum Exit {
 }
 
 /// Waits for a tracee of the calling thread to stop. Waits for any tracee if `target` is `None`.
-pub(crate) fn wait(target: Option<Pid>) -> Result<(Pid, Stop), Errno> {
+pub(crate) fn wait(target: Option<Pid>) -> Result<(Pid, StopReason), Errno> {
     let mut status = 0;
     let target = target.map_or(-1, Pid::as_raw);
     // SAFETY: `status` is valid for writes. The `waitpid` wrapper in nix is unsuitable, because it fails on real-time
@@ -210,15 +210,15 @@ pub(crate) fn wait(target: Option<Pid>) -> Result<(Pid, Stop), Errno> {
     let pid = unsafe { libc::waitpid(target, &raw mut status, libc::__WALL | libc::__WNOTHREAD) };
     let pid = Pid::from_raw(Errno::result(pid)?);
     let stop = if libc::WIFEXITED(status) {
-        Stop::Exited(Exit::Code(libc::WEXITSTATUS(status)))
+        StopReason::Exited(Exit::Code(libc::WEXITSTATUS(status)))
     } else if libc::WIFSIGNALED(status) {
-        Stop::Exited(Exit::Signal(libc::WTERMSIG(status)))
+        StopReason::Exited(Exit::Signal(libc::WTERMSIG(status)))
     } else if status >> 16 != 0 {
-        Stop::Event(status >> 16)
+        StopReason::Event(status >> 16)
     } else if libc::WSTOPSIG(status) == libc::SIGTRAP | 0x80 {
-        Stop::SyscallExit
+        StopReason::SyscallExit
     } else {
-        Stop::Signal(libc::WSTOPSIG(status))
+        StopReason::Signal(libc::WSTOPSIG(status))
     };
     Ok((pid, stop))
 }
@@ -235,8 +235,8 @@ pub(crate) enum ResumeMode {
 }
 
 /// Resumes a stopped thread, and delivers `signal` unless it is 0.
-pub(crate) fn resume(tid: Pid, until: ResumeMode, signal: i32) -> Result<(), Errno> {
-    let request = match until {
+pub(crate) fn resume(tid: Pid, mode: ResumeMode, signal: i32) -> Result<(), Errno> {
+    let request = match mode {
         ResumeMode::Continue => libc::PTRACE_CONT,
         ResumeMode::UntilSyscallExit => libc::PTRACE_SYSCALL,
         ResumeMode::Step => libc::PTRACE_SINGLESTEP,
@@ -266,9 +266,9 @@ pub(crate) fn set_breakpoints(tid: Pid, addresses: &[u64]) {
 pub(crate) fn receive_descriptor(socket: BorrowedFd) -> Result<Option<OwnedFd>, Errno> {
     let mut byte = [0];
     let mut buffers = [IoSliceMut::new(&mut byte)];
-    let mut control = nix::cmsg_space!(RawFd);
+    let mut cmsg_buffer = nix::cmsg_space!(RawFd);
     let flags = MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_CMSG_CLOEXEC;
-    let message = recvmsg::<()>(socket.as_raw_fd(), &mut buffers, Some(&mut control), flags)?;
+    let message = recvmsg::<()>(socket.as_raw_fd(), &mut buffers, Some(&mut cmsg_buffer), flags)?;
     let Some(ControlMessageOwned::ScmRights(raw_fds)) = message.cmsgs()?.next() else { return Ok(None) };
     // SAFETY: `recvmsg` has just opened each of these descriptors in this process. nix does not close them, and each
     // number is converted only once.
@@ -280,10 +280,10 @@ pub(crate) fn receive_descriptor(socket: BorrowedFd) -> Result<Option<OwnedFd>, 
 ///
 /// # Safety
 ///
-/// `received` must be an open descriptor that nothing else owns. No other code may use or close it afterward.
-unsafe fn take_ownership(received: RawFd) -> OwnedFd {
+/// `raw_fd` must be an open descriptor that nothing else owns. No other code may use or close it afterward.
+unsafe fn take_ownership(raw_fd: RawFd) -> OwnedFd {
     // SAFETY: the caller guarantees that the descriptor is open and has no other owner.
-    unsafe { OwnedFd::from_raw_fd(received) }
+    unsafe { OwnedFd::from_raw_fd(raw_fd) }
 }
 
 /// Sends a signal, which may be a real-time signal, to the process that contains this thread.
@@ -293,9 +293,9 @@ pub(crate) fn kill(tid: Pid, signal: i32) {
 }
 
 /// Sends a signal to one thread of a process.
-pub(crate) fn signal_thread(process: Pid, tid: Pid, signal: i32) {
+pub(crate) fn signal_thread(pid: Pid, tid: Pid, signal: i32) {
     // SAFETY: the call takes no pointers.
-    unsafe { libc::syscall(libc::SYS_tgkill, process.as_raw(), tid.as_raw(), signal) };
+    unsafe { libc::syscall(libc::SYS_tgkill, pid.as_raw(), tid.as_raw(), signal) };
 }
 
 /// Interrupts a thread by sending it `SIGSTOP`.
@@ -331,7 +331,7 @@ pub(crate) fn set_siginfo(tid: Pid, info: &Siginfo) -> Result<(), Errno> {
 }
 
 /// Returns the address of the head of a thread's robust futex list. See `get_robust_list(2)`.
-pub(crate) fn robust_list(tid: Pid) -> Option<u64> {
+pub(crate) fn robust_list_head(tid: Pid) -> Option<u64> {
     let (mut head, mut length) = (0_u64, 0_usize);
     // SAFETY: `head` and `length` are valid for writes.
     let result = unsafe { libc::syscall(libc::SYS_get_robust_list, tid.as_raw(), &raw mut head, &raw mut length) };
@@ -339,12 +339,12 @@ pub(crate) fn robust_list(tid: Pid) -> Option<u64> {
 }
 
 /// Returns the total CPU time of all threads in a process, or 0 if the process no longer exists.
-pub(crate) fn cpu_time_nanos(process: Pid) -> u64 {
+pub(crate) fn cpu_time_nanos(pid: Pid) -> u64 {
     // This is the ID of the process's CPU-time clock. See `clock_getcpuclockid(3)`.
-    let clock = !process.as_raw() << 3 | 2;
+    let clock_id = !pid.as_raw() << 3 | 2;
     let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
     // SAFETY: `time` is valid for writes.
-    unsafe { libc::clock_gettime(clock, &raw mut time) };
+    unsafe { libc::clock_gettime(clock_id, &raw mut time) };
     time.tv_sec as u64 * 1_000_000_000 + time.tv_nsec as u64
 }
 
@@ -358,7 +358,7 @@ pub(crate) fn shm_attach_count(shmid: i32) -> Option<u64> {
 }
 
 /// Removes a System V shared memory segment (`shmget`), which would otherwise outlive the processes that used it.
-pub(crate) fn remove_segment(shmid: i32) {
+pub(crate) fn remove_shm_segment(shmid: i32) {
     // SAFETY: `IPC_RMID` ignores the buffer. The call fails if the segment has already been removed.
     unsafe { libc::shmctl(shmid, libc::IPC_RMID, null_mut()) };
 }
@@ -412,15 +412,15 @@ impl Drop for SharedPage {
 /// thread tries to read it.
 pub(super) fn disable_tsc() {
     PREVIOUS_SIGSEGV_ACTION.get_or_init(|| {
-        let mut previous = std::mem::MaybeUninit::uninit();
+        let mut previous_action = std::mem::MaybeUninit::uninit();
         // SAFETY: an all-zero `sigaction` has an empty mask, and the handler is async-signal-safe. The arguments are
-        // valid, so the call succeeds and initializes `previous`.
+        // valid, so the call succeeds and initializes `previous_action`.
         unsafe {
             let mut action: libc::sigaction = std::mem::zeroed();
             action.sa_sigaction = handle_sigsegv as *const () as usize;
             action.sa_flags = libc::SA_SIGINFO | libc::SA_ONSTACK;
-            assert_eq!(libc::sigaction(libc::SIGSEGV, &raw const action, previous.as_mut_ptr()), 0);
-            previous.assume_init()
+            assert_eq!(libc::sigaction(libc::SIGSEGV, &raw const action, previous_action.as_mut_ptr()), 0);
+            previous_action.assume_init()
         }
     });
     set_tsc_enabled(false);
@@ -457,17 +457,17 @@ extern "C" fn handle_sigsegv(signal: libc::c_int, info: *mut libc::siginfo_t, co
     if !kernel_allows_tsc() {
         return set_tsc_enabled(true);
     }
-    let Some(previous) = PREVIOUS_SIGSEGV_ACTION.get() else { return };
-    if previous.sa_sigaction == libc::SIG_DFL || previous.sa_sigaction == libc::SIG_IGN {
+    let Some(previous_action) = PREVIOUS_SIGSEGV_ACTION.get() else { return };
+    if previous_action.sa_sigaction == libc::SIG_DFL || previous_action.sa_sigaction == libc::SIG_IGN {
         // SAFETY: this restores the previous action, which handles the fault when it recurs.
-        unsafe { libc::sigaction(signal, previous, null_mut()) };
+        unsafe { libc::sigaction(signal, previous_action, null_mut()) };
         return;
     }
     // SAFETY: the function was registered as this signal's handler. A handler that takes only the signal number ignores
     // the other arguments.
     unsafe {
         let handler: extern "C" fn(libc::c_int, *mut libc::siginfo_t, *mut libc::c_void) =
-            std::mem::transmute(previous.sa_sigaction);
+            std::mem::transmute(previous_action.sa_sigaction);
         handler(signal, info, context);
     }
 }

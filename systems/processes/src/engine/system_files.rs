@@ -67,8 +67,9 @@ impl Engine {
         }
         Some(match path {
             "/etc/hosts" => {
-                let names = self.nodes.iter().map(|node| format!("{} {}\n", node.machine.address, node.machine.name));
-                names.fold("127.0.0.1 localhost\n".to_owned(), |contents, line| contents + &line)
+                let host_lines =
+                    self.nodes.iter().map(|node| format!("{} {}\n", node.machine.address, node.machine.name));
+                host_lines.fold("127.0.0.1 localhost\n".to_owned(), |contents, line| contents + &line)
             }
             "/etc/hostname" | "/proc/sys/kernel/hostname" => format!("{}\n", self.node(call).machine.name),
             "/etc/machine-id" => format!("{0:016x}{0:016x}\n", hash_name(&self.node(call).machine.name)),
@@ -83,15 +84,17 @@ impl Engine {
             "/proc/stat" => {
                 let clock = &self.node(call).clock;
                 let (date, uptime) = (clock.read(libc::CLOCK_REALTIME), clock.read(libc::CLOCK_BOOTTIME));
-                let (idle, boot_time) = (to_clock_ticks(uptime), date.saturating_sub(uptime).as_secs());
-                let processes = self.node(call).last_tid;
+                let (idle_ticks, boot_time) = (to_clock_ticks(uptime), date.saturating_sub(uptime).as_secs());
+                let process_count = self.node(call).last_tid;
                 format!(
-                    "cpu  0 0 0 {idle} 0 0 0 0 0 0\ncpu0 0 0 0 {idle} 0 0 0 0 0 0\nintr 0\nctxt 0\nbtime {boot_time}\n\
-                     processes {processes}\nprocs_running 1\nprocs_blocked 0\n"
+                    "cpu  0 0 0 {idle_ticks} 0 0 0 0 0 0\ncpu0 0 0 0 {idle_ticks} 0 0 0 0 0 0\nintr 0\nctxt 0\nbtime {boot_time}\n\
+                     processes {process_count}\nprocs_running 1\nprocs_blocked 0\n"
                 )
             }
             "/proc/sys/kernel/random/boot_id" => format!("{}\n", self.node(call).clock.boot_id()),
-            "/proc/sys/kernel/random/uuid" => format!("{}\n", crate::engine::random::uuid(&mut self.node(call).rng)),
+            "/proc/sys/kernel/random/uuid" => {
+                format!("{}\n", crate::engine::random::random_uuid(&mut self.node(call).rng))
+            }
             _ => return self.emulate_process_file(call, path),
         })
     }

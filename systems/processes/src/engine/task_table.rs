@@ -130,10 +130,10 @@ impl TaskTable {
         self.processes[&call.process].pid == call.tid && has_siblings
     }
 
-    /// Returns whether the thread `exited` was killed because its sibling `running` is calling `execve`.
-    pub(crate) fn is_killed_by_exec(&self, running: ThreadId, exited: ThreadId) -> bool {
-        let thread = &self.threads[&running];
-        is_in_exec(thread) && running != exited && self.threads[&exited].process == thread.process
+    /// Returns whether the thread `exited_thread` was killed because its sibling `running_thread` is calling `execve`.
+    pub(crate) fn is_killed_by_exec(&self, running_thread: ThreadId, exited_thread: ThreadId) -> bool {
+        let thread = &self.threads[&running_thread];
+        is_in_exec(thread) && running_thread != exited_thread && self.threads[&exited_thread].process == thread.process
     }
 
     /// Returns the tid to pass to `waitpid` while a thread runs, or `None` if the engine must wait for any thread.
@@ -147,11 +147,11 @@ impl TaskTable {
 
     /// Returns the process whose address space `process` runs in: its parent after `vfork`, and otherwise itself.
     pub(crate) fn memory_owner(&self, process: ProcessId) -> ProcessId {
-        let parent = self
+        let vfork_parent = self
             .threads
             .values()
             .find(|thread| matches!(thread.wait, Some(Wait::VforkChild(child)) if child == process));
-        parent.map_or(process, |thread| thread.process)
+        vfork_parent.map_or(process, |thread| thread.process)
     }
 
     /// Adds to the CPU time of a thread and of its process. Either may have exited.

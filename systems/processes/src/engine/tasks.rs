@@ -11,18 +11,18 @@ use nix::poll::PollFlags;
 use nix::unistd::Pid;
 
 use crate::engine::Engine;
-use crate::engine::approval::Approval;
+use crate::engine::approval::SyscallApproval;
+use crate::engine::arch::Registers;
 use crate::engine::calls::{Call, CallError};
 use crate::engine::descriptors::Descriptors;
-use crate::engine::direct::CallSites;
+use crate::engine::direct_calls::CallSites;
 use crate::engine::event_files::EventFile;
-use crate::engine::filters::Filters;
-use crate::engine::partial::Partial;
-use crate::engine::processor::Registers;
+use crate::engine::partial_transfer::PartialTransfer;
 use crate::engine::seccomp::PatchedFilter;
+use crate::engine::seccomp_filters::SeccompFilters;
 use crate::engine::siginfo::Siginfo;
 use crate::engine::signals::ChildStateChange;
-use crate::engine::spinning::SpinLoop;
+use crate::engine::spin_detection::SpinLoop;
 use crate::engine::timers::Timer;
 use crate::event::End;
 use crate::program::NodeId;
@@ -45,6 +45,7 @@ pub(crate) struct Thread {
     pub(crate) virtual_tid: i32,
     pub(crate) process: ProcessId,
     pub(crate) node: NodeId,
+    /// The condition that the thread is blocked on, or `None` if the thread is not blocked.
     pub(crate) wait: Option<Wait>,
     /// The time at which the current wait times out.
     pub(crate) deadline: Option<Duration>,
@@ -54,14 +55,15 @@ pub(crate) struct Thread {
     pub(crate) previous_deadline: Option<Duration>,
     /// The registers at the entry of the thread's most recent system call.
     pub(crate) entry_registers: Registers,
+    /// Specifies how the thread continues when it next runs.
     pub(crate) resume_action: ResumeAction,
     /// The action to take when the current system call returns.
     pub(crate) exit_action: Option<ExitAction>,
     /// The reason that the kernel may execute the call at which the thread is stopped. It is cleared when the thread
     /// resumes.
-    pub(crate) approval: Option<Approval>,
-    /// A signal arrived while the thread was runnable. If the thread starts to wait instead of running, the signal must
-    /// end that wait.
+    pub(crate) approval: Option<SyscallApproval>,
+    /// Whether a signal arrived while the thread was runnable. If the thread starts to wait instead of running, the
+    /// signal must end that wait.
     pub(crate) has_signal: bool,
     /// Whether the kernel is executing a call that the watchdog's signal could interrupt. The watchdog waits for such a
     /// call to return.
@@ -77,15 +79,15 @@ pub(crate) struct Thread {
     /// Whether the thread has finished waiting for a disk sync.
     pub(crate) sync_completed: bool,
     /// The progress of a blocking transfer that takes several steps.
-    pub(crate) partial_transfer: Option<Partial>,
+    pub(crate) partial_transfer: Option<PartialTransfer>,
     /// The seccomp filter that the thread is installing.
     pub(crate) pending_filter: Option<PatchedFilter>,
     /// The spin loop in which the thread is suspended.
-    pub(crate) spin: Option<SpinLoop>,
+    pub(crate) spin_loop: Option<SpinLoop>,
     /// The addresses and contents of the memory that could end the thread's loop. Recorded while the thread yields.
     pub(crate) spin_inputs: Vec<(u64, Vec<u8>)>,
     /// The number of consecutive times that the engine has inspected the thread for running without a system call.
-    pub(crate) spin_inspections: u32,
+    pub(crate) spin_inspection_count: u32,
     /// The number of times that the thread has yielded inside a loop.
     pub(crate) yield_count: usize,
     /// The number of hardware breakpoints that are set for the thread.
@@ -93,7 +95,7 @@ pub(crate) struct Thread {
     /// The virtual PID of the child that the thread's current `wait` call reports.
     pub(crate) reaping_pid: i32,
     /// The number of consecutive nonblocking polls that found no input.
-    pub(crate) empty_polls: u32,
+    pub(crate) empty_poll_count: u32,
     /// The CPU time that the thread has used.
     pub(crate) cpu_time: Duration,
 }
@@ -118,13 +120,13 @@ pub(crate) enum Wait {
     /// Waits for the thread's deadline.
     Sleep,
     /// Waits for another thread to wake the futex at this address.
-    Futex { address: u64, shared: bool, bitset: u32, expected_value: u32, wait_order: u64 },
+    Futex { address: u64, is_shared: bool, bitset: u32, expected_value: u32, wait_order: u64 },
     /// Waits for one of these descriptors to become ready. The system call then runs without blocking.
-    Ready(Rc<Vec<WatchedFd>>),
+    FdReady(Rc<Vec<WatchedFd>>),
     /// Waits for the network to report the outcome of a connection attempt.
     Connection(End),
     /// Waits for a child process to exit.
-    Child,
+    ChildExit,
     /// Waits for a `vfork` child to release this process's memory.
     VforkChild(ProcessId),
     /// Waits for a signal.
@@ -141,13 +143,13 @@ pub(crate) enum Wait {
     Retry,
     /// Waits for this predicate to hold, and then handles the system call again. The predicate is evaluated after any
     /// activity on the node or input from the network.
-    Until(fn(&Engine, ThreadId) -> bool),
+    Condition(fn(&Engine, ThreadId) -> bool),
 }
 
 /// The engine's copy of a descriptor, and the events that a thread is waiting for on it.
 #[derive(Clone, Debug)]
 pub(crate) struct WatchedFd {
-    pub(crate) copy: Rc<OwnedFd>,
+    pub(crate) fd_copy: Rc<OwnedFd>,
     pub(crate) events: PollFlags,
 }
 
@@ -157,15 +159,15 @@ pub(crate) enum ExitAction {
     /// Restores the arguments that the engine rewrote.
     Restore,
     /// Completes an `accept` on the listener with this inode. `addrlen` is the size of the program's address buffer.
-    Accept { listener: u64, addrlen: u32 },
+    Accept { listener_inode: u64, addrlen: u32 },
     /// Completes the creation of a thread or process. The child's virtual ID is written to the two addresses.
-    Clone { is_thread: bool, parent_tid_ptr: u64, child_tid_ptr: u64, child: Option<i32> },
+    Clone { is_thread: bool, parent_tid_ptr: u64, child_tid_ptr: u64, child_virtual_tid: Option<i32> },
     /// Records that the call sent a signal to this process.
-    Signalled(ProcessId),
+    SignalSent(ProcessId),
     /// Registers a descriptor for reading a file that the engine generated, which has this inode.
     OpenGenerated { inode: u64 },
     /// Completes a blocking write, for which this descriptor was temporarily made nonblocking.
-    Blocking { copy: Rc<OwnedFd> },
+    BlockingWrite { fd_copy: Rc<OwnedFd> },
     /// Rewrites the file metadata that a `stat` call wrote to this address.
     Stat { address: u64 },
     /// Completes a nonblocking attempt to take a lock, and schedules a retry if the lock is held.
@@ -181,23 +183,24 @@ pub(crate) type ExitCallback = fn(&mut Engine, &Call, i64) -> Result<i64, CallEr
 #[derive(Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(crate) struct Process {
+    /// The process ID on the host.
     pub(crate) pid: Pid,
     /// The process ID that programs see. It is the same in every run.
     pub(crate) virtual_pid: i32,
     pub(crate) node: NodeId,
     pub(crate) parent: Option<ProcessId>,
     /// The virtual PID of the process group leader.
-    pub(crate) group: i32,
+    pub(crate) process_group_id: i32,
     /// The virtual PID of the session leader.
-    pub(crate) session: i32,
+    pub(crate) session_id: i32,
     /// The start time of the process, measured from the start of the cluster.
     pub(crate) start_time: Duration,
     /// Whether the process adopts its orphaned descendants (`PR_SET_CHILD_SUBREAPER`).
     pub(crate) is_subreaper: bool,
-    pub(crate) hardening: Hardening,
-    pub(crate) filters: Filters,
+    pub(crate) restrictions: SecurityRestrictions,
+    pub(crate) seccomp_filters: SeccompFilters,
     /// Whether a signal has stopped the process.
-    pub(crate) stopped: bool,
+    pub(crate) is_stopped: bool,
     /// Whether a signal was pending when the engine last searched for a thread to deliver it to.
     pub(crate) has_pending_signal: bool,
     /// Whether `SIGCHLD` is suppressed when a child stops or continues (`SA_NOCLDSTOP`).
@@ -210,16 +213,16 @@ pub(crate) struct Process {
     pub(crate) sent_siginfos: Vec<Siginfo>,
     /// Cached information about the process's descriptors. A descriptor has no entry until it is first used.
     pub(crate) descriptors: Descriptors,
-    pub(crate) sites: CallSites,
+    pub(crate) call_sites: CallSites,
     pub(crate) timers: BTreeMap<i32, Timer>,
     /// The spin loops that have been detected in this process.
     pub(crate) spin_loops: Vec<SpinLoop>,
     /// The timerfds and signalfds that this process owns, keyed by descriptor.
     pub(crate) event_files: BTreeMap<i32, EventFile>,
     /// The kernel's name for the main thread. It is read on first use.
-    pub(crate) name: OnceCell<String>,
+    pub(crate) comm_name: OnceCell<String>,
     /// The file name of the executable.
-    pub(crate) program: String,
+    pub(crate) program_name: String,
     /// The total CPU time of the process's threads.
     pub(crate) cpu_time: Duration,
     /// The total CPU time of the reaped children and their reaped descendants.
@@ -228,9 +231,9 @@ pub(crate) struct Process {
 
 /// The security restrictions that a process has placed on itself. Children inherit them.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Hardening {
+pub(crate) struct SecurityRestrictions {
     /// Whether the process has forbidden other processes to read its memory (`PR_SET_DUMPABLE`).
-    pub(crate) undumpable: bool,
+    pub(crate) is_undumpable: bool,
     /// Whether the process has permanently given up gaining privileges (`PR_SET_NO_NEW_PRIVS`).
     pub(crate) no_new_privs: bool,
     /// Whether the process has installed its own seccomp filter.
@@ -241,7 +244,7 @@ pub(crate) struct Hardening {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Zombie {
     pub(crate) pid: Pid,
-    pub(crate) group: i32,
+    pub(crate) process_group_id: i32,
     pub(crate) cpu_time: Duration,
 }
 
@@ -254,25 +257,25 @@ impl Process {
             virtual_pid,
             node,
             parent: None,
-            group: virtual_pid - 1,
-            session: virtual_pid - 1,
+            process_group_id: virtual_pid - 1,
+            session_id: virtual_pid - 1,
             start_time,
             is_subreaper: false,
-            hardening: Hardening::default(),
-            filters: Filters::new(),
-            stopped: false,
+            restrictions: SecurityRestrictions::default(),
+            seccomp_filters: SeccompFilters::new(),
+            is_stopped: false,
             has_pending_signal: false,
             ignores_child_stops: false,
             unreported_state_change: None,
             zombie_children: BTreeMap::new(),
             sent_siginfos: Vec::new(),
             descriptors: Descriptors::default(),
-            sites: CallSites::default(),
+            call_sites: CallSites::default(),
             timers: BTreeMap::new(),
             spin_loops: Vec::new(),
             event_files: BTreeMap::new(),
-            name: OnceCell::new(),
-            program,
+            comm_name: OnceCell::new(),
+            program_name: program,
             cpu_time: Duration::ZERO,
             children_cpu_time: Duration::ZERO,
         }
@@ -281,23 +284,29 @@ impl Process {
     /// Creates the state for a child of this process. `id` is the ID of this process.
     pub(crate) fn new_child(&self, id: ProcessId, pid: Pid, virtual_pid: i32, start_time: Duration) -> Process {
         // A signalfd reports the signals of the process that reads it. A timerfd is shared with the parent.
-        let signalfds = self.event_files.iter().filter(|(_, file)| file.signals.is_some());
+        let signalfds = self.event_files.iter().filter(|(_, file)| file.signal_mask.is_some());
         Process {
             parent: Some(id),
-            group: self.group,
-            session: self.session,
-            hardening: self.hardening,
-            filters: self.filters.clone(),
+            process_group_id: self.process_group_id,
+            session_id: self.session_id,
+            restrictions: self.restrictions,
+            seccomp_filters: self.seccomp_filters.clone(),
             ignores_child_stops: self.ignores_child_stops,
             event_files: signalfds.map(|(&virtual_pid, file)| (virtual_pid, file.clone())).collect(),
-            sites: self.sites.clone(),
-            ..Process::new(pid, virtual_pid, self.node, start_time, self.program.clone())
+            call_sites: self.call_sites.clone(),
+            ..Process::new(pid, virtual_pid, self.node, start_time, self.program_name.clone())
         }
     }
 }
 
 impl Thread {
-    pub(crate) fn new(tid: Pid, virtual_tid: i32, process: ProcessId, node: NodeId, entry: Registers) -> Thread {
+    pub(crate) fn new(
+        tid: Pid,
+        virtual_tid: i32,
+        process: ProcessId,
+        node: NodeId,
+        entry_registers: Registers,
+    ) -> Thread {
         Thread {
             tid,
             virtual_tid,
@@ -307,7 +316,7 @@ impl Thread {
             deadline: None,
             wall_deadline: None,
             previous_deadline: None,
-            entry_registers: entry,
+            entry_registers,
             resume_action: ResumeAction::Resume,
             exit_action: None,
             approval: None,
@@ -320,13 +329,13 @@ impl Thread {
             partial_transfer: None,
             sync_completed: false,
             pending_filter: None,
-            spin: None,
+            spin_loop: None,
             spin_inputs: Vec::new(),
-            spin_inspections: 0,
+            spin_inspection_count: 0,
             yield_count: 0,
             breakpoint_count: 0,
             reaping_pid: 0,
-            empty_polls: 0,
+            empty_poll_count: 0,
             cpu_time: Duration::ZERO,
         }
     }

@@ -10,7 +10,7 @@ use nix::libc;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::Kind;
+use crate::engine::descriptors::DescriptorKind;
 
 /// The requests that affect only the terminal itself, and never block on a pseudoterminal.
 const PASSTHROUGH_REQUESTS: [u64; 14] = [
@@ -32,9 +32,10 @@ const PASSTHROUGH_REQUESTS: [u64; 14] = [
 
 impl Engine {
     /// Handles an `ioctl` for a pseudoterminal. Returns `None` for other requests.
-    pub(crate) fn handle_terminal(&mut self, call: &Call, request: u64) -> Result<Option<Action>, CallError> {
-        let is_known = PASSTHROUGH_REQUESTS.contains(&request) || matches!(request, libc::TIOCSPTLCK | libc::TIOCSCTTY);
-        if !is_known || self.descriptor(call, call.int_arg(0))?.kind != Kind::Other {
+    pub(crate) fn handle_terminal_ioctl(&mut self, call: &Call, request: u64) -> Result<Option<Action>, CallError> {
+        let is_terminal_request =
+            PASSTHROUGH_REQUESTS.contains(&request) || matches!(request, libc::TIOCSPTLCK | libc::TIOCSCTTY);
+        if !is_terminal_request || self.descriptor(call, call.int_arg(0))?.kind != DescriptorKind::Other {
             return Ok(None);
         }
         if !self.copy_descriptor(call, call.int_arg(0))?.is_terminal() {
@@ -45,6 +46,6 @@ impl Engine {
             return Ok(Some(Action::Return(0)));
         }
         self.report_unsupported_feature(call.node, "deterministic pseudoterminals (this run may not replay)");
-        Ok(Some(Action::Kernel))
+        Ok(Some(Action::PassToKernel))
     }
 }

@@ -95,22 +95,27 @@ impl Engine {
         })
     }
 
-    /// Returns the time remaining until `clock` reaches `time`. For a wall clock, also records the deadline, so that
-    /// the wait ends if the clock is set past it.
-    pub(crate) fn absolute_to_relative_timeout(&mut self, call: &Call, clock: i32, time: Duration) -> Duration {
-        if is_wall_clock(clock) {
-            self.thread(call.thread).wall_deadline = Some(time);
+    /// Returns the time remaining until `clock_id` reaches `absolute_time`. For a wall clock, also records the
+    /// deadline, so that the wait ends if the clock is set past it.
+    pub(crate) fn absolute_to_relative_timeout(
+        &mut self,
+        call: &Call,
+        clock_id: i32,
+        absolute_time: Duration,
+    ) -> Duration {
+        if is_wall_clock(clock_id) {
+            self.thread(call.thread).wall_deadline = Some(absolute_time);
         }
-        self.node(call).clock.time_until(clock, time)
+        self.node(call).clock.time_until(clock_id, absolute_time)
     }
 
-    fn sleep(&self, call: &Call, time: Duration) -> Action {
-        Action::Wait(Wait::Sleep, Some(self.deadline(call, time)))
+    fn sleep(&self, call: &Call, duration: Duration) -> Action {
+        Action::Wait(Wait::Sleep, Some(self.deadline_after(call, duration)))
     }
 
     /// Returns the deadline of a timeout that starts now, according to the node's clock.
-    pub(crate) fn deadline(&self, call: &Call, timeout: Duration) -> Duration {
-        self.nodes[call.node.0].clock.since_start().saturating_add(timeout).saturating_add(TIMER_SLACK)
+    pub(crate) fn deadline_after(&self, call: &Call, timeout: Duration) -> Duration {
+        self.nodes[call.node.0].clock.time_since_run_start().saturating_add(timeout).saturating_add(TIMER_SLACK)
     }
 }
 

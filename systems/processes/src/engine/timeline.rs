@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use crate::engine::clock::WALL_START;
+use crate::engine::clock::DEFAULT_START_DATE;
 
 /// The current virtual time, the date at which the run starts, and statistics about the timeouts that programs set.
 #[derive(Debug)]
@@ -15,7 +15,7 @@ pub(crate) struct Timeline {
     pub(super) turn_start: Duration,
     start_date: Duration,
     // Differs between runs, so it must never be visible to a program.
-    host_start: Duration,
+    host_start_time: Duration,
     // Every key is a multiple of 500 ms, up to 30 s.
     timeout_counts: BTreeMap<Duration, u64>,
 }
@@ -26,8 +26,8 @@ impl Timeline {
         Timeline {
             now: Duration::ZERO,
             turn_start: Duration::ZERO,
-            start_date: WALL_START,
-            host_start: SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default(),
+            start_date: DEFAULT_START_DATE,
+            host_start_time: SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default(),
             timeout_counts: BTreeMap::new(),
         }
     }
@@ -39,13 +39,13 @@ impl Timeline {
 
     /// Advances the virtual time. Returns `false` and does nothing unless `time` is in the future.
     pub(crate) fn advance_to(&mut self, time: Duration) -> bool {
-        let advances = time > self.now;
+        let has_advanced = time > self.now;
         self.now = self.now.max(time);
-        advances
+        has_advanced
     }
 
     /// Returns the simulated date at the start of the run, as the time since the Unix epoch.
-    pub(crate) fn date(&self) -> Duration {
+    pub(crate) fn start_date(&self) -> Duration {
         self.start_date
     }
 
@@ -55,15 +55,15 @@ impl Timeline {
     }
 
     /// Returns the host's date at the start of the run. Files with an older timestamp existed before the run.
-    pub(crate) fn host_start(&self) -> Duration {
-        self.host_start
+    pub(crate) fn host_start_time(&self) -> Duration {
+        self.host_start_time
     }
 
     /// Counts a timeout that a program has set, if it is within 2 ms of a multiple of 500 ms, up to 30 s.
     pub(crate) fn record_timeout(&mut self, timeout: Duration) {
-        let ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX).saturating_add(2);
-        if ms % 500 <= 4 && (1..=60).contains(&(ms / 500)) {
-            *self.timeout_counts.entry(Duration::from_millis(ms / 500 * 500)).or_default() += 1;
+        let padded_millis = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX).saturating_add(2);
+        if padded_millis % 500 <= 4 && (1..=60).contains(&(padded_millis / 500)) {
+            *self.timeout_counts.entry(Duration::from_millis(padded_millis / 500 * 500)).or_default() += 1;
         }
     }
 

@@ -12,7 +12,7 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::{Descriptor, Kind};
+use crate::engine::descriptors::{Descriptor, DescriptorKind};
 use crate::engine::files::inotify::{is_inotify_fd, rewrite_inotify_cookies};
 use crate::engine::memory::Memory;
 use crate::engine::poll::is_ready;
@@ -39,7 +39,7 @@ impl Engine {
             S::copy_file_range | S::sendfile | S::splice | S::tee => self.handle_copy(call),
             _ => self.handle_vmsplice(call),
         }?;
-        if matches!(action, Action::Kernel) && self.is_long_interruptible_call(call) {
+        if matches!(action, Action::PassToKernel) && self.is_long_interruptible_call(call) {
             self.thread(call.thread).in_long_call = true;
         }
         Ok(action)
@@ -54,7 +54,7 @@ impl Engine {
             S::copy_file_range | S::splice => call.args[4] >= LARGE_TRANSFER_BYTES,
             // For example, a read of `/dev/zero`.
             S::read if call.args[2] >= LARGE_TRANSFER_BYTES => {
-                self.descriptor(call, call.int_arg(0)).is_ok_and(|descriptor| descriptor.kind == Kind::Other)
+                self.descriptor(call, call.int_arg(0)).is_ok_and(|descriptor| descriptor.kind == DescriptorKind::Other)
             }
             _ => false,
         }
@@ -62,60 +62,61 @@ impl Engine {
 
     fn handle_read(&mut self, call: &Call) -> Result<Action, CallError> {
         let Descriptor { kind, nonblocking, .. } = self.descriptor(call, call.int_arg(0))?;
-        if kind == Kind::Other
+        if kind == DescriptorKind::Other
             && let Some((process, owner_fd, file)) = self.find_event_file(call, call.int_arg(0))
         {
-            if let Some(mask) = file.signals {
+            if let Some(mask) = file.signal_mask {
                 return self.read_signalfd(call, mask);
             }
-            if self.take_cancelled(process, owner_fd) {
+            if self.take_timerfd_cancellation(process, owner_fd) {
                 return Err(Errno::ECANCELED.into());
             }
         }
         match kind {
-            Kind::Random if call.number == S::read => {
+            DescriptorKind::Random if call.number == S::read => {
                 let count = call.args[2].min(1 << 20) as usize;
-                let bytes = crate::engine::random::bytes(&mut self.node(call).rng, count);
+                let bytes = crate::engine::random::random_bytes(&mut self.node(call).rng, count);
                 call.memory().write(call.args[1], &bytes)?;
                 Ok(Action::Return(count as i64))
             }
-            Kind::Random => Err(self.nondeterminism_error(call, "readv of /dev/urandom")),
+            DescriptorKind::Random => Err(self.nondeterminism_error(call, "readv of /dev/urandom")),
             // The state of the host's page cache must not be visible to the program.
-            Kind::File if call.number == S::preadv2 => {
+            DescriptorKind::File if call.number == S::preadv2 => {
                 let registers = call.with_args(|args| args[5] &= !RWF_NOWAIT);
-                Ok(Action::KernelThen(registers, ExitAction::Restore))
+                Ok(Action::PassToKernelThen(registers, ExitAction::Restore))
             }
-            Kind::Other if call.number == S::read && is_inotify_fd(call, call.int_arg(0)) => {
-                let action = if nonblocking { Action::Kernel } else { self.wait_for_input(call)? };
-                Ok(if let Action::Kernel = action {
-                    Action::KernelThen(call.entry, ExitAction::Callback(rewrite_inotify_cookies))
+            DescriptorKind::Other if call.number == S::read && is_inotify_fd(call, call.int_arg(0)) => {
+                let action = if nonblocking { Action::PassToKernel } else { self.wait_for_input(call)? };
+                Ok(if let Action::PassToKernel = action {
+                    Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(rewrite_inotify_cookies))
                 } else {
                     action
                 })
             }
-            _ if nonblocking => Ok(Action::Kernel),
+            _ if nonblocking => Ok(Action::PassToKernel),
             _ => self.wait_for_input(call),
         }
     }
 
     pub(crate) fn wait_for_input(&mut self, call: &Call) -> Result<Action, CallError> {
-        let watched = vec![WatchedFd { copy: self.copy_descriptor(call, call.int_arg(0))?, events: PollFlags::POLLIN }];
-        if is_ready(&watched) {
-            return Ok(self.approve_ready(call, watched));
+        let watched_fds =
+            vec![WatchedFd { fd_copy: self.copy_descriptor(call, call.int_arg(0))?, events: PollFlags::POLLIN }];
+        if is_ready(&watched_fds) {
+            return Ok(self.approve_ready(call, watched_fds));
         }
         let descriptor = self.descriptor(call, call.int_arg(0))?;
-        if returns_immediately(call, &descriptor, &watched[0]) {
-            return Ok(Action::Kernel);
+        if returns_immediately(call, &descriptor, &watched_fds[0]) {
+            return Ok(Action::PassToKernel);
         }
-        Ok(Action::Wait(Wait::Ready(Rc::new(watched)), self.socket_deadline(call, false)))
+        Ok(Action::Wait(Wait::FdReady(Rc::new(watched_fds)), self.socket_deadline(call, false)))
     }
 
     fn handle_write(&mut self, call: &Call) -> Result<Action, CallError> {
         let Descriptor { kind, nonblocking, inode, .. } = self.descriptor(call, call.int_arg(0))?;
         match kind {
-            Kind::Output => self.write_stdout(call),
-            Kind::File => self.handle_file_write(call, inode),
-            _ if nonblocking => Ok(Action::Kernel),
+            DescriptorKind::StdoutPipe => self.write_stdout(call),
+            DescriptorKind::File => self.handle_file_write(call, inode),
+            _ if nonblocking => Ok(Action::PassToKernel),
             _ => self.write_when_ready(call),
         }
     }
@@ -126,16 +127,16 @@ impl Engine {
         let [_, address, count, ..] = call.args;
         let iovecs =
             if call.number == S::write { vec![(address, count)] } else { read_iovecs(call.memory(), address, count)? };
-        self.count_burst(call, iovecs.iter().fold(0, |sum, iovec| iovec.1.saturating_add(sum)))?;
+        self.count_burst_bytes(call, iovecs.iter().fold(0, |sum, iovec| iovec.1.saturating_add(sum)))?;
         let mut bytes = Vec::new();
         for (start, length) in iovecs {
             bytes.extend(call.memory().read_bytes(start, length as usize)?);
         }
         let count = bytes.len();
-        self.count_written(call, count as u64)?;
+        self.count_written_by_call(call, count as u64)?;
         let node = self.node(call);
         node.clock.charge_reads(STDOUT_WRITE_COST);
-        node.talk
+        node.stdio_pipes
             .as_mut()
             .expect("this descriptor exists only if standard I/O is connected")
             .pending_output
@@ -146,24 +147,26 @@ impl Engine {
 
 /// Returns whether the kernel completes a call without blocking even though its descriptor is not ready. This happens
 /// if the call is empty or invalid.
-pub(crate) fn returns_immediately(call: &Call, descriptor: &Descriptor, watched: &WatchedFd) -> bool {
-    let is_read = watched.events == PollFlags::POLLIN;
+pub(crate) fn returns_immediately(call: &Call, descriptor: &Descriptor, watched_fd: &WatchedFd) -> bool {
+    let is_read = watched_fd.events == PollFlags::POLLIN;
     let is_accept = matches!(call.number, S::accept | S::accept4);
     match (call.number, descriptor.kind) {
-        (S::read, _) | (S::write, Kind::Pipe) | (S::readv | S::writev, Kind::Pipe | Kind::Socket)
+        (S::read, _)
+        | (S::write, DescriptorKind::Pipe)
+        | (S::readv | S::writev, DescriptorKind::Pipe | DescriptorKind::Socket)
             if call.args[2] == 0 =>
         {
             true
         }
         (S::pread64 | S::pwrite64 | S::pwritev, _) => true,
         // `accept` needs a listening socket, and all other calls need a connected socket.
-        (_, Kind::Socket) => {
-            getsockopt(&watched.copy, sockopt::AcceptConn).is_ok_and(|is_listening| is_listening != is_accept)
+        (_, DescriptorKind::Socket) => {
+            getsockopt(&watched_fd.fd_copy, sockopt::AcceptConn).is_ok_and(|is_listening| is_listening != is_accept)
         }
-        (S::read, Kind::Other) if descriptor.event_id.is_some() && call.args[2] < 8 => true,
+        (S::read, DescriptorKind::Other) if descriptor.eventfd_id.is_some() && call.args[2] < 8 => true,
         _ => {
             let wrong_mode = if is_read { libc::O_WRONLY } else { libc::O_RDONLY };
-            fcntl(&watched.copy, FcntlArg::F_GETFL).is_ok_and(|flags| flags & libc::O_ACCMODE == wrong_mode)
+            fcntl(&watched_fd.fd_copy, FcntlArg::F_GETFL).is_ok_and(|flags| flags & libc::O_ACCMODE == wrong_mode)
         }
     }
 }
@@ -171,8 +174,8 @@ pub(crate) fn returns_immediately(call: &Call, descriptor: &Descriptor, watched:
 /// Reads an `iovec` array, and returns the address and length of each buffer.
 pub(crate) fn read_iovecs(memory: Memory, iov: u64, iovcnt: u64) -> Result<Vec<(u64, u64)>, Errno> {
     let bytes = memory.read_bytes(iov, iovcnt.min(1024) as usize * 16)?;
-    let word = |bytes: &[u8]| u64::from_le_bytes(bytes.try_into().expect("8 bytes"));
-    Ok(bytes.chunks_exact(16).map(|iovec| (word(&iovec[..8]), word(&iovec[8..]))).collect())
+    let parse_u64 = |bytes: &[u8]| u64::from_le_bytes(bytes.try_into().expect("8 bytes"));
+    Ok(bytes.chunks_exact(16).map(|iovec| (parse_u64(&iovec[..8]), parse_u64(&iovec[8..]))).collect())
 }
 
 pub(crate) fn set_nonblocking(fd: &OwnedFd, nonblocking: bool) -> Result<(), Errno> {

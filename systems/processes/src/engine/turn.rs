@@ -9,11 +9,11 @@ use nix::sys::ptrace;
 use nix::unistd::Pid;
 
 use crate::engine::Engine;
-use crate::engine::clock::{READS_PER_MICROSECOND, nanoseconds};
-use crate::engine::direct::is_in_stub;
-use crate::engine::processor::{self, Registers};
-use crate::engine::spinning::StepOutcome;
-use crate::engine::sys::{self, ResumeMode, Stop};
+use crate::engine::arch::{self, Registers};
+use crate::engine::clock::{READS_PER_MICROSECOND, to_nanos};
+use crate::engine::direct_calls::is_in_stub;
+use crate::engine::spin_detection::StepOutcome;
+use crate::engine::sys::{self, ResumeMode, StopReason};
 use crate::engine::tasks::{ResumeAction, Thread, ThreadId, Wait};
 use crate::error::Error;
 use crate::program::NodeId;
@@ -32,23 +32,23 @@ pub(super) const TIME_SLICE: Duration = Duration::from_millis(1);
 impl Engine {
     /// Runs a thread for one turn, and charges the time that passed on its node to the thread as CPU time.
     pub(crate) fn run_turn(&mut self, id: ThreadId) -> Result<(), Error> {
-        let Thread { node, process, cpu_time: used, .. } = self.tasks.threads[&id];
+        let Thread { node, process, cpu_time: thread_cpu_time, .. } = self.tasks.threads[&id];
         let mut stop = None;
-        if let Some(spin) = self.thread(id).spin.take() {
-            match self.recheck_spin_loop(id, spin)? {
+        if let Some(spin_loop) = self.thread(id).spin_loop.take() {
+            match self.recheck_spin_loop(id, spin_loop)? {
                 StepOutcome::Suspended => return Ok(()),
                 StepOutcome::Stopped(tid, reason) => stop = Some((tid, reason)),
                 StepOutcome::Continue => {}
             }
         }
         let node_state = &mut self.nodes[node.0];
-        (node_state.may_be_ready, node_state.has_run) = (true, true);
+        (node_state.needs_readiness_check, node_state.has_run) = (true, true);
         node_state.clock.advance_to(self.time.now());
-        node_state.clock.set_cpu_times(self.tasks.processes[&process].cpu_time, used);
-        let start = node_state.clock.since_start();
-        self.time.turn_start = start;
+        node_state.clock.set_cpu_times(self.tasks.processes[&process].cpu_time, thread_cpu_time);
+        let turn_start = node_state.clock.time_since_run_start();
+        self.time.turn_start = turn_start;
         let result = self.run_until_blocked(id, stop);
-        let elapsed = self.nodes[node.0].clock.since_start().saturating_sub(start);
+        let elapsed = self.nodes[node.0].clock.time_since_run_start().saturating_sub(turn_start);
         self.tasks.charge_cpu_time(process, id, elapsed);
         self.fire_cpu_timers(process);
         result
@@ -56,25 +56,25 @@ impl Engine {
 
     /// Returns the current time on a node, and the time that has elapsed in this turn.
     pub(super) fn node_time_and_elapsed(&self, node: NodeId) -> (Duration, Duration) {
-        let now = self.nodes[node.0].clock.since_start();
+        let now = self.nodes[node.0].clock.time_since_run_start();
         (now, now.saturating_sub(self.time.turn_start))
     }
 
     /// Runs a thread until its turn ends. `stop` is a stop that has already been observed and must be handled first.
-    fn run_until_blocked(&mut self, id: ThreadId, stop: Option<(Pid, Stop)>) -> Result<(), Error> {
+    fn run_until_blocked(&mut self, id: ThreadId, stop: Option<(Pid, StopReason)>) -> Result<(), Error> {
         let mut pending_stop = stop;
         self.confirm_approval(id);
         if matches!(self.tasks.threads[&id].resume_action, ResumeAction::HandleAgain) {
             let thread = self.thread(id);
             thread.resume_action = ResumeAction::Resume;
-            let entry = thread.entry_registers;
-            let can_continue = self.handle_syscall_with_registers(id, entry)?;
+            let entry_registers = thread.entry_registers;
+            let can_continue = self.handle_syscall_with_registers(id, entry_registers)?;
             let thread = self.thread(id);
             if !matches!(thread.wait, Some(Wait::Throttled)) {
                 thread.previous_deadline = None;
                 if !can_continue && std::mem::take(&mut thread.has_signal) {
                     let process = thread.process;
-                    self.signals.mark(process);
+                    self.signals.mark_maybe_pending(process);
                 }
             }
             if !can_continue {
@@ -91,8 +91,9 @@ impl Engine {
                 Some(stop) => stop,
                 None => sys::wait(self.tasks.waitpid_target(id)).map_err(Error::system("waiting for a program"))?,
             };
-            if stop == Stop::Signal(libc::SIGSTOP) && tid == self.tasks.threads[&id].tid {
-                let Some(time_since_syscall) = self.watchdog.record_stop(false).filter(|_| self.may_inspect(id)) else {
+            if stop == StopReason::Signal(libc::SIGSTOP) && tid == self.tasks.threads[&id].tid {
+                let Some(time_since_syscall) = self.watchdog.record_stop(false).filter(|_| self.can_inspect_thread(id))
+                else {
                     self.run_thread(id, 0)?;
                     continue;
                 };
@@ -106,9 +107,9 @@ impl Engine {
             }
             call_count += self.count_direct_calls(id);
             let is_own_stop = match stop {
-                Stop::Signal(libc::SIGSTOP) => false,
+                StopReason::Signal(libc::SIGSTOP) => false,
                 // The trap is a breakpoint, unless the thread is being single-stepped.
-                Stop::Signal(libc::SIGTRAP) => self.is_single_stepping(id),
+                StopReason::Signal(libc::SIGTRAP) => self.is_single_stepping(id),
                 _ => true,
             };
             let interrupt_pending = self.watchdog.record_stop(is_own_stop).is_some();
@@ -116,36 +117,36 @@ impl Engine {
                 self.tasks.record_early_stop(tid);
                 continue;
             };
-            let stopped_id = if matches!(stop, Stop::Event(libc::PTRACE_EVENT_EXEC)) && stopped_id != id {
+            let stopped_id = if matches!(stop, StopReason::Event(libc::PTRACE_EVENT_EXEC)) && stopped_id != id {
                 self.replace_leader(id, stopped_id);
                 id
             } else {
                 stopped_id
             };
-            if stop == Stop::Signal(libc::SIGTRAP)
+            if stop == StopReason::Signal(libc::SIGTRAP)
                 && stopped_id == id
-                && let Some(spin) = self.known_spin(id)?
+                && let Some(spin_loop) = self.known_spin_loop(id)?
             {
-                match self.recheck_spin_loop(id, spin)? {
+                match self.recheck_spin_loop(id, spin_loop)? {
                     StepOutcome::Stopped(tid, stop) => pending_stop = Some((tid, stop)),
                     StepOutcome::Suspended => return Ok(()),
                     StepOutcome::Continue => self.resume_thread(id, call_count)?,
                 }
                 continue;
             }
-            if matches!(stop, Stop::Exited(_)) && self.tasks.is_killed_by_exec(id, stopped_id) {
+            if matches!(stop, StopReason::Exited(_)) && self.tasks.is_killed_by_exec(id, stopped_id) {
                 self.remove_exited_thread(stopped_id);
                 continue;
             }
             // Only a thread that is being killed stops out of turn.
-            if stopped_id != id && !matches!(stop, Stop::Exited(_)) {
+            if stopped_id != id && !matches!(stop, StopReason::Exited(_)) {
                 continue;
             }
-            if interrupt_pending && stop == Stop::Event(libc::PTRACE_EVENT_SECCOMP) {
+            if interrupt_pending && stop == StopReason::Event(libc::PTRACE_EVENT_SECCOMP) {
                 pending_stop = self.restart_call_after_interrupt(id)?;
                 continue;
             }
-            call_count += u32::from(stop == Stop::Event(libc::PTRACE_EVENT_SECCOMP));
+            call_count += u32::from(stop == StopReason::Event(libc::PTRACE_EVENT_SECCOMP));
             if !self.handle_stop(id, stopped_id, stop, call_count)? {
                 return Ok(());
             }
@@ -158,28 +159,34 @@ impl Engine {
     /// Handles a system call that raced with the watchdog's `SIGSTOP`. The signal is still pending and would interrupt
     /// the call, so this method lets the signal arrive first and makes the thread repeat the call. Returns the next
     /// stop.
-    fn restart_call_after_interrupt(&mut self, id: ThreadId) -> Result<Option<(Pid, Stop)>, Error> {
+    fn restart_call_after_interrupt(&mut self, id: ThreadId) -> Result<Option<(Pid, StopReason)>, Error> {
         let tid = self.tasks.threads[&id].tid;
-        if let Some(entry) = try_read_registers(tid)? {
-            ignore_esrch(ptrace::setregs(tid, processor::repeat_syscall(&entry)))?;
+        if let Some(entry_registers) = try_read_registers(tid)? {
+            ignore_esrch(ptrace::setregs(tid, arch::repeat_syscall(&entry_registers)))?;
         }
         loop {
             ignore_esrch(sys::resume(tid, ResumeMode::Continue, 0))?;
             match sys::wait(self.tasks.waitpid_target(id)).map_err(Error::system("waiting for a program"))? {
-                (stopped_tid, Stop::Signal(libc::SIGSTOP)) if stopped_tid == tid => {}
+                (stopped_tid, StopReason::Signal(libc::SIGSTOP)) if stopped_tid == tid => {}
                 next_stop => return Ok(Some(next_stop)),
             }
         }
     }
 
     /// Handles a `ptrace` stop during the turn of thread `id`. Returns whether the turn continues.
-    fn handle_stop(&mut self, id: ThreadId, stopped_id: ThreadId, stop: Stop, call_count: u32) -> Result<bool, Error> {
+    fn handle_stop(
+        &mut self,
+        id: ThreadId,
+        stopped_id: ThreadId,
+        stop: StopReason,
+        call_count: u32,
+    ) -> Result<bool, Error> {
         Ok(match stop {
-            Stop::Exited(exit) => {
+            StopReason::Exited(exit) => {
                 self.handle_thread_exit(stopped_id, exit)?;
                 stopped_id != id && self.tasks.threads.contains_key(&id)
             }
-            Stop::Event(libc::PTRACE_EVENT_SECCOMP) => {
+            StopReason::Event(libc::PTRACE_EVENT_SECCOMP) => {
                 if call_count == MAX_CALLS_PER_TURN {
                     self.deprioritize_thread(id);
                 }
@@ -188,14 +195,15 @@ impl Engine {
                 self.handle_syscall_entry(id)?
                     && (call_count < MAX_CALLS_PER_TURN || self.tasks.threads[&id].exit_action.is_some())
             }
-            Stop::SyscallExit if std::mem::take(&mut self.thread(id).in_long_call) => true,
-            Stop::SyscallExit => {
+            StopReason::SyscallExit if std::mem::take(&mut self.thread(id).in_long_call) => true,
+            StopReason::SyscallExit => {
                 self.handle_syscall_exit(id)?;
                 // End the turn if a signal is pending, so that its recipient runs first.
-                !self.signals.has_marked() && self.tasks.threads.get(&id).is_some_and(|thread| thread.wait.is_none())
+                !self.signals.has_marked_processes()
+                    && self.tasks.threads.get(&id).is_some_and(|thread| thread.wait.is_none())
             }
-            Stop::Event(event) => self.handle_ptrace_event(id, event)?,
-            Stop::Signal(signal) => {
+            StopReason::Event(event) => self.handle_ptrace_event(id, event)?,
+            StopReason::Signal(signal) => {
                 let trap_result = if signal == libc::SIGTRAP { self.handle_interleaving_trap(id)? } else { None };
                 if trap_result.is_none() {
                     self.handle_signal_stop(id, signal)?;
@@ -209,7 +217,7 @@ impl Engine {
     ///
     /// `interleave` counts each instruction of a thread that it single-steps, and a stub for direct calls may be
     /// halfway through updating its counters.
-    fn may_inspect(&self, id: ThreadId) -> bool {
+    fn can_inspect_thread(&self, id: ThreadId) -> bool {
         !self.is_single_stepping(id)
             && ptrace::getregs(self.tasks.threads[&id].tid).is_ok_and(|registers| !is_in_stub(registers.rip))
     }
@@ -221,7 +229,7 @@ impl Engine {
         let call_count = self.take_direct_call_count(id);
         if call_count > 0 {
             self.nodes[node.0].calls_this_instant += call_count;
-            self.thread(id).spin_inspections = 0;
+            self.thread(id).spin_inspection_count = 0;
         }
         call_count
     }
@@ -235,15 +243,15 @@ impl Engine {
         thread.in_long_call &= matches!(thread.resume_action, ResumeAction::Resume) && thread.exit_action.is_none();
         let return_value = match std::mem::replace(&mut thread.resume_action, ResumeAction::Resume) {
             ResumeAction::Return(value) => Some(value),
-            ResumeAction::Interrupted(restart) => {
-                thread.restart_code = Some(restart);
+            ResumeAction::Interrupted(restart_code) => {
+                thread.restart_code = Some(restart_code);
                 Some(-(Errno::EINTR as i64))
             }
             ResumeAction::Resume | ResumeAction::HandleAgain => None,
         };
         if let Some(value) = return_value {
             thread.exit_action = None;
-            let registers = processor::skip_syscall(&thread.entry_registers, value);
+            let registers = arch::skip_syscall(&thread.entry_registers, value);
             ignore_esrch(ptrace::setregs(tid, registers))?;
         }
         if !self.tasks.processes[&self.tasks.threads[&id].process].spin_loops.is_empty() {
@@ -260,15 +268,15 @@ impl Engine {
     /// Resumes a thread with this signal, or with none if it is 0.
     fn run_thread(&mut self, id: ThreadId, signal: i32) -> Result<(), Error> {
         let thread = &self.tasks.threads[&id];
-        let until = if thread.exit_action.is_some() || thread.in_long_call {
+        let resume_mode = if thread.exit_action.is_some() || thread.in_long_call {
             ResumeMode::UntilSyscallExit
         } else if self.is_single_stepping(id) {
             ResumeMode::Step
         } else {
             ResumeMode::Continue
         };
-        self.watchdog.record_resume(thread.tid, until != ResumeMode::UntilSyscallExit);
-        ignore_esrch(sys::resume(thread.tid, until, signal))
+        self.watchdog.record_resume(thread.tid, resume_mode != ResumeMode::UntilSyscallExit);
+        ignore_esrch(sys::resume(thread.tid, resume_mode, signal))
     }
 
     /// Handles a signal-delivery-stop. A `SIGSEGV` may instead be a trapped read of the time stamp counter, which this
@@ -282,10 +290,10 @@ impl Engine {
             // Each trapped read costs one microsecond. Otherwise, a loop that waits for a certain time would trap 32
             // times as often.
             clock.charge_reads(READS_PER_MICROSECOND);
-            let counter = nanoseconds(clock.read(libc::CLOCK_MONOTONIC));
-            let code = crate::engine::memory::Memory(tid).read::<3>(registers.rip);
+            let tsc_value = to_nanos(clock.read(libc::CLOCK_MONOTONIC));
+            let instruction_bytes = crate::engine::memory::Memory(tid).read::<3>(registers.rip);
             if let Some(new_registers) =
-                code.ok().and_then(|instruction| processor::emulate_rdtsc(&registers, instruction, counter))
+                instruction_bytes.ok().and_then(|instruction| arch::emulate_rdtsc(&registers, instruction, tsc_value))
             {
                 // A thread that reads the counter in a loop is waiting for time to pass.
                 let (now, elapsed) = self.node_time_and_elapsed(self.tasks.threads[&id].node);

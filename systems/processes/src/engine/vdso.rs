@@ -9,11 +9,11 @@ use object::LittleEndian;
 use object::elf::{FileHeader64, SHT_DYNSYM};
 use object::read::elf::{FileHeader, Sym};
 
+use crate::engine::arch::{self, CLOCK_CODE_ADDRESS, CLOCK_FUNCTIONS};
 use crate::engine::memory::Memory;
-use crate::engine::processor::{self, CLOCK_CODE_ADDRESS, CLOCK_FUNCTIONS};
 use crate::engine::start::poke;
 
-type Header = FileHeader64<LittleEndian>;
+type ElfHeader = FileHeader64<LittleEndian>;
 
 /// Patches the vDSO of each new program so that the program reads its node's virtual clock.
 #[derive(Debug, Default)]
@@ -29,9 +29,9 @@ impl Vdso {
             Some(offsets) => offsets,
             cache => cache.insert(parse_symbols(&read_image(Memory(tid), base)?).map_err(|_| Errno::ENOEXEC)?),
         };
-        for (name, replacement) in CLOCK_FUNCTIONS {
+        for (name, replacement_offset) in CLOCK_FUNCTIONS {
             if let Some(offset) = offsets.get(name) {
-                poke(tid, base + offset, &processor::encode_jump(CLOCK_CODE_ADDRESS + replacement))?;
+                poke(tid, base + offset, &arch::encode_jump(CLOCK_CODE_ADDRESS + replacement_offset))?;
             }
         }
         Ok(())
@@ -40,15 +40,15 @@ impl Vdso {
 
 /// Copies the vDSO at address `base`. The vDSO is a complete ELF file that ends with its section headers: see vdso(7).
 fn read_image(memory: Memory, base: u64) -> Result<Vec<u8>, Errno> {
-    let bytes = memory.read_bytes(base, size_of::<Header>())?;
-    let header = Header::parse(&*bytes).map_err(|_| Errno::ENOEXEC)?;
-    let table_bytes = usize::from(header.e_shnum(LittleEndian)) * usize::from(header.e_shentsize(LittleEndian));
-    memory.read_bytes(base, header.e_shoff(LittleEndian) as usize + table_bytes)
+    let bytes = memory.read_bytes(base, size_of::<ElfHeader>())?;
+    let header = ElfHeader::parse(&*bytes).map_err(|_| Errno::ENOEXEC)?;
+    let section_table_bytes = usize::from(header.e_shnum(LittleEndian)) * usize::from(header.e_shentsize(LittleEndian));
+    memory.read_bytes(base, header.e_shoff(LittleEndian) as usize + section_table_bytes)
 }
 
 /// Returns the offset of each dynamic symbol from the start of the image.
 fn parse_symbols(image: &[u8]) -> object::Result<BTreeMap<String, u64>> {
-    let symbols = Header::parse(image)?.sections(LittleEndian, image)?.symbols(LittleEndian, image, SHT_DYNSYM)?;
+    let symbols = ElfHeader::parse(image)?.sections(LittleEndian, image)?.symbols(LittleEndian, image, SHT_DYNSYM)?;
     let mut offsets = BTreeMap::new();
     for symbol in symbols.iter() {
         let name = symbols.symbol_name(LittleEndian, symbol)?;

@@ -10,10 +10,10 @@ use crate::engine::tasks::{ThreadId, Wait};
 /// The indexes over `Thread::wait` and `Thread::deadline`. Code that changes either field must update the indexes.
 #[derive(Debug, Default)]
 pub(crate) struct WaitQueues {
-    // Exactly the threads in `Wait::Ready`, `Wait::Until` or `Wait::Spin`.
-    polling: BTreeSet<ThreadId>,
+    // Exactly the threads in `Wait::FdReady`, `Wait::Condition` or `Wait::Spin`.
+    polling_threads: BTreeSet<ThreadId>,
     // One entry for each thread in `Wait::Futex`, with the futex's address in the thread's own address space.
-    futexes: BTreeSet<(u64, ThreadId)>,
+    futex_waiters: BTreeSet<(u64, ThreadId)>,
     // One entry for each thread with a deadline. The entry of a thread on a paused node stays after it has expired.
     deadlines: BTreeSet<(Duration, ThreadId)>,
     // Only increases, so sorting the waiters of a futex by ticket gives first-in, first-out order.
@@ -23,11 +23,11 @@ pub(crate) struct WaitQueues {
 impl WaitQueues {
     /// Adds a thread that is about to block.
     pub(crate) fn insert(&mut self, id: ThreadId, wait: &Wait, deadline: Option<Duration>) {
-        if matches!(wait, Wait::Ready(_) | Wait::Until(_) | Wait::Spin) {
-            self.polling.insert(id);
+        if matches!(wait, Wait::FdReady(_) | Wait::Condition(_) | Wait::Spin) {
+            self.polling_threads.insert(id);
         }
         if let Wait::Futex { address, .. } = *wait {
-            self.futexes.insert((address, id));
+            self.futex_waiters.insert((address, id));
         }
         if let Some(deadline) = deadline {
             self.deadlines.insert((deadline, id));
@@ -36,9 +36,9 @@ impl WaitQueues {
 
     /// Removes a thread from all indexes. `wait` and `deadline` must be the values that the thread was blocked with.
     pub(crate) fn remove(&mut self, id: ThreadId, wait: Option<&Wait>, deadline: Option<Duration>) {
-        self.polling.remove(&id);
+        self.polling_threads.remove(&id);
         if let Some(&Wait::Futex { address, .. }) = wait {
-            self.futexes.remove(&(address, id));
+            self.futex_waiters.remove(&(address, id));
         }
         if let Some(deadline) = deadline {
             self.deadlines.remove(&(deadline, id));
@@ -46,8 +46,8 @@ impl WaitQueues {
     }
 
     /// Returns the threads whose wake-up condition must be checked again after any activity on their node.
-    pub(crate) fn polling(&self) -> impl Iterator<Item = ThreadId> {
-        self.polling.iter().copied()
+    pub(crate) fn polling_threads(&self) -> impl Iterator<Item = ThreadId> {
+        self.polling_threads.iter().copied()
     }
 
     /// Returns the ticket for a new futex waiter. Waiters with lower tickets are woken first.
@@ -56,15 +56,16 @@ impl WaitQueues {
         self.last_futex_ticket
     }
 
-    /// Returns the threads of all nodes that wait on a futex with an address from `first` to `last`, inclusive.
-    pub(crate) fn futex_waiters(&self, first: u64, last: u64) -> impl Iterator<Item = ThreadId> {
-        self.futexes.range((first, ThreadId(0))..=(last, ThreadId(u64::MAX))).map(|&(_, id)| id)
+    /// Returns the threads of all nodes that wait on a futex with an address from `min_address` to `max_address`,
+    /// inclusive.
+    pub(crate) fn futex_waiters(&self, min_address: u64, max_address: u64) -> impl Iterator<Item = ThreadId> {
+        self.futex_waiters.range((min_address, ThreadId(0))..=(max_address, ThreadId(u64::MAX))).map(|&(_, id)| id)
     }
 
     /// Moves a waiter from one futex address to another, as `FUTEX_REQUEUE` does.
-    pub(crate) fn requeue_futex(&mut self, id: ThreadId, from: u64, to: u64) {
-        self.futexes.remove(&(from, id));
-        self.futexes.insert((to, id));
+    pub(crate) fn requeue_futex(&mut self, id: ThreadId, old_address: u64, new_address: u64) {
+        self.futex_waiters.remove(&(old_address, id));
+        self.futex_waiters.insert((new_address, id));
     }
 
     /// Returns all deadlines with their threads, earliest first.
@@ -73,15 +74,15 @@ impl WaitQueues {
     }
 
     /// Returns the threads whose deadline is at or before `now`, earliest first.
-    pub(crate) fn expired(&self, now: Duration) -> Vec<ThreadId> {
+    pub(crate) fn expired_threads(&self, now: Duration) -> Vec<ThreadId> {
         self.deadlines.range(..=(now, ThreadId(u64::MAX))).map(|&(_, id)| id).collect()
     }
 
     /// Replaces the deadline of a blocked thread.
-    pub(crate) fn move_deadline(&mut self, id: ThreadId, from: Option<Duration>, to: Duration) {
-        if let Some(from) = from {
-            self.deadlines.remove(&(from, id));
+    pub(crate) fn move_deadline(&mut self, id: ThreadId, old_deadline: Option<Duration>, new_deadline: Duration) {
+        if let Some(old_deadline) = old_deadline {
+            self.deadlines.remove(&(old_deadline, id));
         }
-        self.deadlines.insert((to, id));
+        self.deadlines.insert((new_deadline, id));
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! The watchdog works in real time, so an interruption must not change the run. It interrupts a thread only after the
 //! thread has used CPU time without a stop, and never in a system call that a signal could interrupt.
-//! [`crate::engine::spinning`] decides what happens next.
+//! [`crate::engine::spin_detection`] decides what happens next.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -36,7 +36,7 @@ const NEVER_BLOCKS_FACTOR: u32 = 10;
 pub(crate) struct Watchdog {
     state: Arc<SharedState>,
     /// Dropping this sender stops the watchdog thread.
-    shutdown: Option<Sender<()>>,
+    shutdown_sender: Option<Sender<()>>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -66,14 +66,14 @@ struct SharedState {
 #[derive(Debug)]
 struct RunningThread {
     tid: Pid,
-    interruptible: bool,
+    is_interruptible: bool,
     /// How much CPU time the thread had used without a stop when the watchdog interrupted it.
     interrupted_after: Option<Duration>,
 }
 
 impl RunningThread {
     fn interrupt(&mut self, time_since_stop: Duration) {
-        if self.interruptible {
+        if self.is_interruptible {
             self.interrupted_after = Some(time_since_stop);
             sys::stop_thread(self.tid);
         }
@@ -104,8 +104,8 @@ impl Watchdog {
         let shared_state = state.clone();
         let thread = std::thread::spawn(move || {
             let mut progress = ProgressTracker {
-                since_stop: (0, Duration::ZERO),
-                since_idle: (0, Duration::ZERO),
+                stop_count_and_elapsed: (0, Duration::ZERO),
+                idle_count_and_elapsed: (0, Duration::ZERO),
                 current_burst: None,
             };
             let mut cpu_usage = CpuUsage { last_check: Instant::now(), cpu_ns: BTreeMap::new() };
@@ -113,29 +113,32 @@ impl Watchdog {
                 shared_state.check_limits(&bounds, &mut progress, &mut cpu_usage);
             }
         });
-        Watchdog { state, shutdown: Some(shutdown), thread: Some(thread) }
+        Watchdog { state, shutdown_sender: Some(shutdown), thread: Some(thread) }
     }
 
-    pub(crate) fn watch(&self, process: Pid, node: NodeId, program: &str) {
-        lock(&self.state.processes).insert(process.as_raw(), WatchedProcess { node, program: program.to_owned() });
+    pub(crate) fn watch(&self, pid: Pid, node: NodeId, program: &str) {
+        lock(&self.state.processes).insert(pid.as_raw(), WatchedProcess { node, program: program.to_owned() });
     }
 
-    pub(crate) fn unwatch(&self, process: Pid) {
-        lock(&self.state.processes).remove(&process.as_raw());
+    pub(crate) fn unwatch(&self, pid: Pid) {
+        lock(&self.state.processes).remove(&pid.as_raw());
     }
 
     /// Records that the engine is about to run a thread of this process.
-    pub(crate) fn set_running_process(&self, process: Pid) {
-        self.state.running_pid.store(process.as_raw(), Ordering::Relaxed);
+    pub(crate) fn set_running_process(&self, pid: Pid) {
+        self.state.running_pid.store(pid.as_raw(), Ordering::Relaxed);
     }
 
-    /// Records that a thread is about to be resumed. Only an `interruptible` thread is interrupted for inspection.
-    pub(crate) fn record_resume(&self, tid: Pid, interruptible: bool) {
-        *lock(&self.state.running_thread) = Some(RunningThread { tid, interruptible, interrupted_after: None });
+    /// Records that a thread is about to be resumed. Only an `is_interruptible` thread is interrupted for inspection.
+    pub(crate) fn record_resume(&self, tid: Pid, is_interruptible: bool) {
+        *lock(&self.state.running_thread) = Some(RunningThread { tid, is_interruptible, interrupted_after: None });
     }
 
-    /// Records that the thread has stopped. If the watchdog has interrupted it, returns how much CPU time it had used
-    /// without a stop.
+    /// Records that the thread has stopped. If the watchdog has interrupted the thread, returns how much CPU time it
+    /// had used without a stop.
+    ///
+    /// `is_own_stop` is true if the program's own progress caused the stop, rather than an interruption or a
+    /// breakpoint.
     pub(crate) fn record_stop(&self, is_own_stop: bool) -> Option<Duration> {
         let mut thread = lock(&self.state.running_thread);
         #[cfg(test)]
@@ -182,7 +185,7 @@ impl Watchdog {
 
 impl Drop for Watchdog {
     fn drop(&mut self) {
-        drop(self.shutdown.take());
+        drop(self.shutdown_sender.take());
         if let Some(thread) = self.thread.take() {
             // A panic in the watchdog thread no longer matters during shutdown.
             let _ = thread.join();
@@ -193,9 +196,9 @@ impl Drop for Watchdog {
 /// Tracks how long programs have run without making progress.
 struct ProgressTracker {
     /// The last observed stop count, and the CPU time used since it changed.
-    since_stop: (u64, Duration),
+    stop_count_and_elapsed: (u64, Duration),
     /// The last observed idle count, and the CPU time used since it changed.
-    since_idle: (u64, Duration),
+    idle_count_and_elapsed: (u64, Duration),
     current_burst: Option<CpuBurst>,
 }
 
@@ -203,7 +206,7 @@ struct ProgressTracker {
 struct CpuBurst {
     tid: Pid,
     /// The value of [`SharedState::stop_count`] throughout the period.
-    stops: u64,
+    stop_count: u64,
     /// The thread's total CPU time when the watchdog first saw the period.
     start_ns: u64,
     /// The CPU time within the period after which the thread is interrupted next.
@@ -223,10 +226,11 @@ impl CpuUsage {
     /// system call, returns the elapsed real time instead.
     fn since_last_check(&mut self, cpu_ns: BTreeMap<i32, u64>, is_stuck: bool) -> Duration {
         let real_elapsed = std::mem::replace(&mut self.last_check, Instant::now()).elapsed();
-        let previous = std::mem::replace(&mut self.cpu_ns, cpu_ns);
-        let delta =
-            |(pid, current): (&i32, &u64)| current.saturating_sub(previous.get(pid).copied().unwrap_or(*current));
-        let cpu_elapsed = Duration::from_nanos(self.cpu_ns.iter().map(delta).sum());
+        let previous_cpu_ns = std::mem::replace(&mut self.cpu_ns, cpu_ns);
+        let cpu_delta = |(pid, current_ns): (&i32, &u64)| {
+            current_ns.saturating_sub(previous_cpu_ns.get(pid).copied().unwrap_or(*current_ns))
+        };
+        let cpu_elapsed = Duration::from_nanos(self.cpu_ns.iter().map(cpu_delta).sum());
         if is_stuck { real_elapsed } else { cpu_elapsed }
     }
 }
@@ -235,60 +239,63 @@ impl SharedState {
     /// Interrupts a thread that has run for a long time without a stop, so that the engine can inspect it. The lock
     /// prevents the engine from resuming any thread during this check, which can be slow on a busy host.
     fn interrupt_long_running_thread(&self, progress: &mut ProgressTracker) {
-        let mut running = lock(&self.running_thread);
-        let Some(running) = running.as_mut() else { return };
-        let (tid, stops, used_ns) =
-            (running.tid, self.stop_count.load(Ordering::Relaxed), thread_cpu_time_nanos(running.tid));
+        let mut running_thread = lock(&self.running_thread);
+        let Some(running_thread) = running_thread.as_mut() else { return };
+        let (tid, stop_count, used_ns) =
+            (running_thread.tid, self.stop_count.load(Ordering::Relaxed), thread_cpu_time_nanos(running_thread.tid));
         match &mut progress.current_burst {
-            Some(burst) if (burst.tid, burst.stops) == (tid, stops) => {
+            Some(burst) if (burst.tid, burst.stop_count) == (tid, stop_count) => {
                 let time_since_stop = Duration::from_nanos(used_ns.saturating_sub(burst.start_ns));
                 if time_since_stop >= burst.next_inspection {
                     burst.next_inspection = (burst.next_inspection * 2).min(time_since_stop + MAX_INSPECTION_INTERVAL);
-                    running.interrupt(time_since_stop);
+                    running_thread.interrupt(time_since_stop);
                 }
             }
-            slot => *slot = Some(CpuBurst { tid, stops, start_ns: used_ns, next_inspection: FIRST_INSPECTION_DELAY }),
+            slot => {
+                *slot = Some(CpuBurst { tid, stop_count, start_ns: used_ns, next_inspection: FIRST_INSPECTION_DELAY })
+            }
         }
     }
 
     /// Performs one periodic check, and kills any node that exceeds its CPU or memory limit.
     fn check_limits(&self, bounds: &Bounds, progress: &mut ProgressTracker, cpu_usage: &mut CpuUsage) {
-        let running = self.running_pid.load(Ordering::Relaxed);
+        let running_pid = self.running_pid.load(Ordering::Relaxed);
         self.interrupt_long_running_thread(progress);
-        let has_stopped = self.stop_count.load(Ordering::Relaxed) != progress.since_stop.0;
+        let has_stopped = self.stop_count.load(Ordering::Relaxed) != progress.stop_count_and_elapsed.0;
         let processes = lock(&self.processes).clone();
         let mut cpu_ns: BTreeMap<i32, u64> =
             processes.keys().map(|&pid| (pid, sys::cpu_time_nanos(Pid::from_raw(pid)))).collect();
         cpu_ns.insert(self.engine_tid.as_raw(), thread_cpu_time_nanos(self.engine_tid));
-        let is_stuck =
-            !has_stopped && lock(&self.running_thread).as_ref().is_some_and(|running| is_sleeping(running.tid));
+        let is_stuck = !has_stopped
+            && lock(&self.running_thread).as_ref().is_some_and(|running_thread| is_sleeping(running_thread.tid));
         let elapsed = cpu_usage.since_last_check(cpu_ns, is_stuck);
-        for (counter, (last_count, time_unchanged)) in
-            [(&self.stop_count, &mut progress.since_stop), (&self.idle_count, &mut progress.since_idle)]
-        {
+        for (counter, (last_count, time_unchanged)) in [
+            (&self.stop_count, &mut progress.stop_count_and_elapsed),
+            (&self.idle_count, &mut progress.idle_count_and_elapsed),
+        ] {
             let count = counter.load(Ordering::Relaxed);
             *time_unchanged =
-                if count != *last_count || running == 0 { Duration::ZERO } else { *time_unchanged + elapsed };
+                if count != *last_count || running_pid == 0 { Duration::ZERO } else { *time_unchanged + elapsed };
             *last_count = count;
         }
-        if let Some(process) = processes.get(&running) {
+        if let Some(process) = processes.get(&running_pid) {
             let limit = bounds.silence;
-            if progress.since_stop.1 > limit {
+            if progress.stop_count_and_elapsed.1 > limit {
                 self.kill_node(&processes, process, format!("ran for {limit:?} without a system call"));
-            } else if progress.since_idle.1 > limit * NEVER_BLOCKS_FACTOR {
+            } else if progress.idle_count_and_elapsed.1 > limit * NEVER_BLOCKS_FACTOR {
                 self.kill_node(&processes, process, format!("never waited for {:?}", limit * NEVER_BLOCKS_FACTOR));
             }
         }
-        let mut resident: BTreeMap<NodeId, u64> = BTreeMap::new();
+        let mut resident_bytes_by_node: BTreeMap<NodeId, u64> = BTreeMap::new();
         for (pid, process) in &processes {
-            *resident.entry(process.node).or_default() += resident_bytes(*pid);
+            *resident_bytes_by_node.entry(process.node).or_default() += resident_bytes(*pid);
         }
-        for (node, _) in resident.into_iter().filter(|&(_, bytes)| bytes > bounds.memory_bytes) {
-            let largest = processes
+        for (node, _) in resident_bytes_by_node.into_iter().filter(|&(_, bytes)| bytes > bounds.memory_bytes) {
+            let largest_process = processes
                 .iter()
                 .filter(|(_, process)| process.node == node)
                 .max_by_key(|(pid, _)| resident_bytes(**pid));
-            if let Some((_, process)) = largest {
+            if let Some((_, process)) = largest_process {
                 self.kill_node(
                     &processes,
                     process,
@@ -309,23 +316,28 @@ impl SharedState {
 }
 
 /// Returns the CPU time that a thread has used, or 0 if it cannot be read.
-fn thread_cpu_time_nanos(thread: Pid) -> u64 {
-    let text = fs::read_to_string(format!("/proc/{thread}/schedstat")).unwrap_or_default();
-    text.split(' ').next().and_then(|nanos| nanos.parse().ok()).unwrap_or_default()
+fn thread_cpu_time_nanos(tid: Pid) -> u64 {
+    let schedstat = fs::read_to_string(format!("/proc/{tid}/schedstat")).unwrap_or_default();
+    schedstat.split(' ').next().and_then(|nanos| nanos.parse().ok()).unwrap_or_default()
 }
 
 /// Returns whether a thread is sleeping in the kernel.
-fn is_sleeping(thread: Pid) -> bool {
-    let text = fs::read_to_string(format!("/proc/{thread}/stat")).unwrap_or_default();
-    text.rsplit(") ").next().is_some_and(|rest| rest.starts_with(['S', 'D']))
+fn is_sleeping(tid: Pid) -> bool {
+    let stat = fs::read_to_string(format!("/proc/{tid}/stat")).unwrap_or_default();
+    stat.rsplit(") ").next().is_some_and(|rest| rest.starts_with(['S', 'D']))
 }
 
 /// Returns the resident memory of a process, excluding shared pages.
 fn resident_bytes(pid: i32) -> u64 {
-    let text = fs::read_to_string(format!("/proc/{pid}/statm")).unwrap_or_default();
-    let pages =
-        |field| text.split(' ').nth(field).and_then(|pages: &str| pages.parse::<u64>().ok()).unwrap_or_default();
-    pages(1).saturating_sub(pages(2)) * 4096
+    let statm = fs::read_to_string(format!("/proc/{pid}/statm")).unwrap_or_default();
+    let page_count = |field_index| {
+        statm
+            .split(' ')
+            .nth(field_index)
+            .and_then(|page_count: &str| page_count.parse::<u64>().ok())
+            .unwrap_or_default()
+    };
+    page_count(1).saturating_sub(page_count(2)) * 4096
 }
 
 /// Locks a mutex and ignores poisoning. The guarded data is consistent at all times, even if a holder panicked.

@@ -13,7 +13,7 @@ use crate::{Error, Event, NodeId, Refusal};
 /// Tracks and delivers all traffic that is in flight between the hosts of a cluster.
 #[derive(Debug, Default)]
 pub struct Carrier {
-    pub(super) hosts: BTreeMap<Ipv4Addr, NodeId>,
+    pub(super) nodes_by_address: BTreeMap<Ipv4Addr, NodeId>,
     loopback_clients: BTreeSet<Ipv4Addr>,
     pub(super) flows: BTreeMap<Side, Flow>,
     /// The scheduled steps, ordered by time and then by sequence number.
@@ -27,22 +27,16 @@ pub struct Carrier {
 /// A network action that is scheduled for a specific time.
 #[derive(Debug)]
 pub(super) enum ScheduledStep {
-    /// A segment that this side sent arrives.
+    /// A segment from this side arrives at its peer.
     Arrival(Side),
     /// This side retransmits its lost segments.
     Retransmit(Side),
     /// This side's connection attempt times out.
     ConnectTimeout(Side),
-    Datagram {
-        from: SocketAddrV4,
-        to: SocketAddrV4,
-        bytes: Vec<u8>,
-    },
+    /// A datagram arrives at its destination.
+    Datagram { from: SocketAddrV4, to: SocketAddrV4, bytes: Vec<u8> },
     /// The sender of a datagram learns that no socket accepted it.
-    Refused {
-        from: SocketAddrV4,
-        to: SocketAddrV4,
-    },
+    DatagramRefused { from: SocketAddrV4, to: SocketAddrV4 },
 }
 
 /// The polling interval for a link that is holding packets.
@@ -54,7 +48,7 @@ const MAX_SEGMENT_BYTES: usize = 1448;
 impl Carrier {
     /// Adds a machine with its address.
     pub fn add_host(&mut self, address: Ipv4Addr, node: NodeId) {
-        self.hosts.insert(address, node);
+        self.nodes_by_address.insert(address, node);
     }
 
     /// Lets connections from this address also reach programs that listen only on loopback, as if the client ran on the
@@ -71,19 +65,23 @@ impl Carrier {
     /// Discards the flows of machines that have lost power, so that those machines do not retransmit. Call this method
     /// before the programs resume.
     pub fn drop_powered_off_flows(&mut self, hosts: &impl Hosts) {
-        let powered_off: Vec<Ipv4Addr> =
-            self.hosts.iter().filter(|&(_, &node)| hosts.is_off(node)).map(|(&address, _)| address).collect();
+        let powered_off: Vec<Ipv4Addr> = self
+            .nodes_by_address
+            .iter()
+            .filter(|&(_, &node)| hosts.is_off(node))
+            .map(|(&address, _)| address)
+            .collect();
         if !powered_off.is_empty() {
-            self.flows.retain(|_, flow| !powered_off.contains(flow.local.ip()));
+            self.flows.retain(|_, flow| !powered_off.contains(flow.local_address.ip()));
         }
     }
 
     /// Handles a program's network event. Returns the event unchanged if it does not involve sending traffic.
-    pub fn route(&mut self, now: Duration, event: Event, links: &mut impl Links) -> Option<Event> {
+    pub fn route_event(&mut self, now: Duration, event: Event, links: &mut impl Links) -> Option<Event> {
         match event {
-            Event::Dials { end, from, to, .. } => self.open(now, Side::Program(end), from, to, links),
+            Event::Dials { end, from, to, .. } => self.open_connection(now, Side::Program(end), from, to, links),
             Event::Sent { end, bytes } => self.send_bytes(now, Side::Program(end), bytes, links),
-            Event::Finished { end } => self.send(now, Side::Program(end), Segment::Finish, links),
+            Event::Finished { end } => self.send(now, Side::Program(end), Segment::Fin, links),
             Event::Reset { end } => self.send(now, Side::Program(end), Segment::Reset, links),
             Event::Datagram { from, to, bytes, .. } => {
                 let packet = Packet { from, to, kind: PacketKind::Datagram, bytes: &bytes, is_repeated: false };
@@ -116,14 +114,14 @@ impl Carrier {
                 ScheduledStep::Datagram { from, to, bytes } => {
                     self.deliver_datagram(now, (from, to), &bytes, hosts, links);
                 }
-                ScheduledStep::Refused { from, to } => {
-                    if let Some(&node) = self.hosts.get(from.ip()) {
+                ScheduledStep::DatagramRefused { from, to } => {
+                    if let Some(&node) = self.nodes_by_address.get(from.ip()) {
                         hosts.datagram_refused(node, from, to);
                     }
                 }
             }
         }
-        if self.next_idle_check.is_some_and(|next| next <= now) {
+        if self.next_idle_check.is_some_and(|check_time| check_time <= now) {
             self.check_keepalives(now, hosts, links)?;
         }
         Ok(std::mem::take(&mut self.client_events))
@@ -133,32 +131,34 @@ impl Carrier {
     /// bandwidth limit on the link is lifted.
     pub fn expedite(&mut self, from: Ipv4Addr, to: Ipv4Addr, deadline: Duration) {
         let is_on_link = |local: &SocketAddrV4, remote: &SocketAddrV4| (*local.ip(), *remote.ip()) == (from, to);
-        let mut steps = Vec::new();
-        for (&side, flow) in self.flows.iter_mut().filter(|(_, flow)| is_on_link(&flow.local, &flow.remote)) {
+        let mut expedited_steps = Vec::new();
+        for (&side, flow) in
+            self.flows.iter_mut().filter(|(_, flow)| is_on_link(&flow.local_address, &flow.remote_address))
+        {
             let late_arrivals = flow
                 .in_flight
                 .iter_mut()
-                .filter_map(|in_flight| in_flight.arrives_at.as_mut().filter(|at| **at > deadline));
+                .filter_map(|in_flight| in_flight.arrives_at.as_mut().filter(|time| **time > deadline));
             for arrival_time in late_arrivals {
                 *arrival_time = deadline;
-                steps.push(ScheduledStep::Arrival(side));
+                expedited_steps.push(ScheduledStep::Arrival(side));
             }
         }
         let is_datagram =
             |step: &ScheduledStep| matches!(step, ScheduledStep::Datagram { from, to, .. } if is_on_link(from, to));
         let late_arrivals = self.schedule.extract_if((deadline, u64::MAX).., |_, step| is_datagram(step));
-        steps.extend(late_arrivals.map(|(_, step)| step));
-        for step in steps {
+        expedited_steps.extend(late_arrivals.map(|(_, step)| step));
+        for step in expedited_steps {
             self.schedule_step(deadline, step);
         }
     }
 
-    pub(super) fn schedule_step(&mut self, at: Duration, step: ScheduledStep) {
+    pub(super) fn schedule_step(&mut self, time: Duration, step: ScheduledStep) {
         self.last_sequence += 1;
-        self.schedule.insert((at, self.last_sequence), step);
+        self.schedule.insert((time, self.last_sequence), step);
     }
 
-    pub(super) fn open(
+    pub(super) fn open_connection(
         &mut self,
         now: Duration,
         side: Side,
@@ -169,11 +169,15 @@ impl Carrier {
         self.flows.insert(side, Flow::new(now, from, to, None));
         self.next_idle_check.get_or_insert(now + IDLE_CHECK_INTERVAL);
         self.schedule_step(now + CONNECT_TIMEOUT, ScheduledStep::ConnectTimeout(side));
-        self.send(now, side, Segment::Open, links);
+        self.send(now, side, Segment::Syn, links);
     }
 
     fn send_bytes(&mut self, now: Duration, side: Side, bytes: Vec<u8>, links: &mut impl Links) {
-        if !self.flows.get(&side).is_some_and(|flow| links.is_narrow(*flow.local.ip(), *flow.remote.ip())) {
+        if !self
+            .flows
+            .get(&side)
+            .is_some_and(|flow| links.is_narrow(*flow.local_address.ip(), *flow.remote_address.ip()))
+        {
             return self.send(now, side, Segment::Bytes(bytes), links);
         }
         for bytes in bytes.chunks(MAX_SEGMENT_BYTES) {
@@ -186,9 +190,9 @@ impl Carrier {
         let Some(flow) = self.flows.get_mut(&side) else { return };
         // Queue the segment only if the previous one awaits retransmission. Once the lost segments are in flight again,
         // no timer remains that would send a queued segment.
-        let is_queued = flow.in_flight.back().is_some_and(|last| last.arrives_at.is_none());
+        let is_queued = flow.in_flight.back().is_some_and(|last_segment| last_segment.arrives_at.is_none());
         if flow.loss_count > 0 {
-            links.queued(now, &Packet { is_repeated: false, ..flow.packet(&segment) });
+            links.queued(now, &Packet { is_repeated: false, ..flow.packet_for(&segment) });
         }
         let arrival_time = if is_queued { None } else { flow.transmit(now, &segment, links) };
         flow.in_flight.push_back(InFlightSegment { sent_at: now, arrives_at: arrival_time, segment });
@@ -212,27 +216,29 @@ impl Carrier {
                 Side::Program(end) => hosts.timeouts(end).unacknowledged,
                 _ => None,
             };
-            match links.way(now, *flow.local.ip(), *flow.remote.ip()) {
+            match links.way(now, *flow.local_address.ip(), *flow.remote_address.ip()) {
                 Way::Open => {}
                 Way::Held => {
                     self.schedule_step(now + HELD_POLL_INTERVAL, ScheduledStep::Arrival(side));
                     return Ok(());
                 }
                 Way::Cut => {
-                    let user_timeout = flow.in_flight.front().and_then(|first| Some(first.sent_at + user_timeout?));
+                    let user_timeout =
+                        flow.in_flight.front().and_then(|first_segment| Some(first_segment.sent_at + user_timeout?));
                     self.mark_lost(now, side, user_timeout);
                     return Ok(());
                 }
             }
-            let in_flight = flow.in_flight.pop_front().expect("a segment is due");
-            let is_off = self.hosts.get(flow.remote.ip()).is_some_and(|&node| hosts.is_off(node));
-            if is_off || !self.deliver_segment(now, side, &in_flight.segment, hosts, links)? {
-                let user_timeout = user_timeout.map(|user_timeout| in_flight.sent_at + user_timeout);
-                self.flows.entry(side).and_modify(|flow| flow.in_flight.push_front(in_flight));
+            let due_segment = flow.in_flight.pop_front().expect("a segment is due");
+            let is_peer_off =
+                self.nodes_by_address.get(flow.remote_address.ip()).is_some_and(|&node| hosts.is_off(node));
+            if is_peer_off || !self.deliver_segment(now, side, &due_segment.segment, hosts, links)? {
+                let user_timeout = user_timeout.map(|user_timeout| due_segment.sent_at + user_timeout);
+                self.flows.entry(side).and_modify(|flow| flow.in_flight.push_front(due_segment));
                 self.mark_lost(now, side, user_timeout);
                 return Ok(());
             }
-            self.acknowledge(now, side, in_flight.sent_at, links);
+            self.acknowledge(now, side, due_segment.sent_at, links);
         }
         Ok(())
     }
@@ -247,11 +253,11 @@ impl Carrier {
         links: &mut impl Links,
     ) -> Result<bool, Error> {
         let flow = &self.flows[&side];
-        let packet = flow.packet(segment);
+        let packet = flow.packet_for(segment);
         if !matches!(segment, Segment::Bytes(_)) || matches!(flow.peer, Some(Side::Client(_))) {
             links.arrived(now, &packet);
         }
-        if let Segment::Open = segment {
+        if let Segment::Syn = segment {
             return Ok(self.handle_syn(now, side, hosts, links));
         }
         let Some(peer) = flow.peer else { return Ok(true) };
@@ -262,10 +268,10 @@ impl Carrier {
             return Ok(true);
         };
         peer_flow.last_received_at = now;
-        peer_flow.is_established |= matches!(segment, Segment::Accept);
+        peer_flow.is_established |= matches!(segment, Segment::SynAck);
         match peer {
             Side::Program(end) => match segment {
-                Segment::Accept => hosts.connected(end)?,
+                Segment::SynAck => hosts.connected(end)?,
                 Segment::Refuse(reason) => hosts.refuse(end, *reason),
                 Segment::Bytes(bytes) => {
                     if hosts.deliver(end, bytes) {
@@ -275,31 +281,31 @@ impl Carrier {
                         hosts.arrived(sender, bytes.len());
                     }
                 }
-                Segment::Finish => hosts.finish(end),
+                Segment::Fin => hosts.finish(end),
                 Segment::Reset => hosts.reset(end)?,
-                Segment::Open => {}
+                Segment::Syn => {}
             },
             Side::Client(client) => match segment {
-                Segment::Accept => self.client_events.push(NetworkEvent::Connected(client)),
+                Segment::SynAck => self.client_events.push(NetworkEvent::Connected(client)),
                 Segment::Refuse(reason) => self.client_events.push(NetworkEvent::Failed(client, *reason)),
                 Segment::Bytes(bytes) => self.client_events.push(NetworkEvent::Received(client, bytes.clone())),
-                Segment::Finish | Segment::Reset => self.client_events.push(NetworkEvent::Closed(client)),
-                Segment::Open => {}
+                Segment::Fin | Segment::Reset => self.client_events.push(NetworkEvent::Closed(client)),
+                Segment::Syn => {}
             },
-            Side::Machine(_) => {}
+            Side::Kernel(_) => {}
         }
         self.remove_if_closed(side, peer, segment);
         Ok(true)
     }
 
     /// Removes both flows of a connection if this segment ends the connection.
-    fn remove_if_closed(&mut self, side: Side, peer: Side, last: &Segment) {
-        let is_abort = matches!(last, Segment::Refuse(_) | Segment::Reset);
-        if let (Segment::Finish, Some(flow)) = (last, self.flows.get_mut(&side)) {
+    fn remove_if_closed(&mut self, side: Side, peer: Side, segment: &Segment) {
+        let is_abort = matches!(segment, Segment::Refuse(_) | Segment::Reset);
+        if let (Segment::Fin, Some(flow)) = (segment, self.flows.get_mut(&side)) {
             flow.is_finished = true;
         }
-        let is_over = |side| self.flows.get(&side).is_none_or(|flow| flow.is_finished);
-        if is_abort || is_over(side) && is_over(peer) {
+        let is_side_finished = |side| self.flows.get(&side).is_none_or(|flow| flow.is_finished);
+        if is_abort || is_side_finished(side) && is_side_finished(peer) {
             self.flows.remove(&side);
             self.flows.remove(&peer);
         }
@@ -308,8 +314,8 @@ impl Carrier {
     /// Handles a connection request (SYN) to a program. Returns `false` if the machine has no room for the connection
     /// and drops the request silently.
     fn handle_syn(&mut self, now: Duration, side: Side, hosts: &mut impl Hosts, links: &mut impl Links) -> bool {
-        let Flow { local, remote, .. } = self.flows[&side];
-        let node = self.hosts.get(remote.ip()).copied();
+        let Flow { local_address: local, remote_address: remote, .. } = self.flows[&side];
+        let node = self.nodes_by_address.get(remote.ip()).copied();
         let mut dial_from =
             |from| node.ok_or(Refusal::Unreachable).and_then(|node| hosts.dial(node, remote.port(), from));
         let result = match dial_from(local) {
@@ -323,7 +329,7 @@ impl Carrier {
                 let server_side = Side::Program(end);
                 self.flows.insert(server_side, Flow::new(now, remote, local, Some(side)));
                 self.flows.entry(side).and_modify(|flow| flow.peer = Some(server_side));
-                self.send(now, server_side, Segment::Accept, links);
+                self.send(now, server_side, Segment::SynAck, links);
             }
             Err(Refusal::TimedOut) => return false,
             Err(reason) => self.respond_from_kernel(now, side, Segment::Refuse(reason), links),
@@ -333,9 +339,9 @@ impl Carrier {
 
     /// Sends a response from the machine's kernel, because no socket handles the segment.
     fn respond_from_kernel(&mut self, now: Duration, side: Side, segment: Segment, links: &mut impl Links) {
-        let Flow { local, remote, .. } = self.flows[&side];
+        let Flow { local_address: local, remote_address: remote, .. } = self.flows[&side];
         self.last_sequence += 1;
-        let kernel_side = Side::Machine(self.last_sequence);
+        let kernel_side = Side::Kernel(self.last_sequence);
         self.flows.insert(kernel_side, Flow::new(now, remote, local, Some(side)));
         self.send(now, kernel_side, segment, links);
     }
@@ -358,13 +364,13 @@ impl Carrier {
             }
             Way::Cut => return,
         }
-        let Some(&node) = self.hosts.get(to.ip()) else { return };
+        let Some(&node) = self.nodes_by_address.get(to.ip()) else { return };
         links.arrived(now, &Packet { from, to, kind: PacketKind::Datagram, bytes, is_repeated: false });
         if !hosts.deliver_datagram(node, from, to, bytes) {
             let kind = PacketKind::Segment { dialled: false };
             let response = Packet { from: to, to: from, kind, bytes: &[], is_repeated: false };
             if let Some(&latency) = links.send(now, &response).first() {
-                self.schedule_step(now + latency, ScheduledStep::Refused { from, to });
+                self.schedule_step(now + latency, ScheduledStep::DatagramRefused { from, to });
             }
         }
     }

@@ -13,27 +13,28 @@ pub(super) enum Side {
     Program(End),
     Client(Client),
     /// A machine's kernel, which responds to segments that match none of its sockets.
-    Machine(u64),
+    Kernel(u64),
 }
 
 /// A simplified TCP segment.
 #[derive(Clone, Debug)]
 pub(super) enum Segment {
     /// Requests a connection (SYN).
-    Open,
+    Syn,
     /// Accepts a connection request (SYN-ACK).
-    Accept,
+    SynAck,
+    /// Rejects a connection request.
     Refuse(Refusal),
     Bytes(Vec<u8>),
-    Finish,
+    Fin,
     Reset,
 }
 
 /// The sending state of one side of a connection.
 #[derive(Debug)]
 pub(super) struct Flow {
-    pub(super) local: SocketAddrV4,
-    pub(super) remote: SocketAddrV4,
+    pub(super) local_address: SocketAddrV4,
+    pub(super) remote_address: SocketAddrV4,
     /// Whether this side opened the connection.
     is_initiator: bool,
     /// Whether the connection is established.
@@ -65,8 +66,8 @@ impl Flow {
     pub(super) fn new(now: Duration, local: SocketAddrV4, remote: SocketAddrV4, peer: Option<Side>) -> Flow {
         let is_responder = peer.is_some();
         Flow {
-            local,
-            remote,
+            local_address: local,
+            remote_address: remote,
             is_initiator: !is_responder,
             is_established: is_responder,
             is_finished: false,
@@ -78,30 +79,33 @@ impl Flow {
         }
     }
 
-    pub(super) fn packet<'a>(&self, segment: &'a Segment) -> Packet<'a> {
+    pub(super) fn packet_for<'a>(&self, segment: &'a Segment) -> Packet<'a> {
         let (kind, bytes) = match segment {
-            Segment::Open => (PacketKind::Open, &[][..]),
+            Segment::Syn => (PacketKind::Open, &[][..]),
             Segment::Bytes(bytes) => (PacketKind::Segment { dialled: self.is_initiator }, &bytes[..]),
             _ => (PacketKind::Segment { dialled: self.is_initiator }, &[][..]),
         };
-        Packet { from: self.local, to: self.remote, kind, bytes, is_repeated: self.loss_count > 0 }
+        Packet { from: self.local_address, to: self.remote_address, kind, bytes, is_repeated: self.loss_count > 0 }
     }
 
     /// Sends a segment over the link and returns its arrival time, or `None` if it is lost. A segment never arrives
     /// before earlier segments.
     pub(super) fn transmit(&self, now: Duration, segment: &Segment, links: &mut impl Links) -> Option<Duration> {
-        let latency = links.send(now, &self.packet(segment)).into_iter().min()?;
-        let last = self.in_flight.back().and_then(|sent| sent.arrives_at);
-        Some(last.map_or(now + latency, |last| last.max(now + latency)))
+        let latency = links.send(now, &self.packet_for(segment)).into_iter().min()?;
+        let previous_arrival = self.in_flight.back().and_then(|in_flight| in_flight.arrives_at);
+        Some(previous_arrival.map_or(now + latency, |previous_arrival| previous_arrival.max(now + latency)))
     }
 
     /// Returns whether the first segment in flight is due at `now`.
     pub(super) fn has_due_segment(&self, now: Duration) -> bool {
-        self.in_flight.front().and_then(|sent| sent.arrives_at).is_some_and(|at| at <= now)
+        self.in_flight
+            .front()
+            .and_then(|in_flight| in_flight.arrives_at)
+            .is_some_and(|arrival_time| arrival_time <= now)
     }
 
     /// Returns whether the reverse link can carry an acknowledgment at `now`.
     pub(super) fn can_receive_ack(&self, now: Duration, links: &impl Links) -> bool {
-        links.way(now, *self.remote.ip(), *self.local.ip()) != Way::Cut
+        links.way(now, *self.remote_address.ip(), *self.local_address.ip()) != Way::Cut
     }
 }

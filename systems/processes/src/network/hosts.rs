@@ -10,7 +10,7 @@ use crate::{Cluster, End, Engine, Error, NodeId, Refusal, Timeouts};
 pub trait Hosts {
     fn dial(&mut self, node: NodeId, port: u16, from: SocketAddrV4) -> Result<End, Refusal>;
     fn connected(&mut self, end: End) -> Result<(), Error>;
-    fn refuse(&mut self, end: End, why: Refusal);
+    fn refuse(&mut self, end: End, reason: Refusal);
     /// Delivers bytes to a socket, and returns whether the socket was open.
     fn deliver(&mut self, end: End, bytes: &[u8]) -> bool;
     fn finish(&mut self, end: End);

@@ -57,9 +57,9 @@ pub enum NetworkEvent {
 
 #[derive(Clone, Debug)]
 struct Partition {
-    from: Duration,
-    until: Duration,
-    isolated: Vec<Ipv4Addr>,
+    start: Duration,
+    end: Duration,
+    isolated_hosts: Vec<Ipv4Addr>,
 }
 
 impl Network {
@@ -88,8 +88,12 @@ impl Network {
 
     /// Partitions these hosts from all other hosts between the times `from` and `until`. The isolated hosts can still
     /// reach each other.
-    pub fn partition(&mut self, isolated: impl IntoIterator<Item = Ipv4Addr>, from: Duration, until: Duration) {
-        self.partitions.push(Partition { from, until, isolated: isolated.into_iter().collect() });
+    pub fn partition(&mut self, isolated_hosts: impl IntoIterator<Item = Ipv4Addr>, from: Duration, until: Duration) {
+        self.partitions.push(Partition {
+            start: from,
+            end: until,
+            isolated_hosts: isolated_hosts.into_iter().collect(),
+        });
     }
 
     /// Opens a client connection from the IP address `client_ip` to `to`.
@@ -97,8 +101,8 @@ impl Network {
         self.client_count += 1;
         let client = Client(self.client_count);
         let from = SocketAddrV4::new(client_ip, 10_000 + (self.client_count % 50_000) as u16);
-        let (now, mut links) = (self.engine.now(), links(&self.partitions, self.latency, &mut self.rng_state));
-        self.carrier.open(now, Side::Client(client), from, to, &mut links);
+        let (now, mut links) = (self.engine.now(), network_links(&self.partitions, self.latency, &mut self.rng_state));
+        self.carrier.open_connection(now, Side::Client(client), from, to, &mut links);
         client
     }
 
@@ -109,49 +113,49 @@ impl Network {
 
     /// Closes a client's connection.
     pub fn close(&mut self, client: Client) {
-        self.transmit(client, Segment::Finish);
+        self.transmit(client, Segment::Fin);
     }
 
     fn transmit(&mut self, client: Client, segment: Segment) {
-        let (now, mut links) = (self.engine.now(), links(&self.partitions, self.latency, &mut self.rng_state));
+        let (now, mut links) = (self.engine.now(), network_links(&self.partitions, self.latency, &mut self.rng_state));
         self.carrier.send(now, Side::Client(client), segment, &mut links);
     }
 
-    /// Runs the cluster until the next event for the caller. Returns `None` if no event occurs by the time `until`.
-    pub fn next(&mut self, until: Duration) -> Result<Option<NetworkEvent>, Error> {
-        Engine::with_batched_runs(|| self.run_until(until))
+    /// Runs the cluster until the next event for the caller. Returns `None` if no event occurs by `deadline`.
+    pub fn next(&mut self, deadline: Duration) -> Result<Option<NetworkEvent>, Error> {
+        Engine::with_batched_runs(|| self.run_until(deadline))
     }
 
-    fn run_until(&mut self, until: Duration) -> Result<Option<NetworkEvent>, Error> {
+    fn run_until(&mut self, deadline: Duration) -> Result<Option<NetworkEvent>, Error> {
         loop {
             self.carrier.drop_powered_off_flows(&self.engine);
             for event in self.engine.run()? {
-                self.route(event);
+                self.route_event(event);
             }
             if !self.pending_events.is_empty() {
                 return Ok(Some(self.pending_events.remove(0)));
             }
-            let next = self.carrier.next().into_iter().chain(self.engine.next_timer()).min();
-            let Some(next) = next.filter(|&next| next <= until) else {
-                self.engine.advance_to(until);
+            let next_time = self.carrier.next().into_iter().chain(self.engine.next_timer()).min();
+            let Some(next_time) = next_time.filter(|&next_time| next_time <= deadline) else {
+                self.engine.advance_to(deadline);
                 return Ok(None);
             };
-            self.engine.advance_to(next);
-            let mut links = links(&self.partitions, self.latency, &mut self.rng_state);
-            self.pending_events.extend(self.carrier.deliver_due(next, &mut self.engine, &mut links)?);
+            self.engine.advance_to(next_time);
+            let mut links = network_links(&self.partitions, self.latency, &mut self.rng_state);
+            self.pending_events.extend(self.carrier.deliver_due(next_time, &mut self.engine, &mut links)?);
         }
     }
 
-    fn route(&mut self, event: Event) {
+    fn route_event(&mut self, event: Event) {
         if let Event::Dials { end, node, to, .. } = event
             && !self.hosts.iter().any(|(address, _)| address == to.ip())
         {
             self.engine.refuse(end, Refusal::Unreachable);
             return self.pending_events.push(NetworkEvent::Unreachable(node, to));
         }
-        let (now, mut links) = (self.engine.now(), links(&self.partitions, self.latency, &mut self.rng_state));
-        let unhandled = self.carrier.route(now, event, &mut links);
-        self.pending_events.extend(unhandled.map(NetworkEvent::Program));
+        let (now, mut links) = (self.engine.now(), network_links(&self.partitions, self.latency, &mut self.rng_state));
+        let unhandled_event = self.carrier.route_event(now, event, &mut links);
+        self.pending_events.extend(unhandled_event.map(NetworkEvent::Program));
     }
 }
 
@@ -162,23 +166,24 @@ struct NetworkLinks<'a> {
     rng_state: &'a mut u64,
 }
 
-fn links<'a>(partitions: &'a [Partition], latency: Duration, rng_state: &'a mut u64) -> NetworkLinks<'a> {
+fn network_links<'a>(partitions: &'a [Partition], latency: Duration, rng_state: &'a mut u64) -> NetworkLinks<'a> {
     NetworkLinks { partitions, latency, rng_state }
 }
 
 impl Links for NetworkLinks<'_> {
     fn send(&mut self, now: Duration, packet: &Packet<'_>) -> Vec<Duration> {
         // The latency is half of the mean plus an exponentially distributed delay.
-        let uniform = f64::from((self.next_u64() >> 32) as u32) / 2_f64.powi(32);
-        let latency = self.latency.mul_f64(0.5 - 0.5 * (1.0 - uniform).ln());
+        let uniform_sample = f64::from((self.next_u64() >> 32) as u32) / 2_f64.powi(32);
+        let latency = self.latency.mul_f64(0.5 - 0.5 * (1.0 - uniform_sample).ln());
         let is_open = self.way(now, *packet.from.ip(), *packet.to.ip()) == Way::Open;
         if is_open { vec![latency] } else { Vec::new() }
     }
 
     fn way(&self, now: Duration, from: Ipv4Addr, to: Ipv4Addr) -> Way {
-        let mut partitions =
-            self.partitions.iter().filter(|partition| (partition.from..partition.until).contains(&now));
-        if partitions.any(|partition| partition.isolated.contains(&from) != partition.isolated.contains(&to)) {
+        let mut partitions = self.partitions.iter().filter(|partition| (partition.start..partition.end).contains(&now));
+        if partitions
+            .any(|partition| partition.isolated_hosts.contains(&from) != partition.isolated_hosts.contains(&to))
+        {
             Way::Cut
         } else {
             Way::Open

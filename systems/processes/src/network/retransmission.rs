@@ -49,21 +49,25 @@ impl Carrier {
         if flow.can_receive_ack(now, links) {
             flow.unacknowledged_since = None;
         }
-        let first = flow.in_flight.front().filter(|in_flight| in_flight.arrives_at.is_none());
-        let Some(since) = flow.unacknowledged_since.or(first.map(|in_flight| in_flight.sent_at)) else { return Ok(()) };
+        let first_lost_segment = flow.in_flight.front().filter(|in_flight| in_flight.arrives_at.is_none());
+        let Some(unacknowledged_since) =
+            flow.unacknowledged_since.or(first_lost_segment.map(|in_flight| in_flight.sent_at))
+        else {
+            return Ok(());
+        };
         let user_timeout = match side {
             Side::Program(end) => hosts.timeouts(end).unacknowledged,
             _ => None,
         };
-        let deadline = since + user_timeout.unwrap_or(DEFAULT_ACK_TIMEOUT);
+        let deadline = unacknowledged_since + user_timeout.unwrap_or(DEFAULT_ACK_TIMEOUT);
         if now >= deadline {
             return self.time_out_connection(side, hosts);
         }
-        let Some(first) = first else {
+        let Some(first_lost_segment) = first_lost_segment else {
             self.schedule_step(deadline.min(now + IDLE_CHECK_INTERVAL), ScheduledStep::Retransmit(side));
             return Ok(());
         };
-        match flow.transmit(now, &first.segment, links) {
+        match flow.transmit(now, &first_lost_segment.segment, links) {
             None => self.mark_lost(now, side, Some(deadline)),
             Some(arrival_time) => {
                 flow.in_flight.iter_mut().for_each(|in_flight| in_flight.arrives_at = Some(arrival_time));
@@ -81,7 +85,7 @@ impl Carrier {
             Side::Program(end) => hosts.refuse(end, Refusal::TimedOut),
             Side::Client(client) if was_established => self.client_events.push(NetworkEvent::Closed(client)),
             Side::Client(client) => self.client_events.push(NetworkEvent::Failed(client, Refusal::TimedOut)),
-            Side::Machine(_) => {}
+            Side::Kernel(_) => {}
         }
         Ok(())
     }
@@ -106,23 +110,24 @@ impl Carrier {
         hosts: &mut impl Hosts,
         links: &impl Links,
     ) -> Result<(), Error> {
-        let mut timed_out = Vec::new();
+        let mut timed_out_sides = Vec::new();
         for (&side, flow) in self.flows.iter_mut().filter(|(_, flow)| flow.is_established) {
             let Side::Program(end) = side else { continue };
-            let Some((idle, probe_timeout)) =
-                hosts.timeouts(end).idle.filter(|(idle, _)| now >= flow.last_received_at + *idle)
+            let Some((idle_timeout, probe_timeout)) =
+                hosts.timeouts(end).idle.filter(|(idle_timeout, _)| now >= flow.last_received_at + *idle_timeout)
             else {
                 continue;
             };
-            let is_off = self.hosts.get(flow.remote.ip()).is_some_and(|&node| hosts.is_off(node));
-            let is_link_open = links.way(now, *flow.local.ip(), *flow.remote.ip()) == Way::Open;
-            if !is_off && is_link_open && flow.can_receive_ack(now, links) {
+            let is_peer_off =
+                self.nodes_by_address.get(flow.remote_address.ip()).is_some_and(|&node| hosts.is_off(node));
+            let is_link_open = links.way(now, *flow.local_address.ip(), *flow.remote_address.ip()) == Way::Open;
+            if !is_peer_off && is_link_open && flow.can_receive_ack(now, links) {
                 flow.last_received_at = now;
-            } else if now >= flow.last_received_at + idle + probe_timeout {
-                timed_out.push(side);
+            } else if now >= flow.last_received_at + idle_timeout + probe_timeout {
+                timed_out_sides.push(side);
             }
         }
         self.next_idle_check = (!self.flows.is_empty()).then_some(now + IDLE_CHECK_INTERVAL);
-        timed_out.into_iter().try_for_each(|side| self.time_out_connection(side, hosts))
+        timed_out_sides.into_iter().try_for_each(|side| self.time_out_connection(side, hosts))
     }
 }

@@ -64,9 +64,10 @@ impl Emulator {
                 // Emulators make `/proc/self/exe` point to the guest program. The thread's link shows the executable
                 // that the kernel actually runs.
                 let executable = fs::read_link("/proc/thread-self/exe").ok();
-                let executable = executable.filter(|real| fs::read_link("/proc/self/exe").ok().as_ref() != Some(real));
+                let executable =
+                    executable.filter(|thread_exe| fs::read_link("/proc/self/exe").ok().as_ref() != Some(thread_exe));
                 let name = executable.as_ref().and_then(|path| path.file_name()?.to_str());
-                Emulator::on_linux(name, &fs::read_to_string("/proc/cpuinfo").unwrap_or_default())
+                Emulator::detect_on_linux(name, &fs::read_to_string("/proc/cpuinfo").unwrap_or_default())
             }
             "macos" if ARCH == "x86_64" => {
                 let mut sysctl = Command::new("/usr/sbin/sysctl");
@@ -79,7 +80,7 @@ impl Emulator {
 
     /// Recognizes an emulator by the file name of the program that interprets this process, or by the contents of
     /// `/proc/cpuinfo`.
-    fn on_linux(interpreter: Option<&str>, cpuinfo: &str) -> Option<Emulator> {
+    fn detect_on_linux(interpreter: Option<&str>, cpuinfo: &str) -> Option<Emulator> {
         let interpreter = interpreter.unwrap_or_default();
         let has_apple_cpu = cpuinfo.lines().any(|line| line.starts_with("vendor_id") && line.contains("VirtualApple"));
         if interpreter.contains("qemu") {
@@ -123,22 +124,22 @@ mod tests {
 
     #[test]
     fn recognizes_user_mode_emulators_but_not_virtual_machines() {
-        let intel = "processor\t: 0\nvendor_id\t: GenuineIntel\n";
-        let virtual_machine = "vendor_id\t: AuthenticAMD\nmodel name\t: QEMU Virtual CPU version 2.5+\n";
+        let intel_cpuinfo = "processor\t: 0\nvendor_id\t: GenuineIntel\n";
+        let vm_cpuinfo = "vendor_id\t: AuthenticAMD\nmodel name\t: QEMU Virtual CPU version 2.5+\n";
         for (interpreter, cpuinfo, expected) in [
-            (None, intel, None),
-            (None, virtual_machine, None),
-            (Some("qemu-x86_64-static"), intel, Some(Emulator::QemuUser)),
+            (None, intel_cpuinfo, None),
+            (None, vm_cpuinfo, None),
+            (Some("qemu-x86_64-static"), intel_cpuinfo, Some(Emulator::QemuUser)),
             (Some("rosetta"), "", Some(Emulator::Rosetta)),
             (None, "processor\t: 0\nvendor_id\t: VirtualApple\n", Some(Emulator::Rosetta)),
         ] {
-            assert_eq!(Emulator::on_linux(interpreter, cpuinfo), expected, "{interpreter:?}, {cpuinfo:?}");
+            assert_eq!(Emulator::detect_on_linux(interpreter, cpuinfo), expected, "{interpreter:?}, {cpuinfo:?}");
         }
     }
 
     #[test]
     fn only_native_x86_64_linux_supports_the_engine() {
-        for (os, arch, emulator, name, engine, real_time) in [
+        for (os, arch, emulator, display_name, supports_engine, supports_real_time) in [
             ("linux", "x86_64", None, "x86-64 Linux", true, true),
             ("linux", "x86_64", Some(Emulator::Rosetta), "x86-64 Linux emulated by Rosetta", false, true),
             ("linux", "aarch64", None, "arm64 Linux", false, true),
@@ -146,8 +147,12 @@ mod tests {
             ("windows", "x86_64", None, "x86-64 Windows", false, false),
         ] {
             let platform = Platform { os, arch, emulator };
-            assert_eq!(platform.to_string(), name);
-            assert_eq!((platform.supports_engine(), platform.supports_real_time()), (engine, real_time), "{name}");
+            assert_eq!(platform.to_string(), display_name);
+            assert_eq!(
+                (platform.supports_engine(), platform.supports_real_time()),
+                (supports_engine, supports_real_time),
+                "{display_name}"
+            );
         }
     }
 }

@@ -16,8 +16,9 @@ const CLAIM_PORT: u16 = 47_111;
 pub(super) struct Addresses {
     run_id: u8,
     /// The address of each node as it appears in the cluster's configuration.
-    nodes: Vec<Ipv4Addr>,
-    _claim: TcpListener,
+    node_addresses: Vec<Ipv4Addr>,
+    /// Reserves the address range for as long as it is open.
+    _claim_listener: TcpListener,
 }
 
 /// Returns the placeholder for the listen address of the node at `address`. Use the placeholder in the arguments and
@@ -33,7 +34,9 @@ impl Addresses {
     pub(super) fn claim() -> io::Result<Addresses> {
         for run_id in 1..u8::MAX {
             match TcpListener::bind((Ipv4Addr::new(127, run_id, 0, 1), CLAIM_PORT)) {
-                Ok(claim) => return Ok(Addresses { run_id, nodes: Vec::new(), _claim: claim }),
+                Ok(claim_listener) => {
+                    return Ok(Addresses { run_id, node_addresses: Vec::new(), _claim_listener: claim_listener });
+                }
                 Err(error) if error.kind() == ErrorKind::AddrInUse => {}
                 Err(error) => return Err(error),
             }
@@ -43,7 +46,7 @@ impl Addresses {
 
     /// Adds the next node, with the address that the configuration uses for it.
     pub(super) fn add(&mut self, address: Ipv4Addr) {
-        self.nodes.push(address);
+        self.node_addresses.push(address);
     }
 
     /// Returns the address at which peers connect to a node.
@@ -57,8 +60,8 @@ impl Addresses {
     }
 
     fn loopback_ip(&self, subnet: u8, node: NodeId) -> Ipv4Addr {
-        let number = u8::try_from(node.0 + 1).expect("a cluster in real time has fewer than 255 nodes");
-        Ipv4Addr::new(127, self.run_id, subnet, number)
+        let host_number = u8::try_from(node.0 + 1).expect("a cluster in real time has fewer than 255 nodes");
+        Ipv4Addr::new(127, self.run_id, subnet, host_number)
     }
 
     /// Replaces the configured node addresses in `text` with their loopback addresses.
@@ -83,7 +86,7 @@ impl Addresses {
     }
 
     fn real_address(&self, address: Ipv4Addr) -> Option<Ipv4Addr> {
-        self.nodes.iter().enumerate().find_map(|(index, node_address)| match address {
+        self.node_addresses.iter().enumerate().find_map(|(index, node_address)| match address {
             _ if address == *node_address => Some(self.proxy_ip(NodeId(index))),
             _ if address == listen_address(*node_address) => Some(self.listen_ip(NodeId(index))),
             _ => None,
@@ -100,22 +103,22 @@ mod tests {
     #[test]
     fn substitutes_both_node_addresses_and_keeps_other_numbers() {
         let mut addresses = Addresses::claim().expect("loopback addresses are available");
-        let run = addresses.run_id;
+        let run_id = addresses.run_id;
         for number in [1, 2, 12] {
             addresses.add(Ipv4Addr::new(10, 0, 0, number));
         }
         let listen_ip = listen_address(Ipv4Addr::new(10, 0, 0, 2));
         let text = format!("--listen {listen_ip}:80 --peers 10.0.0.1:80,10.0.0.12:80");
-        let expected = format!("--listen 127.{run}.2.2:80 --peers 127.{run}.1.1:80,127.{run}.1.3:80");
+        let expected = format!("--listen 127.{run_id}.2.2:80 --peers 127.{run_id}.1.1:80,127.{run_id}.1.3:80");
         assert_eq!(addresses.substitute(&text), expected);
-        assert_eq!(addresses.substitute("I am 10.0.0.2."), format!("I am 127.{run}.1.2."));
+        assert_eq!(addresses.substitute("I am 10.0.0.2."), format!("I am 127.{run_id}.1.2."));
         let unrelated_text = "v1.2, 10.0.0.1.5, 10.0.0.3 and … 3.";
         assert_eq!(addresses.substitute(unrelated_text), unrelated_text);
     }
 
     #[test]
     fn two_runs_share_no_address() {
-        let [first, second] = [(); 2].map(|()| Addresses::claim().expect("loopback addresses are available"));
-        assert_ne!(first.run_id, second.run_id);
+        let [first_run, second_run] = [(); 2].map(|()| Addresses::claim().expect("loopback addresses are available"));
+        assert_ne!(first_run.run_id, second_run.run_id);
     }
 }

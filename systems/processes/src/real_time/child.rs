@@ -7,7 +7,7 @@ use std::process::{self, ChildStdin, Command, Stdio};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
 use super::group::{self, Signal};
-use super::streams::{Input, LogWatcher};
+use super::streams::{InputWriter, LogWatcher};
 use crate::output_limits::{input_limit_message, log_limit_message};
 use crate::{Engine, Program};
 
@@ -23,16 +23,17 @@ const GUARD_SCRIPT: &str = "read done || kill -9 \"-$0\"";
 #[derive(Debug)]
 pub(super) struct Child {
     process: process::Child,
-    guard: process::Child,
+    /// The shell that runs [`GUARD_SCRIPT`].
+    guard_process: process::Child,
     stdout_chunks: Option<Receiver<Vec<u8>>>,
-    input: Option<Input>,
+    input: Option<InputWriter>,
     log_watcher: Option<LogWatcher>,
 }
 
 impl Child {
-    /// Starts a program in the directory `dir`. Its log output is appended to the file `output`.
-    pub(super) fn start(program: &Program, dir: &Path, output: &Path) -> io::Result<Child> {
-        let log = OpenOptions::new().create(true).append(true).open(output)?;
+    /// Starts a program in the directory `dir`. Its log output is appended to the file `log_path`.
+    pub(super) fn start(program: &Program, dir: &Path, log_path: &Path) -> io::Result<Child> {
+        let log = OpenOptions::new().create(true).append(true).open(log_path)?;
         let env_vars = program.environment.iter().map(|(name, value)| (name, Program::resolve_node_dir(value, dir)));
         let mut command = Command::new(&program.path);
         command.args(&program.arguments).env_clear().envs(env_vars);
@@ -44,9 +45,9 @@ impl Child {
             command.stdin(Stdio::null()).stdout(log.try_clone()?);
         }
         let mut process = Engine::between_runs(|| command.spawn())?;
-        let stdout_chunks = process.stdout.take().map(|mut output| {
+        let stdout_chunks = process.stdout.take().map(|mut stdout| {
             let (sender, stdout_chunks) = sync_channel(MAX_QUEUED_CHUNKS);
-            std::thread::spawn(move || forward_output(&mut output, &sender));
+            std::thread::spawn(move || forward_output(&mut stdout, &sender));
             stdout_chunks
         });
         let mut guard = Command::new("sh");
@@ -54,7 +55,8 @@ impl Child {
         group::lead_new_group(&mut guard);
         guard.stdout(Stdio::null()).stderr(Stdio::null());
         match Engine::between_runs(|| guard.spawn()) {
-            Ok(guard) => Child { process, guard, stdout_chunks, input: None, log_watcher: None }.with_streams(log),
+            Ok(guard) => Child { process, guard_process: guard, stdout_chunks, input: None, log_watcher: None }
+                .attach_streams(log),
             Err(error) => {
                 process.kill()?;
                 process.wait()?;
@@ -63,17 +65,17 @@ impl Child {
         }
     }
 
-    fn with_streams(mut self, log: File) -> io::Result<Child> {
-        let leader = self.process.id();
-        self.input = self.process.stdin.take().map(Input::new).transpose()?;
-        self.log_watcher = Some(LogWatcher::new(log, move || group::send(leader, Signal::Kill))?);
+    fn attach_streams(mut self, log: File) -> io::Result<Child> {
+        let leader_pid = self.process.id();
+        self.input = self.process.stdin.take().map(InputWriter::new).transpose()?;
+        self.log_watcher = Some(LogWatcher::new(log, move || group::send_signal(leader_pid, Signal::Kill))?);
         Ok(self)
     }
 
     /// Describes the limit that the program has exceeded, if any.
     pub(super) fn exceeded_limit(&self) -> Option<String> {
-        let log = self.log_watcher.as_ref().is_some_and(LogWatcher::exceeds_limit).then(log_limit_message);
-        log.or_else(|| self.input.as_ref().is_some_and(Input::exceeds_limit).then(input_limit_message))
+        let log_message = self.log_watcher.as_ref().is_some_and(LogWatcher::exceeds_limit).then(log_limit_message);
+        log_message.or_else(|| self.input.as_ref().is_some_and(InputWriter::exceeds_limit).then(input_limit_message))
     }
 
     /// Returns the PID of the program's first process, which is also the ID of its process group.
@@ -94,13 +96,13 @@ impl Child {
 
     /// Returns the exit code or the negated number of the terminating signal. Returns `None` while the program is
     /// running.
-    pub(super) fn status(&mut self) -> io::Result<Option<i32>> {
+    pub(super) fn exit_status(&mut self) -> io::Result<Option<i32>> {
         Ok(self.process.try_wait()?.map(group::exit_code))
     }
 
     /// Sends a signal to the program's whole process group.
     pub(super) fn signal(&self, signal: Signal) {
-        group::send(self.process.id(), signal);
+        group::send_signal(self.process.id(), signal);
     }
 }
 
@@ -110,20 +112,20 @@ impl Drop for Child {
         self.log_watcher = None;
         self.signal(Signal::Kill);
         let _ = self.process.wait();
-        let write_result = self.guard.stdin.take().map(|mut stdin: ChildStdin| stdin.write_all(b"\n"));
+        let write_result = self.guard_process.stdin.take().map(|mut stdin: ChildStdin| stdin.write_all(b"\n"));
         // If the write fails, the guard has either exited or would signal a group that no longer exists.
         if !matches!(write_result, Some(Ok(()))) {
-            let _ = self.guard.kill();
+            let _ = self.guard_process.kill();
         }
-        let _ = self.guard.wait();
+        let _ = self.guard_process.wait();
     }
 }
 
 /// Forwards chunks of output until the program closes the pipe or the receiver is dropped.
 fn forward_output(output: &mut impl Read, sender: &SyncSender<Vec<u8>>) {
-    let mut bytes = vec![0; 64 << 10];
-    while let Ok(count @ 1..) = output.read(&mut bytes) {
-        if sender.send(bytes[..count].to_vec()).is_err() {
+    let mut buffer = vec![0; 64 << 10];
+    while let Ok(bytes_read @ 1..) = output.read(&mut buffer) {
+        if sender.send(buffer[..bytes_read].to_vec()).is_err() {
             return;
         }
     }
@@ -162,7 +164,7 @@ mod tests {
 
         let mut child = start_shell_with_child(dir.path());
         // Closing the guard's standard input simulates the exit of this process.
-        drop(child.guard.stdin.take());
+        drop(child.guard_process.stdin.take());
         assert!(is_output_closed(&child.stdout_chunks.take().expect("standard I/O is connected")));
     }
 }

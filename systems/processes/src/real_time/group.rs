@@ -18,8 +18,8 @@ pub(super) fn lead_new_group(command: &mut Command) {
     std::os::unix::process::CommandExt::process_group(command, 0);
 }
 
-/// Sends a signal to the group that `leader` leads.
-pub(super) fn send(leader: u32, signal: Signal) {
+/// Sends a signal to the process group whose leader is `leader_pid`.
+pub(super) fn send_signal(leader_pid: u32, signal: Signal) {
     #[cfg(unix)]
     {
         use nix::sys::signal::{Signal::SIGCONT, Signal::SIGKILL, Signal::SIGSTOP, killpg};
@@ -29,9 +29,9 @@ pub(super) fn send(leader: u32, signal: Signal) {
             Signal::Stop => SIGSTOP,
             Signal::Continue => SIGCONT,
         };
-        let group = i32::try_from(leader).expect("process IDs fit in an i32");
+        let group_id = i32::try_from(leader_pid).expect("process IDs fit in an i32");
         // This fails if every process of the group has already exited.
-        let _ = killpg(nix::unistd::Pid::from_raw(group), signal);
+        let _ = killpg(nix::unistd::Pid::from_raw(group_id), signal);
     }
 }
 

@@ -6,17 +6,17 @@
 //! | `addresses` | Assigns the loopback addresses through which programs reach each other. |
 //! | `owner` | Finds the program that opened a connection. |
 //! | `streams` | Limits a program's input and log. |
-//! | `wires` | Relays data over the connections. |
+//! | `connections` | Relays data over the connections. |
 //! | `child`, `group` | Manage a running program and its process group. |
 //!
 //! Faults that need the engine are unavailable: clock skew, disk faults, and power loss that discards unsynced data.
 
 mod addresses;
 mod child;
+mod connections;
 mod group;
 mod owner;
 mod streams;
-mod wires;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -29,8 +29,8 @@ use crate::{End, Error, Event, Machine, NodeId, Platform, Program, Refusal};
 use addresses::Addresses;
 pub use addresses::listen_address;
 use child::Child;
+use connections::Connections;
 use group::Signal;
-use wires::Connections;
 
 /// The interval at which the programs are polled for activity.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
@@ -44,7 +44,7 @@ pub struct RealTime {
     ports: BTreeSet<u16>,
     nodes: Vec<Node>,
     proxies: Vec<Proxy>,
-    wires: Connections,
+    connections: Connections,
     /// Events for the next [`RealTime::run`] that did not originate from the programs.
     pending_events: Vec<Event>,
     /// The host time that corresponds to cluster time zero.
@@ -80,7 +80,7 @@ impl RealTime {
         let addresses = Addresses::claim().map_err(Error::system(
             "binding loopback addresses other than 127.0.0.1 (on macOS, add them with `ifconfig lo0 alias`)",
         ))?;
-        let (nodes, proxies, wires, events) = Default::default();
+        let (nodes, proxies, relayed_connections, pending_events) = Default::default();
         let dir = dir.to_owned();
         Ok(RealTime {
             dir,
@@ -88,8 +88,8 @@ impl RealTime {
             ports,
             nodes,
             proxies,
-            wires,
-            pending_events: events,
+            connections: relayed_connections,
+            pending_events,
             start_time: None,
             now: Duration::ZERO,
         })
@@ -137,32 +137,38 @@ impl RealTime {
     /// Polls the programs, and returns their events since the last call.
     pub fn run(&mut self) -> Result<Vec<Event>, Error> {
         let mut events = std::mem::take(&mut self.pending_events);
-        let leaders: Vec<u32> = self.nodes.iter().map(|node| node.child.as_ref().map_or(0, Child::pid)).collect();
-        for Proxy { listener, listen_address: index, cluster_address: to } in &self.proxies {
+        let leader_pids: Vec<u32> = self.nodes.iter().map(|node| node.child.as_ref().map_or(0, Child::pid)).collect();
+        for Proxy { listener, listen_address: proxy_address, cluster_address: destination } in &self.proxies {
             while let Ok((stream, SocketAddr::V4(from))) = listener.accept() {
-                let owner = owner::find_owner(from, *index, &leaders);
-                let owner = owner.and_then(|owner| leaders.iter().position(|leader| *leader == owner));
+                let owner = owner::find_owner(from, *proxy_address, &leader_pids);
+                let owner = owner.and_then(|owner| leader_pids.iter().position(|leader| *leader == owner));
                 // The process that connected has exited or does not belong to this cluster.
                 let Some(node) = owner.map(NodeId) else { continue };
                 let from = SocketAddrV4::new(self.nodes[node.0].machine.address, from.port());
-                let end =
-                    self.wires.add(node, stream, from).map_err(Error::system("setting up a nonblocking socket"))?;
-                events.push(Event::Dials { end, node, from, to: *to });
+                let end = self
+                    .connections
+                    .add(node, stream, from)
+                    .map_err(Error::system("setting up a nonblocking socket"))?;
+                events.push(Event::Dials { end, node, from, to: *destination });
             }
         }
-        self.wires.poll(&mut events);
-        for (index, node) in self.nodes.iter_mut().enumerate() {
+        self.connections.poll(&mut events);
+        for (proxy_address, node) in self.nodes.iter_mut().enumerate() {
             let Some(child) = &mut node.child else { continue };
-            let id = NodeId(index);
-            events.extend(child.take_stdout().map(|bytes| Event::Printed { node: id, bytes }));
-            let status = child.status().map_err(Error::system("reading a program's exit status"))?;
+            let node_id = NodeId(proxy_address);
+            events.extend(child.take_stdout().map(|bytes| Event::Printed { node: node_id, bytes }));
+            let status = child.exit_status().map_err(Error::system("reading a program's exit status"))?;
             // Checked after the status, so that a program that was killed for its log does not look like a crash.
-            if let Some(excess) = child.exceeded_limit() {
-                return Err(Error::Excess { node: node.machine.name.clone(), program: "the program".into(), excess });
+            if let Some(limit_message) = child.exceeded_limit() {
+                return Err(Error::Excess {
+                    node: node.machine.name.clone(),
+                    program: "the program".into(),
+                    excess: limit_message,
+                });
             }
             if let Some(status) = status {
                 node.child = None;
-                events.push(Event::Exited { node: id, status });
+                events.push(Event::Exited { node: node_id, status });
             }
         }
         Ok(events)
@@ -198,52 +204,53 @@ impl RealTime {
 
     /// Completes a program's outgoing connection.
     pub fn connected(&mut self, end: End) -> Result<(), Error> {
-        self.wires.open(end);
+        self.connections.open(end);
         Ok(())
     }
 
     /// Fails a program's outgoing connection by resetting it.
     pub fn refuse(&mut self, end: End, _reason: Refusal) {
-        self.wires.reset(end);
+        self.connections.reset(end);
     }
 
     /// Opens a connection to a program on this port.
     pub fn dial(&mut self, node: NodeId, port: u16, from: SocketAddrV4) -> Result<End, Refusal> {
         // Connect from the peer's proxy address, so that the program sees the same address that it uses to reach that
         // peer.
-        let peer = self.nodes.iter().position(|node| node.machine.address == *from.ip());
-        let source = peer.map_or(Ipv4Addr::LOCALHOST, |peer| self.addresses.proxy_ip(NodeId(peer)));
-        let to = SocketAddrV4::new(self.addresses.listen_ip(node), port);
-        let stream = wires::connect(source, to).map_err(|_| Refusal::Refused)?;
-        let end = self.wires.add(node, stream, from).map_err(|_| Refusal::Refused)?;
-        self.wires.open(end);
+        let peer_index = self.nodes.iter().position(|node| node.machine.address == *from.ip());
+        let source_ip =
+            peer_index.map_or(Ipv4Addr::LOCALHOST, |peer_index| self.addresses.proxy_ip(NodeId(peer_index)));
+        let destination = SocketAddrV4::new(self.addresses.listen_ip(node), port);
+        let stream = connections::connect(source_ip, destination).map_err(|_| Refusal::Refused)?;
+        let end = self.connections.add(node, stream, from).map_err(|_| Refusal::Refused)?;
+        self.connections.open(end);
         Ok(end)
     }
 
     /// Delivers bytes to a program.
     pub fn deliver(&mut self, end: End, bytes: &[u8]) {
-        self.wires.deliver(end, bytes);
+        self.connections.deliver(end, bytes);
     }
 
     /// Signals to a program that its peer has finished sending.
     pub fn finish(&mut self, end: End) {
-        self.wires.finish(end);
+        self.connections.finish(end);
     }
 
     /// Resets a connection.
     pub fn reset(&mut self, end: End) -> Result<(), Error> {
-        self.wires.reset(end);
+        self.connections.reset(end);
         Ok(())
     }
 
     /// Acknowledges that the network has consumed this many bytes from a program, which lets the program send more.
     pub fn acknowledge_sent(&mut self, end: End, bytes: usize) {
-        self.wires.acknowledge_sent(end, bytes);
+        self.connections.acknowledge_sent(end, bytes);
     }
 
     /// Returns the number of delivered bytes that have not been written to the program's socket yet.
     pub fn unread_bytes(&self, end: End) -> usize {
-        self.wires.unread_bytes(end)
+        self.connections.unread_bytes(end)
     }
 
     /// Always returns `true`, because real-time mode cannot observe whether a program has run. See
@@ -252,7 +259,7 @@ impl RealTime {
         true
     }
 
-    /// Writes to the standard input of a program with [piped standard I/O](Program::talks).
+    /// Writes to the standard input of a program with [piped standard I/O](Program::piped_stdio).
     pub fn write_input(&mut self, node: NodeId, bytes: &[u8]) {
         if let Some(child) = &mut self.nodes[node.0].child {
             child.write_input(bytes);
@@ -262,17 +269,17 @@ impl RealTime {
     /// Kills a node's program and its whole process group.
     pub fn kill(&mut self, node: NodeId) -> Result<(), Error> {
         self.nodes[node.0].child = None;
-        self.wires.remove_node(node);
+        self.connections.remove_node(node);
         Ok(())
     }
 
     /// Deletes all files of a node, and returns their total size in bytes.
     pub fn replace_disk(&mut self, node: NodeId) -> Result<u64, Error> {
         let dir = &self.nodes[node.0].dir;
-        let bytes = dir_size(dir);
+        let total_bytes = dir_size(dir);
         let result = fs::remove_dir_all(dir).and_then(|()| fs::create_dir_all(dir));
         result.map_err(Error::system("emptying a node's directory"))?;
-        Ok(bytes)
+        Ok(total_bytes)
     }
 
     /// Pauses a node's program.

@@ -15,15 +15,15 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Writes to a program's standard input from another thread, so that a paused or busy program does not block the run.
 #[derive(Debug)]
-pub(super) struct Input {
+pub(super) struct InputWriter {
     queue: Sender<Vec<u8>>,
     queued_bytes: Arc<AtomicUsize>,
 }
 
-impl Input {
-    pub(super) fn new(mut pipe: impl Write + Send + 'static) -> io::Result<Input> {
+impl InputWriter {
+    pub(super) fn new(mut pipe: impl Write + Send + 'static) -> io::Result<InputWriter> {
         let (queue, chunks) = channel::<Vec<u8>>();
-        let input = Input { queue, queued_bytes: Arc::default() };
+        let input = InputWriter { queue, queued_bytes: Arc::default() };
         let queued_bytes = input.queued_bytes.clone();
         thread::Builder::new().spawn(move || {
             for chunk in chunks {
@@ -57,7 +57,7 @@ pub(super) struct LogWatcher {
 impl LogWatcher {
     /// Calls `kill` if `log` exceeds the limit before the watcher is dropped.
     pub(super) fn new(log: File, kill: impl FnOnce() + Send + 'static) -> io::Result<LogWatcher> {
-        let (log, (stop, stop_receiver)) = (Arc::new(log), channel());
+        let (log, (stop_sender, stop_receiver)) = (Arc::new(log), channel());
         let watched_log = log.clone();
         let thread = thread::Builder::new().spawn(move || {
             while stop_receiver.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
@@ -66,7 +66,7 @@ impl LogWatcher {
                 }
             }
         })?;
-        Ok(LogWatcher { log, thread: Some((stop, thread)) })
+        Ok(LogWatcher { log, thread: Some((stop_sender, thread)) })
     }
 
     pub(super) fn exceeds_limit(&self) -> bool {
@@ -76,8 +76,8 @@ impl LogWatcher {
 
 impl Drop for LogWatcher {
     fn drop(&mut self) {
-        if let Some((stop, thread)) = self.thread.take() {
-            drop(stop);
+        if let Some((stop_sender, thread)) = self.thread.take() {
+            drop(stop_sender);
             // The thread only reads a file size and sends a signal, so there is no panic to pass on.
             let _ = thread.join();
         }
@@ -95,7 +95,7 @@ mod tests {
     #[test]
     fn unread_input_does_not_block_and_is_limited() {
         let (_reader, writer) = io::pipe().unwrap();
-        let input = Input::new(writer).unwrap();
+        let input = InputWriter::new(writer).unwrap();
         input.write(&vec![0; MAX_UNREAD_INPUT_BYTES]);
         assert!(!input.exceeds_limit());
         input.write(b"x");
@@ -104,11 +104,11 @@ mod tests {
 
     #[test]
     fn a_program_is_killed_without_being_polled() {
-        let (log, (kill, killed)) = (tempfile::tempfile().unwrap(), channel());
-        let watcher = LogWatcher::new(log.try_clone().unwrap(), move || kill.send(()).unwrap()).unwrap();
+        let (log, (kill_sender, kill_receiver)) = (tempfile::tempfile().unwrap(), channel());
+        let watcher = LogWatcher::new(log.try_clone().unwrap(), move || kill_sender.send(()).unwrap()).unwrap();
         assert!(!watcher.exceeds_limit());
         log.set_len(MAX_LOG_BYTES + 1).unwrap();
-        killed.recv().unwrap();
+        kill_receiver.recv().unwrap();
         assert!(watcher.exceeds_limit());
     }
 }

@@ -7,10 +7,10 @@ use super::find_program;
 use crate::{Bounds, Engine, Error, Machine, Network, Program};
 
 /// Runs a script with tight limits, and returns the error that ends the run.
-fn run_until_error(script: &str, silence: Duration) -> String {
+fn run_until_error(script: &str, cpu_limit: Duration) -> String {
     let python = find_program("python3");
     let dir = tempfile::tempdir().unwrap();
-    let bounds = Bounds { threads: 20, memory_bytes: 200 << 20, written_bytes: 10 << 20, silence };
+    let bounds = Bounds { threads: 20, memory_bytes: 200 << 20, written_bytes: 10 << 20, silence: cpu_limit };
     let mut engine = Engine::new(1, dir.path(), bounds).unwrap();
     let node = engine.add_node(Machine { name: "n1".into(), address: [10, 0, 0, 1].into() }).unwrap();
     engine.start(node, &Program::new(python).args(["-c", script])).unwrap();
@@ -18,8 +18,8 @@ fn run_until_error(script: &str, silence: Duration) -> String {
         if let Err(error) = engine.run() {
             break error;
         }
-        let next = engine.next_timer().expect("the program goes on until it is ended");
-        engine.advance_to(next);
+        let next_timer = engine.next_timer().expect("the program goes on until it is ended");
+        engine.advance_to(next_timer);
     };
     let pids: Vec<_> = engine.tasks.processes.values().map(|process| process.pid).collect();
     drop(engine);
@@ -30,15 +30,15 @@ fn run_until_error(script: &str, silence: Duration) -> String {
 /// Returns whether a process is a zombie or is gone. The process that inherits a killed process may not have reaped it
 /// yet.
 fn has_exited(pid: i32) -> bool {
-    std::fs::read_to_string(format!("/proc/{pid}/stat")).map_or(true, |state| state.contains(") Z"))
+    std::fs::read_to_string(format!("/proc/{pid}/stat")).map_or(true, |stat| stat.contains(") Z"))
 }
 
 fn assert_run_fails(script: &str, expected: &str) {
     assert_run_fails_with_cpu_limit(Duration::from_secs(20), script, expected);
 }
 
-fn assert_run_fails_with_cpu_limit(silence: Duration, script: &str, expected: &str) {
-    let error = run_until_error(script, silence);
+fn assert_run_fails_with_cpu_limit(cpu_limit: Duration, script: &str, expected: &str) {
+    let error = run_until_error(script, cpu_limit);
     assert_eq!(error, format!("python3 on `n1` {expected}"));
 }
 
@@ -131,21 +131,21 @@ fn no_program_survives_an_engine_that_is_killed() {
         }
     }
     let dir = tempfile::tempdir().unwrap();
-    let mut victim = std::process::Command::new(std::env::current_exe().unwrap());
-    let name = "tests::bounds::no_program_survives_an_engine_that_is_killed";
-    victim.args(["--exact", name]).env(DIR_ENV_VAR, dir.path()).stdout(std::process::Stdio::null());
-    let (mut victim, pids) = Engine::between_runs(|| {
-        let mut victim = victim.spawn().unwrap();
+    let mut engine_process = std::process::Command::new(std::env::current_exe().unwrap());
+    let test_name = "tests::bounds::no_program_survives_an_engine_that_is_killed";
+    engine_process.args(["--exact", test_name]).env(DIR_ENV_VAR, dir.path()).stdout(std::process::Stdio::null());
+    let (mut engine_process, pids) = Engine::between_runs(|| {
+        let mut engine_process = engine_process.spawn().unwrap();
         loop {
             match std::fs::read_to_string(dir.path().join("pids")) {
-                Ok(pids) => break (victim, pids),
-                Err(_) => assert!(victim.try_wait().unwrap().is_none(), "it ended by itself"),
+                Ok(pids) => break (engine_process, pids),
+                Err(_) => assert!(engine_process.try_wait().unwrap().is_none(), "it ended by itself"),
             }
             std::thread::yield_now();
         }
     });
-    victim.kill().unwrap();
-    victim.wait().unwrap();
+    engine_process.kill().unwrap();
+    engine_process.wait().unwrap();
     let pids: Vec<i32> = pids.split(' ').map(|pid| pid.parse().unwrap()).collect();
     assert_eq!(pids.len(), 2);
     let start = Instant::now();

@@ -26,20 +26,20 @@ print(seen, [os.wait() for _ in range(3)], time.monotonic())";
 #[test]
 fn watchdog_interruptions_do_not_change_system_calls() {
     let python = find_program("python3");
-    let run = |is_busy: bool| {
+    let run_script = |inject_interrupts: bool| {
         let (dir, mut engine, node) = single_node_engine(1);
-        if is_busy {
+        if inject_interrupts {
             engine.watchdog.inject_interrupts();
         }
         engine.start(node, &Program::new(&python).args(["-c", THREADED_SCRIPT])).unwrap();
         while engine.is_running(node) {
             engine.run().unwrap();
-            let next = engine.next_timer().unwrap_or(engine.now());
-            engine.advance_to(next);
+            let next_timer = engine.next_timer().unwrap_or(engine.now());
+            engine.advance_to(next_timer);
         }
         (std::fs::read_to_string(dir.path().join("n1/log")).unwrap(), engine.take_calls(node))
     };
-    assert_eq!(run(true), run(false));
+    assert_eq!(run_script(true), run_script(false));
 }
 
 #[test]
@@ -56,12 +56,12 @@ print(ctypes.CDLL(None).epoll_wait(poll.fileno(), ctypes.create_string_buffer(12
     // recipient.
     engine.tasks.threads.values().for_each(|thread| stop_thread(thread.tid));
     for process in engine.tasks.processes.keys().copied().collect::<Vec<_>>() {
-        engine.signals.mark(process);
+        engine.signals.mark_maybe_pending(process);
     }
     while engine.is_running(node) {
         engine.run().unwrap();
-        let next = engine.next_timer().unwrap_or(engine.now());
-        engine.advance_to(next);
+        let next_timer = engine.next_timer().unwrap_or(engine.now());
+        engine.advance_to(next_timer);
     }
     let log = std::fs::read_to_string(dir.path().join("n1/log")).unwrap();
     assert!(log.starts_with("0 ") && engine.now() >= Duration::from_secs(5), "{log}");
@@ -71,42 +71,42 @@ print(ctypes.CDLL(None).epoll_wait(poll.fileno(), ctypes.create_string_buffer(12
 fn a_counting_spin_loop_yields_deterministically() {
     let dir = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/counted_spin.c");
-    let program = build_command_line(&source, dir.path());
+    let command_line = build_command_line(&source, dir.path());
     for _ in 0..3 {
-        assert_eq!(run_to_exit(1, &Program::new(&program[0]).piped_stdio()).stdout, "at 199 after some rounds\n");
+        assert_eq!(run_to_exit(1, &Program::new(&command_line[0]).piped_stdio()).stdout, "at 199 after some rounds\n");
     }
 }
 
 /// Runs one loop of `long_loops.c`. Returns its output, and whether the engine reported a nondeterministic preemption.
-fn run_loop(name: &str, silence: Duration) -> (String, bool) {
+fn run_loop(loop_name: &str, cpu_limit: Duration) -> (String, bool) {
     let dir = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/long_loops.c");
-    let program = build_command_line(&source, dir.path());
+    let command_line = build_command_line(&source, dir.path());
     let (_dir, mut engine, node) = single_node_engine(1);
-    engine.bounds.silence = silence;
-    engine.start(node, &Program::new(&program[0]).args([name])).unwrap();
+    engine.limits.silence = cpu_limit;
+    engine.start(node, &Program::new(&command_line[0]).args([loop_name])).unwrap();
     let mut preemption_reported = false;
     while engine.is_running(node) {
         preemption_reported |= engine.run().unwrap().iter().any(|event| matches!(event, Event::Lacks { .. }));
-        let next = engine.next_timer().unwrap_or(engine.now());
-        engine.advance_to(next);
+        let next_timer = engine.next_timer().unwrap_or(engine.now());
+        engine.advance_to(next_timer);
     }
     (std::fs::read_to_string(engine.output(node)).unwrap(), preemption_reported)
 }
 
 #[test]
 fn a_loop_that_only_another_thread_can_end_yields() {
-    for name in ["register counter", "memory counter", "branching counter"] {
-        let outcome = run_loop(name, Bounds::default().silence);
-        assert_eq!(outcome, ("stop: 1\n".to_owned(), false), "{name}");
+    for loop_name in ["register counter", "memory counter", "branching counter"] {
+        let outcome = run_loop(loop_name, Bounds::default().silence);
+        assert_eq!(outcome, ("stop: 1\n".to_owned(), false), "{loop_name}");
     }
 }
 
 #[test]
 fn a_computation_is_not_preempted() {
-    for name in ["floating point", "slow bits", "bounded spin"] {
-        let outcome = run_loop(name, Bounds::default().silence);
-        assert_eq!(outcome, ("stop: 0\n".to_owned(), false), "{name}");
+    for loop_name in ["floating point", "slow bits", "bounded spin"] {
+        let outcome = run_loop(loop_name, Bounds::default().silence);
+        assert_eq!(outcome, ("stop: 0\n".to_owned(), false), "{loop_name}");
     }
 }
 

@@ -124,22 +124,22 @@ print(os.stat('..'), os.fstat(os.pipe()[0]), os.readlink('/proc/self/fd/3'), ope
         engine.start(node, &program).unwrap();
         while engine.is_running(node) {
             engine.run().unwrap();
-            let next = engine.next_timer().unwrap_or_default();
-            engine.advance_to(next);
+            let next_timer = engine.next_timer().unwrap_or_default();
+            engine.advance_to(next_timer);
         }
         std::fs::read_to_string(engine.node_dir(node).join("log")).unwrap()
     });
     assert!(logs[0].contains("/node/folder/inner") && !logs[0].contains("Traceback"), "{}", logs[0]);
-    for other in &logs[1..] {
-        let first_difference = logs[0].lines().zip(other.lines()).find(|(line, other)| line != other);
-        assert!(logs[0] == *other, "{first_difference:?}");
+    for other_log in &logs[1..] {
+        let first_difference = logs[0].lines().zip(other_log.lines()).find(|(line, other_log)| line != other_log);
+        assert!(logs[0] == *other_log, "{first_difference:?}");
     }
 }
 
 #[test]
 fn programs_do_not_inherit_the_callers_descriptors() {
     let file = std::fs::File::open("/dev/null").unwrap();
-    let _inherited = nix::unistd::dup(&file).unwrap();
+    let _inheritable_fd = nix::unistd::dup(&file).unwrap();
     assert_prints("print(sorted(os.listdir('/proc/self/fd')))", "['0', '1', '2', '3']");
 }
 
@@ -150,9 +150,9 @@ fn shared_memory_keys_are_private_to_each_node_and_cluster() {
     // `IPC_CREAT | IPC_EXCL | 0600`.
     let script = "import ctypes, time; print(ctypes.CDLL(None).shmget(7, 100, 0o3600), flush=True); time.sleep(9)";
     let program = Program::new(python).args(["-c", script]).piped_stdio();
-    let clusters = [single_node_engine(1), single_node_engine(2)].map(|(dir, mut engine, first)| {
-        let second = engine.add_node(Machine { name: "n2".into(), address: [10, 0, 0, 2].into() }).unwrap();
-        let outputs = [first, second].map(|node| {
+    let clusters = [single_node_engine(1), single_node_engine(2)].map(|(dir, mut engine, first_node)| {
+        let second_node = engine.add_node(Machine { name: "n2".into(), address: [10, 0, 0, 2].into() }).unwrap();
+        let outputs = [first_node, second_node].map(|node| {
             engine.start(node, &program).unwrap();
             let mut events = engine.run().unwrap().into_iter();
             events.find_map(|event| if let Event::Printed { bytes, .. } = event { Some(bytes) } else { None })

@@ -20,8 +20,8 @@ fn run_program(program: &Program, trace_all_calls: bool) -> (String, Duration, u
                 Event::Exited { status, .. } => {
                     let output = String::from_utf8(output).unwrap();
                     assert_eq!(status, 0, "{output}");
-                    let reads = engine.take_calls(node).into_iter().find(|&(name, _)| name == "read");
-                    return (output, engine.now(), engine.digest(), reads.map_or(0, |(_, count)| count));
+                    let read_calls = engine.take_calls(node).into_iter().find(|&(name, _)| name == "read");
+                    return (output, engine.now(), engine.digest(), read_calls.map_or(0, |(_, count)| count));
                 }
                 _ => {}
             }
@@ -37,9 +37,9 @@ fn run_program(program: &Program, trace_all_calls: bool) -> (String, Duration, u
 fn assert_same_with_direct_calls(script: &str) {
     let python = find_program("python3");
     let program = Program::new(python).args(["-c", script]).piped_stdio();
-    let (direct, traced) = (run_program(&program, false), run_program(&program, true));
-    assert_eq!((&direct.0, direct.1, direct.2), (&traced.0, traced.1, traced.2));
-    assert!(direct.3 * 2 < traced.3, "{} of {} reads stopped", direct.3, traced.3);
+    let (direct_run, traced_run) = (run_program(&program, false), run_program(&program, true));
+    assert_eq!((&direct_run.0, direct_run.1, direct_run.2), (&traced_run.0, traced_run.1, traced_run.2));
+    assert!(direct_run.3 * 2 < traced_run.3, "{} of {} reads stopped", direct_run.3, traced_run.3);
 }
 
 #[test]

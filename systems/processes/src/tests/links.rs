@@ -22,11 +22,11 @@ fn kill(engine: &mut Engine, node: NodeId) {
 /// Runs one script on each of the machines `a` and `b`, and returns the output of `b`. Asserts that two runs are
 /// identical.
 ///
-/// The link is partitioned from second `cut[0]` to second `cut[1]`. `fault` is injected into `a` at the given second.
-/// The scripts measure time on the cluster's clock.
+/// The link is partitioned from second `partition_secs[0]` to second `partition_secs[1]`. `fault` is injected into `a`
+/// at the given second. The scripts measure time on the cluster's clock.
 fn run_and_read_log_of_b(scripts: [&str; 2], partition_secs: [u64; 2], fault: Option<(u64, Fault)>) -> String {
     let python = find_program("python3");
-    let run = || {
+    let run_once = || {
         let dir = tempfile::tempdir().unwrap();
         let mut network = Network::new(Engine::new(1, dir.path(), Bounds::default()).unwrap(), 1);
         network.partition([HOSTS[0]], Duration::from_secs(partition_secs[0]), Duration::from_secs(partition_secs[1]));
@@ -44,9 +44,9 @@ fn run_and_read_log_of_b(scripts: [&str; 2], partition_secs: [u64; 2], fault: Op
         while network.next(Duration::from_mins(30)).unwrap().is_some() {}
         (std::fs::read_to_string(dir.path().join("b/log")).unwrap(), network.engine.digest())
     };
-    let first = run();
-    assert_eq!(first, run());
-    first.0
+    let first_run = run_once();
+    assert_eq!(first_run, run_once());
+    first_run.0
 }
 
 const PRELUDE: &str = "
@@ -134,8 +134,8 @@ tries('idle:', peers[1].recv, 1)";
     let log = run_and_read_log_of_b([LISTENER_SCRIPT, client_script], [0, 0], Some((10, lose_power)));
     let expected = "sends: 1 after 0 s\nhears: ETIMEDOUT after 7 s\ntold once: b'' after 0 s\nidle: ETIMEDOUT after ";
     assert!(log.starts_with(expected), "{log}");
-    let seconds: u32 = log[expected.len()..].split(' ').next().unwrap().parse().unwrap();
-    assert!((22..=32).contains(&seconds), "{log}");
+    let timeout_secs: u32 = log[expected.len()..].split(' ').next().unwrap().parse().unwrap();
+    assert!((22..=32).contains(&timeout_secs), "{log}");
 }
 
 #[test]

@@ -68,8 +68,8 @@ fn run_to_exit(seed: u64, program: &Program) -> ProgramOutcome {
                 _ => {}
             }
         }
-        let next = engine.next_timer().expect("a running program has a pending timer");
-        engine.advance_to(next);
+        let next_timer = engine.next_timer().expect("a running program has a pending timer");
+        engine.advance_to(next_timer);
     }
 }
 

@@ -6,18 +6,18 @@ use std::time::Duration;
 use super::find_program;
 use crate::{Bounds, Engine, Network, NetworkEvent, NodeId, Program};
 
-const SERVER: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
-const CLIENT: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 1);
+const SERVER_IP: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
+const CLIENT_IP: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 1);
 
 /// Adds numbers to a set on one server for about five seconds, injects `fault`, and restarts the server. Returns the
 /// number of acknowledged writes that are missing.
 fn count_lost_writes(appendfsync: &str, fault: impl Fn(&mut Engine, NodeId)) -> usize {
-    let redis = find_program("redis-server");
-    let run = || {
+    let redis_path = find_program("redis-server");
+    let run_once = || {
         let dir = tempfile::tempdir().unwrap();
         let mut network = Network::new(Engine::new(1, dir.path(), Bounds::default()).unwrap(), 1);
-        let node = network.add_node("r1", SERVER).unwrap();
-        let program = Program::new(&redis).args([
+        let node = network.add_node("r1", SERVER_IP).unwrap();
+        let program = Program::new(&redis_path).args([
             "--save",
             "",
             "--protected-mode",
@@ -29,21 +29,21 @@ fn count_lost_writes(appendfsync: &str, fault: impl Fn(&mut Engine, NodeId)) -> 
         ]);
         network.engine.start(node, &program).unwrap();
         while network.next(Duration::from_secs(1)).unwrap().is_some() {}
-        let address = SocketAddrV4::new(SERVER, 6379);
-        let client = network.dial(CLIENT, address);
-        let mut acknowledged = 0;
+        let address = SocketAddrV4::new(SERVER_IP, 6379);
+        let client = network.dial(CLIENT_IP, address);
+        let mut acknowledged_count = 0;
         while let Some(event) = network.next(Duration::from_millis(5500)).unwrap() {
-            acknowledged += usize::from(matches!(event, NetworkEvent::Received(..)));
-            network.send(client, &failover::command(&["SADD", "k", &acknowledged.to_string()]));
+            acknowledged_count += usize::from(matches!(event, NetworkEvent::Received(..)));
+            network.send(client, &failover::encode_command(&["SADD", "k", &acknowledged_count.to_string()]));
         }
         fault(&mut network.engine, node);
         network.engine.start(node, &program).unwrap();
         while network.next(Duration::from_secs(7)).unwrap().is_some() {}
-        let client = network.dial(CLIENT, address);
+        let client = network.dial(CLIENT_IP, address);
         let mut response = String::new();
         while let Some(event) = network.next(Duration::from_secs(8)).unwrap() {
             match event {
-                NetworkEvent::Connected(_) => network.send(client, &failover::command(&["SCARD", "k"])),
+                NetworkEvent::Connected(_) => network.send(client, &failover::encode_command(&["SCARD", "k"])),
                 NetworkEvent::Received(recipient, bytes) if recipient == client => {
                     response += &String::from_utf8(bytes).unwrap();
                 }
@@ -51,26 +51,26 @@ fn count_lost_writes(appendfsync: &str, fault: impl Fn(&mut Engine, NodeId)) -> 
             }
         }
         let stored_count: usize = response.trim_start_matches(':').trim().parse().unwrap();
-        assert!(acknowledged > 1000, "{acknowledged}");
-        (acknowledged.saturating_sub(stored_count), network.engine.digest())
+        assert!(acknowledged_count > 1000, "{acknowledged_count}");
+        (acknowledged_count.saturating_sub(stored_count), network.engine.digest())
     };
-    let first = run();
-    assert_eq!(first, run());
-    first.0
+    let first_run = run_once();
+    assert_eq!(first_run, run_once());
+    first_run.0
 }
 
 #[test]
 fn a_crash_loses_no_appended_writes() {
-    let missing = count_lost_writes("everysec", |engine, node| engine.kill(node).unwrap());
-    assert_eq!(missing, 0);
+    let lost_writes = count_lost_writes("everysec", |engine, node| engine.kill(node).unwrap());
+    assert_eq!(lost_writes, 0);
 }
 
 #[test]
 fn power_loss_loses_writes_with_everysec_but_not_with_always() {
-    let missing = count_lost_writes("everysec", |engine, node| assert!(engine.lose_power(node, 0).is_ok()));
-    assert!(missing > 0);
-    let missing = count_lost_writes("always", |engine, node| assert!(engine.lose_power(node, 0).is_ok()));
-    assert_eq!(missing, 0);
+    let lost_writes = count_lost_writes("everysec", |engine, node| assert!(engine.lose_power(node, 0).is_ok()));
+    assert!(lost_writes > 0);
+    let lost_writes = count_lost_writes("always", |engine, node| assert!(engine.lose_power(node, 0).is_ok()));
+    assert_eq!(lost_writes, 0);
 }
 
 #[expect(dead_code, unreachable_pub, reason = "the example is a program of its own")]
@@ -84,9 +84,9 @@ fn a_failover_deterministically_loses_acknowledged_writes() {
         let dir = tempfile::tempdir().unwrap();
         let outcome = failover::run(seed, dir.path(), Duration::from_secs(7)).unwrap();
         // Redis reports its memory usage, which depends slightly on memory addresses.
-        if Engine::can_disable_aslr() { outcome } else { failover::Outcome { traffic: 0, ..outcome } }
+        if Engine::can_disable_aslr() { outcome } else { failover::Outcome { traffic_digest: 0, ..outcome } }
     });
-    assert!(runs[0].lost > 0 && runs[0].acknowledged > runs[0].lost, "{runs:?}");
+    assert!(runs[0].lost_count > 0 && runs[0].acknowledged_count > runs[0].lost_count, "{runs:?}");
     assert_eq!(runs[0], runs[1]);
     assert_ne!(runs[0], runs[2]);
 }

@@ -9,12 +9,12 @@ use crate::{Bounds, Engine, Network, NetworkEvent, Program};
 /// two runs are identical.
 fn run_scripts(scripts: &[&str]) -> (Vec<String>, Vec<NetworkEvent>) {
     let python = find_program("python3");
-    let run = || {
+    let run_once = || {
         let dir = tempfile::tempdir().unwrap();
         let mut network = Network::new(Engine::new(1, dir.path(), Bounds::default()).unwrap(), 1);
-        for (host, script) in (1..).zip(scripts) {
-            let name = char::from(b'a' + host - 1).to_string();
-            let node = network.add_node(&name, [10, 0, 0, host]).unwrap();
+        for (host_number, script) in (1..).zip(scripts) {
+            let name = char::from(b'a' + host_number - 1).to_string();
+            let node = network.add_node(&name, [10, 0, 0, host_number]).unwrap();
             network.engine.start(node, &Program::new(&python).args(["-u", "-c", script])).unwrap();
         }
         let mut events = Vec::new();
@@ -26,9 +26,9 @@ fn run_scripts(scripts: &[&str]) -> (Vec<String>, Vec<NetworkEvent>) {
             logs.map(|name| std::fs::read_to_string(dir.path().join(name).join("log")).unwrap()).collect::<Vec<_>>();
         (logs, events, network.engine.digest())
     };
-    let first = run();
-    assert_eq!(first, run());
-    (first.0, first.1)
+    let first_run = run_once();
+    assert_eq!(first_run, run_once());
+    (first_run.0, first_run.1)
 }
 
 const SERVER_SCRIPT: &str = "
@@ -44,7 +44,7 @@ for _ in range(2):
 
 #[test]
 fn a_half_closed_connection_still_receives() {
-    let client = "
+    let client_script = "
 import socket, time
 time.sleep(1)
 for size in 10, 1_000_000:
@@ -54,7 +54,7 @@ for size in 10, 1_000_000:
     data = b''
     while part := peer.recv(100000): data += part
     print(len(data), data[:1], peer.getpeername(), peer.getsockname()[0])";
-    let (logs, _) = run_scripts(&[SERVER_SCRIPT, client]);
+    let (logs, _) = run_scripts(&[SERVER_SCRIPT, client_script]);
     assert_eq!(logs[0], "10 10.0.0.2 ('10.0.0.1', 80)\n1000000 10.0.0.2 ('10.0.0.1', 80)\n");
     assert_eq!(logs[1], "10 b'x' ('10.0.0.1', 80) 10.0.0.2\n1000000 b'x' ('10.0.0.1', 80) 10.0.0.2\n");
 }
@@ -83,33 +83,33 @@ for address in ('localhost', 81), ('10.0.0.9', 80), ('192.0.2.1', 443):
 
 #[test]
 fn closing_with_unread_data_resets_the_connection() {
-    let server = "
+    let server_script = "
 import socket, time
 peer = socket.create_server(('0.0.0.0', 80)).accept()[0]
 time.sleep(1)
 # closed with something unread
 peer.close()";
-    let client = "
+    let client_script = "
 import socket, time
 time.sleep(1)
 peer = socket.create_connection(('a', 80))
 peer.send(b'hello')
 try: print(peer.recv(10))
 except OSError as error: print(error)";
-    let (logs, _) = run_scripts(&[server, client]);
+    let (logs, _) = run_scripts(&[server_script, client_script]);
     assert_eq!(logs[1], "[Errno 104] Connection reset by peer\n");
 }
 
 #[test]
 fn a_slow_reader_blocks_the_sender() {
-    let server = "
+    let server_script = "
 import socket, time
 peer = socket.create_server(('0.0.0.0', 80)).accept()[0]
 time.sleep(30)
 count = 0
 while part := peer.recv(1 << 20): count += len(part)
 print(count)";
-    let client = "
+    let client_script = "
 import socket, time
 time.sleep(1)
 peer = socket.create_connection(('a', 80))
@@ -120,14 +120,14 @@ try:
 except TimeoutError: print(4 << 20 < count < 5 << 20, count)
 peer.settimeout(None)
 peer.sendall(bytes((9 << 20) - count))";
-    let (logs, _) = run_scripts(&[server, client]);
+    let (logs, _) = run_scripts(&[server_script, client_script]);
     assert_eq!(logs[0], "9437184\n");
     assert!(logs[1].starts_with("True"), "{logs:?}");
 }
 
 #[test]
 fn an_event_loop_serves_http() {
-    let server = "
+    let server_script = "
 import asyncio
 async def serve(reader, writer):
     while (line := await reader.readline()).strip(): first = line
@@ -138,7 +138,7 @@ async def main():
     async with await asyncio.start_server(serve, '0.0.0.0', 8080):
         await asyncio.sleep(20)
 asyncio.run(main())";
-    let client = "
+    let client_script = "
 import urllib.request, time, concurrent.futures
 time.sleep(1)
 start = time.monotonic()
@@ -148,7 +148,7 @@ print(get(0))
 time.sleep(30)
 try: get(0)
 except OSError as error: print(error)";
-    let (logs, _) = run_scripts(&[server, client]);
+    let (logs, _) = run_scripts(&[server_script, client_script]);
     assert_eq!(logs[0], "");
     assert_eq!(
         logs[1],

@@ -23,16 +23,16 @@ for _ in range(500):
     os.close(writer)
     thread.join()
     os.close(reader)";
-    let done = AtomicBool::new(false);
+    let is_done = AtomicBool::new(false);
     std::thread::scope(|scope| {
         scope.spawn(|| {
-            while !done.load(Ordering::Relaxed) {
+            while !is_done.load(Ordering::Relaxed) {
                 let (_dir, mut engine, node) = single_node_engine(1);
                 engine.start(node, &Program::new("/bin/true")).unwrap();
             }
         });
         let result = std::panic::catch_unwind(|| run_python(script));
-        done.store(true, Ordering::Relaxed);
+        is_done.store(true, Ordering::Relaxed);
         result.unwrap();
     });
 }
@@ -51,8 +51,8 @@ fn nodes_start_whichever_descriptors_the_caller_has_open() {
         return;
     }
     // A limit of 1024 is the common default, which the engine must raise.
-    let (_, hard) = getrlimit(Resource::RLIMIT_NOFILE).unwrap();
-    setrlimit(Resource::RLIMIT_NOFILE, 1024, hard).unwrap();
+    let (_, hard_limit) = getrlimit(Resource::RLIMIT_NOFILE).unwrap();
+    setrlimit(Resource::RLIMIT_NOFILE, 1024, hard_limit).unwrap();
     // The script uses the clock, the node's directory and a pipe, so it needs all three reserved descriptors.
     let program = Program::new("/bin/sh").args(["-c", "sleep 1 | cat; date +%s > /node/date; cat date"]).piped_stdio();
     let expected = run_to_exit(1, &program);

@@ -58,15 +58,19 @@ fn a_run_starts_on_the_configured_date() {
 #[test]
 fn power_loss_reboots_the_machine_but_a_crash_does_not() {
     let (_dir, mut engine, node) = single_node_engine(1);
-    let boot_id = "/proc/sys/kernel/random/boot_id";
+    let boot_id_path = "/proc/sys/kernel/random/boot_id";
     let read_uptime = |engine: &mut Engine| {
         read_on_node(engine, node, "/proc/uptime").split('.').next().unwrap().parse::<u64>().unwrap()
     };
-    let first = (read_on_node(&mut engine, node, boot_id), read_uptime(&mut engine));
+    let initial_boot_state = (read_on_node(&mut engine, node, boot_id_path), read_uptime(&mut engine));
     engine.kill(node).unwrap();
-    assert_eq!(first, (read_on_node(&mut engine, node, boot_id), read_uptime(&mut engine)));
+    assert_eq!(initial_boot_state, (read_on_node(&mut engine, node, boot_id_path), read_uptime(&mut engine)));
     engine.lose_power(node, 0).unwrap();
-    assert!(read_on_node(&mut engine, node, boot_id) != first.0 && read_uptime(&mut engine) < 60 && first.1 > 60);
+    assert!(
+        read_on_node(&mut engine, node, boot_id_path) != initial_boot_state.0
+            && read_uptime(&mut engine) < 60
+            && initial_boot_state.1 > 60
+    );
 }
 
 #[test]
@@ -96,9 +100,9 @@ for each in waits.items(): threading.Thread(target=wait, args=each).start()";
                 output.extend(bytes);
             }
         }
-        let Some(next) = engine.next_timer() else { continue };
-        let should_set_clock = engine.now() < ten_seconds && next >= ten_seconds;
-        engine.advance_to(if should_set_clock { ten_seconds } else { next });
+        let Some(next_timer) = engine.next_timer() else { continue };
+        let should_set_clock = engine.now() < ten_seconds && next_timer >= ten_seconds;
+        engine.advance_to(if should_set_clock { ten_seconds } else { next_timer });
         if should_set_clock {
             engine.set_clock(node, 3_600_000);
         }

@@ -5,22 +5,24 @@ use std::sync::Arc;
 use hyper::Method;
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use crate::compat::in_clients_leader::*;
 use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::net::json;
 
 /// The result of running the job once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Act {
+pub struct JobRun {
     /// The fencing token of the leader that ran the job.
     pub token: u64,
-    /// Its name.
+    /// The name of the leader that ran the job.
     pub by: Arc<str>,
     /// The allocated number.
     pub number: u64,
 }
 
 /// Sends a request to `node` to run the job once.
-pub async fn act(http: &mut Client, node: &Arc<str>) -> Result<Act, CallError> {
+pub async fn run_job(http: &mut Client, node: &Arc<str>) -> Result<JobRun, CallError> {
     json::call(http, node, Method::POST, "/act", "").await
 }

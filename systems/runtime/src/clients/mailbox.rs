@@ -13,7 +13,7 @@ use crate::net::json;
 
 /// A received message and its sender.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Letter {
+pub struct ReceivedMessage {
     /// The node that sent the message.
     pub from: Arc<str>,
     /// The message body.
@@ -26,6 +26,6 @@ pub async fn send(http: &mut Client, node: &Arc<str>, to: &str, text: &str) -> R
 }
 
 /// Returns the messages that `node` has received since it last started, in arrival order.
-pub async fn list_received(http: &mut Client, node: &Arc<str>) -> Result<Vec<Letter>, CallError> {
+pub async fn list_received(http: &mut Client, node: &Arc<str>) -> Result<Vec<ReceivedMessage>, CallError> {
     json::call(http, node, Method::GET, "/mail", "").await
 }

@@ -5,12 +5,14 @@ use std::sync::Arc;
 
 use hyper::Method;
 
+#[doc(hidden)]
+pub use crate::compat::in_clients_map_reduce::*;
 use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::net::json;
 
 /// The number of occurrences of each word.
-pub type Counts = BTreeMap<String, u64>;
+pub type WordCounts = BTreeMap<String, u64>;
 
 /// Submits a job that counts the words in `text`.
 pub async fn submit(http: &mut Client, node: &Arc<str>, job: &str, text: &str) -> Result<bool, CallError> {
@@ -19,6 +21,6 @@ pub async fn submit(http: &mut Client, node: &Arc<str>, job: &str, text: &str) -
 
 /// Returns the word counts of a finished job, or `None` if the job was never submitted. Returns an error while the job
 /// is running.
-pub async fn result(http: &mut Client, node: &Arc<str>, job: &str) -> Result<Option<Counts>, CallError> {
+pub async fn job_result(http: &mut Client, node: &Arc<str>, job: &str) -> Result<Option<WordCounts>, CallError> {
     json::call(http, node, Method::GET, &format!("/jobs/{job}"), "").await
 }

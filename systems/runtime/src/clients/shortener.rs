@@ -20,7 +20,7 @@ use crate::net::http;
 pub const FENCING_TOKEN: HeaderName = HeaderName::from_static("fencing-token");
 
 /// Returns the short code for a URL: the last 4 bytes of its SHA-256 hash, encoded as base64url without padding.
-pub fn code(url: &str) -> String {
+pub fn short_code(url: &str) -> String {
     let hash = Sha256::digest(url.as_bytes());
     URL_SAFE_NO_PAD.encode(&hash[hash.len() - 4..])
 }
@@ -28,7 +28,7 @@ pub fn code(url: &str) -> String {
 /// The definite result of a write to a link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WriteResult {
-    /// It was done.
+    /// The write succeeded.
     Done,
     /// The link does not exist.
     Absent,
@@ -38,7 +38,7 @@ pub enum WriteResult {
 
 /// The result of an attempt to acquire a lock.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Lock {
+pub enum LockResult {
     /// The lock was granted with this fencing token, which is higher than all earlier tokens.
     Granted(u64),
     /// Another client holds the lock.
@@ -48,7 +48,7 @@ pub enum Lock {
 /// The result of a write that carries a fencing token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FencedWriteResult {
-    /// It was done.
+    /// The write succeeded.
     Done,
     /// The link does not exist.
     Absent,
@@ -86,16 +86,23 @@ impl<'c> LinkClient<'c> {
         parse_write_response(&response, &[StatusCode::OK, StatusCode::NOT_FOUND])
     }
 
-    /// Changes a link's target to `new` if the current target is `old`.
+    /// Changes a link's target to `new_url` if the current target is `expected_url`.
     pub async fn compare_and_set(
         &mut self,
         node: &Arc<str>,
         code: &str,
-        old: &str,
-        new: &str,
+        expected_url: &str,
+        new_url: &str,
     ) -> Result<WriteResult, CallError> {
-        let response =
-            self.send(node, Method::PUT, &format!("/{code}"), Some((IF_MATCH, quoted(old))), &[("url", new)]).await?;
+        let response = self
+            .send(
+                node,
+                Method::PUT,
+                &format!("/{code}"),
+                Some((IF_MATCH, quote_etag(expected_url))),
+                &[("url", new_url)],
+            )
+            .await?;
         parse_write_response(&response, &[StatusCode::OK, StatusCode::PRECONDITION_FAILED])
     }
 
@@ -117,31 +124,31 @@ impl<'c> LinkClient<'c> {
         match response.status() {
             StatusCode::FOUND => Ok(redirect_targets(&response)),
             StatusCode::NOT_FOUND => Ok(Vec::new()),
-            _ => describe_unexpected(&response).map(|observed| vec![observed]),
+            _ => describe_unexpected(&response).map(|description| vec![description]),
         }
     }
 
     /// Returns the number of times that a link was followed.
-    pub async fn redirects(&mut self, node: &Arc<str>, code: &str) -> Result<u64, CallError> {
+    pub async fn redirect_count(&mut self, node: &Arc<str>, code: &str) -> Result<u64, CallError> {
         let response = self.send(node, Method::GET, &format!("/{code}/aggregates"), None, &[]).await?;
         let count = body_text(&response).strip_prefix("Redirects: ").and_then(|count| count.parse().ok());
         count.ok_or_else(|| classify_failure(&response))
     }
 
     /// Tries to acquire a lock.
-    pub async fn lock(&mut self, node: &Arc<str>, name: &str) -> Result<Lock, CallError> {
+    pub async fn lock(&mut self, node: &Arc<str>, name: &str) -> Result<LockResult, CallError> {
         let response = self.send(node, Method::POST, &format!("/locks/{name}"), None, &[]).await?;
         match (response.status(), body_text(&response).parse()) {
-            (StatusCode::OK, Ok(token)) => Ok(Lock::Granted(token)),
-            (StatusCode::CONFLICT, _) => Ok(Lock::Held),
+            (StatusCode::OK, Ok(token)) => Ok(LockResult::Granted(token)),
+            (StatusCode::CONFLICT, _) => Ok(LockResult::Held),
             _ => Err(classify_failure(&response)),
         }
     }
 
     /// Releases a lock that was acquired with `token`.
     pub async fn unlock(&mut self, node: &Arc<str>, name: &str, token: u64) -> Result<WriteResult, CallError> {
-        let tag = quoted(&token.to_string());
-        let response = self.send(node, Method::DELETE, &format!("/locks/{name}"), Some((IF_MATCH, tag)), &[]).await?;
+        let etag = quote_etag(&token.to_string());
+        let response = self.send(node, Method::DELETE, &format!("/locks/{name}"), Some((IF_MATCH, etag)), &[]).await?;
         parse_write_response(
             &response,
             &[StatusCode::NO_CONTENT, StatusCode::NOT_FOUND, StatusCode::PRECONDITION_FAILED],
@@ -161,16 +168,16 @@ impl<'c> LinkClient<'c> {
         match (response.status(), body_text(&response).parse()) {
             (StatusCode::OK, _) => Ok(FencedWriteResult::Done),
             (StatusCode::NOT_FOUND, _) => Ok(FencedWriteResult::Absent),
-            (StatusCode::PRECONDITION_FAILED, Ok(newest)) => Ok(FencedWriteResult::Stale(newest)),
+            (StatusCode::PRECONDITION_FAILED, Ok(newest_token)) => Ok(FencedWriteResult::Stale(newest_token)),
             _ => Err(classify_failure(&response)),
         }
     }
 
     /// Runs a JSON list of micro-operations as one transaction, and returns the list with the results filled in. An
     /// aborted transaction has no effect.
-    pub async fn transact(&mut self, node: &Arc<str>, steps: String) -> Result<String, CallError> {
+    pub async fn transact(&mut self, node: &Arc<str>, operations_json: String) -> Result<String, CallError> {
         let request = Request::builder().method(Method::POST).uri("/txn").header(HOST, node.as_ref());
-        let request = request.header(CONTENT_TYPE, "application/json").body(Full::new(steps.into()));
+        let request = request.header(CONTENT_TYPE, "application/json").body(Full::new(operations_json.into()));
         let request = request.map_err(|error| CallError::NotSent(error.to_string()))?;
         let response = self.http.call(node, request).await?;
         match response.status() {
@@ -185,21 +192,21 @@ impl<'c> LinkClient<'c> {
         node: &Arc<str>,
         method: Method,
         path: &str,
-        condition: Option<(HeaderName, String)>,
+        condition_header: Option<(HeaderName, String)>,
         form: &[(&str, &str)],
     ) -> Result<Response<Bytes>, CallError> {
         let mut request = Request::builder().method(method).uri(path).header(HOST, node.as_ref());
-        if let Some((name, value)) = condition {
+        if let Some((name, value)) = condition_header {
             request = request.header(name, value);
         }
-        let mut content = Bytes::new();
+        let mut body = Bytes::new();
         if !form.is_empty() {
             request = request.header(CONTENT_TYPE, "application/x-www-form-urlencoded");
             let fields: Vec<String> =
                 form.iter().map(|(name, value)| format!("{name}={}", percent_encode(value))).collect();
-            content = fields.join("&").into();
+            body = fields.join("&").into();
         }
-        let request = request.body(Full::new(content)).map_err(|error| CallError::NotSent(error.to_string()))?;
+        let request = request.body(Full::new(body)).map_err(|error| CallError::NotSent(error.to_string()))?;
         self.http.call(node, request).await
     }
 }
@@ -215,13 +222,13 @@ fn parse_write_response(
 ) -> Result<WriteResult, CallError> {
     match response.status() {
         status if !expected_statuses.contains(&status) => {
-            describe_unexpected(response).map(|observed| WriteResult::Refused(Some(observed)))
+            describe_unexpected(response).map(|description| WriteResult::Refused(Some(description)))
         }
         StatusCode::OK | StatusCode::CREATED | StatusCode::NO_CONTENT => Ok(WriteResult::Done),
         StatusCode::NOT_FOUND => Ok(WriteResult::Absent),
         StatusCode::CONFLICT | StatusCode::PRECONDITION_FAILED => {
-            let current = body_text(response);
-            Ok(WriteResult::Refused((!current.is_empty()).then_some(current)))
+            let current_target = body_text(response);
+            Ok(WriteResult::Refused((!current_target.is_empty()).then_some(current_target)))
         }
         _ => Err(classify_failure(response)),
     }
@@ -230,12 +237,14 @@ fn parse_write_response(
 /// Returns a redirect's target, followed by its siblings. A browser uses the `Location` header, but a person reads the
 /// body. If the two differ, the returned target contains both, so it cannot match any real link.
 fn redirect_targets(response: &Response<Bytes>) -> Vec<String> {
-    let text = |value: &HeaderValue| String::from_utf8_lossy(value.as_bytes()).into_owned();
-    let (location, body) = (response.headers().get(LOCATION).map(text).unwrap_or_default(), body_text(response));
-    let winner = if location == body { body } else { format!("{location:?} in the header and {body:?} in the text") };
-    let siblings = response.headers().get_all(LINK).iter().map(text);
-    let urls = siblings.map(|link| link.trim_start_matches('<').split('>').next().unwrap_or_default().to_owned());
-    std::iter::once(winner).chain(urls).collect()
+    let header_text = |value: &HeaderValue| String::from_utf8_lossy(value.as_bytes()).into_owned();
+    let (location, body) = (response.headers().get(LOCATION).map(header_text).unwrap_or_default(), body_text(response));
+    let primary_target =
+        if location == body { body } else { format!("{location:?} in the header and {body:?} in the text") };
+    let sibling_links = response.headers().get_all(LINK).iter().map(header_text);
+    let sibling_urls =
+        sibling_links.map(|link| link.trim_start_matches('<').split('>').next().unwrap_or_default().to_owned());
+    std::iter::once(primary_target).chain(sibling_urls).collect()
 }
 
 /// Marks a value in a history that records an unexpected HTTP response. The status and the body follow.
@@ -252,8 +261,8 @@ fn describe_unexpected(response: &Response<Bytes>) -> Result<String, CallError> 
     Ok(format!("{UNEXPECTED_RESPONSE}{} {:?}", status.as_u16(), body_text(response)))
 }
 
-fn quoted(tag: &str) -> String {
-    format!("\"{tag}\"")
+fn quote_etag(etag: &str) -> String {
+    format!("\"{etag}\"")
 }
 
 /// Percent-encodes a form value.

@@ -17,8 +17,8 @@ pub async fn start(http: &mut Client, node: &Arc<str>, child: &str) -> Result<bo
 }
 
 /// Submits the job with this ID to a child by sending a request to `node`.
-pub async fn submit_job(http: &mut Client, node: &Arc<str>, child: &str, job: u64) -> Result<bool, CallError> {
-    json::call(http, node, Method::POST, &format!("/children/{child}/jobs"), job.to_string()).await
+pub async fn submit_job(http: &mut Client, node: &Arc<str>, child: &str, job_id: u64) -> Result<bool, CallError> {
+    json::call(http, node, Method::POST, &format!("/children/{child}/jobs"), job_id.to_string()).await
 }
 
 /// Returns the jobs that a child has completed. `node` forwards the request to the child.

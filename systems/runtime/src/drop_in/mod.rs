@@ -86,7 +86,7 @@ fn current_context() -> io::Result<HostContext> {
 #[track_caller]
 fn bind_to_current_node<T: 'static>(task: impl Future<Output = T> + 'static) -> impl Future<Output = T> + 'static {
     let context = current_context().unwrap_or_else(|error| panic!("{error}"));
-    PauseGate::current().guard(Box::pin(HOST_CONTEXT.scope(context, task)))
+    PauseGate::current().run_gated(Box::pin(HOST_CONTEXT.scope(context, task)))
 }
 
 /// Spawns a task on the current simulated node.

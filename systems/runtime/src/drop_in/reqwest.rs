@@ -25,16 +25,17 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_hours(1);
 #[derive(Debug, thiserror::Error)]
 #[error("{what}")]
 pub struct Error {
+    /// The error message.
     what: String,
     status: Option<StatusCode>,
-    not_sent: bool,
+    is_connect_error: bool,
     timed_out: bool,
 }
 
 impl Error {
     #[expect(clippy::needless_pass_by_value, reason = "`map_err` passes the error by value")]
     fn new(message: impl ToString) -> Error {
-        Error { what: message.to_string(), status: None, not_sent: false, timed_out: false }
+        Error { what: message.to_string(), status: None, is_connect_error: false, timed_out: false }
     }
 
     /// Returns `true` if the request timed out.
@@ -44,7 +45,7 @@ impl Error {
 
     /// Returns `true` if no connection could be established.
     pub fn is_connect(&self) -> bool {
-        self.not_sent
+        self.is_connect_error
     }
 
     /// Returns `true` if the error was caused by an HTTP error status.
@@ -96,7 +97,7 @@ pub struct Client {
     timeout: Duration,
 }
 
-macro_rules! methods {
+macro_rules! request_methods {
     ($($name:ident $method:ident),*) => {
         $(#[doc = concat!("A ", stringify!($method), " request.")]
         pub fn $name(&self, url: impl AsRef<str>) -> RequestBuilder {
@@ -117,7 +118,7 @@ impl Client {
         ClientBuilder::new()
     }
 
-    methods!(get GET, post POST, put PUT, patch PATCH, delete DELETE, head HEAD);
+    request_methods!(get GET, post POST, put PUT, patch PATCH, delete DELETE, head HEAD);
 
     /// Starts building a request with the given method and URL.
     pub fn request(&self, method: Method, url: impl AsRef<str>) -> RequestBuilder {
@@ -161,11 +162,11 @@ impl RequestBuilder {
     /// Sends the request without retrying and waits for the complete response.
     pub async fn send(self) -> Result<Response> {
         let request = self.request.body(self.body?).map_err(Error::new)?;
-        let started = Instant::now();
+        let start_time = Instant::now();
         let response = self.client.http.execute(request).await;
         response.map(Response).map_err(|error| Error {
-            not_sent: matches!(error, CallError::NotSent(_)),
-            timed_out: started.elapsed() >= self.client.timeout,
+            is_connect_error: matches!(error, CallError::NotSent(_)),
+            timed_out: start_time.elapsed() >= self.client.timeout,
             ..Error::new(error)
         })
     }

@@ -76,7 +76,7 @@ mod service {
 
 #[test]
 fn unmodified_service_runs_on_simulated_nodes() {
-    let mut cluster = Cluster::start(3, |node| {
+    let mut cluster = Cluster::start_node(3, |node| {
         let peers = node.peers.iter().map(|peer| format!("{peer}:80")).collect();
         Box::pin(within(node, async { Ok(service::serve(peers).await?) }))
     });
@@ -98,7 +98,8 @@ fn get_all_from_n2(cluster: &mut Cluster) -> Response<Bytes> {
 
 #[test]
 fn service_client_uses_the_workload_network() {
-    let mut cluster = Cluster::start(1, |node| Box::pin(within(node, async { Ok(service::serve(Vec::new()).await?) })));
+    let mut cluster =
+        Cluster::start_node(1, |node| Box::pin(within(node, async { Ok(service::serve(Vec::new()).await?) })));
     let (line, error) = cluster.run_client(|net| {
         run_as_client(net, async {
             (service::query_echo_server().await, super::tokio::fs::read("journal").await.unwrap_err())

@@ -16,8 +16,8 @@ use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use crate::net::packets::{LinkStates, Passage};
-use crate::net::traffic::Traffic;
-use crate::node::dice::labeled_rng;
+use crate::net::traffic::TrafficTracker;
+use crate::node::rng::labeled_rng;
 
 #[doc(hidden)]
 pub use crate::compat::conditions_aliases::*;
@@ -103,9 +103,9 @@ pub struct MessageFaultCounts {
 pub struct LinkConditions {
     seed: u64,
     /// Whether conditions were ever set on any link. Until then, sending a message skips the lock.
-    is_impaired: Arc<AtomicBool>,
+    has_conditions: Arc<AtomicBool>,
     links: Arc<Mutex<Links>>,
-    traffic: Traffic,
+    traffic: TrafficTracker,
     link_states: LinkStates,
 }
 
@@ -124,9 +124,9 @@ struct Link {
 impl LinkConditions {
     /// Creates a network that has no faults until [`LinkConditions::set`] is called. Each direction of each link has
     /// its own RNG, derived from `seed`.
-    pub fn perfect(seed: u64) -> LinkConditions {
-        let (is_impaired, links, traffic, link_states) = Default::default();
-        LinkConditions { seed, is_impaired, links, traffic, link_states }
+    pub fn without_faults(seed: u64) -> LinkConditions {
+        let (has_conditions, links, traffic, link_states) = Default::default();
+        LinkConditions { seed, has_conditions, links, traffic, link_states }
     }
 
     /// Sets the link state and the additional latency for packets that real programs send from `from` to `to`. For
@@ -140,13 +140,13 @@ impl LinkConditions {
     }
 
     /// Returns the tracker for the messages that nodes exchange on these links.
-    pub fn traffic(&self) -> &Traffic {
+    pub fn traffic(&self) -> &TrafficTracker {
         &self.traffic
     }
 
     /// Sets the conditions for messages from one host to another.
     pub fn set(&self, from: &str, to: &str, conditions: Conditions) {
-        self.is_impaired.store(true, Ordering::Relaxed);
+        self.has_conditions.store(true, Ordering::Relaxed);
         let mut links = self.links.lock().expect("the mutex is not poisoned");
         let link = links.entry(from.to_owned()).or_default().entry(to.to_owned()).or_insert_with(|| Link {
             conditions: Conditions::default(),
@@ -176,7 +176,7 @@ impl LinkConditions {
     /// Queues `size_bytes` behind earlier data and returns the time at which the transmission completes. Returns `None`
     /// if the link has no bandwidth limit.
     pub(crate) fn enqueue(&self, from: &str, to: &str, size_bytes: usize, now: Duration) -> Option<Duration> {
-        let mut links = self.impaired_links()?;
+        let mut links = self.lock_links_if_configured()?;
         let link = links.get_mut(from)?.get_mut(to)?;
         let bytes_per_s = u64::from(link.conditions.bytes_per_s?.max(1));
         let transmit_time_us = (size_bytes as u64).saturating_mul(1_000_000) / bytes_per_s;
@@ -187,17 +187,18 @@ impl LinkConditions {
 
     /// Returns `true` if the link has a bandwidth limit. Queued data is released as soon as the limit is removed.
     pub(crate) fn is_throttled(&self, from: &str, to: &str) -> bool {
-        let links = self.impaired_links();
+        let links = self.lock_links_if_configured();
         let link = links.as_ref().and_then(|links| links.get(from)?.get(to));
         link.is_some_and(|link| link.conditions.bytes_per_s.is_some())
     }
 
-    fn impaired_links(&self) -> Option<MutexGuard<'_, Links>> {
-        self.is_impaired.load(Ordering::Relaxed).then(|| self.links.lock().expect("the mutex is not poisoned"))
+    /// Locks the link table. Returns `None` without locking if conditions were never set on any link.
+    fn lock_links_if_configured(&self) -> Option<MutexGuard<'_, Links>> {
+        self.has_conditions.load(Ordering::Relaxed).then(|| self.links.lock().expect("the mutex is not poisoned"))
     }
 
     /// Randomly chooses the outcome for a frame between nodes.
-    pub(crate) fn outcome(&self, from: &str, to: &str) -> DeliveryOutcome {
+    pub(crate) fn sample_frame_outcome(&self, from: &str, to: &str) -> DeliveryOutcome {
         self.sample_outcome(from, to, true).unwrap_or(DeliveryOutcome::Delivered)
     }
 
@@ -208,8 +209,8 @@ impl LinkConditions {
 
     /// Chooses and counts the outcome for one message. Returns `None` if the link has no faults. Duplication and
     /// reordering are counted only for frames, because TCP hides both.
-    fn sample_outcome(&self, from: &str, to: &str, is_framed: bool) -> Option<DeliveryOutcome> {
-        let mut links = self.impaired_links()?;
+    fn sample_outcome(&self, from: &str, to: &str, is_frame: bool) -> Option<DeliveryOutcome> {
+        let mut links = self.lock_links_if_configured()?;
         let Link { conditions, rng, counts, .. } = links.get_mut(from)?.get_mut(to)?;
         if *conditions == Conditions::default() {
             return None;
@@ -221,19 +222,19 @@ impl LinkConditions {
         };
         Some(if fault_occurs(conditions.loss_permille, &mut counts.lost, true) {
             DeliveryOutcome::Lost
-        } else if fault_occurs(conditions.duplication_permille, &mut counts.doubled, is_framed) {
+        } else if fault_occurs(conditions.duplication_permille, &mut counts.doubled, is_frame) {
             DeliveryOutcome::Duplicated
-        } else if fault_occurs(conditions.reordering_permille, &mut counts.overtaken, is_framed) {
+        } else if fault_occurs(conditions.reordering_permille, &mut counts.overtaken, is_frame) {
             DeliveryOutcome::Reordered
         } else if fault_occurs(conditions.corruption_permille, &mut counts.damaged, true) {
             DeliveryOutcome::Corrupted(rng.random())
-        } else if is_framed
+        } else if is_frame
             && conditions.delay_permille > 0
             && fault_occurs(conditions.delay_permille, &mut counts.delayed, true)
         {
             // The RNG is not used when the delay rate is zero, so stored plans without this fault replay unchanged.
             DeliveryOutcome::Delayed(Duration::from_millis(rng.random_range(DELAY_RANGE_MS)))
-        } else if is_framed
+        } else if is_frame
             && conditions.echo_permille > 0
             && fault_occurs(conditions.echo_permille, &mut counts.echoed, true)
         {
@@ -252,15 +253,16 @@ mod tests {
 
     #[test]
     fn each_direction_has_independent_conditions_and_rng() {
-        let links = LinkConditions::perfect(7);
+        let links = LinkConditions::without_faults(7);
         links.set("a", "b", Conditions { loss_permille: 500, ..Conditions::default() });
-        let sample_outcomes = |links: &LinkConditions| (0..100).map(|_| links.outcome("a", "b")).collect::<Vec<_>>();
+        let sample_outcomes =
+            |links: &LinkConditions| (0..100).map(|_| links.sample_frame_outcome("a", "b")).collect::<Vec<_>>();
         let first_outcomes = sample_outcomes(&links);
-        let lost_count = first_outcomes.iter().filter(|fate| **fate == DeliveryOutcome::Lost).count();
+        let lost_count = first_outcomes.iter().filter(|outcome| **outcome == DeliveryOutcome::Lost).count();
         assert!((30..70).contains(&lost_count), "{lost_count} of 100");
         assert_eq!(links.fault_counts("a", "b").lost, lost_count as u64);
-        assert_eq!(links.outcome("b", "a"), DeliveryOutcome::Delivered);
-        let same_seed_links = LinkConditions::perfect(7);
+        assert_eq!(links.sample_frame_outcome("b", "a"), DeliveryOutcome::Delivered);
+        let same_seed_links = LinkConditions::without_faults(7);
         same_seed_links.set("b", "a", Conditions { loss_permille: 500, ..Conditions::default() });
         same_seed_links.set("a", "b", Conditions { loss_permille: 500, ..Conditions::default() });
         assert_eq!(sample_outcomes(&same_seed_links), first_outcomes);
@@ -268,20 +270,20 @@ mod tests {
 
     #[test]
     fn data_queues_until_the_bandwidth_limit_is_removed() {
-        let (links, second) = (LinkConditions::perfect(7), Duration::from_secs(1));
-        assert_eq!(links.enqueue("a", "b", 1000, second), None);
+        let (links, one_second) = (LinkConditions::without_faults(7), Duration::from_secs(1));
+        assert_eq!(links.enqueue("a", "b", 1000, one_second), None);
         links.set("a", "b", Conditions { bytes_per_s: Some(500), ..Conditions::default() });
-        assert_eq!(links.enqueue("a", "b", 1000, second), Some(3 * second));
+        assert_eq!(links.enqueue("a", "b", 1000, one_second), Some(3 * one_second));
         assert_eq!(
-            links.enqueue("a", "b", 500, 2 * second),
-            Some(4 * second),
+            links.enqueue("a", "b", 500, 2 * one_second),
+            Some(4 * one_second),
             "a message queues behind earlier messages"
         );
-        assert_eq!(links.enqueue("b", "a", 500, second), None, "each direction has its own queue");
+        assert_eq!(links.enqueue("b", "a", 500, one_second), None, "each direction has its own queue");
         links.set("a", "b", Conditions::default());
         assert!(!links.is_throttled("a", "b"));
         assert_eq!(links.fault_counts("a", "b").queued, 2);
         links.set("a", "b", Conditions { bytes_per_s: Some(500), ..Conditions::default() });
-        assert_eq!(links.enqueue("a", "b", 500, 2 * second), Some(3 * second), "the queue has drained by then");
+        assert_eq!(links.enqueue("a", "b", 500, 2 * one_second), Some(3 * one_second), "the queue has drained by then");
     }
 }

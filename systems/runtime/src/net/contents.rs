@@ -34,19 +34,18 @@ impl MessageContents {
         }
     }
 
-    /// Stores the full payload of the message at `position` in the log, if it is longer than a prefix and the total
-    /// limit allows.
-    pub(super) fn store_full_payload(&mut self, position: usize, bytes: &[u8]) {
+    /// Stores the full payload of the message at `log_index`, if it is longer than a prefix and the total limit allows.
+    pub(super) fn store_full_payload(&mut self, log_index: usize, bytes: &[u8]) {
         if bytes.len() > MAX_PREFIX_BYTES && self.full_payload_bytes < MAX_TOTAL_PAYLOAD_BYTES {
             self.full_payload_bytes += bytes.len();
-            self.full_payloads.insert(position, bytes.to_vec());
+            self.full_payloads.insert(log_index, bytes.to_vec());
         }
     }
 
-    /// Returns the full payload of the message at `position` in the log, if more than the prefix from
+    /// Returns the full payload of the message at `log_index`, if more than the prefix from
     /// [`MessageContents::pair_with_prefixes`] was stored.
-    pub fn full_payload(&self, position: usize) -> Option<&[u8]> {
-        self.full_payloads.get(&position).map(Vec::as_slice)
+    pub fn full_payload(&self, log_index: usize) -> Option<&[u8]> {
+        self.full_payloads.get(&log_index).map(Vec::as_slice)
     }
 
     /// Pairs each message with its stored prefix. `messages` must be the run's complete log. The prefix is empty for

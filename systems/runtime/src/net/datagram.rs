@@ -14,6 +14,8 @@ use turmoil::net::UdpSocket;
 use super::conditions::DeliveryOutcome;
 use super::message_log::{Connection, MessageEvent, now};
 use super::{Backend, Net, SegmentState};
+#[doc(hidden)]
+pub use crate::compat::in_net_datagram::*;
 
 /// The size of the largest datagram that can be received without truncation.
 const MAX_DATAGRAM_BYTES: usize = 32 << 20;
@@ -38,11 +40,11 @@ pub struct Exchange {
 
 /// A UDP socket on a simulated host. Clones share the same socket.
 #[derive(Clone, Debug)]
-pub struct Datagrams(Rc<Socket>);
+pub struct DatagramSocket(Rc<SocketInner>);
 
 #[derive(Debug)]
-struct Socket {
-    udp: UdpSocket,
+struct SocketInner {
+    udp_socket: UdpSocket,
     net: Net,
 }
 
@@ -53,37 +55,37 @@ thread_local! {
 
 impl Net {
     /// Binds a datagram socket to `port`, or to a free port if `port` is 0. Fails outside a simulation.
-    pub async fn datagrams(&self, port: u16) -> io::Result<Datagrams> {
+    pub async fn bind_datagram_socket(&self, port: u16) -> io::Result<DatagramSocket> {
         if let Backend::Real(_) = self.backend {
             return Err(io::Error::new(io::ErrorKind::Unsupported, "datagrams are supported only in a simulation"));
         }
         let udp = UdpSocket::bind(("0.0.0.0", port)).await?;
-        Ok(Datagrams(Rc::new(Socket { udp, net: self.clone() })))
+        Ok(DatagramSocket(Rc::new(SocketInner { udp_socket: udp, net: self.clone() })))
     }
 }
 
-impl Datagrams {
+impl DatagramSocket {
     /// Returns the local port.
     pub fn port(&self) -> u16 {
-        self.0.udp.local_addr().map_or(0, |address| address.port())
+        self.0.udp_socket.local_addr().map_or(0, |address| address.port())
     }
 
     /// Sends `bytes` after a delay of `latency`. The message log records `display_bytes` in place of the payload.
     pub fn send(
         &self,
-        to: (&Arc<str>, u16),
+        destination: (&Arc<str>, u16),
         exchange: Exchange,
         bytes: &[u8],
         display_bytes: &[u8],
         latency: Duration,
     ) {
-        let (Socket { net, .. }, host) = (&*self.0, to.0);
+        let (SocketInner { net, .. }, host) = (&*self.0, destination.0);
         let Exchange { number, is_answer: is_response } = exchange;
         let connection = Connection { port: number, is_initiator: !is_response };
         let mut logged_bytes = display_bytes.to_vec();
         logged_bytes.resize(bytes.len(), b' ');
         // A corrupted datagram fails its checksum and is discarded.
-        let (event, delays) = match net.sample_frame_outcome(host) {
+        let (event, delivery_delays) = match net.sample_frame_outcome(host) {
             DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_) => (MessageEvent::Lose, Vec::new()),
             DeliveryOutcome::Delivered => (MessageEvent::Send, vec![Duration::ZERO]),
             DeliveryOutcome::Duplicated => (MessageEvent::Send, vec![Duration::ZERO; 2]),
@@ -94,8 +96,8 @@ impl Datagrams {
         net.record_event(&net.local_host, host, connection, event, &logged_bytes);
         let departure_time = self.enqueue(host, bytes.len());
         let packet: Rc<[u8]> = [&number.to_le_bytes()[..], &[u8::from(is_response)], bytes].concat().into();
-        for delays in delays {
-            self.clone().schedule_send((host.clone(), to.1), packet.clone(), departure_time, latency + delays);
+        for delay in delivery_delays {
+            self.clone().schedule_send((host.clone(), destination.1), packet.clone(), departure_time, latency + delay);
         }
     }
 
@@ -107,11 +109,17 @@ impl Datagrams {
 
     /// Sends `packet` once `delay` has elapsed since it left the queue. The packet leaves the queue early if the
     /// bandwidth limit is removed.
-    fn schedule_send(self, to: (Arc<str>, u16), packet: Rc<[u8]>, departure_time: Option<Duration>, delay: Duration) {
-        let (net, host) = (self.0.net.clone(), to.0.clone());
+    fn schedule_send(
+        self,
+        destination: (Arc<str>, u16),
+        packet: Rc<[u8]>,
+        departure_time: Option<Duration>,
+        delay: Duration,
+    ) {
+        let (net, host) = (self.0.net.clone(), destination.0.clone());
         let send_now = move || {
             // As with UDP, the sender is not notified if delivery fails.
-            let _ = self.0.udp.try_send_to(&packet, (&*to.0, to.1));
+            let _ = self.0.udp_socket.try_send_to(&packet, (&*destination.0, destination.1));
         };
         if delay.is_zero() && departure_time.is_none() {
             return send_now();
@@ -130,7 +138,7 @@ impl Datagrams {
     /// Waits for the next datagram, and returns its sender and payload.
     pub async fn receive(&self) -> io::Result<(Arc<str>, Vec<u8>)> {
         loop {
-            self.0.udp.readable().await?;
+            self.0.udp_socket.readable().await?;
             if let Some(message) = RECEIVE_BUFFER.with_borrow_mut(|buffer| self.try_receive(buffer)) {
                 return Ok(message);
             }
@@ -139,12 +147,12 @@ impl Datagrams {
 
     /// Receives a pending datagram without blocking. Returns `None` if none is pending or its header is incomplete.
     fn try_receive(&self, buffer: &mut [u8]) -> Option<(Arc<str>, Vec<u8>)> {
-        let Socket { udp, net } = &*self.0;
+        let SocketInner { udp_socket: udp, net } = &*self.0;
         let (size_bytes, address) = udp.try_recv_from(buffer).ok()?;
         let (header, bytes) = buffer[..size_bytes].split_first_chunk::<HEADER_BYTES>()?;
-        let from: Arc<str> = turmoil::reverse_lookup(address.ip()).unwrap_or_else(|| address.ip().to_string()).into();
+        let sender: Arc<str> = turmoil::reverse_lookup(address.ip()).unwrap_or_else(|| address.ip().to_string()).into();
         let connection = Connection { port: u16::from_le_bytes([header[0], header[1]]), is_initiator: header[2] == 0 };
-        net.record_event(&from, &net.local_host, connection, MessageEvent::Deliver, bytes);
-        Some((from, bytes.to_vec()))
+        net.record_event(&sender, &net.local_host, connection, MessageEvent::Deliver, bytes);
+        Some((sender, bytes.to_vec()))
     }
 }

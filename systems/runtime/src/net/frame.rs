@@ -36,20 +36,20 @@ pub(crate) fn body_length(bytes: &[u8]) -> Option<usize> {
 /// Decodes the frame at the start of `bytes`.
 pub(crate) fn decode_first<T: DeserializeOwned>(bytes: &[u8]) -> DecodeResult<T> {
     let Some((header, rest)) = bytes.split_first_chunk::<HEADER_BYTES>() else { return DecodeResult::Incomplete };
-    let Some(length_bytes) = body_length(header) else { return DecodeResult::CorruptHeader };
-    let Some(body) = rest.get(..length_bytes) else { return DecodeResult::Incomplete };
+    let Some(body_len) = body_length(header) else { return DecodeResult::CorruptHeader };
+    let Some(body) = rest.get(..body_len) else { return DecodeResult::Incomplete };
     match serde_json::from_slice(body) {
         Ok(value) if crc32fast::hash(body) == read_u32(header, 8) => {
-            DecodeResult::Frame(value, HEADER_BYTES + length_bytes)
+            DecodeResult::Frame(value, HEADER_BYTES + body_len)
         }
-        _ => DecodeResult::CorruptBody(HEADER_BYTES + length_bytes),
+        _ => DecodeResult::CorruptBody(HEADER_BYTES + body_len),
     }
 }
 
 /// Encodes `value` as a frame.
 pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     let body = serde_json::to_vec(value).expect("the value serializes to JSON");
-    let length = u32::try_from(body.len()).expect("a value is smaller than 4 GB").to_le_bytes();
-    let checksums = [crc32fast::hash(&length), crc32fast::hash(&body)].map(u32::to_le_bytes);
-    [&length[..], &checksums[0], &checksums[1], &body].concat()
+    let length_field = u32::try_from(body.len()).expect("a value is smaller than 4 GB").to_le_bytes();
+    let checksums = [crc32fast::hash(&length_field), crc32fast::hash(&body)].map(u32::to_le_bytes);
+    [&length_field[..], &checksums[0], &checksums[1], &body].concat()
 }

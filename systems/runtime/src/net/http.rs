@@ -73,7 +73,7 @@ impl Client {
 
     /// Sets the server port, which defaults to [`HTTP_PORT`].
     #[must_use]
-    pub fn on_port(self, port: u16) -> Client {
+    pub fn with_port(self, port: u16) -> Client {
         Client { port, ..self }
     }
 
@@ -85,21 +85,24 @@ impl Client {
 
     /// Creates a client with the same settings and separate connections, for concurrent requests.
     #[must_use]
-    pub fn fork(&self) -> Client {
-        Client { body_limit: self.body_limit.clone(), ..Client::new(self.net.clone(), self.timeout).on_port(self.port) }
+    pub fn clone_without_connections(&self) -> Client {
+        Client {
+            body_limit: self.body_limit.clone(),
+            ..Client::new(self.net.clone(), self.timeout).with_port(self.port)
+        }
     }
 
     /// Sends `request` to `node` and waits for the complete response.
     pub async fn call(&mut self, node: &Arc<str>, request: Request<Full<Bytes>>) -> Result<Response<Bytes>, CallError> {
-        let started = tokio::time::Instant::now();
+        let start_time = tokio::time::Instant::now();
         let mut connection = self.take_connection(node).await?;
-        let remaining = self.timeout.saturating_sub(started.elapsed());
+        let remaining_time = self.timeout.saturating_sub(start_time.elapsed());
         let exchange = async {
             let response = connection.send_request(request).await?;
             let (head, body) = response.into_parts();
             Ok::<_, hyper::Error>(self.read_body(body).await?.map(|body| Response::from_parts(head, body)))
         };
-        match tokio::time::timeout(remaining, exchange).await {
+        match tokio::time::timeout(remaining_time, exchange).await {
             Ok(Ok(response)) => {
                 let response = response?;
                 self.connections.insert(node.clone(), connection);
@@ -114,8 +117,10 @@ impl Client {
     async fn read_body(&self, mut body: Incoming) -> hyper::Result<Result<Bytes, CallError>> {
         let mut bytes = BytesMut::new();
         loop {
-            let min_bytes = body.size_hint().lower().saturating_add(bytes.len() as u64);
-            if let Some((_, error)) = self.body_limit.as_ref().filter(|(max_bytes, _)| min_bytes > *max_bytes as u64) {
+            let min_body_bytes = body.size_hint().lower().saturating_add(bytes.len() as u64);
+            if let Some((_, error)) =
+                self.body_limit.as_ref().filter(|(max_bytes, _)| min_body_bytes > *max_bytes as u64)
+            {
                 return Ok(Err(error.clone()));
             }
             let Some(frame) = body.frame().await else { return Ok(Ok(bytes.freeze())) };

@@ -51,11 +51,11 @@ impl HttpClient {
         let (host, port) = (Arc::from(authority.host()), authority.port_u16().unwrap_or(HTTP_PORT));
         let path = head.uri.path_and_query().map_or("/", |path| path.as_str());
         head.uri = path.parse::<Uri>().map_err(|error| CallError::NotSent(error.to_string()))?;
-        if let (false, Ok(name)) = (head.headers.contains_key(HOST), HeaderValue::from_str(authority.as_str())) {
-            head.headers.insert(HOST, name);
+        if let (false, Ok(host_header)) = (head.headers.contains_key(HOST), HeaderValue::from_str(authority.as_str())) {
+            head.headers.insert(HOST, host_header);
         }
         let idle_client = self.lock_idle_clients().get_mut(&port).and_then(Vec::pop);
-        let mut client = idle_client.unwrap_or_else(|| Client::new(self.net.clone(), self.timeout).on_port(port));
+        let mut client = idle_client.unwrap_or_else(|| Client::new(self.net.clone(), self.timeout).with_port(port));
         let response = client.call(&host, Request::from_parts(head, Full::from(body.into()))).await;
         self.lock_idle_clients().entry(port).or_default().push(client);
         response
@@ -88,19 +88,24 @@ mod tests {
 
     #[test]
     fn sends_concurrent_requests_and_reports_unsent_requests() {
-        let mut cluster = Cluster::start(2, start_hello_server);
+        let mut cluster = Cluster::start_node(2, start_hello_server);
         let fetch = |http: HttpClient, uri: &'static str| async move {
             let response = http.execute(Request::get(uri).body("").expect("the request is well formed")).await?;
             Ok::<_, CallError>((response.status().as_u16(), response.into_body()))
         };
         let responses = cluster.run_client(|net| async move {
             let http = HttpClient::new(net, Duration::from_secs(1));
-            let (first, second) =
+            let (first_response, second_response) =
                 futures::join!(fetch(http.clone(), "http://n1/hello"), fetch(http.clone(), "http://n2:80/hello?x=1"));
-            [first, second, fetch(http.clone(), "http://n1:81/hello").await, fetch(http, "/hello").await]
+            [
+                first_response,
+                second_response,
+                fetch(http.clone(), "http://n1:81/hello").await,
+                fetch(http, "/hello").await,
+            ]
         });
-        let hello = Ok((200, Bytes::from_static(b"hello")));
-        assert_eq!(responses[..2], [hello.clone(), hello]);
+        let hello_response = Ok((200, Bytes::from_static(b"hello")));
+        assert_eq!(responses[..2], [hello_response.clone(), hello_response]);
         assert!(responses[2..].iter().all(|response| matches!(response, Err(CallError::NotSent(_)))), "{responses:?}");
     }
 }

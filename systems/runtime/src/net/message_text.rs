@@ -19,16 +19,16 @@ pub fn format_message(bytes: &[u8]) -> Option<String> {
 
 fn format_frames(mut bytes: &[u8]) -> Option<String> {
     let mut texts = Vec::new();
-    while let Some(length_bytes) = frame::body_length(bytes) {
+    while let Some(body_len) = frame::body_length(bytes) {
         let body = &bytes[HEADER_BYTES..];
-        let Some(complete_body) = body.get(..length_bytes) else {
+        let Some(complete_body) = body.get(..body_len) else {
             texts.push(format_truncated_frame(body));
             break;
         };
         texts.push(
             serde_json::from_slice(complete_body).map_or_else(|_| "damaged".to_owned(), |value| format_frame(&value)),
         );
-        bytes = &body[length_bytes..];
+        bytes = &body[body_len..];
     }
     (!texts.is_empty()).then(|| texts.join(SEPARATOR))
 }
@@ -64,7 +64,7 @@ fn format_object(fields: &Map<String, Value>) -> String {
     let mut texts = fields.iter().map(|(name, value)| format!("{} {}", identifier_to_words(name), format_value(value)));
     match texts.next() {
         None => "nothing".to_owned(),
-        Some(first) => texts.fold(first, |joined, text| format!("{joined}, {text}")),
+        Some(first_text) => texts.fold(first_text, |joined, text| format!("{joined}, {text}")),
     }
 }
 
@@ -75,8 +75,8 @@ fn format_string(text: &str) -> String {
     {
         return command;
     }
-    let address = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"));
-    match address.and_then(|address| address.split_once('/')) {
+    let without_scheme = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"));
+    match without_scheme.and_then(|without_scheme| without_scheme.split_once('/')) {
         Some((_, path)) => format!("…/{path}"),
         None => text.to_owned(),
     }
@@ -175,8 +175,8 @@ fn format_redis(bytes: &[u8]) -> Option<String> {
 
 fn format_redis_value<'a>(lines: &mut impl Iterator<Item = &'a str>) -> Option<String> {
     let line = lines.next()?;
-    let (kind, rest) = line.split_at_checked(1)?;
-    match kind {
+    let (type_prefix, rest) = line.split_at_checked(1)?;
+    match type_prefix {
         "+" | ":" => Some(rest.to_owned()),
         "-" => Some(format!("error {rest}")),
         "_" => Some("nothing".to_owned()),
@@ -203,20 +203,20 @@ mod tests {
     use super::format_message;
     use crate::net::frame::encode;
 
-    fn frame(json: &str) -> Vec<u8> {
+    fn encode_frame(json: &str) -> Vec<u8> {
         encode(&serde_json::from_str::<serde_json::Value>(json).expect("the text is valid JSON"))
     }
 
     #[test]
     fn formats_frame_payloads() {
-        let store = frame(r#"{"Ask":[3,{"Store":{"key":"k7","last_value":"https://example.com/13/5"}}]}"#);
-        assert_eq!(format_message(&store).as_deref(), Some("store key k7, last value …/13/5"));
-        let reply = frame(r#"{"Reply":[3,{"Ok":null}]}"#);
+        let store_frame = encode_frame(r#"{"Ask":[3,{"Store":{"key":"k7","last_value":"https://example.com/13/5"}}]}"#);
+        assert_eq!(format_message(&store_frame).as_deref(), Some("store key k7, last value …/13/5"));
+        let reply_frame = encode_frame(r#"{"Reply":[3,{"Ok":null}]}"#);
         assert_eq!(
-            format_message(&[store.clone(), reply].concat()).as_deref(),
+            format_message(&[store_frame.clone(), reply_frame].concat()).as_deref(),
             Some("store key k7, last value …/13/5 · → ok nothing")
         );
-        assert_eq!(format_message(&store[..42]).as_deref(), Some("store key k7…"), "the message is truncated");
+        assert_eq!(format_message(&store_frame[..42]).as_deref(), Some("store key k7…"), "the message is truncated");
     }
 
     #[test]

@@ -91,7 +91,7 @@ impl Net {
     /// Sets the text that the host's HTTP server returns for `/`.
     #[must_use]
     #[doc(hidden)]
-    pub fn with_page(self, page: &str) -> Net {
+    pub fn with_index_page(self, page: &str) -> Net {
         Net { index_page: Some(page.into()), ..self }
     }
 
@@ -142,7 +142,7 @@ impl Net {
 
     fn sample_frame_outcome(&self, to: &str) -> DeliveryOutcome {
         match &self.backend {
-            Backend::Simulated { links, .. } => links.outcome(&self.local_host, to),
+            Backend::Simulated { links, .. } => links.sample_frame_outcome(&self.local_host, to),
             Backend::Real(_) => DeliveryOutcome::Delivered,
         }
     }
@@ -163,13 +163,15 @@ impl Net {
         }
     }
 
+    /// Returns the state of a queued segment. The segment is ready at `departure_time`, or as soon as the bandwidth
+    /// limit is removed.
     fn check_queue(&self, to: &str, departure_time: Duration) -> SegmentState {
         let Backend::Simulated { links, .. } = &self.backend else { return SegmentState::Ready };
-        let remaining = departure_time.saturating_sub(message_log::now());
-        if remaining.is_zero() || !links.is_throttled(&self.local_host, to) {
+        let remaining_time = departure_time.saturating_sub(message_log::now());
+        if remaining_time.is_zero() || !links.is_throttled(&self.local_host, to) {
             return SegmentState::Ready;
         }
-        SegmentState::Queued(departure_time, Box::pin(tokio::time::sleep(remaining.min(QUEUE_POLL_INTERVAL))))
+        SegmentState::Queued(departure_time, Box::pin(tokio::time::sleep(remaining_time.min(QUEUE_POLL_INTERVAL))))
     }
 
     fn record_event(&self, from: &Arc<str>, to: &Arc<str>, connection: Connection, event: MessageEvent, bytes: &[u8]) {
@@ -288,10 +290,16 @@ impl AsyncRead for Stream {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let previous_len = buffer.filled().len();
         let result = ready!(Pin::new(&mut self.socket).poll_read(cx, buffer));
-        let received = &buffer.filled()[previous_len..];
-        if !received.is_empty() {
+        let received_bytes = &buffer.filled()[previous_len..];
+        if !received_bytes.is_empty() {
             let sender_connection = Connection { is_initiator: !self.connection.is_initiator, ..self.connection };
-            self.net.record_event(&self.peer, &self.net.local_host, sender_connection, MessageEvent::Deliver, received);
+            self.net.record_event(
+                &self.peer,
+                &self.net.local_host,
+                sender_connection,
+                MessageEvent::Deliver,
+                received_bytes,
+            );
         }
         Poll::Ready(result)
     }
@@ -302,18 +310,18 @@ impl AsyncWrite for Stream {
         ready!(self.poll_link(cx, buffer.len()));
         let result = ready!(Pin::new(&mut self.socket).poll_write(cx, buffer));
         self.segment_state = SegmentState::Undecided;
-        if let Ok(size) = result {
+        if let Ok(bytes_written) = result {
             self.net.record_event(
                 &self.net.local_host,
                 &self.peer,
                 self.connection,
                 MessageEvent::Send,
-                &buffer[..size],
+                &buffer[..bytes_written],
             );
             if let Backend::Simulated { links, .. } = &self.net.backend
                 && !self.is_framed
             {
-                links.traffic().record_segment(&self.net.local_host, &self.peer, &buffer[..size]);
+                links.traffic().record_segment(&self.net.local_host, &self.peer, &buffer[..bytes_written]);
             }
         }
         Poll::Ready(result)

@@ -92,7 +92,7 @@ impl Net {
         let Backend::Simulated { recorder, links } = &self.backend else { return vec![latency] };
         let Packet { from, to, bytes, .. } = *packet;
         let outcome = if packet.is_datagram {
-            links.outcome(from, to)
+            links.sample_frame_outcome(from, to)
         } else if links.sample_retransmission(from, to) {
             DeliveryOutcome::Lost
         } else {

@@ -14,6 +14,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
+#[doc(hidden)]
+pub use crate::compat::in_net_rpc::*;
 use crate::net::call::CallError;
 use crate::net::frame::{DecodeResult, decode_first, encode};
 use crate::net::{Net, Stream};
@@ -51,24 +53,24 @@ where
 
 /// An RPC client that sends one request at a time. It keeps one connection per node and reconnects after any failure.
 #[derive(Debug)]
-pub struct Caller<Q, R> {
+pub struct RpcClient<Q, R> {
     net: Net,
     port: u16,
     timeout: Duration,
     connections: BTreeMap<Arc<str>, FramedConnection>,
-    types: PhantomData<fn(Q) -> R>,
+    message_types: PhantomData<fn(Q) -> R>,
 }
 
-impl<Q: Serialize, R: DeserializeOwned> Caller<Q, R> {
+impl<Q: Serialize, R: DeserializeOwned> RpcClient<Q, R> {
     /// Creates a client for `port` whose calls time out after `timeout`.
-    pub fn new(net: Net, port: u16, timeout: Duration) -> Caller<Q, R> {
-        Caller { net, port, timeout, connections: BTreeMap::new(), types: PhantomData }
+    pub fn new(net: Net, port: u16, timeout: Duration) -> RpcClient<Q, R> {
+        RpcClient { net, port, timeout, connections: BTreeMap::new(), message_types: PhantomData }
     }
 
     /// Sends a request to `node` and waits for the reply. A `NotSent` error means that the node cannot have received
     /// the request. A `Lost` error means that the node may have received it or may still receive it.
     pub async fn call(&mut self, node: &Arc<str>, request: &Q) -> Result<R, CallError> {
-        let started = tokio::time::Instant::now();
+        let start_time = tokio::time::Instant::now();
         let mut connection = match self.connections.remove(node) {
             Some(connection) => connection,
             None => FramedConnection::new(self.net.connect(node, self.port, self.timeout).await?),
@@ -77,7 +79,7 @@ impl<Q: Serialize, R: DeserializeOwned> Caller<Q, R> {
             connection.write(request).await?;
             connection.read().await
         };
-        match tokio::time::timeout(self.timeout.saturating_sub(started.elapsed()), exchange).await {
+        match tokio::time::timeout(self.timeout.saturating_sub(start_time.elapsed()), exchange).await {
             Ok(Ok(reply)) => {
                 self.connections.insert(node.clone(), connection);
                 Ok(reply)
@@ -134,7 +136,7 @@ mod tests {
 
     const PORT: u16 = 1234;
 
-    fn slow_doubler(node: crate::node::Node) -> NodeFuture {
+    fn start_slow_doubling_server(node: crate::node::Node) -> NodeFuture {
         let double = |number: u32| async move {
             tokio::time::sleep(Duration::from_millis(u64::from(number))).await;
             number * 2
@@ -142,28 +144,28 @@ mod tests {
         Box::pin(async move { serve(&node.net, PORT, double).await })
     }
 
-    async fn call_each(mut caller: Caller<u32, u32>, numbers: &[u32]) -> Vec<Result<u32, CallError>> {
+    async fn call_each(mut client: RpcClient<u32, u32>, numbers: &[u32]) -> Vec<Result<u32, CallError>> {
         let mut replies = Vec::new();
         for number in numbers {
-            replies.push(caller.call(&"n1".into(), number).await);
+            replies.push(client.call(&"n1".into(), number).await);
         }
         replies
     }
 
     #[test]
     fn late_reply_is_not_matched_to_the_next_request() {
-        let mut cluster = Cluster::start(1, slow_doubler);
+        let mut cluster = Cluster::start_node(1, start_slow_doubling_server);
         let replies = cluster.run_client(|net| async {
-            call_each(Caller::new(net, PORT, Duration::from_millis(300)), &[7, 400, 8]).await
+            call_each(RpcClient::new(net, PORT, Duration::from_millis(300)), &[7, 400, 8]).await
         });
         assert!(matches!(replies[..], [Ok(14), Err(CallError::Lost(_)), Ok(16)]), "{replies:?}");
     }
 
     #[test]
     fn request_to_a_closed_port_fails_as_not_sent() {
-        let mut cluster = Cluster::start(1, slow_doubler);
+        let mut cluster = Cluster::start_node(1, start_slow_doubling_server);
         let replies = cluster
-            .run_client(|net| async { call_each(Caller::new(net, PORT + 1, Duration::from_secs(1)), &[7]).await });
+            .run_client(|net| async { call_each(RpcClient::new(net, PORT + 1, Duration::from_secs(1)), &[7]).await });
         assert!(matches!(replies[..], [Err(CallError::NotSent(_))]), "{replies:?}");
     }
 }

@@ -11,15 +11,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use super::frame::HEADER_BYTES;
-use crate::node::REDIS;
+#[doc(hidden)]
+pub use crate::compat::in_net_traffic::*;
+use crate::node::REDIS_HOST;
 
-/// The maximum number of names in a message kind, and the number of leading bytes that are searched for them.
+/// The maximum number of names in a message kind.
 const MAX_NAMES_PER_KIND: usize = 4;
+/// The number of leading bytes of a message that are searched for names.
 const MAX_SCAN_BYTES: usize = 300;
 
 /// Tracks recent messages so that faults can target them. Clones share the same state.
 #[derive(Clone, Debug, Default)]
-pub struct Traffic {
+pub struct TrafficTracker {
     /// Whether tracking is enabled. Messages are not classified until a fault needs them.
     is_tracking: Arc<AtomicBool>,
     state: Arc<Mutex<State>>,
@@ -29,7 +32,7 @@ pub struct Traffic {
 struct State {
     /// The number of times that faults have targeted each known message kind.
     target_counts: BTreeMap<u32, u64>,
-    /// The messages sent since the last call to [`Traffic::reset_recent_messages`].
+    /// The messages sent since the last call to [`TrafficTracker::reset_recent_messages`].
     recent_messages: Vec<SentMessage>,
 }
 
@@ -37,20 +40,21 @@ struct State {
 struct SentMessage {
     from: Arc<str>,
     to: Arc<str>,
-    kind: u32,
+    /// A hash of the names that make up the message's kind.
+    kind_hash: u32,
 }
 
-impl Traffic {
+impl TrafficTracker {
     /// Returns the sender and receiver of the recent message whose kind has been targeted least often. Returns `None`
     /// if there is no recent message, or if that kind has been targeted more often than average.
     pub fn least_targeted_message(&self) -> Option<(String, String)> {
-        self.state().least_targeted_message().map(|message| (message.from.to_string(), message.to.to_string()))
+        self.lock_state().least_targeted_message().map(|message| (message.from.to_string(), message.to.to_string()))
     }
 
-    /// Records that a fault targeted the message returned by [`Traffic::least_targeted_message`].
+    /// Records that a fault targeted the message returned by [`TrafficTracker::least_targeted_message`].
     pub fn mark_targeted(&self) {
-        let mut state = self.state();
-        if let Some(kind) = state.least_targeted_message().map(|message| message.kind) {
+        let mut state = self.lock_state();
+        if let Some(kind) = state.least_targeted_message().map(|message| message.kind_hash) {
             *state.target_counts.entry(kind).or_default() += 1;
         }
     }
@@ -58,7 +62,7 @@ impl Traffic {
     /// Clears the list of recent messages and enables tracking.
     pub fn reset_recent_messages(&self) {
         self.is_tracking.store(true, Ordering::Relaxed);
-        self.state().recent_messages.clear();
+        self.lock_state().recent_messages.clear();
     }
 
     /// Records a frame, if tracking is enabled.
@@ -72,7 +76,7 @@ impl Traffic {
     /// Records a segment of an unframed stream if it contains commands and is addressed to Redis. The receiver is
     /// checked because a response to a client can look like a command: a short link's code can be six capital letters.
     pub(crate) fn record_segment(&self, from: &Arc<str>, to: &Arc<str>, segment: &[u8]) {
-        if **to == *REDIS && self.is_tracking.load(Ordering::Relaxed) {
+        if **to == *REDIS_HOST && self.is_tracking.load(Ordering::Relaxed) {
             let commands = extract_redis_commands(&segment[..segment.len().min(MAX_SCAN_BYTES)]);
             if !commands.is_empty() {
                 self.record_message(from, to, &commands);
@@ -96,19 +100,19 @@ impl Traffic {
             hasher.update(name);
         }
         let kind = hasher.finalize();
-        let mut state = self.state();
+        let mut state = self.lock_state();
         state.target_counts.entry(kind).or_default();
-        state.recent_messages.push(SentMessage { from: from.clone(), to: to.clone(), kind });
+        state.recent_messages.push(SentMessage { from: from.clone(), to: to.clone(), kind_hash: kind });
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn lock_state(&self) -> MutexGuard<'_, State> {
         self.state.lock().expect("the mutex is not poisoned")
     }
 }
 
 impl State {
     fn least_targeted_message(&self) -> Option<&SentMessage> {
-        let target_count = |message: &&SentMessage| self.target_counts.get(&message.kind).copied().unwrap_or(0);
+        let target_count = |message: &&SentMessage| self.target_counts.get(&message.kind_hash).copied().unwrap_or(0);
         let total_count: u64 = self.target_counts.values().sum();
         let least_targeted = self.recent_messages.iter().min_by_key(target_count)?;
         (target_count(&least_targeted) * self.target_counts.len() as u64 <= total_count).then_some(least_targeted)
@@ -118,11 +122,12 @@ impl State {
 /// Extracts the variant names from a frame's JSON, meaning the alphabetic keys that start with a capital letter. String
 /// values are ignored, because they can contain arbitrary data.
 fn extract_variant_names(body: &[u8]) -> Vec<&[u8]> {
-    let quoted: Vec<&[u8]> = body.split(|byte| *byte == b'"').collect();
-    let keys = quoted.windows(2).skip(1).step_by(2).filter(|pair| pair[1].starts_with(b":")).map(|pair| pair[0]);
-    let is_name =
+    let parts_between_quotes: Vec<&[u8]> = body.split(|byte| *byte == b'"').collect();
+    let keys =
+        parts_between_quotes.windows(2).skip(1).step_by(2).filter(|pair| pair[1].starts_with(b":")).map(|pair| pair[0]);
+    let is_variant_name =
         |word: &&[u8]| word.first().is_some_and(u8::is_ascii_uppercase) && word.iter().all(u8::is_ascii_alphabetic);
-    keys.filter(is_name).take(MAX_NAMES_PER_KIND).collect()
+    keys.filter(is_variant_name).take(MAX_NAMES_PER_KIND).collect()
 }
 
 /// Extracts the Redis commands from a segment, meaning the lines that consist of capital letters.
@@ -138,35 +143,36 @@ mod tests {
 
     #[test]
     fn rare_and_common_kinds_are_targeted_equally_often() {
-        let (traffic, [a, b]) = (Traffic::default(), ["a", "b"].map(Arc::from));
+        let (traffic, [node_a, node_b]) = (TrafficTracker::default(), ["a", "b"].map(Arc::from));
         let [heartbeat, vote] = [r#"{"Ask":[1,"Beat"]}"#, r#"{"Ask":[7,{"Vote":{"term":3}}]}"#]
             .map(|body| encode(&serde_json::from_str::<serde_json::Value>(body).expect("the text is valid JSON")));
-        traffic.record_frame(&a, &b, &vote);
+        traffic.record_frame(&node_a, &node_b, &vote);
         assert_eq!(traffic.least_targeted_message(), None, "traffic was not being observed yet");
         traffic.reset_recent_messages();
-        let mut target_counts = [0, 0];
+        let mut counts_by_kind = [0, 0];
         for round in 0..100 {
             traffic.reset_recent_messages();
-            traffic.record_frame(&a, &b, &heartbeat);
+            traffic.record_frame(&node_a, &node_b, &heartbeat);
             if round % 10 == 0 {
-                traffic.record_frame(&b, &a, &vote);
+                traffic.record_frame(&node_b, &node_a, &vote);
             }
             if let Some((from, _)) = traffic.least_targeted_message() {
-                target_counts[usize::from(from == "b")] += 1;
+                counts_by_kind[usize::from(from == "b")] += 1;
                 traffic.mark_targeted();
             }
         }
-        assert!(target_counts.iter().all(|target_counts| (9..=11).contains(target_counts)), "{target_counts:?}");
+        assert!(counts_by_kind.iter().all(|count| (9..=11).contains(count)), "{counts_by_kind:?}");
     }
 
     #[test]
     fn messages_to_clients_are_never_targeted() {
-        let (traffic, [node, clients, redis]) = (Traffic::default(), ["n1", "clients", REDIS].map(Arc::from));
+        let (traffic, [node, clients, redis]) =
+            (TrafficTracker::default(), ["n1", "clients", REDIS_HOST].map(Arc::from));
         traffic.reset_recent_messages();
         traffic.record_segment(&node, &clients, b"HTTP/1.1 201 Created\r\n\r\nFZKQAB");
         assert_eq!(traffic.least_targeted_message(), None);
         traffic.record_segment(&node, &redis, b"*1\r\n$5\r\nMULTI\r\n");
-        assert_eq!(traffic.least_targeted_message(), Some(("n1".to_owned(), REDIS.to_owned())));
+        assert_eq!(traffic.least_targeted_message(), Some(("n1".to_owned(), REDIS_HOST.to_owned())));
     }
 
     #[test]

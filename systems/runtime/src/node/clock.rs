@@ -5,6 +5,8 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::in_node_clock::*;
 use crate::net::message_log;
 
 /// The wall clock of one machine. Clones share the same skew.
@@ -18,7 +20,7 @@ pub struct Clock {
 /// Creates a clock that follows simulated time.
 impl Default for Clock {
     fn default() -> Clock {
-        Clock::from_time_source(|| START + message_log::now())
+        Clock::from_time_source(|| START_TIME + message_log::now())
     }
 }
 
@@ -32,7 +34,7 @@ struct Skew {
 
 /// The time that an unskewed clock shows at the start of a run. It is far enough from zero that a clock can jump
 /// backward.
-pub const START: Duration = Duration::from_secs(1_000_000);
+pub const START_TIME: Duration = Duration::from_secs(1_000_000);
 
 impl Clock {
     /// Creates a clock without skew. `time_source` returns the true time since an epoch that all machines share.
@@ -43,8 +45,8 @@ impl Clock {
 
     /// Returns the clock's time, including skew, since the epoch that all machines share.
     pub fn now(&self) -> Duration {
-        let skew = *self.skew();
-        let now_ns = self.true_ns();
+        let skew = *self.lock_skew();
+        let now_ns = self.true_time_ns();
         let drift_ns = (now_ns - skew.drifting_since_ns) * i128::from(skew.drift_ppm) / 1_000_000;
         let skewed_ns = now_ns + skew.offset_ns + drift_ns;
         Duration::from_nanos(u64::try_from(skewed_ns.max(0)).unwrap_or(u64::MAX))
@@ -52,24 +54,24 @@ impl Clock {
 
     /// Returns how far the clock is ahead of the true time. The value is negative if the clock is behind.
     #[doc(hidden)]
-    pub fn ahead_ms(&self) -> i64 {
-        let skew_ns = as_ns(self.now()) - self.true_ns();
+    pub fn skew_ms(&self) -> i64 {
+        let skew_ns = as_ns(self.now()) - self.true_time_ns();
         i64::try_from(skew_ns / 1_000_000).unwrap_or(i64::MAX)
     }
 
-    /// Moves the clock forward by `ms` milliseconds, or backward if `ms` is negative.
+    /// Moves the clock forward by `offset_ms` milliseconds, or backward if `offset_ms` is negative.
     #[doc(hidden)]
-    pub fn jump(&self, ms: i64) {
-        self.skew().offset_ns += i128::from(ms) * 1_000_000;
+    pub fn jump(&self, offset_ms: i64) {
+        self.lock_skew().offset_ns += i128::from(offset_ms) * 1_000_000;
     }
 
     /// Makes a simulated clock gain `ppm` microseconds per second, starting at simulated time `now`. A negative rate
     /// makes the clock lose time. The caller passes `now` because simulated time cannot be read between simulation
     /// steps.
     #[doc(hidden)]
-    pub fn drift(&self, ppm: i64, now: Duration) {
-        let mut skew = self.skew();
-        let now_ns = as_ns(START + now);
+    pub fn set_drift(&self, ppm: i64, now: Duration) {
+        let mut skew = self.lock_skew();
+        let now_ns = as_ns(START_TIME + now);
         // Fold the drift accumulated at the old rate into the offset, so that the clock does not jump.
         skew.offset_ns += (now_ns - skew.drifting_since_ns) * i128::from(skew.drift_ppm) / 1_000_000;
         skew.drifting_since_ns = now_ns;
@@ -79,14 +81,14 @@ impl Clock {
     /// Removes all skew, as synchronizing with a time server would.
     #[doc(hidden)]
     pub fn reset_skew(&self) {
-        *self.skew() = Skew::default();
+        *self.lock_skew() = Skew::default();
     }
 
-    fn true_ns(&self) -> i128 {
+    fn true_time_ns(&self) -> i128 {
         as_ns((self.time_source)())
     }
 
-    fn skew(&self) -> std::sync::MutexGuard<'_, Skew> {
+    fn lock_skew(&self) -> std::sync::MutexGuard<'_, Skew> {
         self.skew.lock().expect("the mutex is not poisoned")
     }
 }
@@ -99,24 +101,24 @@ fn as_ns(duration: Duration) -> i128 {
 mod tests {
     use std::time::Duration;
 
-    use super::{Clock, START};
+    use super::{Clock, START_TIME};
 
     #[test]
     fn jump_skews_the_clock_until_it_is_reset() {
         let clock = Clock::default();
         clock.jump(-1500);
-        assert_eq!(clock.ahead_ms(), -1500);
-        clock.drift(1000, Duration::ZERO);
+        assert_eq!(clock.skew_ms(), -1500);
+        clock.set_drift(1000, Duration::ZERO);
         clock.reset_skew();
-        assert_eq!(clock.ahead_ms(), 0);
+        assert_eq!(clock.skew_ms(), 0);
     }
 
     #[test]
     fn drift_accumulates_from_its_start_time() {
-        let clock = Clock::from_time_source(|| START + Duration::from_secs(30));
-        clock.drift(100_000, Duration::from_secs(20));
-        assert_eq!(clock.ahead_ms(), 1000);
-        clock.drift(-100_000, Duration::from_secs(25));
-        assert_eq!(clock.ahead_ms(), 0, "the clock gained half a second and then lost half a second");
+        let clock = Clock::from_time_source(|| START_TIME + Duration::from_secs(30));
+        clock.set_drift(100_000, Duration::from_secs(20));
+        assert_eq!(clock.skew_ms(), 1000);
+        clock.set_drift(-100_000, Duration::from_secs(25));
+        assert_eq!(clock.skew_ms(), 0, "the clock gained half a second and then lost half a second");
     }
 }

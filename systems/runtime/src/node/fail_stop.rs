@@ -8,11 +8,11 @@ use std::future::{Future, pending};
 
 use crate::node::NodeError;
 use crate::node::disk::DiskError;
-use crate::node::watched::Watched;
+use crate::node::watched::WatchedValue;
 
 /// Stops a node when its disk fails. Clones stop the same node.
 #[derive(Clone, Debug)]
-pub struct FailStop(Watched<Option<DiskError>>);
+pub struct FailStop(WatchedValue<Option<DiskError>>);
 
 impl Default for FailStop {
     fn default() -> FailStop {
@@ -23,7 +23,7 @@ impl Default for FailStop {
 impl FailStop {
     /// Creates the handle for a node whose disk has not failed.
     pub fn new() -> FailStop {
-        FailStop(Watched::new(None))
+        FailStop(WatchedValue::new(None))
     }
 
     /// Returns the value of a successful disk operation. If this or any earlier operation failed, the future never
@@ -40,11 +40,14 @@ impl FailStop {
     }
 
     /// Runs `work` until it finishes or the disk fails.
-    pub async fn guard(&self, work: impl Future<Output = Result<(), NodeError>>) -> Result<(), NodeError> {
-        let mut failure = self.0.subscribe();
+    pub async fn run_until_disk_failure(
+        &self,
+        work: impl Future<Output = Result<(), NodeError>>,
+    ) -> Result<(), NodeError> {
+        let mut failure_subscriber = self.0.subscribe();
         tokio::select! {
             biased;
-            error = failure.wait_for(Clone::clone) => Err(error.into()),
+            error = failure_subscriber.wait_for(Clone::clone) => Err(error.into()),
             result = work => result,
         }
     }
@@ -61,16 +64,18 @@ mod tests {
     fn node_stops_and_never_responds_after_a_disk_failure() {
         let fail_stop = FailStop::new();
         assert_eq!(fail_stop.unwrap_or_halt(Ok(1)).now_or_never(), Some(1));
-        let mut node = Box::pin(fail_stop.guard(std::future::pending()));
-        assert!((&mut node).now_or_never().is_none(), "the node keeps running while its disk is healthy");
+        let mut node_future = Box::pin(fail_stop.run_until_disk_failure(std::future::pending()));
+        assert!((&mut node_future).now_or_never().is_none(), "the node keeps running while its disk is healthy");
         assert_eq!(fail_stop.unwrap_or_halt::<u8>(Err(DiskError::SyncFailed)).now_or_never(), None);
         assert_eq!(
             fail_stop.unwrap_or_halt(Ok(2)).now_or_never(),
             None,
             "a success after a disk failure must not be returned"
         );
-        let error =
-            node.now_or_never().expect("the node should stop").expect_err("the node should report the disk failure");
+        let error = node_future
+            .now_or_never()
+            .expect("the node should stop")
+            .expect_err("the node should report the disk failure");
         assert_eq!(error.to_string(), DiskError::SyncFailed.to_string());
     }
 }

@@ -19,12 +19,12 @@ use crate::node::disk::{Disk, DiskError};
 pub struct Journal<T> {
     disk: Disk,
     name: &'static str,
-    records: PhantomData<fn(T) -> T>,
+    record_type: PhantomData<fn(T) -> T>,
 }
 
 impl<T> Clone for Journal<T> {
     fn clone(&self) -> Journal<T> {
-        Journal { disk: self.disk.clone(), name: self.name, records: PhantomData }
+        Journal { disk: self.disk.clone(), name: self.name, record_type: PhantomData }
     }
 }
 
@@ -47,14 +47,14 @@ pub enum JournalError {
 impl<T: Serialize + DeserializeOwned> Journal<T> {
     /// Opens a journal and reads all its records.
     pub fn open(disk: &Disk, name: &'static str) -> Result<(Journal<T>, Vec<T>), JournalError> {
-        let (records, valid_bytes, tail) = decode_records(&disk.read(name)?);
-        if matches!(tail, DecodeResult::CorruptBody(_) | DecodeResult::CorruptHeader) {
+        let (records, valid_bytes, stop_reason) = decode_records(&disk.read(name)?);
+        if matches!(stop_reason, DecodeResult::CorruptBody(_) | DecodeResult::CorruptHeader) {
             return Err(JournalError::Damaged { name, at_bytes: valid_bytes });
         }
         // Truncating removes a torn tail and also syncs the file. Records that a crashed process never synced must be
         // durable before the node acts on them.
         disk.truncate(name, valid_bytes)?;
-        Ok((Journal { disk: disk.clone(), name, records: PhantomData }, records))
+        Ok((Journal { disk: disk.clone(), name, record_type: PhantomData }, records))
     }
 
     /// A deliberately buggy [`Journal::open`] that does not truncate a torn tail. It treats any unreadable record as
@@ -62,7 +62,7 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
     #[doc(hidden)]
     pub fn open_without_repair(disk: &Disk, name: &'static str) -> Result<(Journal<T>, Vec<T>), JournalError> {
         let (records, ..) = decode_records(&disk.read(name)?);
-        Ok((Journal { disk: disk.clone(), name, records: PhantomData }, records))
+        Ok((Journal { disk: disk.clone(), name, record_type: PhantomData }, records))
     }
 
     /// Appends a record, which is not durable until [`Journal::sync`] completes.
@@ -101,7 +101,7 @@ fn decode_records<T: DeserializeOwned>(bytes: &[u8]) -> (Vec<T>, usize, DecodeRe
                 records.push(record);
                 valid_bytes += length_bytes;
             }
-            tail => return (records, valid_bytes, tail),
+            stop_reason => return (records, valid_bytes, stop_reason),
         }
     }
 }

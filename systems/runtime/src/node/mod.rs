@@ -3,7 +3,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`disk`], [`journal`] | A host's disk, and durable records stored on it |
-//! | [`clock`], [`dice`] | A wall clock that can be skewed, and seeded random number generators |
+//! | [`clock`], [`rng`] | A wall clock that can be skewed, and seeded random number generators |
 //! | [`monitor`] | Checks the state that nodes report against their invariants |
 //! | [`pause`] | Pauses a process, as SIGSTOP does |
 //! | `watched`, `fail_stop` | A deterministic watch channel, and stopping a node when its disk fails |
@@ -11,7 +11,6 @@
 //! The network API is in [`crate::net`].
 
 pub mod clock;
-pub mod dice;
 pub mod disk;
 #[doc(hidden)]
 pub mod fail_stop;
@@ -19,6 +18,7 @@ pub mod journal;
 pub mod monitor;
 #[doc(hidden)]
 pub mod pause;
+pub mod rng;
 #[doc(hidden)]
 pub mod watched;
 
@@ -28,6 +28,8 @@ use std::sync::Arc;
 
 use rand_chacha::ChaCha8Rng;
 
+#[doc(hidden)]
+pub use crate::compat::in_node::*;
 use crate::net::Net;
 use crate::node::clock::Clock;
 use crate::node::disk::Disk;
@@ -45,7 +47,7 @@ pub const PEER_PORT: u16 = 7000;
 pub const REDIS_PORT: u16 = 6379;
 
 /// The name of the Redis host.
-pub const REDIS: &str = "redis";
+pub const REDIS_HOST: &str = "redis";
 
 /// A node's name, peers, random number generator, disk, clock and network.
 ///
@@ -104,12 +106,12 @@ impl Node {
     }
 
     /// Starts a new incarnation of the node and returns its number, starting at 1. The number is synced to the file
-    /// named `journal` first, so no two incarnations share a number.
-    pub async fn begin_incarnation(&self, journal: &'static str) -> Result<u64, JournalError> {
-        let (incarnation_journal, incarnations) = Journal::<u64>::open(&self.disk, journal)?;
+    /// `journal_name` first, so no two incarnations share a number.
+    pub async fn begin_incarnation(&self, journal_name: &'static str) -> Result<u64, JournalError> {
+        let (incarnation_journal, incarnations) = Journal::<u64>::open(&self.disk, journal_name)?;
         let incarnation = incarnations.last().copied().unwrap_or_default() + 1;
         incarnation_journal.write(&incarnation).await?;
-        self.board.begin_incarnation(&self.id, journal, incarnation);
+        self.board.begin_incarnation(&self.id, journal_name, incarnation);
         Ok(incarnation)
     }
 
@@ -119,9 +121,9 @@ impl Node {
     }
 }
 
-/// Returns the size of the smallest majority in a cluster of `nodes` nodes.
-pub const fn majority(nodes: usize) -> usize {
-    nodes / 2 + 1
+/// Returns the size of the smallest majority in a cluster of `node_count` nodes.
+pub const fn majority(node_count: usize) -> usize {
+    node_count / 2 + 1
 }
 
 /// The error that caused a node to exit.
@@ -139,5 +141,5 @@ pub type NodeFuture = Pin<Box<dyn Future<Output = Result<(), NodeError>>>>;
 #[track_caller]
 pub fn spawn(task: impl Future<Output = ()> + 'static) {
     // Boxing the future means that the runtime's task code is compiled once instead of once per future type.
-    tokio::task::spawn_local(PauseGate::current().guard(Box::pin(task)));
+    tokio::task::spawn_local(PauseGate::current().run_gated(Box::pin(task)));
 }

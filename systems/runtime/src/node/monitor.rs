@@ -39,9 +39,9 @@ struct State {
     /// The first observation for each invariant. Later observations must agree with it.
     first_observations: BTreeMap<Invariant, Observation>,
     violations: Vec<Violation>,
-    log: replicated_log::CommittedEntries,
-    acknowledged: guarantees::AcknowledgedState,
-    states: Vec<states::NodeState>,
+    committed_entries: replicated_log::CommittedEntries,
+    acknowledged_state: guarantees::AcknowledgedState,
+    state_changes: Vec<states::NodeState>,
     annotations: crate::annotations::Annotations,
 }
 
@@ -106,9 +106,9 @@ pub struct Violation {
 impl InvariantMonitor {
     /// Records that `node` is the leader in `term` (or epoch). No other node may ever lead in the same term.
     pub fn record_leader(&self, node: &Arc<str>, term: u64) {
-        let mut state = self.state();
+        let mut state = self.lock_state();
         state.leader_terms.insert(node.clone(), term);
-        state.check(Invariant::Leader(term), node, term);
+        state.check_observation(Invariant::Leader(term), node, term);
     }
 
     /// Records that `node` voted for itself and won the election in `term`. Checks that it received at least `majority`
@@ -120,7 +120,7 @@ impl InvariantMonitor {
 
     /// Like [`InvariantMonitor::record_election`], but does not assume that `node` voted for itself.
     pub fn record_election_without_self_vote(&self, node: &Arc<str>, term: u64, majority: usize) {
-        let mut state = self.state();
+        let mut state = self.lock_state();
         let is_vote_for_node = |(invariant, observation): &(&Invariant, &Observation)| {
             matches!(invariant, Invariant::Vote(_, vote_term) if *vote_term == term) && observation.node == *node
         };
@@ -134,47 +134,55 @@ impl InvariantMonitor {
 
     /// Records that `node` is not the leader.
     pub fn record_follower(&self, node: &Arc<str>) {
-        self.state().leader_terms.remove(node);
+        self.lock_state().leader_terms.remove(node);
     }
 
     /// Records that `node` committed an entry from `term` at `index` of the replicated log.
     pub fn record_commit(&self, node: &Arc<str>, index: u64, term: u64) {
-        self.state().check(Invariant::Committed(index), node, term);
+        self.lock_state().check_observation(Invariant::Committed(index), node, term);
     }
 
     /// Records that `voter` voted for `candidate` in `term`.
     pub fn record_vote(&self, voter: &Arc<str>, term: u64, candidate: &Arc<str>) {
-        self.state().check(Invariant::Vote(voter.clone(), term), candidate, term);
+        self.lock_state().check_observation(Invariant::Vote(voter.clone(), term), candidate, term);
     }
 
     /// Checks the term and vote that `voter` recovered at startup against the last vote that it cast.
     pub fn check_recovered_vote(&self, voter: &Arc<str>, term: u64, candidate: Option<&Arc<str>>) {
-        let mut state = self.state();
-        let (earliest, latest) = (Invariant::Vote(voter.clone(), 0), Invariant::Vote(voter.clone(), u64::MAX));
-        let Some((_, last_vote)) = state.first_observations.range(earliest..=latest).next_back() else { return };
+        let mut state = self.lock_state();
+        let (min_vote_key, max_vote_key) =
+            (Invariant::Vote(voter.clone(), 0), Invariant::Vote(voter.clone(), u64::MAX));
+        let Some((_, last_vote)) = state.first_observations.range(min_vote_key..=max_vote_key).next_back() else {
+            return;
+        };
         if term < last_vote.term || (term == last_vote.term && candidate != Some(&last_vote.node)) {
             let last_vote = last_vote.clone();
             state.record_violation(Invariant::Memory(voter.clone()), last_vote, Observation::new(voter, term));
         }
     }
 
-    /// Records that `node` started this incarnation, as counted by `journal`. Reusing a number is a violation.
-    pub fn begin_incarnation(&self, node: &Arc<str>, journal: &'static str, incarnation: u64) {
-        self.state().check(Invariant::Incarnation(node.clone(), journal, incarnation), node, incarnation);
+    /// Records that `node` started this incarnation, as counted by the journal `journal_name`. Reusing a number is a
+    /// violation.
+    pub fn begin_incarnation(&self, node: &Arc<str>, journal_name: &'static str, incarnation: u64) {
+        self.lock_state().check_observation(
+            Invariant::Incarnation(node.clone(), journal_name, incarnation),
+            node,
+            incarnation,
+        );
     }
 
     /// Returns the node that claims to be the leader with the highest term, if any.
     pub fn leader(&self) -> Option<Arc<str>> {
-        let state = self.state();
+        let state = self.lock_state();
         state.leader_terms.iter().max_by_key(|(_, term)| **term).map(|(node, _)| node.clone())
     }
 
     /// Returns the first violation of each kind of invariant.
     pub fn violations(&self) -> Vec<Violation> {
-        self.state().violations.clone()
+        self.lock_state().violations.clone()
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn lock_state(&self) -> MutexGuard<'_, State> {
         // A node's callback can panic while the lock is held. The earlier observations are still valid, so poisoning is
         // ignored.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
@@ -183,23 +191,23 @@ impl InvariantMonitor {
 
 impl State {
     /// Compares a new observation with the first observation of the same invariant.
-    fn check(&mut self, invariant: Invariant, node: &Arc<str>, term: u64) {
-        let observation = || Observation::new(node, term);
-        let first = match self.first_observations.entry(invariant.clone()) {
+    fn check_observation(&mut self, invariant: Invariant, node: &Arc<str>, term: u64) {
+        let new_observation = || Observation::new(node, term);
+        let first_observation = match self.first_observations.entry(invariant.clone()) {
             Entry::Vacant(entry) => {
-                entry.insert(observation());
+                entry.insert(new_observation());
                 return;
             }
-            Entry::Occupied(first) => first.into_mut(),
+            Entry::Occupied(first_observation) => first_observation.into_mut(),
         };
-        let agrees = match invariant {
-            Invariant::Committed(_) => first.term == term,
-            Invariant::Leader(_) | Invariant::Vote(..) => first.node == *node,
+        let is_consistent = match invariant {
+            Invariant::Committed(_) => first_observation.term == term,
+            Invariant::Leader(_) | Invariant::Vote(..) => first_observation.node == *node,
             _ => false,
         };
-        if !agrees {
-            let first = first.clone();
-            self.record_violation(invariant, first, observation());
+        if !is_consistent {
+            let first_observation = first_observation.clone();
+            self.record_violation(invariant, first_observation, new_observation());
         }
     }
 
@@ -225,24 +233,24 @@ mod tests {
 
     #[test]
     fn leader_returns_the_node_with_the_highest_term() {
-        let (monitor, [a, b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
-        monitor.record_leader(&b, 2);
-        monitor.record_leader(&a, 1);
-        assert_eq!(monitor.leader(), Some(b.clone()));
-        monitor.record_follower(&b);
-        assert_eq!(monitor.leader(), Some(a));
+        let (monitor, [node_a, node_b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
+        monitor.record_leader(&node_b, 2);
+        monitor.record_leader(&node_a, 1);
+        assert_eq!(monitor.leader(), Some(node_b.clone()));
+        monitor.record_follower(&node_b);
+        assert_eq!(monitor.leader(), Some(node_a));
     }
 
     #[test]
     fn detects_two_different_leaders_in_one_term() {
-        let (monitor, [a, b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
-        monitor.record_leader(&a, 1);
-        monitor.record_follower(&a);
-        monitor.record_leader(&a, 1);
-        monitor.record_leader(&b, 2);
+        let (monitor, [node_a, node_b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
+        monitor.record_leader(&node_a, 1);
+        monitor.record_follower(&node_a);
+        monitor.record_leader(&node_a, 1);
+        monitor.record_leader(&node_b, 2);
         assert_eq!(violation_summaries(&monitor), []);
-        monitor.record_leader(&b, 1);
-        monitor.record_leader(&a, 2);
+        monitor.record_leader(&node_b, 1);
+        monitor.record_leader(&node_a, 2);
         assert_eq!(
             violation_summaries(&monitor),
             [(Invariant::Leader(1), "a".into(), "b".into())],
@@ -252,70 +260,73 @@ mod tests {
 
     #[test]
     fn detects_conflicting_commits_even_from_the_same_node() {
-        let (monitor, [a, b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
-        monitor.record_commit(&a, 1, 1);
-        monitor.record_commit(&b, 1, 1);
-        monitor.record_commit(&a, 2, 1);
+        let (monitor, [node_a, node_b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
+        monitor.record_commit(&node_a, 1, 1);
+        monitor.record_commit(&node_b, 1, 1);
+        monitor.record_commit(&node_a, 2, 1);
         assert_eq!(violation_summaries(&monitor), []);
-        monitor.record_commit(&a, 2, 3);
+        monitor.record_commit(&node_a, 2, 3);
         assert_eq!(violation_summaries(&monitor), [(Invariant::Committed(2), "a".into(), "a".into())]);
     }
 
     #[test]
     fn detects_a_double_vote_in_one_term() {
-        let (monitor, [a, b, c]) = (InvariantMonitor::default(), ["a", "b", "c"].map(Arc::from));
-        monitor.record_vote(&a, 2, &b);
-        monitor.record_vote(&a, 3, &c);
-        monitor.record_vote(&a, 2, &b);
-        monitor.record_vote(&b, 2, &c);
+        let (monitor, [node_a, node_b, node_c]) = (InvariantMonitor::default(), ["a", "b", "c"].map(Arc::from));
+        monitor.record_vote(&node_a, 2, &node_b);
+        monitor.record_vote(&node_a, 3, &node_c);
+        monitor.record_vote(&node_a, 2, &node_b);
+        monitor.record_vote(&node_b, 2, &node_c);
         assert_eq!(violation_summaries(&monitor), []);
-        monitor.record_vote(&a, 2, &c);
-        assert_eq!(violation_summaries(&monitor), [(Invariant::Vote(a, 2), "b".into(), "c".into())]);
+        monitor.record_vote(&node_a, 2, &node_c);
+        assert_eq!(violation_summaries(&monitor), [(Invariant::Vote(node_a, 2), "b".into(), "c".into())]);
     }
 
     #[test]
     fn detects_a_leader_without_a_majority() {
-        let (monitor, [a, b, c]) = (InvariantMonitor::default(), ["a", "b", "c"].map(Arc::from));
-        monitor.record_vote(&b, 2, &a);
-        monitor.record_election(&a, 2, 2);
-        assert_eq!(monitor.leader(), Some(a.clone()));
-        monitor.record_vote(&b, 3, &c);
-        monitor.record_vote(&b, 4, &a);
+        let (monitor, [node_a, node_b, node_c]) = (InvariantMonitor::default(), ["a", "b", "c"].map(Arc::from));
+        monitor.record_vote(&node_b, 2, &node_a);
+        monitor.record_election(&node_a, 2, 2);
+        assert_eq!(monitor.leader(), Some(node_a.clone()));
+        monitor.record_vote(&node_b, 3, &node_c);
+        monitor.record_vote(&node_b, 4, &node_a);
         assert_eq!(violation_summaries(&monitor), []);
-        monitor.record_election(&a, 3, 2);
+        monitor.record_election(&node_a, 3, 2);
         assert_eq!(violation_summaries(&monitor), [(Invariant::Majority(2), "a".into(), "a".into())]);
     }
 
     #[test]
     fn detects_a_reused_incarnation_number() {
-        let (monitor, [a, b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
-        monitor.begin_incarnation(&a, "lives", 1);
-        monitor.begin_incarnation(&a, "raft", 1);
-        monitor.begin_incarnation(&b, "lives", 1);
-        monitor.begin_incarnation(&a, "lives", 2);
+        let (monitor, [node_a, node_b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
+        monitor.begin_incarnation(&node_a, "lives", 1);
+        monitor.begin_incarnation(&node_a, "raft", 1);
+        monitor.begin_incarnation(&node_b, "lives", 1);
+        monitor.begin_incarnation(&node_a, "lives", 2);
         assert_eq!(violation_summaries(&monitor), []);
-        monitor.begin_incarnation(&a, "lives", 2);
-        assert_eq!(violation_summaries(&monitor), [(Invariant::Incarnation(a, "lives", 2), "a".into(), "a".into())]);
+        monitor.begin_incarnation(&node_a, "lives", 2);
+        assert_eq!(
+            violation_summaries(&monitor),
+            [(Invariant::Incarnation(node_a, "lives", 2), "a".into(), "a".into())]
+        );
     }
 
     #[test]
     fn recovered_vote_must_match_unless_the_term_is_later() {
-        let [a, b, c] = ["a", "b", "c"].map(Arc::from);
+        let [node_a, node_b, node_c] = ["a", "b", "c"].map(Arc::from);
         let violations_after_recovery = |term, candidate| {
             let monitor = InvariantMonitor::default();
-            monitor.record_vote(&a, 2, &c);
-            monitor.record_vote(&a, 3, &b);
-            monitor.record_vote(&b, 9, &b);
-            monitor.check_recovered_vote(&a, term, candidate);
+            monitor.record_vote(&node_a, 2, &node_c);
+            monitor.record_vote(&node_a, 3, &node_b);
+            monitor.record_vote(&node_b, 9, &node_b);
+            monitor.check_recovered_vote(&node_a, term, candidate);
             violation_summaries(&monitor)
         };
-        let forgotten_vote = [(Invariant::Memory(a.clone()), "b".to_owned(), "a".to_owned())];
+        let forgotten_vote = [(Invariant::Memory(node_a.clone()), "b".to_owned(), "a".to_owned())];
         for (term, candidate, expected) in [
-            (3, Some(&b), &[][..]),
+            (3, Some(&node_b), &[][..]),
             (4, None, &[]),
             (3, None, &forgotten_vote),
-            (3, Some(&c), &forgotten_vote),
-            (2, Some(&c), &forgotten_vote),
+            (3, Some(&node_c), &forgotten_vote),
+            (2, Some(&node_c), &forgotten_vote),
         ] {
             assert_eq!(violations_after_recovery(term, candidate), expected, "term {term}, {candidate:?}");
         }

@@ -63,8 +63,8 @@ impl PauseGate {
     }
 
     /// Runs `process`, and every task that it spawns, under the control of this gate.
-    pub async fn guard<T>(self, process: LocalBoxFuture<'static, T>) -> T {
-        CURRENT_GATE.scope(self.clone(), GatedFuture { gate: self, process }).await
+    pub async fn run_gated<T>(self, process: LocalBoxFuture<'static, T>) -> T {
+        CURRENT_GATE.scope(self.clone(), GatedFuture { gate: self, inner_future: process }).await
     }
 
     /// Returns the gate of the process that owns the current task. Outside any process, returns a new gate that is
@@ -87,7 +87,7 @@ impl PauseGate {
 /// A future that is not polled while its process is paused.
 struct GatedFuture<T> {
     gate: PauseGate,
-    process: LocalBoxFuture<'static, T>,
+    inner_future: LocalBoxFuture<'static, T>,
 }
 
 impl<T> Future for GatedFuture<T> {
@@ -95,6 +95,6 @@ impl<T> Future for GatedFuture<T> {
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<T> {
         ready!(self.gate.poll_open(cx));
-        self.process.as_mut().poll(cx)
+        self.inner_future.as_mut().poll(cx)
     }
 }

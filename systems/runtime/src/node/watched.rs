@@ -9,7 +9,7 @@ use tokio::sync::Notify;
 
 /// A shared value that notifies subscribers when it is set. Clones share the same value.
 #[derive(Debug)]
-pub struct Watched<T>(Arc<Shared<T>>);
+pub struct WatchedValue<T>(Arc<Shared<T>>);
 
 #[derive(Debug)]
 struct Shared<T> {
@@ -23,28 +23,30 @@ struct VersionedValue<T> {
     value: T,
 }
 
-impl<T> Clone for Watched<T> {
-    fn clone(&self) -> Watched<T> {
-        Watched(self.0.clone())
+impl<T> Clone for WatchedValue<T> {
+    fn clone(&self) -> WatchedValue<T> {
+        WatchedValue(self.0.clone())
     }
 }
 
-impl<T: Clone> Watched<T> {
-    pub fn new(value: T) -> Watched<T> {
-        Watched(Arc::new(Shared {
+impl<T: Clone> WatchedValue<T> {
+    /// Creates a watched value that starts as `value`.
+    pub fn new(value: T) -> WatchedValue<T> {
+        WatchedValue(Arc::new(Shared {
             current: Mutex::new(VersionedValue { version: 0, value }),
             change_notifier: Notify::new(),
         }))
     }
 
+    /// Returns a copy of the current value.
     pub fn get(&self) -> T {
-        self.current().value.clone()
+        self.lock_current().value.clone()
     }
 
     /// Replaces the value and wakes all waiting subscribers, even if the new value equals the old value.
     pub fn set(&self, value: T) {
         {
-            let mut current = self.current();
+            let mut current = self.lock_current();
             current.version += 1;
             current.value = value;
         }
@@ -53,18 +55,18 @@ impl<T: Clone> Watched<T> {
 
     /// Returns a subscriber that sees changes made after this call.
     pub fn subscribe(&self) -> Subscriber<T> {
-        Subscriber { seen_version: self.current().version, watched: self.clone() }
+        Subscriber { seen_version: self.lock_current().version, watched: self.clone() }
     }
 
-    fn current(&self) -> MutexGuard<'_, VersionedValue<T>> {
+    fn lock_current(&self) -> MutexGuard<'_, VersionedValue<T>> {
         self.0.current.lock().expect("the mutex is not poisoned")
     }
 }
 
-/// A subscriber to a [`Watched`] value, which tracks the last version that it has seen.
+/// A subscriber to a [`WatchedValue`] value, which tracks the last version that it has seen.
 #[derive(Debug)]
 pub struct Subscriber<T> {
-    watched: Watched<T>,
+    watched: WatchedValue<T>,
     seen_version: u64,
 }
 
@@ -74,7 +76,7 @@ impl<T: Clone> Subscriber<T> {
         loop {
             // Register for notification before checking the version, so that a change in between is not missed.
             let notified = self.watched.0.change_notifier.notified();
-            let version = self.watched.current().version;
+            let version = self.watched.lock_current().version;
             if version != self.seen_version {
                 self.seen_version = version;
                 return;
@@ -87,7 +89,7 @@ impl<T: Clone> Subscriber<T> {
     pub async fn wait_for<R>(&mut self, extract: impl Fn(&T) -> Option<R>) -> R {
         loop {
             {
-                let current = self.watched.current();
+                let current = self.watched.lock_current();
                 self.seen_version = current.version;
                 if let Some(result) = extract(&current.value) {
                     return result;
@@ -106,11 +108,11 @@ mod tests {
     use futures::FutureExt;
     use tokio::task::{LocalSet, spawn_local, yield_now};
 
-    use super::Watched;
+    use super::WatchedValue;
 
     #[test]
     fn change_is_reported_once_and_the_value_stays_readable() {
-        let watched = Watched::new(None);
+        let watched = WatchedValue::new(None);
         let mut subscriber = watched.subscribe();
         assert!(subscriber.changed().now_or_never().is_none(), "nothing has changed");
         assert!(subscriber.wait_for(|value| *value).now_or_never().is_none(), "the value is not set yet");
@@ -125,9 +127,9 @@ mod tests {
     /// With `tokio::sync::watch`, the wake order of multiple tasks differs between runtimes.
     #[tokio::test(flavor = "current_thread")]
     async fn tasks_wake_in_fifo_order() {
-        let (watched, wake_order) = (Watched::new(0), Rc::new(RefCell::new(Vec::new())));
-        let tasks = LocalSet::new();
-        tasks
+        let (watched, wake_order) = (WatchedValue::new(0), Rc::new(RefCell::new(Vec::new())));
+        let local_set = LocalSet::new();
+        local_set
             .run_until(async {
                 let handles: Vec<_> = (0..40)
                     .map(|task| {

@@ -5,7 +5,7 @@
 //! `aof-load-truncated yes`).
 //!
 //! Before valkey-io/valkey#4342, Redis itself guarantees this only if the file is torn between two commands. See
-//! [`TornTransaction`].
+//! [`TornTransactionPolicy`].
 
 use std::fmt;
 
@@ -18,7 +18,7 @@ pub use crate::compat::in_redis_aof::*;
 
 /// The result of replaying a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Replayed {
+pub struct ReplayOutcome {
     /// The state of the engine after the last complete record.
     pub engine: Engine,
     /// The total length of the complete records. Truncate the file to this length before appending, or the torn bytes
@@ -46,7 +46,7 @@ impl std::error::Error for CorruptLogError {}
 
 /// Selects how recovery handles a transaction that a power loss tore in the middle of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TornTransaction {
+pub enum TornTransactionPolicy {
     /// The whole transaction is truncated.
     CutOff,
     /// Only the torn command is truncated, as in Redis 7.0. At the next restart, later commands are read as part of the
@@ -56,24 +56,24 @@ pub enum TornTransaction {
 }
 
 /// Replays a log into a new engine, up to the last complete record.
-pub fn replay(log: &[u8]) -> Result<Replayed, CorruptLogError> {
-    replay_with(log, TornTransaction::CutOff)
+pub fn replay(log: &[u8]) -> Result<ReplayOutcome, CorruptLogError> {
+    replay_with_policy(log, TornTransactionPolicy::CutOff)
 }
 
 /// Like [`replay`], but `torn_policy` selects how a torn transaction is handled.
-pub fn replay_with(log: &[u8], torn_policy: TornTransaction) -> Result<Replayed, CorruptLogError> {
-    let leaves_transaction_open = torn_policy == TornTransaction::LeftOpen;
+pub fn replay_with_policy(log: &[u8], torn_policy: TornTransactionPolicy) -> Result<ReplayOutcome, CorruptLogError> {
+    let leaves_transaction_open = torn_policy == TornTransactionPolicy::LeftOpen;
     let mut engine = Engine::default();
     let mut session = Session::default();
     let (mut offset, mut kept_bytes) = (0, 0);
     loop {
         let corrupt_log_error = |reason: String| CorruptLogError { at_byte: offset, reason };
         let decoded = parse_request(&log[offset..]).map_err(|error| corrupt_log_error(error.to_string()))?;
-        let Some((request, length)) = decoded else {
-            let is_within_a_command = offset < log.len();
+        let Some((request, encoded_len)) = decoded else {
+            let is_torn_mid_command = offset < log.len();
             // Deliberate bug in `redis-torn-multi`.
-            let kept_bytes = if leaves_transaction_open && is_within_a_command { offset } else { kept_bytes };
-            return Ok(Replayed { engine, kept_bytes });
+            let kept_bytes = if leaves_transaction_open && is_torn_mid_command { offset } else { kept_bytes };
+            return Ok(ReplayOutcome { engine, kept_bytes });
         };
         let reply = engine.execute(&mut session, &request).reply;
         // Redis logs an error reply and continues. An error is expected only after a transaction was left open, when
@@ -81,7 +81,7 @@ pub fn replay_with(log: &[u8], torn_policy: TornTransaction) -> Result<Replayed,
         if let Some(reason) = find_error(&reply).filter(|_| !leaves_transaction_open) {
             return Err(corrupt_log_error(reason.to_string()));
         }
-        offset += length;
+        offset += encoded_len;
         if !session.in_transaction() {
             kept_bytes = offset;
         }
@@ -124,9 +124,9 @@ mod tests {
     use super::*;
 
     /// Executes space-separated commands in one session, and returns the engine and the resulting log.
-    fn run_commands(lines: &[&str]) -> (Engine, Vec<u8>) {
+    fn run_commands(command_lines: &[&str]) -> (Engine, Vec<u8>) {
         let (mut engine, mut session, mut log) = (Engine::default(), Session::default(), Vec::new());
-        for line in lines {
+        for line in command_lines {
             let request: Vec<Bytes> = line.split(' ').map(|word| Bytes::copy_from_slice(word.as_bytes())).collect();
             log.extend_from_slice(&engine.execute(&mut session, &request).log);
         }
@@ -144,19 +144,19 @@ mod tests {
         let (engine_before, complete_prefix) = run_commands(&["set a 1"]);
         let (engine_after, log) = run_commands(&["set a 1", "multi", "set a 2", "set b 2", "exec"]);
         for truncated_len in complete_prefix.len()..log.len() {
-            let replayed = replay(&log[..truncated_len]).unwrap();
-            assert_eq!((replayed.engine, replayed.kept_bytes), (engine_before.clone(), complete_prefix.len()));
+            let outcome = replay(&log[..truncated_len]).unwrap();
+            assert_eq!((outcome.engine, outcome.kept_bytes), (engine_before.clone(), complete_prefix.len()));
         }
-        assert_eq!(replay(&log).unwrap(), Replayed { engine: engine_after, kept_bytes: log.len() });
+        assert_eq!(replay(&log).unwrap(), ReplayOutcome { engine: engine_after, kept_bytes: log.len() });
     }
 
     /// Matches the behavior of a real `redis-server` 7.0.15 with the same log.
     #[test]
     fn open_transaction_absorbs_later_commands() {
-        let load = |log: &[u8]| replay_with(log, TornTransaction::LeftOpen).unwrap();
+        let replay_leaving_open = |log: &[u8]| replay_with_policy(log, TornTransactionPolicy::LeftOpen).unwrap();
         let (engine_before, complete_prefix) = run_commands(&["set a 1"]);
         let (_, log) = run_commands(&["set a 1", "multi", "set torn 2", "set b 2", "exec"]);
-        let torn_replay = load(&log[..log.len() - 5]);
+        let torn_replay = replay_leaving_open(&log[..log.len() - 5]);
         assert_eq!(
             (torn_replay.engine, torn_replay.kept_bytes),
             (engine_before.clone(), log.len() - b"*1\r\n$4\r\nEXEC\r\n".len())
@@ -164,18 +164,24 @@ mod tests {
 
         // The next restart drops an acknowledged write.
         let log = [&log[..torn_replay.kept_bytes], &run_commands(&["set acknowledged 1"]).1].concat();
-        assert_eq!(load(&log), Replayed { engine: engine_before.clone(), kept_bytes: complete_prefix.len() });
+        assert_eq!(
+            replay_leaving_open(&log),
+            ReplayOutcome { engine: engine_before.clone(), kept_bytes: complete_prefix.len() }
+        );
 
         // The `EXEC` of a later transaction also applies the torn transaction.
         let log = [log, run_commands(&["multi", "set later 1", "exec"]).1].concat();
         let (expected_engine, _) =
             run_commands(&["set a 1", "set torn 2", "set b 2", "set acknowledged 1", "set later 1"]);
-        assert_eq!(load(&log).engine, expected_engine);
+        assert_eq!(replay_leaving_open(&log).engine, expected_engine);
 
         // A tear between two commands is harmless.
         let (_, log) = run_commands(&["set a 1", "multi", "set torn 2", "set b 2", "exec"]);
-        let end = log.len() - b"*1\r\n$4\r\nEXEC\r\n".len();
-        assert_eq!(load(&log[..end]), Replayed { engine: engine_before, kept_bytes: complete_prefix.len() });
+        let exec_offset = log.len() - b"*1\r\n$4\r\nEXEC\r\n".len();
+        assert_eq!(
+            replay_leaving_open(&log[..exec_offset]),
+            ReplayOutcome { engine: engine_before, kept_bytes: complete_prefix.len() }
+        );
     }
 
     #[test]

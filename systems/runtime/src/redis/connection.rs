@@ -122,7 +122,7 @@ fn wait(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
 }
 
 fn quit(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> CommandResult {
-    session.closing = true;
+    session.is_closing = true;
     Ok(Reply::OK)
 }
 
@@ -176,8 +176,8 @@ pub(super) fn check_subcommand(name: &str, args: &[Bytes]) -> Result<(), Command
         "getname" => 1,
         _ => {
             let raw_subcommand = String::from_utf8_lossy(&args[0][..args[0].len().min(128)]);
-            let text = format!("ERR unknown subcommand '{raw_subcommand}'. Try CLIENT HELP.");
-            return Err(CommandError(text.replace(['\r', '\n'], " ").into()));
+            let message = format!("ERR unknown subcommand '{raw_subcommand}'. Try CLIENT HELP.");
+            return Err(CommandError(message.replace(['\r', '\n'], " ").into()));
         }
     };
     if args.len() == expected_arg_count {
@@ -193,8 +193,8 @@ fn client(_: &Keyspace, session: &mut Session, args: &[Bytes]) -> CommandResult 
         return Ok(Reply::bulk_or_null(has_name.then(|| session.name.clone())));
     };
     if !name.iter().all(u8::is_ascii_graphic) {
-        let text = "ERR Client names cannot contain spaces, newlines or special characters.";
-        return Err(CommandError::new(text));
+        let message = "ERR Client names cannot contain spaces, newlines or special characters.";
+        return Err(CommandError::new(message));
     }
     session.name = name.clone();
     Ok(Reply::OK)

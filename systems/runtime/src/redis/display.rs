@@ -56,10 +56,10 @@ mod tests {
             let command: Vec<Bytes> = line.split(' ').map(|word| Bytes::copy_from_slice(word.as_bytes())).collect();
             log.extend_from_slice(&engine.execute(session, &command).log);
         }
-        let pair = |key: &str, value: Option<&str>| (key.to_owned(), value.map(str::to_owned));
-        let (b, c) = (pair("b", Some("[2, 3]")), pair("c", Some("{x: 4}")));
+        let entry = |key: &str, value: Option<&str>| (key.to_owned(), value.map(str::to_owned));
+        let (entry_b, entry_c) = (entry("b", Some("[2, 3]")), entry("c", Some("{x: 4}")));
         let logged_keys: Vec<_> = engine.describe_keys_in_log(&log).collect();
-        assert_eq!(logged_keys, [pair("a", None), b.clone(), c.clone(), pair("a", None)]);
-        assert_eq!(engine.describe_all_keys().collect::<Vec<_>>(), [b, c]);
+        assert_eq!(logged_keys, [entry("a", None), entry_b.clone(), entry_c.clone(), entry("a", None)]);
+        assert_eq!(engine.describe_all_keys().collect::<Vec<_>>(), [entry_b, entry_c]);
     }
 }

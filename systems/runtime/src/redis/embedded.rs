@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 
-use super::aof::TornTransaction;
+use super::aof::TornTransactionPolicy;
 use super::{Engine, Session, aof};
 use crate::node::NodeError;
 use crate::node::disk::Disk;
@@ -18,34 +18,34 @@ const AOF_FILE_NAME: &str = "appendonly.aof";
 
 /// An in-process Redis server whose data is loaded from its append-only file.
 #[derive(Clone)]
-pub struct Embedded {
+pub struct EmbeddedRedis {
     engine: Rc<RefCell<Engine>>,
     disk: Disk,
     state_log: StateLog,
 }
 
-impl Embedded {
+impl EmbeddedRedis {
     /// Loads the append-only file from `disk`, as Redis does on restart. Fails if the file is corrupted or the disk
     /// fails.
-    pub fn load(disk: Disk) -> Result<Embedded, NodeError> {
-        Embedded::load_with(disk, TornTransaction::CutOff)
+    pub fn load(disk: Disk) -> Result<EmbeddedRedis, NodeError> {
+        EmbeddedRedis::load_with_policy(disk, TornTransactionPolicy::CutOff)
     }
 
-    /// Like [`Embedded::load`], but `torn_policy` selects how to handle a transaction that a power loss tore.
-    pub fn load_with(disk: Disk, torn_policy: TornTransaction) -> Result<Embedded, NodeError> {
-        let replayed = aof::replay_with(&disk.read(AOF_FILE_NAME)?, torn_policy)?;
-        disk.truncate(AOF_FILE_NAME, replayed.kept_bytes)?;
-        Ok(Embedded { engine: Rc::new(RefCell::new(replayed.engine)), disk, state_log: StateLog::default() })
+    /// Like [`EmbeddedRedis::load`], but `torn_policy` selects how to handle a transaction that a power loss tore.
+    pub fn load_with_policy(disk: Disk, torn_policy: TornTransactionPolicy) -> Result<EmbeddedRedis, NodeError> {
+        let replay_outcome = aof::replay_with_policy(&disk.read(AOF_FILE_NAME)?, torn_policy)?;
+        disk.truncate(AOF_FILE_NAME, replay_outcome.kept_bytes)?;
+        Ok(EmbeddedRedis { engine: Rc::new(RefCell::new(replay_outcome.engine)), disk, state_log: StateLog::default() })
     }
 
     /// Makes this server report the value of each key to `monitor` under the name `host`.
     #[must_use]
-    pub fn with_monitor(self, monitor: &InvariantMonitor, host: &Arc<str>) -> Embedded {
+    pub fn with_monitor(self, monitor: &InvariantMonitor, host: &Arc<str>) -> EmbeddedRedis {
         let state_log = StateLog::new(host, monitor);
         for (key, value) in self.engine.borrow().describe_all_keys() {
             state_log.record_value(&key, value);
         }
-        Embedded { state_log, ..self }
+        EmbeddedRedis { state_log, ..self }
     }
 
     /// Executes one command for a session and appends the encoded reply to `replies`. After an error, the command's

@@ -69,20 +69,20 @@ fn resolve_command(command: &[Bytes]) -> Result<ResolvedCommand, CommandError> {
 
 /// Builds the error for an unknown command. Like Redis, it quotes about 128 bytes of the arguments.
 fn unknown_command_error(name: &[u8], args: &[Bytes]) -> CommandError {
-    let mut quoted = Vec::new();
+    let mut quoted_args = Vec::new();
     for arg in args {
-        if quoted.len() >= 128 {
+        if quoted_args.len() >= 128 {
             break;
         }
-        let remaining_bytes = 128 - quoted.len();
-        quoted.push(b'\'');
-        quoted.extend_from_slice(&arg[..arg.len().min(remaining_bytes)]);
-        quoted.extend_from_slice(b"' ");
+        let remaining_bytes = 128 - quoted_args.len();
+        quoted_args.push(b'\'');
+        quoted_args.extend_from_slice(&arg[..arg.len().min(remaining_bytes)]);
+        quoted_args.extend_from_slice(b"' ");
     }
     let name = String::from_utf8_lossy(&name[..name.len().min(128)]);
-    let quoted = String::from_utf8_lossy(&quoted);
-    let text = format!("ERR unknown command '{name}', with args beginning with: {quoted}");
-    CommandError(text.replace(['\r', '\n'], " ").into())
+    let quoted_args = String::from_utf8_lossy(&quoted_args);
+    let message = format!("ERR unknown command '{name}', with args beginning with: {quoted_args}");
+    CommandError(message.replace(['\r', '\n'], " ").into())
 }
 
 /// Handles a command that failed validation. The error makes an open transaction fail at `EXEC`, and a malformed `EXEC`
@@ -126,7 +126,7 @@ impl Engine {
         match (resolved, &mut session.transaction) {
             (ResolvedCommand::Exec, _) => self.exec(session),
             (resolved, Some(transaction)) if !resolved.is_immediate() => {
-                transaction.queue.push(command.to_vec());
+                transaction.queued_commands.push(command.to_vec());
                 reply_without_log(Reply::QUEUED)
             }
             _ => {
@@ -154,16 +154,16 @@ impl Engine {
         };
         let is_dirty = session.is_dirty(&self.keyspace);
         session.unwatch();
-        if transaction.aborted {
-            let text = "EXECABORT Transaction discarded because of previous errors.";
-            return reply_without_log(Reply::Error(text.into()));
+        if transaction.is_aborted {
+            let message = "EXECABORT Transaction discarded because of previous errors.";
+            return reply_without_log(Reply::Error(message.into()));
         }
         if is_dirty {
             return reply_without_log(Reply::NullArray);
         }
         let mut writes = Vec::new();
         let mut replies = Vec::new();
-        for command in &transaction.queue {
+        for command in &transaction.queued_commands {
             let resolved = resolve_command(command).expect("the command was validated when it was queued");
             let (reply, did_write) = self.run(session, resolved, &command[1..]);
             replies.push(reply);

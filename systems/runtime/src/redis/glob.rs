@@ -4,7 +4,7 @@
 pub(super) fn matches(pattern: &[u8], text: &[u8]) -> bool {
     match pattern {
         [] => text.is_empty(),
-        [b'*', rest @ ..] => (0..=text.len()).any(|skip| matches(rest, &text[skip..])),
+        [b'*', rest @ ..] => (0..=text.len()).any(|skipped_len| matches(rest, &text[skipped_len..])),
         [b'?', rest @ ..] => !text.is_empty() && matches(rest, &text[1..]),
         [b'[', rest @ ..] => text.split_first().is_some_and(|(&byte, text)| {
             let (in_class, rest) = match_class(rest, byte);
@@ -19,21 +19,21 @@ pub(super) fn matches(pattern: &[u8], text: &[u8]) -> bool {
 /// Matches `byte` against a character class. `pattern` starts after the opening bracket. Returns whether the byte
 /// matches, and the rest of the pattern. As in Redis, an unclosed class extends to the end of the pattern.
 fn match_class(pattern: &[u8], byte: u8) -> (bool, &[u8]) {
-    let (negated, mut pattern) = match pattern {
+    let (is_negated, mut pattern) = match pattern {
         [b'^', rest @ ..] => (true, rest),
         _ => (false, pattern),
     };
     let mut in_class = false;
     loop {
         pattern = match pattern {
-            [] => return (in_class != negated, pattern),
-            [b']', rest @ ..] => return (in_class != negated, rest),
+            [] => return (in_class != is_negated, pattern),
+            [b']', rest @ ..] => return (in_class != is_negated, rest),
             [b'\\', literal, rest @ ..] => {
                 in_class |= *literal == byte;
                 rest
             }
-            [from, b'-', to, rest @ ..] => {
-                in_class |= (*from.min(to)..=*from.max(to)).contains(&byte);
+            [range_start, b'-', range_end, rest @ ..] => {
+                in_class |= (*range_start.min(range_end)..=*range_start.max(range_end)).contains(&byte);
                 rest
             }
             [literal, rest @ ..] => {

@@ -10,10 +10,10 @@ use bytes::BytesMut;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::Notify;
 
-use super::{Embedded, Session, take_request};
+use super::{EmbeddedRedis, Session, take_request};
 use crate::net::{Net, Stream};
 use crate::node::{NodeError, REDIS_PORT, spawn};
-use crate::system::Fsync;
+use crate::system::FsyncPolicy;
 
 /// Signals that the Redis process must exit because of a disk error.
 #[derive(Default)]
@@ -38,12 +38,12 @@ impl Shutdown {
 }
 
 /// Serves `redis` on [`REDIS_PORT`] until the host is stopped. Returns an error, which ends the process, if a write
-/// cannot be made durable. With [`Fsync::EverySecond`], a real Redis would instead reject writes until the disk
+/// cannot be made durable. With [`FsyncPolicy::EverySecond`], a real Redis would instead reject writes until the disk
 /// recovers.
-pub async fn serve(net: Net, redis: Embedded, fsync: Fsync) -> Result<(), NodeError> {
+pub async fn serve(net: Net, redis: EmbeddedRedis, fsync: FsyncPolicy) -> Result<(), NodeError> {
     let listener = net.listen(REDIS_PORT).await?;
     let shutdown = Rc::new(Shutdown::default());
-    if fsync == Fsync::EverySecond {
+    if fsync == FsyncPolicy::EverySecond {
         let (redis, shutdown) = (redis.clone(), shutdown.clone());
         spawn(async move {
             loop {
@@ -69,14 +69,19 @@ pub async fn serve(net: Net, redis: Embedded, fsync: Fsync) -> Result<(), NodeEr
     }
 }
 
-/// Serves one connection. With [`Fsync::Always`], every reply waits until the data that it reflects is durable. This
-/// includes reads, because a client must never see a write that a power loss can undo.
-async fn serve_connection(mut stream: Stream, redis: Embedded, fsync: Fsync, shutdown: &Shutdown) -> io::Result<()> {
+/// Serves one connection. With [`FsyncPolicy::Always`], every reply waits until the data that it reflects is durable.
+/// This includes reads, because a client must never see a write that a power loss can undo.
+async fn serve_connection(
+    mut stream: Stream,
+    redis: EmbeddedRedis,
+    fsync: FsyncPolicy,
+    shutdown: &Shutdown,
+) -> io::Result<()> {
     let mut session = Session::default();
-    let mut received = BytesMut::with_capacity(1024);
+    let mut read_buffer = BytesMut::with_capacity(1024);
     loop {
         let mut replies = BytesMut::new();
-        while let Some(command) = take_request(&mut received).map_err(io::Error::other)? {
+        while let Some(command) = take_request(&mut read_buffer).map_err(io::Error::other)? {
             if shutdown.is_triggered() {
                 return Ok(());
             }
@@ -87,7 +92,7 @@ async fn serve_connection(mut stream: Stream, redis: Embedded, fsync: Fsync, shu
         }
         if !replies.is_empty() {
             // Deliberate bug in `redis-everysec`.
-            if fsync != Fsync::EverySecond
+            if fsync != FsyncPolicy::EverySecond
                 && let Err(error) = redis.sync().await
             {
                 shutdown.trigger(error);
@@ -97,7 +102,7 @@ async fn serve_connection(mut stream: Stream, redis: Embedded, fsync: Fsync, shu
             }
             stream.write_all(&replies).await?;
         }
-        if stream.read_buf(&mut received).await? == 0 {
+        if stream.read_buf(&mut read_buffer).await? == 0 {
             return Ok(());
         }
     }

@@ -6,6 +6,7 @@ use bytes::Bytes;
 
 use super::reply::CommandError;
 
+/// A Redis string, which can hold arbitrary bytes.
 pub(super) type Text = Bytes;
 pub(super) type List = VecDeque<Bytes>;
 pub(super) type Hash = BTreeMap<Bytes, Bytes>;
@@ -32,37 +33,40 @@ impl Value {
 
 /// A Redis value type. This trait lets type-checked reads and edits be implemented once for all types.
 pub(super) trait ValueType: Default + Sized {
-    fn of(value: &Value) -> Option<&Self>;
-    fn take(value: Value) -> Result<Self, Value>;
-    fn wrap(self) -> Value;
+    /// Borrows the contents of `value`, or returns `None` if it has a different type.
+    fn from_value_ref(value: &Value) -> Option<&Self>;
+    /// Unwraps `value`, or returns it as the error if it has a different type.
+    fn try_from_value(value: Value) -> Result<Self, Value>;
+    /// Converts the contents back into a [`Value`].
+    fn into_value(self) -> Value;
     /// Returns `true` if the key must be deleted. Redis never stores an empty list, hash or set.
-    fn vanishes(&self) -> bool;
+    fn should_delete_key(&self) -> bool;
 }
 
-macro_rules! kind {
-    ($kind:ident, $vanishes:expr) => {
+macro_rules! impl_value_type {
+    ($kind:ident, $is_empty:expr) => {
         impl ValueType for $kind {
-            fn of(value: &Value) -> Option<&Self> {
-                if let Value::$kind(it) = value { Some(it) } else { None }
+            fn from_value_ref(value: &Value) -> Option<&Self> {
+                if let Value::$kind(contents) = value { Some(contents) } else { None }
             }
-            fn take(value: Value) -> Result<Self, Value> {
-                if let Value::$kind(it) = value { Ok(it) } else { Err(value) }
+            fn try_from_value(value: Value) -> Result<Self, Value> {
+                if let Value::$kind(contents) = value { Ok(contents) } else { Err(value) }
             }
-            fn wrap(self) -> Value {
+            fn into_value(self) -> Value {
                 Value::$kind(self)
             }
-            fn vanishes(&self) -> bool {
-                let vanishes: fn(&Self) -> bool = $vanishes;
-                vanishes(self)
+            fn should_delete_key(&self) -> bool {
+                let should_delete_key: fn(&Self) -> bool = $is_empty;
+                should_delete_key(self)
             }
         }
     };
 }
 
-kind!(Text, |_| false);
-kind!(List, List::is_empty);
-kind!(Hash, Hash::is_empty);
-kind!(Set, Set::is_empty);
+impl_value_type!(Text, |_| false);
+impl_value_type!(List, List::is_empty);
+impl_value_type!(Hash, Hash::is_empty);
+impl_value_type!(Set, Set::is_empty);
 
 /// The contents of the server's only database.
 #[derive(Clone, Debug, Default)]
@@ -114,7 +118,7 @@ impl Keyspace {
     /// Returns the value of `key`, or `None` if the key does not exist. Fails if the value has a different type.
     pub(super) fn read<K: ValueType>(&self, key: &Bytes) -> Result<Option<&K>, CommandError> {
         let value = self.entries.get(key);
-        value.map(|value| K::of(value).ok_or(CommandError::WRONG_TYPE)).transpose()
+        value.map(|value| K::from_value_ref(value).ok_or(CommandError::WRONG_TYPE)).transpose()
     }
 
     /// Calls `edit` on the value of `key`, or on an empty value if the key does not exist. `edit` returns its result
@@ -124,7 +128,7 @@ impl Keyspace {
         key: &Bytes,
         edit: impl FnOnce(&mut K) -> Result<(R, bool), CommandError>,
     ) -> Result<R, CommandError> {
-        let mut value = match self.entries.remove(key).map(K::take) {
+        let mut value = match self.entries.remove(key).map(K::try_from_value) {
             None => K::default(),
             Some(Ok(value)) => value,
             Some(Err(wrong_type_value)) => {
@@ -133,11 +137,11 @@ impl Keyspace {
             }
         };
         let result = edit(&mut value);
-        if !value.vanishes() {
-            self.entries.insert(key.clone(), value.wrap());
+        if !value.should_delete_key() {
+            self.entries.insert(key.clone(), value.into_value());
         }
-        let (result, changed) = result?;
-        if changed {
+        let (result, did_change) = result?;
+        if did_change {
             self.bump_version(key);
         }
         Ok(result)

@@ -64,7 +64,7 @@ mod session;
 
 #[doc(hidden)]
 pub use crate::compat::in_redis::*;
-pub use embedded::Embedded;
+pub use embedded::EmbeddedRedis;
 pub use engine::{CommandOutput, Engine};
 pub use reply::Reply;
 pub use request::{ProtocolError, encode_request, take_request};

@@ -89,7 +89,7 @@ impl CommandError {
     pub(super) const DECREMENT_OVERFLOW: CommandError = CommandError::new("ERR decrement would overflow");
     pub(super) const SYNTAX: CommandError = CommandError::new("ERR syntax error");
     pub(super) const NO_SUCH_KEY: CommandError = CommandError::new("ERR no such key");
-    pub(super) const NO_EXPIRY: CommandError =
+    pub(super) const EXPIRY_UNSUPPORTED: CommandError =
         CommandError::new("ERR the embedded Redis has no clock and so no expiry");
 
     pub(super) const fn new(text: &'static str) -> CommandError {
@@ -123,7 +123,7 @@ mod tests {
 
     #[test]
     fn rejects_non_canonical_integers() {
-        for (text, value) in [
+        for (text, expected) in [
             ("0", Some(0)),
             ("-7", Some(-7)),
             ("9223372036854775807", Some(i64::MAX)),
@@ -134,7 +134,7 @@ mod tests {
             (" 1", None),
             ("", None),
         ] {
-            assert_eq!(parse_integer(text.as_bytes()), value, "{text:?}");
+            assert_eq!(parse_integer(text.as_bytes()), expected, "{text:?}");
         }
     }
 

@@ -29,14 +29,14 @@ impl fmt::Display for ProtocolError {
 
 impl std::error::Error for ProtocolError {}
 
-/// Removes the first complete request from `received` and returns it, or returns `None` if more bytes are needed. Empty
-/// requests are skipped, as in Redis.
-pub fn take_request(received: &mut BytesMut) -> Result<Option<Vec<Bytes>>, ProtocolError> {
+/// Removes the first complete request from `read_buffer` and returns it, or returns `None` if more bytes are needed.
+/// Empty requests are skipped, as in Redis.
+pub fn take_request(read_buffer: &mut BytesMut) -> Result<Option<Vec<Bytes>>, ProtocolError> {
     loop {
-        let Some((request, length)) = parse_request(received)? else {
+        let Some((request, encoded_len)) = parse_request(read_buffer)? else {
             return Ok(None);
         };
-        received.advance(length);
+        read_buffer.advance(encoded_len);
         if !request.is_empty() {
             return Ok(Some(request));
         }
@@ -54,7 +54,7 @@ pub(super) fn parse_request(bytes: &[u8]) -> Result<Option<(Vec<Bytes>, usize)>,
         return Err(ProtocolError(format!("expected '*', got '{}'", first_byte.escape_ascii())));
     }
     let decoded = decode_range(bytes).map_err(|error| ProtocolError(error.to_string()))?;
-    let Some((frame, length)) = decoded else {
+    let Some((frame, encoded_len)) = decoded else {
         return Ok(None);
     };
     let RangeFrame::Array(arguments) = frame else {
@@ -67,7 +67,7 @@ pub(super) fn parse_request(bytes: &[u8]) -> Result<Option<(Vec<Bytes>, usize)>,
             _ => Err(ProtocolError("expected '$'".into())),
         })
         .collect();
-    Ok(Some((request?, length)))
+    Ok(Some((request?, encoded_len)))
 }
 
 /// Appends the RESP2 encoding of `request` to `out`. The network and the append-only log use the same format.
@@ -92,30 +92,30 @@ mod tests {
     fn parses_a_request_split_at_any_offset() {
         let request_bytes = encode_to_buffer(&["SET", "a\r\nb", ""]);
         for split_offset in 0..request_bytes.len() {
-            let mut received = BytesMut::from(&request_bytes[..split_offset]);
-            assert_eq!(take_request(&mut received), Ok(None), "cut at {split_offset}");
-            received.extend_from_slice(&request_bytes[split_offset..]);
-            let request = take_request(&mut received).expect("well-formed").expect("whole");
+            let mut read_buffer = BytesMut::from(&request_bytes[..split_offset]);
+            assert_eq!(take_request(&mut read_buffer), Ok(None), "cut at {split_offset}");
+            read_buffer.extend_from_slice(&request_bytes[split_offset..]);
+            let request = take_request(&mut read_buffer).expect("well-formed").expect("whole");
             assert_eq!(request, ["SET", "a\r\nb", ""]);
-            assert!(received.is_empty());
+            assert!(read_buffer.is_empty());
         }
     }
 
     #[test]
     fn parses_pipelined_requests_and_skips_empty_requests() {
-        let mut received = BytesMut::from("*0\r\n");
-        received.extend_from_slice(&encode_to_buffer(&["PING"]));
-        received.extend_from_slice(&encode_to_buffer(&["ECHO", "x"]));
-        assert_eq!(take_request(&mut received), Ok(Some(vec!["PING".into()])));
-        assert_eq!(take_request(&mut received), Ok(Some(vec!["ECHO".into(), "x".into()])));
-        assert_eq!(take_request(&mut received), Ok(None));
+        let mut read_buffer = BytesMut::from("*0\r\n");
+        read_buffer.extend_from_slice(&encode_to_buffer(&["PING"]));
+        read_buffer.extend_from_slice(&encode_to_buffer(&["ECHO", "x"]));
+        assert_eq!(take_request(&mut read_buffer), Ok(Some(vec!["PING".into()])));
+        assert_eq!(take_request(&mut read_buffer), Ok(Some(vec!["ECHO".into(), "x".into()])));
+        assert_eq!(take_request(&mut read_buffer), Ok(None));
     }
 
     #[test]
     fn rejects_malformed_requests() {
         for bytes in ["PING\r\n", "*1\r\n:1\r\n", "*1\r\n$-1\r\n", "*-1\r\n", "*x\r\n"] {
-            let mut received = BytesMut::from(bytes);
-            assert!(take_request(&mut received).is_err(), "{bytes:?}");
+            let mut read_buffer = BytesMut::from(bytes);
+            assert!(take_request(&mut read_buffer).is_err(), "{bytes:?}");
         }
     }
 }

@@ -9,23 +9,24 @@ use super::keyspace::Keyspace;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Session {
     pub(super) transaction: Option<Transaction>,
+    /// The name that the client set with `CLIENT SETNAME`, or an empty string.
     pub(super) name: Bytes,
-    pub(super) closing: bool,
+    pub(super) is_closing: bool,
     watched_versions: Vec<(Bytes, u64)>,
 }
 
 /// The commands that have been queued since `MULTI`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Transaction {
-    pub(super) queue: Vec<Vec<Bytes>>,
+    pub(super) queued_commands: Vec<Vec<Bytes>>,
     /// Whether a command was rejected before it could be queued. If so, `EXEC` must not run any command.
-    pub(super) aborted: bool,
+    pub(super) is_aborted: bool,
 }
 
 impl Session {
     /// Returns `true` if the client sent `QUIT`, so the host should close the connection after the last reply.
     pub fn is_closing(&self) -> bool {
-        self.closing
+        self.is_closing
     }
 
     pub(super) fn in_transaction(&self) -> bool {
@@ -48,7 +49,7 @@ impl Session {
     /// Marks the open transaction, if any, as aborted because a command was rejected before it could be queued.
     pub(super) fn abort(&mut self) {
         if let Some(transaction) = &mut self.transaction {
-            transaction.aborted = true;
+            transaction.is_aborted = true;
         }
     }
 }

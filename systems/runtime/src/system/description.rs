@@ -2,9 +2,9 @@
 //! failures. Each description is defined next to the system's code, so a new system comes with its own explanation.
 #[doc(hidden)]
 pub use crate::compat::in_system_description::*;
-/// An entry in [`Failure::anomalies`] that matches every kind of transaction cycle in Adya's classification (`G0`,
+/// An entry in [`FailureMode::anomalies`] that matches every kind of transaction cycle in Adya's classification (`G0`,
 /// `G1c`, `G-single`, `G2-item`).
-pub const CYCLE: &str = "cycle";
+pub const ANY_CYCLE_ANOMALY: &str = "cycle";
 
 /// An explanation of how a system works and fails, for the reader of a run's report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -12,12 +12,12 @@ pub struct SystemDescription {
     /// How the system handles reads and writes, in a few sentences.
     pub mechanism: &'static str,
     /// The ways in which the mechanism can fail, with the most likely first.
-    pub failures: &'static [Failure],
+    pub failures: &'static [FailureMode],
 }
 
 /// A sequence of events that leads from a system's mechanism to an anomaly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Failure {
+pub struct FailureMode {
     /// The anomalies that this failure explains, using the checkers' names (such as `stale-read` or `lost`).
     pub anomalies: &'static [&'static str],
     /// The sequence of events, one step per entry.
@@ -52,7 +52,7 @@ pub const LOST_WRITE_ANOMALIES: &[&str] = &[
     "overwritten",
     "divergence",
     "incompatible-order",
-    CYCLE,
+    ANY_CYCLE_ANOMALY,
     "torn-swap",
     "fractured-read",
     "token-not-newer",
@@ -81,7 +81,7 @@ pub const DUPLICATE_EXECUTION_ANOMALIES: &[&str] = &[
     "future-read",
     "stale-read",
     "non-linearizable",
-    CYCLE,
+    ANY_CYCLE_ANOMALY,
 ];
 
 /// The anomalies that partially visible or partially applied transactions can cause.
@@ -89,7 +89,7 @@ pub const TORN_TRANSACTION_ANOMALIES: &[&str] = &[
     "torn-swap",
     "fractured-read",
     "incompatible-order",
-    CYCLE,
+    ANY_CYCLE_ANOMALY,
     "lost-update",
     "lost",
     "stale-read",
@@ -101,16 +101,19 @@ impl SystemDescription {
     pub const NONE: SystemDescription = SystemDescription { mechanism: "", failures: &[] };
 
     /// Returns the failure that best explains an anomaly, if any.
-    pub fn best_explanation(&self, anomaly: &str) -> Option<&'static Failure> {
+    pub fn best_explanation(&self, anomaly: &str) -> Option<&'static FailureMode> {
         self.explanations(anomaly).next()
     }
 
     /// Returns the failures that explain an anomaly, with the most likely first.
-    pub fn explanations<'a>(&self, anomaly: &'a str) -> impl Iterator<Item = &'static Failure> + use<'a> {
-        let matches_anomaly = move |listed: &str| listed == anomaly || (listed == CYCLE && anomaly.starts_with('G'));
+    pub fn explanations<'a>(&self, anomaly: &'a str) -> impl Iterator<Item = &'static FailureMode> + use<'a> {
+        let matches_anomaly = move |listed_anomaly: &str| {
+            listed_anomaly == anomaly || (listed_anomaly == ANY_CYCLE_ANOMALY && anomaly.starts_with('G'))
+        };
         let failures = self.failures;
-        let listed =
-            failures.iter().filter(move |failure| failure.anomalies.iter().any(|listed| matches_anomaly(listed)));
-        listed.chain(failures.iter().filter(move |_| CROSS_NODE_ANOMALIES.contains(&anomaly)))
+        let matching_failures = failures
+            .iter()
+            .filter(move |failure| failure.anomalies.iter().any(|listed_anomaly| matches_anomaly(listed_anomaly)));
+        matching_failures.chain(failures.iter().filter(move |_| CROSS_NODE_ANOMALIES.contains(&anomaly)))
     }
 }

@@ -4,7 +4,7 @@
 pub mod description;
 
 use crate::node::{Node, NodeFuture};
-use crate::redis::aof::TornTransaction;
+use crate::redis::aof::TornTransactionPolicy;
 use crate::system::description::SystemDescription;
 
 /// A consistency model that a system claims or provides.
@@ -43,7 +43,7 @@ impl Level {
 
 /// The fault families that every system must tolerate unless its claims state otherwise. They cover all kinds of
 /// partitions, slow links, faults that affect individual messages, pauses, crashes, power loss and clock skew.
-pub const MINIMUM: &[&str] = &[
+pub const BASELINE_FAULTS: &[&str] = &[
     "none",
     "partition",
     "one-way",
@@ -59,30 +59,30 @@ pub const MINIMUM: &[&str] = &[
     "power-loss",
 ];
 
-/// Returns [`MINIMUM`] without one fault family. Panics if `family` is not in the list, which is a compile error in a
-/// constant.
-pub const fn minimum_without(family: &str) -> [&'static str; MINIMUM.len() - 1] {
-    let mut remaining = ["none"; MINIMUM.len() - 1];
+/// Returns [`BASELINE_FAULTS`] without one fault family. Panics if `family` is not in the list, which is a compile
+/// error in a constant.
+pub const fn baseline_faults_without(family: &str) -> [&'static str; BASELINE_FAULTS.len() - 1] {
+    let mut remaining_families = ["none"; BASELINE_FAULTS.len() - 1];
     let (mut index, mut kept_count) = (0, 0);
-    while index < MINIMUM.len() {
-        if !str_eq(MINIMUM[index], family) {
-            remaining[kept_count] = MINIMUM[index];
+    while index < BASELINE_FAULTS.len() {
+        if !str_eq(BASELINE_FAULTS[index], family) {
+            remaining_families[kept_count] = BASELINE_FAULTS[index];
             kept_count += 1;
         }
         index += 1;
     }
-    assert!(kept_count == remaining.len(), "the fault family is not in `MINIMUM`");
-    remaining
+    assert!(kept_count == remaining_families.len(), "the fault family is not in `MINIMUM`");
+    remaining_families
 }
 
 /// Compares two strings. `==` is not available in a `const fn`.
-const fn str_eq(a: &str, b: &str) -> bool {
-    let (a, b) = (a.as_bytes(), b.as_bytes());
+const fn str_eq(left: &str, right: &str) -> bool {
+    let (left, right) = (left.as_bytes(), right.as_bytes());
     let mut index = 0;
-    while index < a.len() && index < b.len() && a[index] == b[index] {
+    while index < left.len() && index < right.len() && left[index] == right[index] {
         index += 1;
     }
-    index == a.len() && index == b.len()
+    index == left.len() && index == right.len()
 }
 
 /// A consistency guarantee and the faults under which it applies.
@@ -174,7 +174,7 @@ impl Offer {
 
 /// When Redis syncs its append-only file to disk. This corresponds to the `appendfsync` setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fsync {
+pub enum FsyncPolicy {
     /// Redis syncs before every reply.
     Always,
     /// Redis syncs before every reply, but recovery from a power loss leaves a torn transaction open in the file. All
@@ -184,10 +184,14 @@ pub enum Fsync {
     EverySecond,
 }
 
-impl Fsync {
+impl FsyncPolicy {
     /// Returns how recovery handles a transaction that was torn by a power loss.
-    pub fn torn_transaction_policy(self) -> TornTransaction {
-        if self == Fsync::AlwaysLeavingOpen { TornTransaction::LeftOpen } else { TornTransaction::CutOff }
+    pub fn torn_transaction_policy(self) -> TornTransactionPolicy {
+        if self == FsyncPolicy::AlwaysLeavingOpen {
+            TornTransactionPolicy::LeftOpen
+        } else {
+            TornTransactionPolicy::CutOff
+        }
     }
 }
 
@@ -226,7 +230,7 @@ pub struct System {
     /// The features that the system supports.
     pub offers: &'static [Offer],
     /// The sync policy of the Redis host that the system uses, or `None` if it needs no Redis host.
-    pub redis: Option<Fsync>,
+    pub redis: Option<FsyncPolicy>,
     /// Whether the system has a leader that reports each of its terms to the
     /// [`crate::node::monitor::InvariantMonitor`]. If this is `false`, faults that target the leader hit an arbitrary
     /// node.
@@ -266,13 +270,13 @@ impl System {
 
 #[cfg(test)]
 mod tests {
-    use super::{MINIMUM, minimum_without};
+    use super::{BASELINE_FAULTS, baseline_faults_without};
 
     #[test]
-    fn minimum_without_removes_one_family_and_keeps_the_order() {
-        for family in MINIMUM {
-            let expected: Vec<&str> = MINIMUM.iter().copied().filter(|other| other != family).collect();
-            assert_eq!(minimum_without(family).to_vec(), expected);
+    fn baseline_faults_without_removes_one_family_and_keeps_the_order() {
+        for family in BASELINE_FAULTS {
+            let expected: Vec<&str> = BASELINE_FAULTS.iter().copied().filter(|other| other != family).collect();
+            assert_eq!(baseline_faults_without(family).to_vec(), expected);
         }
     }
 }

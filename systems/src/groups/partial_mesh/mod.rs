@@ -21,7 +21,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
-use super::{GROUPS, Presence, api};
+use super::{GROUPS, GroupService, api};
 use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
@@ -29,8 +29,8 @@ use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::system::System;
 use crate::system::description::SystemDescription;
-use overlay::Overlay;
-use records::{Digest, Record, Records};
+use overlay::ActiveView;
+use records::{GossipDigest, MembershipRecord, RecordTable};
 
 /// The partial-mesh system. All nodes eventually agree, slightly later than in a full mesh.
 pub const GROUPS_PARTIAL_MESH: System = System {
@@ -58,9 +58,9 @@ enum GossipRequest {
     /// neighbors or is probing a silent node.
     Neighbour { urgent: bool },
     /// Sends the sender's digest and requests any newer records.
-    Compare(Digest),
+    Compare(GossipDigest),
     /// Announces a new record for the named node.
-    News(Arc<str>, Record),
+    News(Arc<str>, MembershipRecord),
 }
 
 /// The response to a [`GossipRequest`].
@@ -69,7 +69,7 @@ enum GossipResponse {
     /// Whether the receiver accepted the sender as a neighbor.
     Neighbour(bool),
     /// Whether the two nodes are still neighbors, the responder's digest, and the records that the requester lacks.
-    Compared(bool, Digest, Vec<(Arc<str>, Record)>),
+    Compared(bool, GossipDigest, Vec<(Arc<str>, MembershipRecord)>),
     /// Acknowledges an announced record.
     Noted,
 }
@@ -85,8 +85,8 @@ struct Mesh {
 
 #[derive(Debug)]
 struct State {
-    overlay: Overlay,
-    records: Records,
+    overlay: ActiveView,
+    records: RecordTable,
     rng: ChaCha8Rng,
 }
 
@@ -94,8 +94,8 @@ fn start(mut node: Node) -> NodeFuture {
     Box::pin(async move {
         let incarnation = node.begin_incarnation("lives").await?;
         let state = State {
-            overlay: Overlay::default(),
-            records: Records::new(&node.id, incarnation),
+            overlay: ActiveView::default(),
+            records: RecordTable::new(&node.id, incarnation),
             rng: rand::SeedableRng::seed_from_u64(node.rng.random()),
         };
         let state_log = StateLog::new(&node.id, &node.board);
@@ -117,7 +117,7 @@ impl Mesh {
     async fn run_gossip_loop(self, all_peers: Vec<Arc<str>>) {
         loop {
             let (neighbors, candidate) = {
-                let state = &mut *self.state();
+                let state = &mut *self.lock_state();
                 state.records.increment_heartbeat(&self.node_id);
                 let silent_peers = state.records.silent_peers(&all_peers);
                 let candidate = state.overlay.choose_candidate(&all_peers, &silent_peers, &mut state.rng);
@@ -127,21 +127,21 @@ impl Mesh {
             for neighbor in neighbors {
                 spawn(self.clone().sync_with_neighbor(neighbor));
             }
-            if let Some((node, urgent)) = candidate {
-                spawn(self.clone().request_neighbor(node, urgent));
+            if let Some((node, is_urgent)) = candidate {
+                spawn(self.clone().request_neighbor(node, is_urgent));
             }
             tokio::time::sleep(GOSSIP_INTERVAL).await;
         }
     }
 
     async fn sync_with_neighbor(self, neighbor: Arc<str>) {
-        let digest = self.state().records.digest();
+        let digest = self.lock_state().records.digest();
         let response = self.peers.request(&neighbor, GossipRequest::Compare(digest), HEARTBEAT_TIMEOUT).await;
         let Ok(GossipResponse::Compared(is_neighbor, digest, newer_records)) = response else {
             return self.drop_neighbor(&neighbor, "it is not responding");
         };
         {
-            let state = &mut *self.state();
+            let state = &mut *self.lock_state();
             state.records.merge_heartbeats(&digest);
             for (node, record) in newer_records {
                 self.merge_and_relay(state, &neighbor, &node, &record);
@@ -152,29 +152,30 @@ impl Mesh {
         }
     }
 
-    async fn request_neighbor(self, node: Arc<str>, urgent: bool) {
-        let response = self.peers.request(&node, GossipRequest::Neighbour { urgent }, HEARTBEAT_TIMEOUT).await;
+    async fn request_neighbor(self, node: Arc<str>, is_urgent: bool) {
+        let response =
+            self.peers.request(&node, GossipRequest::Neighbour { urgent: is_urgent }, HEARTBEAT_TIMEOUT).await;
         if matches!(response, Ok(GossipResponse::Neighbour(true))) {
             tracing::info!("adds {node} as a neighbor");
-            let state = &mut *self.state();
+            let state = &mut *self.lock_state();
             state.overlay.add(&node, state.records.len(), &mut state.rng);
         }
     }
 
     fn drop_neighbor(&self, neighbor: &Arc<str>, reason: &str) {
         tracing::info!("drops neighbor {neighbor} because {reason}");
-        self.state().overlay.remove(neighbor);
+        self.lock_state().overlay.remove(neighbor);
     }
 
     fn handle_request(&self, from: &Arc<str>, request: GossipRequest) -> GossipResponse {
-        let state = &mut *self.state();
+        let state = &mut *self.lock_state();
         match request {
             GossipRequest::Neighbour { urgent } => {
-                let accepted = urgent || state.overlay.has_room(state.records.len());
-                if accepted {
+                let is_accepted = urgent || state.overlay.has_room(state.records.len());
+                if is_accepted {
                     state.overlay.add(from, state.records.len(), &mut state.rng);
                 }
-                GossipResponse::Neighbour(accepted)
+                GossipResponse::Neighbour(is_accepted)
             }
             GossipRequest::Compare(digest) => {
                 state.records.merge_heartbeats(&digest);
@@ -189,14 +190,15 @@ impl Mesh {
     }
 
     /// Stores `record` if it is newer, and then relays it to the neighbors that may not have it yet.
-    fn merge_and_relay(&self, state: &mut State, from: &Arc<str>, node: &Arc<str>, record: &Record) {
+    fn merge_and_relay(&self, state: &mut State, from: &Arc<str>, node: &Arc<str>, record: &MembershipRecord) {
         if state.records.merge_record(node, record.clone()) {
-            let recipients = state.overlay.neighbors().into_iter().filter(|other| other != from && other != node);
+            let recipients =
+                state.overlay.neighbors().into_iter().filter(|neighbor| neighbor != from && neighbor != node);
             self.broadcast_record(recipients.collect(), node, record);
         }
     }
 
-    fn broadcast_record(&self, neighbors: Vec<Arc<str>>, node: &Arc<str>, record: &Record) {
+    fn broadcast_record(&self, neighbors: Vec<Arc<str>>, node: &Arc<str>, record: &MembershipRecord) {
         for neighbor in neighbors {
             let (peers, request) = (self.peers.clone(), GossipRequest::News(node.clone(), record.clone()));
             spawn(async move { peers.send_one_way(&neighbor, request, HEARTBEAT_TIMEOUT).await });
@@ -206,7 +208,7 @@ impl Mesh {
     /// Applies `change` to the local members of `group` and sends the new record to the neighbors.
     fn update_members<R>(&self, group: &str, change: impl FnOnce(&mut BTreeSet<String>) -> R) -> R {
         let (result, record, neighbors) = {
-            let state = &mut *self.state();
+            let state = &mut *self.lock_state();
             let (result, record) = state.records.update_members(&self.node_id, group, change);
             (result, record, state.overlay.neighbors())
         };
@@ -215,12 +217,12 @@ impl Mesh {
         result
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn lock_state(&self) -> MutexGuard<'_, State> {
         self.state.lock().expect("the mutex is not poisoned")
     }
 }
 
-impl Presence for Mesh {
+impl GroupService for Mesh {
     fn join(&self, group: &str, member: String) {
         self.update_members(group, |members| members.insert(member));
     }
@@ -230,6 +232,6 @@ impl Presence for Mesh {
     }
 
     fn members(&self, group: &str) -> BTreeSet<String> {
-        self.state().records.members(&self.node_id, group)
+        self.lock_state().records.members(&self.node_id, group)
     }
 }

@@ -14,13 +14,14 @@ const HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// The versioned list of local members that a node publishes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Record {
+pub(super) struct MembershipRecord {
     /// The node's incarnation (starting at 1) and the number of membership changes in that incarnation.
     version: (u64, u64),
+    /// The node's members, keyed by group name.
     members: BTreeMap<String, BTreeSet<String>>,
 }
 
-impl Record {
+impl MembershipRecord {
     /// Returns the node's members in `group`, or `None` if the record has no entry for the group.
     pub(super) fn members(&self, group: &str) -> Option<&BTreeSet<String>> {
         self.members.get(group)
@@ -28,25 +29,25 @@ impl Record {
 }
 
 /// The latest known record version and heartbeat counter of each node.
-pub(super) type Digest = BTreeMap<Arc<str>, ((u64, u64), u64)>;
+pub(super) type GossipDigest = BTreeMap<Arc<str>, ((u64, u64), u64)>;
 
 /// The latest known record of each node, keyed by node ID.
 #[derive(Debug)]
-pub(super) struct Records(BTreeMap<Arc<str>, NodeEntry>);
+pub(super) struct RecordTable(BTreeMap<Arc<str>, NodeEntry>);
 
 #[derive(Debug)]
 struct NodeEntry {
-    record: Record,
+    record: MembershipRecord,
     heartbeat_count: u64,
     /// The time at which `heartbeat_count` last increased or the record was replaced.
     last_updated: Instant,
 }
 
-impl Records {
+impl RecordTable {
     /// Creates the records of a newly started node, which knows only about itself.
-    pub(super) fn new(local_id: &Arc<str>, incarnation: u64) -> Records {
-        let record = Record { version: (incarnation, 0), ..Record::default() };
-        Records(BTreeMap::from([(
+    pub(super) fn new(local_id: &Arc<str>, incarnation: u64) -> RecordTable {
+        let record = MembershipRecord { version: (incarnation, 0), ..MembershipRecord::default() };
+        RecordTable(BTreeMap::from([(
             local_id.clone(),
             NodeEntry { record, heartbeat_count: 0, last_updated: Instant::now() },
         )]))
@@ -69,19 +70,19 @@ impl Records {
         local_id: &Arc<str>,
         group: &str,
         change: impl FnOnce(&mut BTreeSet<String>) -> R,
-    ) -> (R, Record) {
+    ) -> (R, MembershipRecord) {
         let local_record = &mut self.0.get_mut(local_id).expect("a node knows itself").record;
         local_record.version.1 += 1;
         let result = change(local_record.members.entry(group.to_owned()).or_default());
         (result, local_record.clone())
     }
 
-    pub(super) fn digest(&self) -> Digest {
+    pub(super) fn digest(&self) -> GossipDigest {
         self.0.iter().map(|(node, entry)| (node.clone(), (entry.record.version, entry.heartbeat_count))).collect()
     }
 
     /// Returns the records that are missing from the peer's digest or are newer than the digest's version.
-    pub(super) fn newer_than(&self, peer_digest: &Digest) -> Vec<(Arc<str>, Record)> {
+    pub(super) fn newer_than(&self, peer_digest: &GossipDigest) -> Vec<(Arc<str>, MembershipRecord)> {
         let is_newer = |node: &Arc<str>, entry: &NodeEntry| {
             peer_digest.get(node).is_none_or(|(version, _)| *version < entry.record.version)
         };
@@ -90,23 +91,23 @@ impl Records {
     }
 
     /// Stores `record` if it is newer than the known record for `node`. Returns `true` if the record was stored.
-    pub(super) fn merge_record(&mut self, node: &Arc<str>, record: Record) -> bool {
+    pub(super) fn merge_record(&mut self, node: &Arc<str>, record: MembershipRecord) -> bool {
         let entry = self.0.get(node);
         if entry.is_some_and(|entry| entry.record.version >= record.version) {
             return false;
         }
         // The heartbeat counter restarts at zero in each incarnation.
-        let same_incarnation = entry.filter(|entry| entry.record.version.0 == record.version.0);
-        let heartbeat_count = same_incarnation.map_or(0, |entry| entry.heartbeat_count);
+        let same_incarnation_entry = entry.filter(|entry| entry.record.version.0 == record.version.0);
+        let heartbeat_count = same_incarnation_entry.map_or(0, |entry| entry.heartbeat_count);
         self.0.insert(node.clone(), NodeEntry { record, heartbeat_count, last_updated: Instant::now() });
         true
     }
 
     /// Adopts any higher heartbeat counters from a peer's digest. Counters from a different incarnation are ignored.
-    pub(super) fn merge_heartbeats(&mut self, peer_digest: &Digest) {
+    pub(super) fn merge_heartbeats(&mut self, peer_digest: &GossipDigest) {
         for (node, ((incarnation, _), heartbeat_count)) in peer_digest {
-            let same_incarnation = self.0.get_mut(node).filter(|entry| entry.record.version.0 == *incarnation);
-            if let Some(entry) = same_incarnation.filter(|entry| entry.heartbeat_count < *heartbeat_count) {
+            let same_incarnation_entry = self.0.get_mut(node).filter(|entry| entry.record.version.0 == *incarnation);
+            if let Some(entry) = same_incarnation_entry.filter(|entry| entry.heartbeat_count < *heartbeat_count) {
                 (entry.heartbeat_count, entry.last_updated) = (*heartbeat_count, Instant::now());
             }
         }
@@ -134,36 +135,37 @@ impl NodeEntry {
 mod tests {
     use super::*;
 
-    fn records_with_member(local_id: &Arc<str>, incarnation: u64, member: &str) -> Records {
-        let mut records = Records::new(local_id, incarnation);
+    fn records_with_member(local_id: &Arc<str>, incarnation: u64, member: &str) -> RecordTable {
+        let mut records = RecordTable::new(local_id, incarnation);
         records.update_members(local_id, "g", |members| members.insert(member.to_owned()));
         records.increment_heartbeat(local_id);
         records
     }
 
-    fn sync_from(local: &mut Records, remote: &Records) {
-        for (node, record) in remote.newer_than(&local.digest()) {
-            local.merge_record(&node, record);
+    fn sync_from(local_records: &mut RecordTable, remote_records: &RecordTable) {
+        for (node, record) in remote_records.newer_than(&local_records.digest()) {
+            local_records.merge_record(&node, record);
         }
-        local.merge_heartbeats(&remote.digest());
+        local_records.merge_heartbeats(&remote_records.digest());
     }
 
     #[tokio::test(start_paused = true)]
     async fn lists_members_only_for_the_latest_incarnation_of_a_live_node() {
-        let [a, b]: [Arc<str>; 2] = ["a", "b"].map(Arc::from);
-        let (mut local, mut remote) = (Records::new(&a, 1), records_with_member(&b, 1, "m1"));
-        let listed_members = |records: &Records| records.members(&a, "g").into_iter().collect::<Vec<String>>();
-        sync_from(&mut local, &remote);
-        assert_eq!(listed_members(&local), ["m1"]);
+        let [node_a, node_b]: [Arc<str>; 2] = ["a", "b"].map(Arc::from);
+        let (mut local_records, mut remote_records) =
+            (RecordTable::new(&node_a, 1), records_with_member(&node_b, 1, "m1"));
+        let listed_members = |records: &RecordTable| records.members(&node_a, "g").into_iter().collect::<Vec<String>>();
+        sync_from(&mut local_records, &remote_records);
+        assert_eq!(listed_members(&local_records), ["m1"]);
         tokio::time::advance(HEARTBEAT_TIMEOUT * 2).await;
-        sync_from(&mut local, &remote);
-        assert_eq!(listed_members(&local), [""; 0], "the heartbeat counter has not increased");
-        remote.increment_heartbeat(&b);
-        sync_from(&mut local, &remote);
-        assert_eq!(listed_members(&local), ["m1"]);
-        let old_incarnation = remote;
-        sync_from(&mut local, &records_with_member(&b, 2, "m2"));
-        sync_from(&mut local, &old_incarnation);
-        assert_eq!(listed_members(&local), ["m2"]);
+        sync_from(&mut local_records, &remote_records);
+        assert_eq!(listed_members(&local_records), [""; 0], "the heartbeat counter has not increased");
+        remote_records.increment_heartbeat(&node_b);
+        sync_from(&mut local_records, &remote_records);
+        assert_eq!(listed_members(&local_records), ["m1"]);
+        let old_incarnation_records = remote_records;
+        sync_from(&mut local_records, &records_with_member(&node_b, 2, "m2"));
+        sync_from(&mut local_records, &old_incarnation_records);
+        assert_eq!(listed_members(&local_records), ["m2"]);
     }
 }

@@ -13,16 +13,16 @@ use futures::future::join_all;
 use tokio::sync::oneshot;
 
 use super::durable::Record;
-use super::locks::Mode;
+use super::locks::LockMode;
 use super::message::{Decision, Reply, Request, Txn, Vote};
-use super::{Mesh, Rule, Rules};
-use crate::hash_ring::Ring;
+use super::{ProtocolConfig, Rule, ShardRouter};
+use crate::hash_ring::HashRing;
 use crate::net::call::CallError;
 use crate::node::journal::Journal;
 use crate::node::spawn;
-use crate::shortener::commands::{Execute, unexpected_outcome};
-use crate::shortener::machine::{Command, Outcome, Proposal};
+use crate::shortener::commands::{CommandExecutor, unexpected_outcome};
 use crate::shortener::session::SequenceNumbers;
+use crate::shortener::state_machine::{Command, Outcome, Proposal};
 use crate::shortener::transaction::{TransactionView, Write, accessed_codes, written_codes};
 use crate::shortener::{MicroOperation, TransactionResult, Unavailable};
 
@@ -35,21 +35,21 @@ const SINGLE_SHARD_TIMEOUT: Duration = Duration::from_millis(600);
 /// A node's transaction coordinator. Clones share the same state.
 #[derive(Clone)]
 pub(super) struct Coordinator {
-    mesh: Mesh,
-    ring: Arc<Ring>,
+    shard_router: ShardRouter,
+    hash_ring: Arc<HashRing>,
     incarnation: u64,
     journal: Journal<Record>,
-    rules: Rules,
+    rules: ProtocolConfig,
     sequence_numbers: SequenceNumbers,
-    state: Arc<Mutex<State>>,
+    state: Arc<Mutex<CoordinatorState>>,
 }
 
 #[derive(Debug, Default)]
-struct State {
+struct CoordinatorState {
     last_txn_number: u64,
     /// The transactions that have not been decided yet.
-    undecided: BTreeSet<Txn>,
-    committed: BTreeSet<Txn>,
+    undecided_txns: BTreeSet<Txn>,
+    committed_txns: BTreeSet<Txn>,
 }
 
 /// The result of a transaction, as reported to the client. As the error type of a phase, it gives the reason for the
@@ -57,20 +57,20 @@ struct State {
 type TxnResult = Result<TransactionResult, Unavailable>;
 
 impl Coordinator {
-    /// Creates the coordinator for a new incarnation of the node. `committed` holds the commit decisions recovered from
-    /// the journal.
+    /// Creates the coordinator for a new incarnation of the node. `committed_txns` holds the commit decisions recovered
+    /// from the journal.
     pub(super) fn new(
-        mesh: Mesh,
-        ring: Ring,
+        shard_router: ShardRouter,
+        hash_ring: HashRing,
         incarnation: u64,
-        committed: BTreeSet<Txn>,
+        committed_txns: BTreeSet<Txn>,
         journal: Journal<Record>,
-        rules: Rules,
+        rules: ProtocolConfig,
     ) -> Coordinator {
-        let state = Arc::new(Mutex::new(State { committed, ..State::default() }));
+        let state = Arc::new(Mutex::new(CoordinatorState { committed_txns, ..CoordinatorState::default() }));
         Coordinator {
-            mesh,
-            ring: Arc::new(ring),
+            shard_router,
+            hash_ring: Arc::new(hash_ring),
             incarnation,
             journal,
             rules,
@@ -82,7 +82,7 @@ impl Coordinator {
     /// Returns this coordinator's decision for the transaction.
     pub(super) fn decision(&self, txn: &Txn) -> Decision {
         let state = self.state();
-        match (state.undecided.contains(txn), state.committed.contains(txn)) {
+        match (state.undecided_txns.contains(txn), state.committed_txns.contains(txn)) {
             (true, _) => Decision::Open,
             (_, true) => Decision::Commit,
             _ => Decision::NoRecord,
@@ -91,10 +91,10 @@ impl Coordinator {
 
     /// Executes a command on the shard of `owner`.
     async fn run_on_shard(&self, owner: &Arc<str>, command: Command) -> Result<Outcome, Unavailable> {
-        let (pending, settled) = self.sequence_numbers.next();
-        let session = (self.mesh.node_id.clone(), self.incarnation);
-        let proposal = Proposal { session, number: pending.number, settled, command };
-        match self.mesh.call(owner, Request::Run(proposal), SINGLE_SHARD_TIMEOUT).await {
+        let (pending_command, settled_below) = self.sequence_numbers.next();
+        let session = (self.shard_router.node_id.clone(), self.incarnation);
+        let proposal = Proposal { session, number: pending_command.number, settled: settled_below, command };
+        match self.shard_router.call(owner, Request::Run(proposal), SINGLE_SHARD_TIMEOUT).await {
             Ok(Reply::Outcome(outcome)) => Ok(outcome),
             Ok(Reply::Busy) => Err(Unavailable::NoEffect("a transaction holds the link".into())),
             Err(CallError::NotSent(reason)) => {
@@ -105,19 +105,19 @@ impl Coordinator {
         }
     }
 
-    async fn transact(&self, steps: Vec<MicroOperation>) -> TxnResult {
-        let mut locks_by_shard: BTreeMap<Arc<str>, Vec<(String, Mode)>> = BTreeMap::new();
-        let written_codes = written_codes(&steps);
-        for code in accessed_codes(&steps) {
-            let mode = if written_codes.contains(code) { Mode::Exclusive } else { Mode::Shared };
-            locks_by_shard.entry(self.ring.owner(code).clone()).or_default().push((code.to_owned(), mode));
+    async fn transact(&self, micro_operations: Vec<MicroOperation>) -> TxnResult {
+        let mut locks_by_shard: BTreeMap<Arc<str>, Vec<(String, LockMode)>> = BTreeMap::new();
+        let written_codes = written_codes(&micro_operations);
+        for code in accessed_codes(&micro_operations) {
+            let mode = if written_codes.contains(code) { LockMode::Exclusive } else { LockMode::Shared };
+            locks_by_shard.entry(self.hash_ring.owner(code).clone()).or_default().push((code.to_owned(), mode));
         }
         let Some((owner, _)) = locks_by_shard.first_key_value().filter(|_| locks_by_shard.len() == 1) else {
-            return self.transact_across_shards(steps, locks_by_shard).await;
+            return self.transact_across_shards(micro_operations, locks_by_shard).await;
         };
-        match self.run_on_shard(owner, Command::Transact(steps)).await? {
-            Outcome::Transaction(committed) => Ok(committed),
-            other => Err(unexpected_outcome(&other)),
+        match self.run_on_shard(owner, Command::Transact(micro_operations)).await? {
+            Outcome::Transaction(txn_result) => Ok(txn_result),
+            outcome => Err(unexpected_outcome(&outcome)),
         }
     }
 
@@ -125,17 +125,17 @@ impl Coordinator {
     /// coordinator that stopped halfway would leave all participants in doubt.
     async fn transact_across_shards(
         &self,
-        steps: Vec<MicroOperation>,
-        locks_by_shard: BTreeMap<Arc<str>, Vec<(String, Mode)>>,
+        micro_operations: Vec<MicroOperation>,
+        locks_by_shard: BTreeMap<Arc<str>, Vec<(String, LockMode)>>,
     ) -> TxnResult {
         let (sender, receiver) = oneshot::channel();
-        let this = self.clone();
+        let coordinator = self.clone();
         spawn(async move {
-            let txn = this.begin();
-            let result = this.run_phases(&txn, steps, &locks_by_shard).await;
-            if this.state().undecided.remove(&txn) {
-                this.mesh.reporter.report_decision(&txn, false);
-                this.broadcast_decision(locks_by_shard.keys(), &txn, false);
+            let txn = coordinator.begin_transaction();
+            let result = coordinator.run_phases(&txn, micro_operations, &locks_by_shard).await;
+            if coordinator.state().undecided_txns.remove(&txn) {
+                coordinator.shard_router.reporter.report_decision(&txn, false);
+                coordinator.broadcast_decision(locks_by_shard.keys(), &txn, false);
             }
             // The client may have disconnected.
             let _send_result = sender.send(result);
@@ -143,55 +143,59 @@ impl Coordinator {
         receiver.await.unwrap_or_else(|_| Err(Unavailable::MayTakeEffect("the coordinator ended".into())))
     }
 
-    fn begin(&self) -> Txn {
+    fn begin_transaction(&self) -> Txn {
         let mut state = self.state();
         state.last_txn_number += 1;
-        let txn = Txn { coordinator: self.mesh.node_id.clone(), life: self.incarnation, number: state.last_txn_number };
-        state.undecided.insert(txn.clone());
+        let txn = Txn {
+            coordinator: self.shard_router.node_id.clone(),
+            life: self.incarnation,
+            number: state.last_txn_number,
+        };
+        state.undecided_txns.insert(txn.clone());
         txn
     }
 
     async fn run_phases(
         &self,
         txn: &Txn,
-        steps: Vec<MicroOperation>,
-        locks_by_shard: &BTreeMap<Arc<str>, Vec<(String, Mode)>>,
+        micro_operations: Vec<MicroOperation>,
+        locks_by_shard: &BTreeMap<Arc<str>, Vec<(String, LockMode)>>,
     ) -> TxnResult {
-        let view = match self.read(txn, locks_by_shard).await {
+        let view = match self.lock_and_read(txn, locks_by_shard).await {
             Ok(view) => view,
-            Err(aborted) => return aborted,
+            Err(abort_result) => return abort_result,
         };
-        let (results, writes) = match view.run(steps) {
+        let (results, writes) = match view.run(micro_operations) {
             Ok(output) => output,
             Err(reason) => return Ok(TransactionResult::Aborted(reason)),
         };
         let mut writes_by_shard: BTreeMap<Arc<str>, Vec<Write>> = BTreeMap::new();
         for write in writes {
-            writes_by_shard.entry(self.ring.owner(write.code()).clone()).or_default().push(write);
+            writes_by_shard.entry(self.hash_ring.owner(write.code()).clone()).or_default().push(write);
         }
-        if let Err(aborted) = self.prepare(txn, locks_by_shard.keys(), &writes_by_shard).await {
-            return aborted;
+        if let Err(abort_result) = self.collect_votes(txn, locks_by_shard.keys(), &writes_by_shard).await {
+            return abort_result;
         }
         if !writes_by_shard.is_empty() {
-            if self.rules.pre_commit && !self.pre_commit(txn, writes_by_shard.keys()).await {
+            if self.rules.has_pre_commit_phase && !self.pre_commit(txn, writes_by_shard.keys()).await {
                 return Ok(TransactionResult::Aborted("a participant had aborted alone".into()));
             }
             self.record_commit(txn).await;
-            self.mesh.reporter.report_decision(txn, true);
+            self.shard_router.reporter.report_decision(txn, true);
             self.broadcast_decision(writes_by_shard.keys(), txn, true);
         }
         Ok(TransactionResult::Yes(results))
     }
 
     /// Locks and reads all of the transaction's links.
-    async fn read(
+    async fn lock_and_read(
         &self,
         txn: &Txn,
-        locks_by_shard: &BTreeMap<Arc<str>, Vec<(String, Mode)>>,
+        locks_by_shard: &BTreeMap<Arc<str>, Vec<(String, LockMode)>>,
     ) -> Result<TransactionView, TxnResult> {
         let requests = locks_by_shard.iter().map(|(owner, requested_locks)| {
             let request = Request::Read(txn.clone(), requested_locks.clone());
-            async move { (requested_locks, self.mesh.call(owner, request, PHASE_TIMEOUT).await) }
+            async move { (requested_locks, self.shard_router.call(owner, request, PHASE_TIMEOUT).await) }
         });
         let mut view = TransactionView::default();
         for (requested_locks, reply) in join_all(requests).await {
@@ -212,7 +216,7 @@ impl Coordinator {
     }
 
     /// Requests a vote from every participant. A read-only participant reports whether it still holds its locks.
-    async fn prepare(
+    async fn collect_votes(
         &self,
         txn: &Txn,
         owners: impl Iterator<Item = &Arc<str>>,
@@ -221,7 +225,7 @@ impl Coordinator {
         let writing_shards: Vec<Arc<str>> = writes_by_shard.keys().cloned().collect();
         let requests = owners.map(|owner| {
             let writes = writes_by_shard.get(owner).cloned().unwrap_or_default();
-            self.mesh.call(owner, Request::Prepare(txn.clone(), writes, writing_shards.clone()), PHASE_TIMEOUT)
+            self.shard_router.call(owner, Request::Prepare(txn.clone(), writes, writing_shards.clone()), PHASE_TIMEOUT)
         });
         for reply in join_all(requests).await {
             match reply {
@@ -239,8 +243,9 @@ impl Coordinator {
     /// Notifies every writing participant that all votes were yes. A participant that does not reply in time is assumed
     /// to have crashed, and it queries the outcome after it restarts. Returns `false` if a participant has aborted
     /// unilaterally, which happens only if that assumption was wrong.
-    async fn pre_commit(&self, txn: &Txn, writers: impl Iterator<Item = &Arc<str>>) -> bool {
-        let requests = writers.map(|owner| self.mesh.call(owner, Request::PreCommit(txn.clone()), PHASE_TIMEOUT));
+    async fn pre_commit(&self, txn: &Txn, writing_shards: impl Iterator<Item = &Arc<str>>) -> bool {
+        let requests =
+            writing_shards.map(|owner| self.shard_router.call(owner, Request::PreCommit(txn.clone()), PHASE_TIMEOUT));
         join_all(requests).await.iter().all(|reply| !matches!(reply, Ok(Reply::Vote(Vote::No))))
     }
 
@@ -248,25 +253,26 @@ impl Coordinator {
     async fn record_commit(&self, txn: &Txn) {
         // Deliberate bug in `two-phase-commit-forgetful`.
         if self.rules.enforces(Rule::LogDecision) {
-            self.mesh.fail_stop.unwrap_or_halt(self.journal.write(&Record::Committed(txn.clone())).await).await;
+            self.shard_router.fail_stop.unwrap_or_halt(self.journal.write(&Record::Committed(txn.clone())).await).await;
         }
         let mut state = self.state();
-        state.undecided.remove(txn);
-        state.committed.insert(txn.clone());
+        state.undecided_txns.remove(txn);
+        state.committed_txns.insert(txn.clone());
     }
 
     /// Sends the decision to `owners` without retrying. A participant that misses the decision queries the coordinator
     /// later.
-    fn broadcast_decision<'o>(&self, owners: impl Iterator<Item = &'o Arc<str>>, txn: &Txn, commit: bool) {
+    fn broadcast_decision<'o>(&self, owners: impl Iterator<Item = &'o Arc<str>>, txn: &Txn, should_commit: bool) {
         for owner in owners {
-            let (mesh, owner, request) = (self.mesh.clone(), owner.clone(), Request::End(txn.clone(), commit));
+            let (shard_router, owner, request) =
+                (self.shard_router.clone(), owner.clone(), Request::End(txn.clone(), should_commit));
             spawn(async move {
-                let _reply = mesh.call(&owner, request, PHASE_TIMEOUT).await;
+                let _reply = shard_router.call(&owner, request, PHASE_TIMEOUT).await;
             });
         }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, CoordinatorState> {
         self.state.lock().expect("the mutex is not poisoned")
     }
 }
@@ -282,24 +288,28 @@ fn shard_key(command: &Command) -> &str {
         | Command::Delete { code } => code,
         Command::Claim { alias, .. } => alias,
         Command::Lock { name } | Command::Unlock { name, .. } => name,
-        Command::Transact(steps) => accessed_codes(steps).first().copied().unwrap_or_default(),
+        Command::Transact(micro_operations) => accessed_codes(micro_operations).first().copied().unwrap_or_default(),
     }
 }
 
-impl Execute for Coordinator {
+impl CommandExecutor for Coordinator {
     async fn execute(&self, command: Command) -> Result<Outcome, Unavailable> {
         match command {
-            Command::Transact(steps) => self.transact(steps).await.map(Outcome::Transaction),
+            Command::Transact(micro_operations) => self.transact(micro_operations).await.map(Outcome::Transaction),
             command => {
-                let owner = self.ring.owner(shard_key(&command)).clone();
+                let owner = self.hash_ring.owner(shard_key(&command)).clone();
                 self.run_on_shard(&owner, command).await
             }
         }
     }
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
-        match self.mesh.call(self.ring.owner(code), Request::Redirects(code.into()), SINGLE_SHARD_TIMEOUT).await {
-            Ok(Reply::Outcome(Outcome::Redirects(redirects))) => Ok(redirects),
+        match self
+            .shard_router
+            .call(self.hash_ring.owner(code), Request::Redirects(code.into()), SINGLE_SHARD_TIMEOUT)
+            .await
+        {
+            Ok(Reply::Outcome(Outcome::Redirects(redirect_count))) => Ok(redirect_count),
             Ok(_) => Err(Unavailable::NoEffect("the shard failed".into())),
             Err(error) => Err(Unavailable::NoEffect(error.to_string())),
         }

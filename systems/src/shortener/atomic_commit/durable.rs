@@ -7,7 +7,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::message::Txn;
-use crate::shortener::machine::{Proposal, StateMachine};
+use crate::shortener::state_machine::{Proposal, StateMachine};
 use crate::shortener::transaction::Write;
 
 /// A journal record. The coordinator and the participant share one file, so a single sync makes the records of both
@@ -40,35 +40,37 @@ pub(super) struct PreparedWrites {
 /// The state that results from replaying all journal records.
 #[derive(Debug, Default)]
 pub(super) struct RecoveredState {
-    pub(super) incarnations: u64,
-    pub(super) machine: StateMachine,
+    pub(super) incarnation_count: u64,
+    pub(super) state_machine: StateMachine,
     /// The in-doubt transactions, each with a flag that is set if a pre-commit arrived.
-    pub(super) prepared: BTreeMap<Txn, (PreparedWrites, bool)>,
-    pub(super) ended: BTreeMap<Txn, bool>,
-    pub(super) committed: BTreeSet<Txn>,
+    pub(super) prepared_txns: BTreeMap<Txn, (PreparedWrites, bool)>,
+    /// The outcome of each transaction that this participant finished: `true` for commit, `false` for abort.
+    pub(super) txn_outcomes: BTreeMap<Txn, bool>,
+    /// The transactions that this node decided to commit as coordinator.
+    pub(super) committed_txns: BTreeSet<Txn>,
 }
 
 impl Extend<Record> for RecoveredState {
     fn extend<I: IntoIterator<Item = Record>>(&mut self, records: I) {
         for record in records {
             match record {
-                Record::Incarnation(incarnations) => self.incarnations = incarnations,
-                Record::Ran(proposal) => _ = self.machine.apply(&proposal),
-                Record::Prepared(txn, pending_writes) => _ = self.prepared.insert(txn, (pending_writes, false)),
+                Record::Incarnation(incarnation_count) => self.incarnation_count = incarnation_count,
+                Record::Ran(proposal) => _ = self.state_machine.apply(&proposal),
+                Record::Prepared(txn, pending_writes) => _ = self.prepared_txns.insert(txn, (pending_writes, false)),
                 Record::PreCommitted(txn) => {
-                    if let Some((_, pre_committed)) = self.prepared.get_mut(&txn) {
-                        *pre_committed = true;
+                    if let Some((_, is_pre_committed)) = self.prepared_txns.get_mut(&txn) {
+                        *is_pre_committed = true;
                     }
                 }
-                Record::Ended(txn, commit) => {
-                    if let Some((pending_writes, _)) = self.prepared.remove(&txn)
-                        && commit
+                Record::Ended(txn, is_commit) => {
+                    if let Some((pending_writes, _)) = self.prepared_txns.remove(&txn)
+                        && is_commit
                     {
-                        self.machine.write(&pending_writes.writes);
+                        self.state_machine.apply_writes(&pending_writes.writes);
                     }
-                    self.ended.insert(txn, commit);
+                    self.txn_outcomes.insert(txn, is_commit);
                 }
-                Record::Committed(txn) => _ = self.committed.insert(txn),
+                Record::Committed(txn) => _ = self.committed_txns.insert(txn),
             }
         }
     }
@@ -84,16 +86,27 @@ mod tests {
 
     #[test]
     fn prepared_writes_persist_until_decided_and_apply_only_on_commit() {
-        let write = |url: &str| Write::Target("a".into(), url.into());
-        let prepared = |number, url| {
-            Record::Prepared(txn(number), PreparedWrites { writes: vec![write(url)], participants: vec!["n1".into()] })
+        let target_write = |url: &str| Write::Target("a".into(), url.into());
+        let prepared_record = |number, url| {
+            Record::Prepared(
+                txn(number),
+                PreparedWrites { writes: vec![target_write(url)], participants: vec!["n1".into()] },
+            )
         };
-        let mut recovered = RecoveredState::default();
-        recovered.extend([prepared(1, "https://1"), prepared(2, "https://2"), prepared(3, "https://3")]);
-        recovered.extend([Record::Ended(txn(1), true), Record::Ended(txn(2), false), Record::PreCommitted(txn(3))]);
-        assert_eq!(recovered.machine.target("a").as_deref(), Some("https://1"));
-        assert_eq!(recovered.prepared.keys().collect::<Vec<_>>(), [&txn(3)]);
-        assert!(recovered.prepared[&txn(3)].1, "the pre-commit state must survive a restart");
-        assert_eq!(recovered.ended, BTreeMap::from([(txn(1), true), (txn(2), false)]));
+        let mut recovered_state = RecoveredState::default();
+        recovered_state.extend([
+            prepared_record(1, "https://1"),
+            prepared_record(2, "https://2"),
+            prepared_record(3, "https://3"),
+        ]);
+        recovered_state.extend([
+            Record::Ended(txn(1), true),
+            Record::Ended(txn(2), false),
+            Record::PreCommitted(txn(3)),
+        ]);
+        assert_eq!(recovered_state.state_machine.target("a").as_deref(), Some("https://1"));
+        assert_eq!(recovered_state.prepared_txns.keys().collect::<Vec<_>>(), [&txn(3)]);
+        assert!(recovered_state.prepared_txns[&txn(3)].1, "the pre-commit state must survive a restart");
+        assert_eq!(recovered_state.txn_outcomes, BTreeMap::from([(txn(1), true), (txn(2), false)]));
     }
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::locks::Mode;
-use crate::shortener::machine::{Outcome, Proposal};
+use super::locks::LockMode;
+use crate::shortener::state_machine::{Outcome, Proposal};
 use crate::shortener::transaction::Write;
 
 /// A transaction ID, which identifies the coordinator and its sequence number for the transaction.
@@ -15,6 +15,7 @@ pub(super) struct Txn {
     pub(super) coordinator: Arc<str>,
     /// The coordinator's incarnation number. The field name appears in a run's log.
     pub(super) life: u64,
+    /// The coordinator's sequence number for the transaction, within its incarnation.
     pub(super) number: u64,
 }
 
@@ -32,7 +33,7 @@ pub(super) enum Request {
     /// Requests the number of times that a link was followed.
     Redirects(String),
     /// Locks these links for a transaction and reads them.
-    Read(Txn, Vec<(String, Mode)>),
+    Read(Txn, Vec<(String, LockMode)>),
     /// Requests a vote on committing the transaction with these writes to this shard. The last field lists all
     /// participants that have writes.
     Prepare(Txn, Vec<Write>, Vec<Arc<str>>),
@@ -77,7 +78,7 @@ pub(super) struct TxnStatus {
     /// The node's decision in its role as coordinator.
     pub(super) coordinator: Decision,
     /// The node's progress in its role as participant.
-    pub(super) participant: Stage,
+    pub(super) participant: ParticipantStage,
 }
 
 /// A coordinator's decision for a transaction.
@@ -92,24 +93,30 @@ pub(super) enum Decision {
 
 /// A participant's progress through the commit protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) enum Stage {
+pub(super) enum ParticipantStage {
     /// The participant has not voted, and it will vote no.
     NotVoted,
     /// The participant voted yes. If it has restarted since, it may have missed decisions by other nodes.
     Prepared {
+        /// Whether the participant has restarted since it voted.
         restarted: bool,
     },
     /// The participant voted yes and knows that all participants voted yes.
     PreCommitted {
+        /// Whether the participant has restarted since it voted.
         restarted: bool,
     },
     Aborted,
     Committed,
 }
 
-impl Stage {
+impl ParticipantStage {
     /// Returns the stage of an in-doubt transaction that was recovered from the journal.
-    pub(super) fn after_restart(pre_committed: bool) -> Stage {
-        if pre_committed { Stage::PreCommitted { restarted: true } } else { Stage::Prepared { restarted: true } }
+    pub(super) fn after_restart(is_pre_committed: bool) -> ParticipantStage {
+        if is_pre_committed {
+            ParticipantStage::PreCommitted { restarted: true }
+        } else {
+            ParticipantStage::Prepared { restarted: true }
+        }
     }
 }

@@ -9,8 +9,8 @@
 //! | `coordinator` | The coordinator role | Gray 1978; presumed abort: Mohan and Lindsay 1983 |
 //! | `recovery` | Resolution of in-doubt transactions | Bernstein et al. 1987, chapter 7; Skeen 1981 |
 //! | `durable` | State that survives a crash | |
-//! | `published` | Reports to the invariant monitor | Bernstein et al. 1987, section 7.3 |
-//! | [`weakened`] | Buggy variants | |
+//! | `reporter` | Reports to the invariant monitor | Bernstein et al. 1987, section 7.3 |
+//! | [`buggy`] | Buggy variants | |
 //!
 //! Sources: Jim Gray, "Notes on Data Base Operating Systems" (1978); Philip Bernstein, Vassos Hadzilacos and Nathan
 //! Goodman, "Concurrency Control and Recovery in Database Systems" (1987); Dale Skeen, "Nonblocking Commit Protocols"
@@ -18,16 +18,16 @@
 //!
 //! A fixed hash ring assigns each link to a node. The journal is never compacted, so a decision is never forgotten.
 
+pub mod buggy;
 mod coordinator;
 mod durable;
 mod locks;
 mod message;
-mod published;
 mod recovery;
+mod reporter;
 mod shard;
 #[cfg(test)]
 mod tests;
-pub mod weakened;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -35,20 +35,22 @@ use std::time::Duration;
 use futures::future::try_join;
 
 use super::api;
-use crate::hash_ring::Ring;
+#[doc(hidden)]
+pub use crate::compat::in_shortener_atomic_commit::*;
+use crate::hash_ring::HashRing;
 use crate::net::call::CallError;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::fail_stop::FailStop;
 use crate::node::journal::Journal;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::description::{Failure, SystemDescription, TORN_TRANSACTION_ANOMALIES};
-use crate::system::{Claim, Level, MINIMUM, Offer, System};
+use crate::system::description::{FailureMode, SystemDescription, TORN_TRANSACTION_ANOMALIES};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 use coordinator::Coordinator;
 use durable::{PreparedWrites, Record, RecoveredState};
 use message::{Reply, Request};
-use published::MonitorReporter;
 use recovery::Recovery;
+use reporter::MonitorReporter;
 use shard::Shard;
 
 /// The protocol rules that a buggy variant can disable.
@@ -68,16 +70,16 @@ enum Rule {
 
 /// The protocol configuration of a node.
 #[derive(Clone, Copy, Debug)]
-struct Rules {
+struct ProtocolConfig {
     /// Whether a pre-commit phase runs between the votes and the decision.
-    pre_commit: bool,
+    has_pre_commit_phase: bool,
     disabled_rule: Option<Rule>,
 }
 
-const TWO_PHASES: Rules = Rules { pre_commit: false, disabled_rule: None };
-const THREE_PHASES: Rules = Rules { pre_commit: true, disabled_rule: None };
+const TWO_PHASE_CONFIG: ProtocolConfig = ProtocolConfig { has_pre_commit_phase: false, disabled_rule: None };
+const THREE_PHASE_CONFIG: ProtocolConfig = ProtocolConfig { has_pre_commit_phase: true, disabled_rule: None };
 
-impl Rules {
+impl ProtocolConfig {
     fn enforces(self, rule: Rule) -> bool {
         self.disabled_rule != Some(rule)
     }
@@ -93,7 +95,7 @@ pub const TWO_PHASE_COMMIT: System = System {
     offers: Offer::ALL_SHORTENER_FEATURES,
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Serializable, under: MINIMUM, weakened: false }],
+    claims: &[Claim { level: Level::Serializable, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "Each link is stored on one shard. A transaction locks and reads its links, and then the \
                     coordinator asks each participating shard to vote. A participant writes its yes vote to disk and \
@@ -102,7 +104,7 @@ pub const TWO_PHASE_COMMIT: System = System {
                     for it.",
         failures: &[],
     },
-    start: |node| start(node, TWO_PHASES),
+    start: |node| start(node, TWO_PHASE_CONFIG),
 };
 
 /// The nemeses that keep message delays bounded. Nodes may crash and restart, but no message is late.
@@ -117,14 +119,14 @@ pub const THREE_PHASE_COMMIT: System = System {
     source: "Skeen 1981, \"Nonblocking Commit Protocols\"",
     claims: &[
         Claim { level: Level::Serializable, under: BOUNDED_DELAY_NEMESES, weakened: false },
-        Claim { level: Level::Serializable, under: MINIMUM, weakened: true },
+        Claim { level: Level::Serializable, under: BASELINE_FAULTS, weakened: true },
     ],
     story: SystemDescription {
         mechanism: "Three-phase commit adds a pre-commit message between the votes and the decision, which announces \
                     that all votes were yes. If the coordinator stops responding, the participants that can reach \
                     each other finish the transaction. They commit if any of them received the pre-commit, and abort \
                     otherwise.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: TORN_TRANSACTION_ANOMALIES,
             steps: &[
                 "[if partition] All participants vote yes. The pre-commit message to one participant is delayed, or a \
@@ -141,13 +143,13 @@ pub const THREE_PHASE_COMMIT: System = System {
             cost: "Links stay locked while the coordinator is down or unreachable.",
         }],
     },
-    start: |node| start(node, THREE_PHASES),
+    start: |node| start(node, THREE_PHASE_CONFIG),
     ..TWO_PHASE_COMMIT
 };
 
 /// Routes requests to any shard, including the node's own shard. Clones share the same state.
 #[derive(Clone)]
-struct Mesh {
+struct ShardRouter {
     node_id: Arc<str>,
     peers: Peers<Request, Reply>,
     shard: Shard,
@@ -155,72 +157,82 @@ struct Mesh {
     reporter: MonitorReporter,
 }
 
-impl Mesh {
+impl ShardRouter {
     /// Sends a request to the named node and waits for the reply. A request to the local node bypasses the network.
-    async fn call(&self, name: &Arc<str>, request: Request, timeout: Duration) -> Result<Reply, CallError> {
-        if *name == self.node_id {
+    async fn call(&self, target_node: &Arc<str>, request: Request, timeout: Duration) -> Result<Reply, CallError> {
+        if *target_node == self.node_id {
             return Ok(self.handle_request(request).await);
         }
-        let reply = self.peers.request(name, request.clone(), timeout).await?;
-        self.reporter.report_reply(name, &request, &reply);
+        let reply = self.peers.request(target_node, request.clone(), timeout).await?;
+        self.reporter.report_reply(target_node, &request, &reply);
         Ok(reply)
     }
 
     /// Handles a request on the local shard.
     async fn handle_request(&self, request: Request) -> Reply {
         let result = match request {
-            Request::Run(proposal) => self.shard.run(proposal).await,
+            Request::Run(proposal) => self.shard.run_command(proposal).await,
             Request::Redirects(code) => self.shard.redirects(&code).await,
-            Request::Read(txn, requested_locks) => self.shard.read(txn, requested_locks).await,
+            Request::Read(txn, requested_locks) => self.shard.lock_and_read(txn, requested_locks).await,
             Request::Prepare(txn, writes, participants) => {
                 self.shard.prepare(txn, PreparedWrites { writes, participants }).await
             }
             Request::PreCommit(txn) => self.shard.pre_commit(&txn).await,
-            Request::End(txn, commit) => self.shard.end(&txn, commit).await,
+            Request::End(txn, should_commit) => self.shard.apply_decision(&txn, should_commit).await,
             Request::Stand(_) => Ok(Reply::Busy),
         };
         self.fail_stop.unwrap_or_halt(result).await
     }
 }
 
-fn start(node: Node, rules: Rules) -> NodeFuture {
+fn start(node: Node, config: ProtocolConfig) -> NodeFuture {
     Box::pin(async move {
         // Deliberate bug in `two-phase-commit-torn-log`.
-        let open =
-            if rules.enforces(Rule::TruncateTornTail) { Journal::<Record>::open } else { Journal::open_without_repair };
-        let (journal, records) = open(&node.disk, "commit")?;
-        let mut recovered = RecoveredState::default();
-        recovered.extend(records);
-        let incarnation = recovered.incarnations + 1;
+        let open_journal = if config.enforces(Rule::TruncateTornTail) {
+            Journal::<Record>::open
+        } else {
+            Journal::open_without_repair
+        };
+        let (journal, records) = open_journal(&node.disk, "commit")?;
+        let mut recovered_state = RecoveredState::default();
+        recovered_state.extend(records);
+        let incarnation = recovered_state.incarnation_count + 1;
         journal.write(&Record::Incarnation(incarnation)).await?;
         node.board.begin_incarnation(&node.id, "commit", incarnation);
 
         let fail_stop = FailStop::new();
         let reporter = MonitorReporter { node_id: node.id.clone(), monitor: node.board.clone() };
-        reporter.report_recovery(&recovered);
-        let shard = Shard::recover(&mut recovered, journal.clone(), rules, reporter.clone());
-        let mesh = Mesh {
+        reporter.report_recovery(&recovered_state);
+        let shard = Shard::recover(&mut recovered_state, journal.clone(), config, reporter.clone());
+        let shard_router = ShardRouter {
             node_id: node.id.clone(),
             peers: Peers::new(&node),
             shard: shard.clone(),
             fail_stop: fail_stop.clone(),
             reporter,
         };
-        let ring = Ring::new(&node.all_nodes());
-        let coordinator = Coordinator::new(mesh.clone(), ring, incarnation, recovered.committed, journal, rules);
-        let recovery = Recovery { mesh: mesh.clone(), shard, coordinator: coordinator.clone(), rules };
+        let hash_ring = HashRing::new(&node.all_nodes());
+        let coordinator = Coordinator::new(
+            shard_router.clone(),
+            hash_ring,
+            incarnation,
+            recovered_state.committed_txns,
+            journal,
+            config,
+        );
+        let recovery = Recovery { shard_router: shard_router.clone(), shard, coordinator: coordinator.clone(), config };
         spawn(recovery.clone().run());
         let handler = move |_, request| {
-            let (mesh, recovery) = (mesh.clone(), recovery.clone());
+            let (shard_router, recovery) = (shard_router.clone(), recovery.clone());
             async move {
                 match request {
                     Request::Stand(txn) => Reply::Stands(recovery.local_status(&txn)),
-                    request => mesh.handle_request(request).await,
+                    request => shard_router.handle_request(request).await,
                 }
             }
         };
         let peer_server = peers::serve(&node, handler);
         let http_server = http::serve(&node.net, api::router(coordinator));
-        fail_stop.guard(async { try_join(peer_server, http_server).await.map(|_| ()) }).await
+        fail_stop.run_until_disk_failure(async { try_join(peer_server, http_server).await.map(|_| ()) }).await
     })
 }

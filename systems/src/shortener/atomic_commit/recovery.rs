@@ -16,9 +16,9 @@ use futures::future::join_all;
 
 use super::coordinator::Coordinator;
 use super::durable::PreparedWrites;
-use super::message::{Decision, Reply, Request, Stage, Txn, TxnStatus};
-use super::shard::{Prepared, Shard};
-use super::{Mesh, Rule, Rules};
+use super::message::{Decision, ParticipantStage, Reply, Request, Txn, TxnStatus};
+use super::shard::{PreparedTxn, Shard};
+use super::{ProtocolConfig, Rule, ShardRouter};
 use crate::node::spawn;
 
 /// How long a participant waits for the next message before it starts recovery. This is longer than two phases plus one
@@ -34,27 +34,27 @@ const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
 /// Resolves the in-doubt transactions of one node. Clones share the same state.
 #[derive(Clone)]
 pub(super) struct Recovery {
-    pub(super) mesh: Mesh,
+    pub(super) shard_router: ShardRouter,
     pub(super) shard: Shard,
     pub(super) coordinator: Coordinator,
-    pub(super) rules: Rules,
+    pub(super) config: ProtocolConfig,
 }
 
 /// A participant's reply to a status request. `status` is `None` if the participant did not reply.
 struct StatusReply {
-    name: Arc<str>,
+    node_id: Arc<str>,
     status: Option<TxnStatus>,
 }
 
 impl StatusReply {
-    fn stage(&self) -> Option<Stage> {
+    fn stage(&self) -> Option<ParticipantStage> {
         self.status.map(|status| status.participant)
     }
 }
 
 /// The action that the termination protocol chooses based on the status of all participants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Verdict {
+enum TerminationAction {
     Wait,
     Abort,
     Commit,
@@ -67,14 +67,14 @@ impl Recovery {
     pub(super) async fn run(self) {
         loop {
             tokio::time::sleep(SCAN_INTERVAL).await;
-            for (txn, prepared) in self.shard.in_doubt(IN_DOUBT_TIMEOUT) {
-                let this = self.clone();
+            for (txn, prepared_txn) in self.shard.poll_in_doubt_txns(IN_DOUBT_TIMEOUT) {
+                let recovery = self.clone();
                 spawn(async move {
-                    if this.rules.pre_commit {
+                    if recovery.config.has_pre_commit_phase {
                         // Deliberate bug in `three-phase-commit`.
-                        this.run_termination_protocol(&txn, &prepared).await;
+                        recovery.run_termination_protocol(&txn, &prepared_txn).await;
                     } else {
-                        this.resolve_with_coordinator(&txn).await;
+                        recovery.resolve_with_coordinator(&txn).await;
                     }
                 });
             }
@@ -86,11 +86,11 @@ impl Recovery {
         TxnStatus { coordinator: self.coordinator.decision(txn), participant: self.shard.stage(txn) }
     }
 
-    async fn query_status(&self, name: &Arc<str>, txn: &Txn) -> Option<TxnStatus> {
-        if *name == self.mesh.node_id {
+    async fn query_status(&self, node_id: &Arc<str>, txn: &Txn) -> Option<TxnStatus> {
+        if *node_id == self.shard_router.node_id {
             return Some(self.local_status(txn));
         }
-        match self.mesh.call(name, Request::Stand(txn.clone()), REQUEST_TIMEOUT).await {
+        match self.shard_router.call(node_id, Request::Stand(txn.clone()), REQUEST_TIMEOUT).await {
             Ok(Reply::Stands(status)) => Some(status),
             _ => None,
         }
@@ -98,91 +98,103 @@ impl Recovery {
 
     async fn resolve_with_coordinator(&self, txn: &Txn) {
         match self.query_status(&txn.coordinator, txn).await.map(|status| status.coordinator) {
-            Some(Decision::Commit) => self.end(txn, true).await,
+            Some(Decision::Commit) => self.apply_decision(txn, true).await,
             Some(Decision::Open) => {}
             // Deliberate bug in `two-phase-commit-impatient`.
-            None if self.rules.enforces(Rule::AwaitDecision) => {}
-            Some(Decision::NoRecord) | None => self.end(txn, false).await,
+            None if self.config.enforces(Rule::AwaitDecision) => {}
+            Some(Decision::NoRecord) | None => self.apply_decision(txn, false).await,
         }
     }
 
-    async fn run_termination_protocol(&self, txn: &Txn, prepared: &Prepared) {
-        let PreparedWrites { participants, .. } = &prepared.pending_writes;
+    async fn run_termination_protocol(&self, txn: &Txn, prepared_txn: &PreparedTxn) {
+        let PreparedWrites { participants, .. } = &prepared_txn.pending_writes;
         let queries = participants
             .iter()
-            .map(|name| async { StatusReply { name: name.clone(), status: self.query_status(name, txn).await } });
-        let (reported_status, coordinator) =
+            .map(|name| async { StatusReply { node_id: name.clone(), status: self.query_status(name, txn).await } });
+        let (status_replies, coordinator_status) =
             futures::join!(join_all(queries), self.query_status(&txn.coordinator, txn));
-        let verdict =
-            termination_verdict(&self.mesh.node_id, &reported_status, coordinator.map(|status| status.coordinator));
+        let verdict = choose_termination_action(
+            &self.shard_router.node_id,
+            &status_replies,
+            coordinator_status.map(|status| status.coordinator),
+        );
         tracing::info!(
             "resolves transaction {} without its coordinator {}, which is silent: {verdict:?}",
             txn.number,
             txn.coordinator
         );
         match verdict {
-            Verdict::Wait => return,
-            Verdict::Abort | Verdict::Commit => {}
-            Verdict::PreCommitFirst => {
-                let live_participants =
-                    reported_status.iter().filter(|reported_status| reported_status.status.is_some());
-                let requests = live_participants.map(|reported_status| {
-                    self.mesh.call(&reported_status.name, Request::PreCommit(txn.clone()), REQUEST_TIMEOUT)
+            TerminationAction::Wait => return,
+            TerminationAction::Abort | TerminationAction::Commit => {}
+            TerminationAction::PreCommitFirst => {
+                let live_participants = status_replies.iter().filter(|status_replies| status_replies.status.is_some());
+                let requests = live_participants.map(|status_replies| {
+                    self.shard_router.call(&status_replies.node_id, Request::PreCommit(txn.clone()), REQUEST_TIMEOUT)
                 });
                 join_all(requests).await;
             }
         }
-        let commit = verdict != Verdict::Abort;
-        self.end(txn, commit).await;
-        for peer in participants.iter().filter(|name| **name != self.mesh.node_id) {
-            let (mesh, peer, request) = (self.mesh.clone(), peer.clone(), Request::End(txn.clone(), commit));
+        let should_commit = verdict != TerminationAction::Abort;
+        self.apply_decision(txn, should_commit).await;
+        for peer in participants.iter().filter(|name| **name != self.shard_router.node_id) {
+            let (shard_router, peer, request) =
+                (self.shard_router.clone(), peer.clone(), Request::End(txn.clone(), should_commit));
             spawn(async move {
-                let _reply = mesh.call(&peer, request, REQUEST_TIMEOUT).await;
+                let _reply = shard_router.call(&peer, request, REQUEST_TIMEOUT).await;
             });
         }
     }
 
-    async fn end(&self, txn: &Txn, commit: bool) {
-        self.mesh.fail_stop.unwrap_or_halt(self.shard.end(txn, commit).await).await;
+    async fn apply_decision(&self, txn: &Txn, should_commit: bool) {
+        self.shard_router.fail_stop.unwrap_or_halt(self.shard.apply_decision(txn, should_commit).await).await;
     }
 }
 
 /// Applies the termination protocol's decision rule for the participant `node_id`. The replies cover all participants,
 /// including `node_id`.
-fn termination_verdict(node_id: &Arc<str>, reported_status: &[StatusReply], coordinator: Option<Decision>) -> Verdict {
-    let any_stage = |predicate: fn(Stage) -> bool| reported_status.iter().filter_map(StatusReply::stage).any(predicate);
-    if coordinator == Some(Decision::Open) {
-        return Verdict::Wait;
+fn choose_termination_action(
+    node_id: &Arc<str>,
+    status_replies: &[StatusReply],
+    coordinator_decision: Option<Decision>,
+) -> TerminationAction {
+    let any_stage =
+        |predicate: fn(ParticipantStage) -> bool| status_replies.iter().filter_map(StatusReply::stage).any(predicate);
+    if coordinator_decision == Some(Decision::Open) {
+        return TerminationAction::Wait;
     }
-    if coordinator == Some(Decision::Commit) || any_stage(|stage| stage == Stage::Committed) {
-        return Verdict::Commit;
+    if coordinator_decision == Some(Decision::Commit) || any_stage(|stage| stage == ParticipantStage::Committed) {
+        return TerminationAction::Commit;
     }
-    if any_stage(|stage| matches!(stage, Stage::Aborted | Stage::NotVoted)) {
-        return Verdict::Abort;
+    if any_stage(|stage| matches!(stage, ParticipantStage::Aborted | ParticipantStage::NotVoted)) {
+        return TerminationAction::Abort;
     }
-    let is_up = |reported_status: &&StatusReply| {
+    let is_live_without_restart = |status_replies: &&StatusReply| {
         matches!(
-            reported_status.stage(),
-            Some(Stage::Prepared { restarted: false } | Stage::PreCommitted { restarted: false })
+            status_replies.stage(),
+            Some(ParticipantStage::Prepared { restarted: false } | ParticipantStage::PreCommitted { restarted: false })
         )
     };
-    match reported_status.iter().find(is_up) {
+    match status_replies.iter().find(is_live_without_restart) {
         // The first live participant decides on behalf of all participants.
-        Some(first) if first.name != *node_id => Verdict::Wait,
+        Some(first_live_participant) if first_live_participant.node_id != *node_id => TerminationAction::Wait,
         Some(_) => {
-            let is_pre_committed = |reported_status: &StatusReply| {
-                reported_status.stage() == Some(Stage::PreCommitted { restarted: false })
+            let is_pre_committed = |status_replies: &StatusReply| {
+                status_replies.stage() == Some(ParticipantStage::PreCommitted { restarted: false })
             };
-            if reported_status.iter().any(is_pre_committed) { Verdict::PreCommitFirst } else { Verdict::Abort }
+            if status_replies.iter().any(is_pre_committed) {
+                TerminationAction::PreCommitFirst
+            } else {
+                TerminationAction::Abort
+            }
         }
         // All reachable participants have restarted. Ruling out an earlier decision requires a reply from every node.
-        None if coordinator.is_none()
-            || reported_status.iter().any(|reported_status| reported_status.status.is_none()) =>
+        None if coordinator_decision.is_none()
+            || status_replies.iter().any(|status_replies| status_replies.status.is_none()) =>
         {
-            Verdict::Wait
+            TerminationAction::Wait
         }
-        None if any_stage(|stage| matches!(stage, Stage::PreCommitted { .. })) => Verdict::Commit,
-        None => Verdict::Abort,
+        None if any_stage(|stage| matches!(stage, ParticipantStage::PreCommitted { .. })) => TerminationAction::Commit,
+        None => TerminationAction::Abort,
     }
 }
 
@@ -190,53 +202,69 @@ fn termination_verdict(node_id: &Arc<str>, reported_status: &[StatusReply], coor
 mod tests {
     use super::*;
 
-    const UNCERTAIN: Stage = Stage::Prepared { restarted: false };
-    const PRE_COMMITTED: Stage = Stage::PreCommitted { restarted: false };
+    const UNCERTAIN: ParticipantStage = ParticipantStage::Prepared { restarted: false };
+    const PRE_COMMITTED: ParticipantStage = ParticipantStage::PreCommitted { restarted: false };
 
     /// Returns the verdict of `n1` when `n1`, `n2`, … are in the given stages.
-    fn verdict_for(stages: &[Option<Stage>], coordinator: Option<Decision>) -> Verdict {
-        let reported_status = |(number, stage): (usize, &Option<Stage>)| StatusReply {
-            name: format!("n{}", number + 1).into(),
+    fn verdict_for(stages: &[Option<ParticipantStage>], coordinator_decision: Option<Decision>) -> TerminationAction {
+        let status_replies = |(number, stage): (usize, &Option<ParticipantStage>)| StatusReply {
+            node_id: format!("n{}", number + 1).into(),
             status: stage.map(|participant| TxnStatus { coordinator: Decision::NoRecord, participant }),
         };
-        let reported_status: Vec<StatusReply> = stages.iter().enumerate().map(reported_status).collect();
-        termination_verdict(&"n1".into(), &reported_status, coordinator)
+        let status_replies: Vec<StatusReply> = stages.iter().enumerate().map(status_replies).collect();
+        choose_termination_action(&"n1".into(), &status_replies, coordinator_decision)
     }
 
     #[test]
     fn aborts_if_no_live_participant_is_pre_committed() {
-        assert_eq!(verdict_for(&[Some(UNCERTAIN), Some(UNCERTAIN)], None), Verdict::Abort);
-        assert_eq!(verdict_for(&[Some(UNCERTAIN), None], None), Verdict::Abort);
-        let restarted = Some(Stage::PreCommitted { restarted: true });
+        assert_eq!(verdict_for(&[Some(UNCERTAIN), Some(UNCERTAIN)], None), TerminationAction::Abort);
+        assert_eq!(verdict_for(&[Some(UNCERTAIN), None], None), TerminationAction::Abort);
+        let restarted_stage = Some(ParticipantStage::PreCommitted { restarted: true });
         assert_eq!(
-            verdict_for(&[Some(UNCERTAIN), restarted], None),
-            Verdict::Abort,
+            verdict_for(&[Some(UNCERTAIN), restarted_stage], None),
+            TerminationAction::Abort,
             "a restarted participant must not affect the decision"
         );
     }
 
     #[test]
     fn pre_commits_everywhere_before_committing() {
-        assert_eq!(verdict_for(&[Some(UNCERTAIN), Some(PRE_COMMITTED)], None), Verdict::PreCommitFirst);
-        assert_eq!(verdict_for(&[Some(PRE_COMMITTED), None], None), Verdict::PreCommitFirst);
+        assert_eq!(verdict_for(&[Some(UNCERTAIN), Some(PRE_COMMITTED)], None), TerminationAction::PreCommitFirst);
+        assert_eq!(verdict_for(&[Some(PRE_COMMITTED), None], None), TerminationAction::PreCommitFirst);
     }
 
     #[test]
     fn adopts_a_decision_known_to_any_node() {
-        assert_eq!(verdict_for(&[Some(UNCERTAIN), Some(Stage::Aborted)], None), Verdict::Abort);
-        assert_eq!(verdict_for(&[Some(UNCERTAIN), Some(Stage::NotVoted)], None), Verdict::Abort);
-        assert_eq!(verdict_for(&[Some(PRE_COMMITTED), Some(Stage::Committed)], None), Verdict::Commit);
-        assert_eq!(verdict_for(&[Some(PRE_COMMITTED), None], Some(Decision::Commit)), Verdict::Commit);
-        assert_eq!(verdict_for(&[Some(PRE_COMMITTED), Some(PRE_COMMITTED)], Some(Decision::Open)), Verdict::Wait);
+        assert_eq!(verdict_for(&[Some(UNCERTAIN), Some(ParticipantStage::Aborted)], None), TerminationAction::Abort);
+        assert_eq!(verdict_for(&[Some(UNCERTAIN), Some(ParticipantStage::NotVoted)], None), TerminationAction::Abort);
+        assert_eq!(
+            verdict_for(&[Some(PRE_COMMITTED), Some(ParticipantStage::Committed)], None),
+            TerminationAction::Commit
+        );
+        assert_eq!(verdict_for(&[Some(PRE_COMMITTED), None], Some(Decision::Commit)), TerminationAction::Commit);
+        assert_eq!(
+            verdict_for(&[Some(PRE_COMMITTED), Some(PRE_COMMITTED)], Some(Decision::Open)),
+            TerminationAction::Wait
+        );
     }
 
     #[test]
     fn restarted_participant_waits_unless_all_restarted() {
-        let (uncertain, pre_committed) = (Stage::Prepared { restarted: true }, Stage::PreCommitted { restarted: true });
-        assert_eq!(verdict_for(&[Some(uncertain), Some(UNCERTAIN)], Some(Decision::NoRecord)), Verdict::Wait);
-        assert_eq!(verdict_for(&[Some(uncertain), None], Some(Decision::NoRecord)), Verdict::Wait);
-        assert_eq!(verdict_for(&[Some(uncertain), Some(uncertain)], None), Verdict::Wait);
-        assert_eq!(verdict_for(&[Some(uncertain), Some(uncertain)], Some(Decision::NoRecord)), Verdict::Abort);
-        assert_eq!(verdict_for(&[Some(uncertain), Some(pre_committed)], Some(Decision::NoRecord)), Verdict::Commit);
+        let (restarted_uncertain, restarted_pre_committed) =
+            (ParticipantStage::Prepared { restarted: true }, ParticipantStage::PreCommitted { restarted: true });
+        assert_eq!(
+            verdict_for(&[Some(restarted_uncertain), Some(UNCERTAIN)], Some(Decision::NoRecord)),
+            TerminationAction::Wait
+        );
+        assert_eq!(verdict_for(&[Some(restarted_uncertain), None], Some(Decision::NoRecord)), TerminationAction::Wait);
+        assert_eq!(verdict_for(&[Some(restarted_uncertain), Some(restarted_uncertain)], None), TerminationAction::Wait);
+        assert_eq!(
+            verdict_for(&[Some(restarted_uncertain), Some(restarted_uncertain)], Some(Decision::NoRecord)),
+            TerminationAction::Abort
+        );
+        assert_eq!(
+            verdict_for(&[Some(restarted_uncertain), Some(restarted_pre_committed)], Some(Decision::NoRecord)),
+            TerminationAction::Commit
+        );
     }
 }

@@ -10,14 +10,14 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
 
 use super::durable::{PreparedWrites, Record, RecoveredState};
-use super::locks::{Locks, Mode};
-use super::message::{Reply, Stage, Txn, Vote};
-use super::published::MonitorReporter;
-use super::{Rule, Rules};
+use super::locks::{LockMode, LockTable};
+use super::message::{ParticipantStage, Reply, Txn, Vote};
+use super::reporter::MonitorReporter;
+use super::{ProtocolConfig, Rule};
 use crate::node::disk::DiskError;
 use crate::node::journal::Journal;
 use crate::node::spawn;
-use crate::shortener::machine::{Command, Outcome, Proposal, StateMachine};
+use crate::shortener::state_machine::{Command, Outcome, Proposal, StateMachine};
 use crate::shortener::transaction::{Write, accessed_codes, written_codes};
 
 /// The maximum time that a request waits for locks. Two deadlocked transactions both time out.
@@ -30,98 +30,101 @@ const LOCK_LEASE: Duration = Duration::from_secs(1);
 /// A node's shard. Clones share the same state.
 #[derive(Clone)]
 pub(super) struct Shard {
-    state: Arc<Mutex<State>>,
+    state: Arc<Mutex<ShardState>>,
     journal: Journal<Record>,
     lock_released: Arc<Notify>,
-    rules: Rules,
+    config: ProtocolConfig,
     reporter: MonitorReporter,
 }
 
 #[derive(Default)]
-struct State {
-    machine: StateMachine,
-    locks: Locks,
+struct ShardState {
+    state_machine: StateMachine,
+    locks: LockTable,
     /// Transactions that hold locks and have not voted.
-    reading: BTreeSet<Txn>,
-    prepared: BTreeMap<Txn, Prepared>,
-    ended: BTreeMap<Txn, bool>,
+    reading_txns: BTreeSet<Txn>,
+    prepared_txns: BTreeMap<Txn, PreparedTxn>,
+    /// The outcome of each finished transaction: `true` for commit, `false` for abort.
+    txn_outcomes: BTreeMap<Txn, bool>,
     /// The transactions that lost their locks before they voted.
-    abandoned: BTreeSet<Txn>,
+    abandoned_txns: BTreeSet<Txn>,
     /// The commands that were rejected with `Busy`. That reply guarantees that the command has no effect, so duplicates
     /// must be rejected too.
     rejected_commands: BTreeSet<((Arc<str>, u64), u64)>,
 }
 
-impl State {
-    fn is_past_reading(&self, txn: &Txn) -> bool {
-        self.prepared.contains_key(txn) || self.ended.contains_key(txn) || self.abandoned.contains(txn)
+impl ShardState {
+    fn has_left_read_phase(&self, txn: &Txn) -> bool {
+        self.prepared_txns.contains_key(txn) || self.txn_outcomes.contains_key(txn) || self.abandoned_txns.contains(txn)
     }
 }
 
 /// A transaction for which this participant voted yes.
 #[derive(Clone, Debug)]
-pub(super) struct Prepared {
+pub(super) struct PreparedTxn {
     pub(super) pending_writes: PreparedWrites,
-    pub(super) stage: Stage,
+    pub(super) stage: ParticipantStage,
     /// The time of the last message or recovery attempt for this transaction.
     last_activity: Instant,
 }
 
-impl Prepared {
-    fn new(pending_writes: PreparedWrites, stage: Stage) -> Prepared {
-        Prepared { pending_writes, stage, last_activity: Instant::now() }
+impl PreparedTxn {
+    fn new(pending_writes: PreparedWrites, stage: ParticipantStage) -> PreparedTxn {
+        PreparedTxn { pending_writes, stage, last_activity: Instant::now() }
     }
 }
 
 impl Shard {
     /// Rebuilds the shard from the journal's state, and reacquires the write locks of in-doubt transactions.
     pub(super) fn recover(
-        recovered: &mut RecoveredState,
+        recovered_state: &mut RecoveredState,
         journal: Journal<Record>,
-        rules: Rules,
+        config: ProtocolConfig,
         reporter: MonitorReporter,
     ) -> Shard {
-        let mut state = State {
-            machine: std::mem::take(&mut recovered.machine),
-            ended: std::mem::take(&mut recovered.ended),
-            ..State::default()
+        let mut state = ShardState {
+            state_machine: std::mem::take(&mut recovered_state.state_machine),
+            txn_outcomes: std::mem::take(&mut recovered_state.txn_outcomes),
+            ..ShardState::default()
         };
-        state.machine.publish_all(&reporter.state_log());
-        for (txn, (pending_writes, pre_committed)) in std::mem::take(&mut recovered.prepared) {
+        state.state_machine.publish_all(&reporter.state_log());
+        for (txn, (pending_writes, is_pre_committed)) in std::mem::take(&mut recovered_state.prepared_txns) {
             for write in &pending_writes.writes {
-                state.locks.acquire(write.code(), Mode::Exclusive, &txn);
+                state.locks.acquire(write.code(), LockMode::Exclusive, &txn);
             }
-            let prepared = Prepared::new(pending_writes, Stage::after_restart(pre_committed));
-            state.prepared.insert(txn, prepared);
+            let prepared_txn = PreparedTxn::new(pending_writes, ParticipantStage::after_restart(is_pre_committed));
+            state.prepared_txns.insert(txn, prepared_txn);
         }
-        Shard { state: Arc::new(Mutex::new(state)), journal, lock_released: Arc::default(), rules, reporter }
+        Shard { state: Arc::new(Mutex::new(state)), journal, lock_released: Arc::default(), config, reporter }
     }
 
     /// Executes a single-shard command as soon as no transaction holds a conflicting lock. Replies `Busy` if the wait
     /// times out.
-    pub(super) async fn run(&self, proposal: Proposal) -> Result<Reply, DiskError> {
+    pub(super) async fn run_command(&self, proposal: Proposal) -> Result<Reply, DiskError> {
         let deadline = Instant::now() + LOCK_TIMEOUT;
-        let id = (proposal.session.clone(), proposal.number);
+        let command_id = (proposal.session.clone(), proposal.number);
         let outcome = loop {
             {
                 let mut state = self.state();
-                if state.rejected_commands.contains(&id) {
+                if state.rejected_commands.contains(&command_id) {
                     return Ok(Reply::Busy);
                 }
                 if required_locks(&proposal.command)
                     .iter()
                     .all(|(code, mode)| state.locks.can_acquire(code, *mode, None))
                 {
-                    let outcome = state.machine.apply(&proposal);
-                    state.machine.publish(proposal.command.codes(), &self.reporter.state_log());
+                    let outcome = state.state_machine.apply(&proposal);
+                    state.state_machine.publish(proposal.command.affected_codes(), &self.reporter.state_log());
                     // The state machine itself detects late duplicates with numbers below `settled`.
-                    state.rejected_commands.retain(|(session, number)| *session != id.0 || *number >= proposal.settled);
+                    state
+                        .rejected_commands
+                        .retain(|(session, number)| *session != command_id.0 || *number >= proposal.settled);
                     self.journal.append(&Record::Ran(proposal))?;
                     break outcome;
                 }
             }
             if !self.wait_for_release(deadline).await {
-                self.state().rejected_commands.insert(id);
+                self.state().rejected_commands.insert(command_id);
                 return Ok(Reply::Busy);
             }
         };
@@ -130,29 +133,35 @@ impl Shard {
     }
 
     pub(super) async fn redirects(&self, code: &str) -> Result<Reply, DiskError> {
-        let redirects = self.state().machine.redirects(code);
+        let redirect_count = self.state().state_machine.redirects(code);
         self.journal.sync().await?;
-        Ok(Reply::Outcome(Outcome::Redirects(redirects)))
+        Ok(Reply::Outcome(Outcome::Redirects(redirect_count)))
     }
 
     /// Locks links for a transaction and reads them. A duplicate request reuses the locks that the first request
     /// acquired. A request that arrives after the transaction has voted, been abandoned or ended must not reacquire the
     /// locks.
-    pub(super) async fn read(&self, txn: Txn, requested_locks: Vec<(String, Mode)>) -> Result<Reply, DiskError> {
+    pub(super) async fn lock_and_read(
+        &self,
+        txn: Txn,
+        requested_locks: Vec<(String, LockMode)>,
+    ) -> Result<Reply, DiskError> {
         let deadline = Instant::now() + LOCK_TIMEOUT;
         let link_states = loop {
             {
                 let mut state = self.state();
-                if state.is_past_reading(&txn) {
+                if state.has_left_read_phase(&txn) {
                     return Ok(Reply::Busy);
                 }
                 if requested_locks.iter().all(|(code, mode)| state.locks.can_acquire(code, *mode, Some(&txn))) {
                     for (code, mode) in &requested_locks {
                         state.locks.acquire(code, *mode, &txn);
                     }
-                    state.reading.insert(txn.clone());
-                    let read = |(code, _): &(String, Mode)| (state.machine.target(code), state.machine.history(code));
-                    break requested_locks.iter().map(read).collect();
+                    state.reading_txns.insert(txn.clone());
+                    let read_link_state = |(code, _): &(String, LockMode)| {
+                        (state.state_machine.target(code), state.state_machine.history(code))
+                    };
+                    break requested_locks.iter().map(read_link_state).collect();
                 }
             }
             if !self.wait_for_release(deadline).await {
@@ -172,8 +181,8 @@ impl Shard {
     pub(super) async fn prepare(&self, txn: Txn, pending_writes: PreparedWrites) -> Result<Reply, DiskError> {
         {
             let mut state = self.state();
-            if !state.prepared.contains_key(&txn) {
-                if !state.reading.remove(&txn) {
+            if !state.prepared_txns.contains_key(&txn) {
+                if !state.reading_txns.remove(&txn) {
                     return Ok(Reply::Vote(Vote::No));
                 }
                 if pending_writes.writes.is_empty() {
@@ -182,17 +191,19 @@ impl Shard {
                     return Ok(Reply::Vote(Vote::ReadOnly));
                 }
                 // Deliberate bug in `two-phase-commit-early-release`.
-                if self.rules.enforces(Rule::HoldLocks) {
+                if self.config.enforces(Rule::HoldLocks) {
                     state.locks.release_shared(&txn);
                 } else {
                     state.locks.release(&txn);
                 }
                 self.lock_released.notify_waiters();
                 // Deliberate bug in `two-phase-commit-broken-promise`.
-                if self.rules.enforces(Rule::LogVote) {
+                if self.config.enforces(Rule::LogVote) {
                     self.journal.append(&Record::Prepared(txn.clone(), pending_writes.clone()))?;
                 }
-                state.prepared.insert(txn, Prepared::new(pending_writes, Stage::Prepared { restarted: false }));
+                state
+                    .prepared_txns
+                    .insert(txn, PreparedTxn::new(pending_writes, ParticipantStage::Prepared { restarted: false }));
             }
         }
         self.journal.sync().await?;
@@ -204,15 +215,15 @@ impl Shard {
     pub(super) async fn pre_commit(&self, txn: &Txn) -> Result<Reply, DiskError> {
         {
             let mut state = self.state();
-            let Some(prepared) = state.prepared.get_mut(txn) else {
-                return Ok(Reply::Vote(if state.ended.get(txn) == Some(&true) { Vote::Yes } else { Vote::No }));
+            let Some(prepared_txn) = state.prepared_txns.get_mut(txn) else {
+                return Ok(Reply::Vote(if state.txn_outcomes.get(txn) == Some(&true) { Vote::Yes } else { Vote::No }));
             };
-            if prepared.stage != (Stage::Prepared { restarted: false }) {
-                let is_pre_committed = prepared.stage == Stage::PreCommitted { restarted: false };
+            if prepared_txn.stage != (ParticipantStage::Prepared { restarted: false }) {
+                let is_pre_committed = prepared_txn.stage == ParticipantStage::PreCommitted { restarted: false };
                 return Ok(if is_pre_committed { Reply::Done } else { Reply::Busy });
             }
-            prepared.stage = Stage::PreCommitted { restarted: false };
-            prepared.last_activity = Instant::now();
+            prepared_txn.stage = ParticipantStage::PreCommitted { restarted: false };
+            prepared_txn.last_activity = Instant::now();
             self.journal.append(&Record::PreCommitted(txn.clone()))?;
         }
         self.journal.sync().await?;
@@ -220,22 +231,23 @@ impl Shard {
     }
 
     /// Commits or aborts the transaction. Duplicate requests have no effect.
-    pub(super) async fn end(&self, txn: &Txn, commit: bool) -> Result<Reply, DiskError> {
+    pub(super) async fn apply_decision(&self, txn: &Txn, should_commit: bool) -> Result<Reply, DiskError> {
         {
             let mut state = self.state();
-            if state.reading.remove(txn) {
-                state.abandoned.insert(txn.clone());
+            if state.reading_txns.remove(txn) {
+                state.abandoned_txns.insert(txn.clone());
             }
-            if let Some(prepared) = state.prepared.remove(txn) {
-                if commit {
-                    state.machine.write(&prepared.pending_writes.writes);
-                    state
-                        .machine
-                        .publish(prepared.pending_writes.writes.iter().map(Write::code), &self.reporter.state_log());
+            if let Some(prepared_txn) = state.prepared_txns.remove(txn) {
+                if should_commit {
+                    state.state_machine.apply_writes(&prepared_txn.pending_writes.writes);
+                    state.state_machine.publish(
+                        prepared_txn.pending_writes.writes.iter().map(Write::code),
+                        &self.reporter.state_log(),
+                    );
                 }
-                state.ended.insert(txn.clone(), commit);
-                self.reporter.report_outcome(txn, commit);
-                self.journal.append(&Record::Ended(txn.clone(), commit))?;
+                state.txn_outcomes.insert(txn.clone(), should_commit);
+                self.reporter.report_outcome(txn, should_commit);
+                self.journal.append(&Record::Ended(txn.clone(), should_commit))?;
             }
             state.locks.release(txn);
             self.lock_released.notify_waiters();
@@ -246,27 +258,28 @@ impl Shard {
 
     /// Returns this participant's stage in the transaction. A status query implies that the coordinator has been silent
     /// for a long time, so a transaction that has not voted is abandoned and will vote no.
-    pub(super) fn stage(&self, txn: &Txn) -> Stage {
+    pub(super) fn stage(&self, txn: &Txn) -> ParticipantStage {
         self.abandon(txn);
         let state = self.state();
-        match (state.ended.get(txn), state.prepared.get(txn)) {
-            (Some(true), _) => Stage::Committed,
-            (Some(false), _) => Stage::Aborted,
-            (None, Some(prepared)) => prepared.stage,
-            (None, None) => Stage::NotVoted,
+        match (state.txn_outcomes.get(txn), state.prepared_txns.get(txn)) {
+            (Some(true), _) => ParticipantStage::Committed,
+            (Some(false), _) => ParticipantStage::Aborted,
+            (None, Some(prepared_txn)) => prepared_txn.stage,
+            (None, None) => ParticipantStage::NotVoted,
         }
     }
 
     /// Returns the prepared transactions that have been inactive for at least `idle_timeout`, and resets their
     /// inactivity timers.
-    pub(super) fn in_doubt(&self, idle_timeout: Duration) -> Vec<(Txn, Prepared)> {
+    pub(super) fn poll_in_doubt_txns(&self, idle_timeout: Duration) -> Vec<(Txn, PreparedTxn)> {
         let mut state = self.state();
         let now = Instant::now();
-        let inactive = state.prepared.iter_mut().filter(|(_, prepared)| now - prepared.last_activity >= idle_timeout);
-        inactive
-            .map(|(txn, prepared)| {
-                prepared.last_activity = now;
-                (txn.clone(), prepared.clone())
+        let inactive_txns =
+            state.prepared_txns.iter_mut().filter(|(_, prepared_txn)| now - prepared_txn.last_activity >= idle_timeout);
+        inactive_txns
+            .map(|(txn, prepared_txn)| {
+                prepared_txn.last_activity = now;
+                (txn.clone(), prepared_txn.clone())
             })
             .collect()
     }
@@ -274,8 +287,8 @@ impl Shard {
     /// Releases the locks of a transaction that has not voted, and ensures that it will vote no.
     fn abandon(&self, txn: &Txn) {
         let mut state = self.state();
-        if state.reading.remove(txn) {
-            state.abandoned.insert(txn.clone());
+        if state.reading_txns.remove(txn) {
+            state.abandoned_txns.insert(txn.clone());
             state.locks.release(txn);
             self.lock_released.notify_waiters();
         }
@@ -286,26 +299,27 @@ impl Shard {
         timeout_at(deadline, self.lock_released.notified()).await.is_ok()
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, ShardState> {
         self.state.lock().expect("the mutex is not poisoned")
     }
 }
 
 /// Returns the links that a command accesses, with the lock mode for each. The redirect count is stored separately from
 /// the target, so following a link does not conflict with readers.
-fn required_locks(command: &Command) -> Vec<(&str, Mode)> {
+fn required_locks(command: &Command) -> Vec<(&str, LockMode)> {
     match command {
-        Command::Follow { code } => vec![(code, Mode::Shared)],
+        Command::Follow { code } => vec![(code, LockMode::Shared)],
         Command::Create { code, .. }
         | Command::Claim { alias: code, .. }
         | Command::Retarget { code, .. }
         | Command::CompareAndSet { code, .. }
         | Command::RetargetFenced { code, .. }
-        | Command::Delete { code } => vec![(code, Mode::Exclusive)],
-        Command::Transact(steps) => {
-            let written_codes = written_codes(steps);
-            let mode = |code: &str| if written_codes.contains(code) { Mode::Exclusive } else { Mode::Shared };
-            accessed_codes(steps).into_iter().map(|code| (code, mode(code))).collect()
+        | Command::Delete { code } => vec![(code, LockMode::Exclusive)],
+        Command::Transact(micro_operations) => {
+            let written_codes = written_codes(micro_operations);
+            let lock_mode_for =
+                |code: &str| if written_codes.contains(code) { LockMode::Exclusive } else { LockMode::Shared };
+            accessed_codes(micro_operations).into_iter().map(|code| (code, lock_mode_for(code))).collect()
         }
         // Transactions never access the locks that clients acquire through the API.
         Command::Lock { .. } | Command::Unlock { .. } => Vec::new(),
@@ -317,7 +331,7 @@ mod tests {
     use super::*;
     use crate::node::disk::SimulatedDisk;
     use crate::node::monitor::InvariantMonitor;
-    use crate::shortener::atomic_commit::TWO_PHASES;
+    use crate::shortener::atomic_commit::TWO_PHASE_CONFIG;
     use crate::shortener::transaction::Write;
 
     fn txn(number: u64) -> Txn {
@@ -328,26 +342,29 @@ mod tests {
     async fn duplicate_read_does_not_block_or_relock_after_the_transaction_ends() {
         let journal = Journal::open(&SimulatedDisk::default().disk(), "commit").unwrap().0;
         let reporter = MonitorReporter { node_id: "n1".into(), monitor: InvariantMonitor::default() };
-        let shard = Shard::recover(&mut RecoveredState::default(), journal, TWO_PHASES, reporter);
-        let requested_locks = vec![("a".to_owned(), Mode::Exclusive)];
-        let read = |number| shard.read(txn(number), requested_locks.clone());
-        let work = async {
+        let shard = Shard::recover(&mut RecoveredState::default(), journal, TWO_PHASE_CONFIG, reporter);
+        let requested_locks = vec![("a".to_owned(), LockMode::Exclusive)];
+        let lock_and_read = |number| shard.lock_and_read(txn(number), requested_locks.clone());
+        let test_body = async {
             let start_time = Instant::now();
-            for copy in 0..2 {
-                assert!(matches!(read(1).await, Ok(Reply::Read(_))), "copy {copy}");
+            for copy_index in 0..2 {
+                assert!(matches!(lock_and_read(1).await, Ok(Reply::Read(_))), "copy {copy_index}");
             }
             assert_eq!(start_time.elapsed(), Duration::ZERO);
             let writes = vec![Write::Target("a".into(), "https://one".into())];
             let pending_writes = PreparedWrites { writes, participants: Vec::new() };
             assert!(matches!(shard.prepare(txn(1), pending_writes).await, Ok(Reply::Vote(Vote::Yes))));
-            assert!(matches!(read(1).await, Ok(Reply::Busy)), "the transaction has already voted");
-            shard.end(&txn(1), true).await.unwrap();
-            assert!(matches!(read(1).await, Ok(Reply::Busy)), "the transaction has already finished");
-            assert!(matches!(read(2).await, Ok(Reply::Read(_))), "the link should be unlocked");
+            assert!(matches!(lock_and_read(1).await, Ok(Reply::Busy)), "the transaction has already voted");
+            shard.apply_decision(&txn(1), true).await.unwrap();
+            assert!(matches!(lock_and_read(1).await, Ok(Reply::Busy)), "the transaction has already finished");
+            assert!(matches!(lock_and_read(2).await, Ok(Reply::Read(_))), "the link should be unlocked");
             tokio::time::sleep(2 * LOCK_LEASE).await;
-            assert!(matches!(read(2).await, Ok(Reply::Busy)), "the transaction timed out waiting for its coordinator");
-            assert!(matches!(read(3).await, Ok(Reply::Read(_))), "the link should be unlocked");
+            assert!(
+                matches!(lock_and_read(2).await, Ok(Reply::Busy)),
+                "the transaction timed out waiting for its coordinator"
+            );
+            assert!(matches!(lock_and_read(3).await, Ok(Reply::Read(_))), "the link should be unlocked");
         };
-        tokio::task::LocalSet::new().run_until(work).await;
+        tokio::task::LocalSet::new().run_until(test_body).await;
     }
 }

@@ -6,8 +6,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 
 use super::cache::{Cache, Entry};
+use super::redirect_counter::RedirectCounter;
 use super::store::Store;
-use super::tally::Tally;
 use super::{REQUEST_TIMEOUT, Reply, Request, Write, watch_peers};
 use crate::net::http;
 use crate::net::peers::{self, Peers};
@@ -15,12 +15,12 @@ use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::redis::REDIS;
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
-use crate::system::description::{Failure, STALE_READ_ANOMALIES, SystemDescription};
-use crate::system::{Claim, Level, MINIMUM, Offer, System};
+use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 
 /// The operations that the cached systems support. Transactions and locks are excluded, because they would have to
 /// track every cached link that they touch.
-pub(super) const OFFERS: &[Offer] =
+pub(super) const SUPPORTED_FEATURES: &[Offer] =
     &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::CompareAndSet, Offer::Delete, Offer::Count];
 
 /// The link shortener on a single Redis server, with a cache on every node.
@@ -29,13 +29,13 @@ pub const REDIS_CACHE: System = System {
     about: "link shortener on a single Redis server, with a cache on every node",
     gives_up: "fresh reads: a cached link can be stale for up to 400 ms, or longer while Redis is unreachable",
     source: "\"Distributed systems training in Elixir\", part 2",
-    offers: OFFERS,
-    claims: &[Claim { level: Level::Timeline, under: MINIMUM, weakened: false }],
+    offers: SUPPORTED_FEATURES,
+    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "Redis stores each link with a version number, and every node caches links. A writer broadcasts \
                     the new version, and an older version never replaces a newer one. A node revalidates a cache \
                     entry that is more than 400 ms old, provided that Redis is reachable.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "A client updates a link through one node, which broadcasts the update.",
@@ -56,12 +56,12 @@ pub const CACHE_FILL_RACE: System = System {
     name: "cache-fill-race",
     about: "`redis-cache` without versions, so a cache fill can race with an invalidation",
     gives_up: "convergence: a cached link can stay stale forever, even without faults",
-    claims: &[Claim { level: Level::Timeline, under: MINIMUM, weakened: true }],
+    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: true }],
     story: SystemDescription {
         mechanism: "Redis stores the links, and every node caches them without version numbers. A writer broadcasts \
                     an invalidation. On a cache miss, a node reads from Redis and caches the result shortly \
                     afterward.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "A node has a cache miss and reads the current URL from Redis.",
@@ -84,11 +84,11 @@ pub const REDIS_CACHE_DEAF: System = System {
     name: "redis-cache-deaf",
     about: "`redis-cache`, but cache entries are never revalidated",
     gives_up: "convergence: a node that misses an update serves the old URL forever",
-    claims: &[Claim { level: Level::Timeline, under: MINIMUM, weakened: true }],
+    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: true }],
     story: SystemDescription {
         mechanism: "Redis stores each link with a version number, and every node caches links. A writer broadcasts \
                     the new version once. A cache entry is used until a newer version arrives.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "[if partition] A client updates a link. The broadcast to some nodes is lost, or a partition blocks \
@@ -124,17 +124,17 @@ enum CachePolicy {
 
 fn start(node: Node, policy: CachePolicy) -> NodeFuture {
     Box::pin(async move {
-        let tally = Tally::open(&node).await?;
+        let redirect_counter = RedirectCounter::open(&node).await?;
         let links = CachedLinks {
             store: Store::new(&node),
             cache: Cache::with_state_log(StateLog::new(&node.id, &node.board)),
             peers: Peers::new(&node),
-            tally,
+            redirect_counter,
             node: node.clone(),
             policy,
         };
         let cache = links.cache.clone();
-        watch_peers(&node, &links.peers, &links.tally, move || cache.mark_all_stale());
+        watch_peers(&node, &links.peers, &links.redirect_counter, move || cache.mark_all_stale());
         let (server_node, server_links) = (node.clone(), links.clone());
         spawn(async move {
             let handler = move |_, request| {
@@ -154,7 +154,7 @@ struct CachedLinks {
     store: Store,
     cache: Cache,
     peers: Peers<Request, Reply>,
-    tally: Tally,
+    redirect_counter: RedirectCounter,
     node: Node,
     policy: CachePolicy,
 }
@@ -163,7 +163,9 @@ impl CachedLinks {
     /// Handles a request from a peer.
     fn handle_request(&self, request: Request) -> Reply {
         match request {
-            Request::Heartbeat(peer_lengths) => return Reply::Redirects(self.tally.missing_from(&peer_lengths)),
+            Request::Heartbeat(peer_lengths) => {
+                return Reply::Redirects(self.redirect_counter.segments_missing_from(&peer_lengths));
+            }
             Request::Fill(code, entry) => {
                 self.cache.insert_unless_older(&code, entry);
             }
@@ -207,9 +209,9 @@ impl CachedLinks {
                 self.broadcast(&update);
                 Ok(result)
             }
-            Err(unavailable) => {
+            Err(error) => {
                 self.cache.mark_stale(code);
-                Err(unavailable)
+                Err(error)
             }
         }
     }
@@ -242,8 +244,9 @@ impl Links for CachedLinks {
         self.write(code, Write::Retarget { code: code.to_owned(), url: url.to_owned() }).await
     }
 
-    async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<WriteResult, Unavailable> {
-        let write = Write::CompareAndSet { code: code.to_owned(), old: old.to_owned(), new: new.to_owned() };
+    async fn compare_and_set(&self, code: &str, expected_url: &str, new_url: &str) -> Result<WriteResult, Unavailable> {
+        let write =
+            Write::CompareAndSet { code: code.to_owned(), old: expected_url.to_owned(), new: new_url.to_owned() };
         self.write(code, write).await
     }
 
@@ -262,20 +265,20 @@ impl Links for CachedLinks {
                 Err(redis_error) => self.cache.get_any_age(code).ok_or(redis_error)?,
             },
         };
-        super::follow(&self.tally, code, entry.url).await
+        super::count_redirect_and_get_target(&self.redirect_counter, code, entry.url).await
     }
 
     async fn follow_cached(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let entry = self.cache.get_any_age(code).ok_or(Unavailable::NotCached)?;
-        super::follow(&self.tally, code, entry.url).await
+        super::count_redirect_and_get_target(&self.redirect_counter, code, entry.url).await
     }
 
     async fn follow_fresh(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let entry = self.cache.insert_unless_older(code, self.store.read(code).await?);
-        super::follow(&self.tally, code, entry.url).await
+        super::count_redirect_and_get_target(&self.redirect_counter, code, entry.url).await
     }
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
-        Ok(self.tally.total(code))
+        Ok(self.redirect_counter.redirect_count(code))
     }
 }

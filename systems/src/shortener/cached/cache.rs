@@ -36,7 +36,7 @@ impl fmt::Display for Entry {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cache {
     entries: Arc<Mutex<BTreeMap<String, CachedEntry>>>,
-    states: StateLog,
+    state_log: StateLog,
 }
 
 #[derive(Clone, Debug)]
@@ -47,21 +47,21 @@ struct CachedEntry {
 }
 
 impl Cache {
-    /// Creates an empty cache that publishes its contents to `states`.
-    pub(super) fn with_state_log(states: StateLog) -> Cache {
-        Cache { states, ..Cache::default() }
+    /// Creates an empty cache that publishes its contents to `state_log`.
+    pub(super) fn with_state_log(state_log: StateLog) -> Cache {
+        Cache { state_log, ..Cache::default() }
     }
 
     /// Returns the cached entry for a link, regardless of its age.
     pub(super) fn get_any_age(&self, code: &str) -> Option<Entry> {
-        self.entries().get(code).map(|cached| cached.entry.clone())
+        self.entries().get(code).map(|cached_entry| cached_entry.entry.clone())
     }
 
     /// Returns the cached entry for a link if it does not need revalidation.
     pub(super) fn get_fresh(&self, code: &str) -> Option<Entry> {
         let entries = self.entries();
-        let cached = entries.get(code)?;
-        (cached.validated_at?.elapsed() <= ENTRY_TTL).then(|| cached.entry.clone())
+        let cached_entry = entries.get(code)?;
+        (cached_entry.validated_at?.elapsed() <= ENTRY_TTL).then(|| cached_entry.entry.clone())
     }
 
     /// Stores an entry that recently came from Redis, unless a newer version is cached. Returns the newer of the two
@@ -69,9 +69,9 @@ impl Cache {
     pub(super) fn insert_unless_older(&self, code: &str, entry: Entry) -> Entry {
         let mut entries = self.entries();
         match entries.get(code) {
-            Some(cached) if cached.entry.version > entry.version => cached.entry.clone(),
+            Some(cached_entry) if cached_entry.entry.version > entry.version => cached_entry.entry.clone(),
             _ => {
-                self.states.record_versioned_value(
+                self.state_log.record_versioned_value(
                     code,
                     entry.to_string(),
                     (entry.version > 0).then_some(entry.version),
@@ -86,21 +86,21 @@ impl Cache {
     /// Removes a link from the cache.
     pub(super) fn remove(&self, code: &str) {
         self.entries().remove(code);
-        self.states.record_value(code, None);
+        self.state_log.record_value(code, None);
     }
 
     /// Marks a link's entry for revalidation, because the outcome of a write is unknown.
     pub(super) fn mark_stale(&self, code: &str) {
-        if let Some(cached) = self.entries().get_mut(code) {
-            cached.validated_at = None;
+        if let Some(cached_entry) = self.entries().get_mut(code) {
+            cached_entry.validated_at = None;
         }
     }
 
     /// Marks all entries for revalidation. This is needed after a peer was unreachable, because its updates may have
     /// been lost.
     pub(super) fn mark_all_stale(&self) {
-        for cached in self.entries().values_mut() {
-            cached.validated_at = None;
+        for cached_entry in self.entries().values_mut() {
+            cached_entry.validated_at = None;
         }
     }
 

@@ -6,15 +6,15 @@
 //! | [`store`] | The source of truth: links in Redis, each with a version that every write increments |
 //! | [`cache`] | A node's cache, whose entries are versioned and expire quickly |
 //! | [`crate::hash_ring`] | Assigns each link to an owner by consistent hashing (Karger et al. 1997) |
-//! | [`tally`] | Redirect counts, aggregated across all nodes |
+//! | [`redirect_counter`] | Redirect counts, aggregated across all nodes |
 //! | [`broadcast`] | `redis-cache` and its buggy variants, such as `cache-fill-race` |
 //! | [`owner`] | `redis-ring` |
 
 pub mod broadcast;
 mod cache;
 pub mod owner;
+mod redirect_counter;
 mod store;
-mod tally;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,7 +26,7 @@ use crate::net::call::CallError;
 use crate::net::peers::Peers;
 use crate::node::{Node, spawn};
 use cache::Entry;
-use tally::{ListLengths, Segment, Tally};
+use redirect_counter::{ListLengths, RedirectCounter, Segment};
 
 #[doc(hidden)]
 pub use crate::compat::cached_aliases::*;
@@ -61,19 +61,39 @@ type IdempotencyKey = (Arc<str>, u64);
 /// A write to a link, in the form that is sent to the link's owner.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Write {
-    Create { code: String, url: String },
-    Claim { alias: String, url: String },
-    Retarget { code: String, url: String },
-    CompareAndSet { code: String, old: String, new: String },
-    Delete { code: String },
+    Create {
+        code: String,
+        url: String,
+    },
+    Claim {
+        alias: String,
+        url: String,
+    },
+    Retarget {
+        code: String,
+        url: String,
+    },
+    /// Sets the target to `new` if the current target is `old`.
+    CompareAndSet {
+        code: String,
+        old: String,
+        new: String,
+    },
+    Delete {
+        code: String,
+    },
 }
 
 /// The reply to a [`Request`].
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Reply {
+    /// The request was received, and there is no result to return.
     Taken,
+    /// The result of a lookup: the link's target, or `None` if the link does not exist.
     Found(Result<Option<String>, PeerError>),
+    /// The result of a write.
     Written(Result<WriteResult, PeerError>),
+    /// The redirects that the sender of a heartbeat is missing.
     Redirects(Vec<Segment>),
 }
 
@@ -101,18 +121,24 @@ impl From<PeerError> for Unavailable {
     }
 }
 
-/// Sends heartbeats to every peer and fetches the peer's redirects. Calls `on_up` when an unresponsive peer starts
-/// responding again.
-fn watch_peers(node: &Node, peers: &Peers<Request, Reply>, tally: &Tally, on_up: impl Fn() + Clone + 'static) {
+/// Sends heartbeats to every peer and fetches the peer's redirects. Calls `on_peer_recovered` when an unresponsive peer
+/// starts responding again.
+fn watch_peers(
+    node: &Node,
+    peers: &Peers<Request, Reply>,
+    redirect_counter: &RedirectCounter,
+    on_peer_recovered: impl Fn() + Clone + 'static,
+) {
     for peer in node.peers.clone() {
-        let (peers, tally, on_up) = (peers.clone(), tally.clone(), on_up.clone());
+        let (peers, redirect_counter, on_peer_recovered) =
+            (peers.clone(), redirect_counter.clone(), on_peer_recovered.clone());
         spawn(async move {
             let mut was_up = true;
             loop {
                 tokio::time::sleep(HEARTBEAT_INTERVAL).await;
-                let is_up = pull_redirects(&peers, &peer, &tally).await.is_ok();
+                let is_up = pull_redirects(&peers, &peer, &redirect_counter).await.is_ok();
                 if is_up && !was_up {
-                    on_up();
+                    on_peer_recovered();
                 }
                 was_up = is_up;
             }
@@ -121,19 +147,27 @@ fn watch_peers(node: &Node, peers: &Peers<Request, Reply>, tally: &Tally, on_up:
 }
 
 /// Fetches redirects from a peer until the peer has no more to send.
-async fn pull_redirects(peers: &Peers<Request, Reply>, peer: &Arc<str>, tally: &Tally) -> Result<(), CallError> {
+async fn pull_redirects(
+    peers: &Peers<Request, Reply>,
+    peer: &Arc<str>,
+    redirect_counter: &RedirectCounter,
+) -> Result<(), CallError> {
     loop {
-        match peers.request(peer, Request::Heartbeat(tally.list_lengths()), REQUEST_TIMEOUT).await? {
-            Reply::Redirects(segments) if !segments.is_empty() => tally.merge(segments),
+        match peers.request(peer, Request::Heartbeat(redirect_counter.list_lengths()), REQUEST_TIMEOUT).await? {
+            Reply::Redirects(segments) if !segments.is_empty() => redirect_counter.merge(segments),
             _ => return Ok(()),
         }
     }
 }
 
 /// Counts a redirect if the link has a target, and then returns the target.
-async fn follow(tally: &Tally, code: &str, url: Option<String>) -> Result<Option<Target>, Unavailable> {
+async fn count_redirect_and_get_target(
+    redirect_counter: &RedirectCounter,
+    code: &str,
+    url: Option<String>,
+) -> Result<Option<Target>, Unavailable> {
     if url.is_some() {
-        tally.record_redirect(code).await.map_err(|error| Unavailable::MayTakeEffect(error.to_string()))?;
+        redirect_counter.record_redirect(code).await.map_err(|error| Unavailable::MayTakeEffect(error.to_string()))?;
     }
     Ok(url.map(Target::from))
 }

@@ -8,19 +8,19 @@ use std::sync::{Arc, Mutex};
 use async_trait::async_trait;
 use tokio::sync::OnceCell;
 
-use super::broadcast::{OFFERS, REDIS_CACHE};
+use super::broadcast::{REDIS_CACHE, SUPPORTED_FEATURES};
 use super::cache::Cache;
+use super::redirect_counter::RedirectCounter;
 use super::store::Store;
-use super::tally::Tally;
 use super::{IdempotencyKey, REQUEST_TIMEOUT, Reply, Request, Write, watch_peers};
-use crate::hash_ring::Ring;
+use crate::hash_ring::HashRing;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
-use crate::system::description::{Failure, STALE_READ_ANOMALIES, SystemDescription};
-use crate::system::{Claim, Level, MINIMUM, System};
+use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, System};
 
 /// The link shortener on a single Redis server, with each link cached only on its owner.
 pub const REDIS_RING: System = System {
@@ -28,13 +28,13 @@ pub const REDIS_RING: System = System {
     about: "link shortener on a single Redis server; consistent hashing picks one node to cache each link",
     gives_up: "fresh reads, and write availability while a link's owner is unreachable",
     source: "Karger et al. 1997; \"Distributed systems training in Elixir\", part 3",
-    offers: OFFERS,
-    claims: &[Claim { level: Level::Timeline, under: MINIMUM, weakened: false }],
+    offers: SUPPORTED_FEATURES,
+    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "Redis stores the links, and a consistent-hash ring assigns each link to one owner node. Only the \
                     owner caches the link, and all writes go through the owner. Other nodes forward reads to the \
                     owner, and fall back to Redis if the owner is unreachable.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "Redis applies a write, but the owner does not receive the response and keeps its old cache entry.",
@@ -57,10 +57,10 @@ pub const REDIS_RING_TWICE: System = System {
     gives_up: "exactly-once execution: a duplicated write can restore an old URL, or take effect after being reported \
                as failed",
     source: "Birrell & Nelson 1984, \"Implementing remote procedure calls\" (at most once)",
-    claims: &[Claim { level: Level::Timeline, under: MINIMUM, weakened: true }],
+    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: true }],
     story: SystemDescription {
         mechanism: "This variant is `redis-ring`, except that the owner does not detect duplicate requests.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: &["never-written", "stale-read", "non-linearizable", "thin-air-read"],
             steps: &[
                 "[if duplication] A node forwards a write to the link's owner, and the network delivers the request \
@@ -88,24 +88,24 @@ enum DuplicatePolicy {
 
 fn start(node: Node, duplicate_policy: DuplicatePolicy) -> NodeFuture {
     Box::pin(async move {
-        let links = OwnedLinks {
+        let links = OwnerCachedLinks {
             node_id: node.id.clone(),
-            ring: Arc::new(Ring::new(&node.all_nodes())),
+            ring: Arc::new(HashRing::new(&node.all_nodes())),
             store: Store::new(&node),
             cache: Cache::with_state_log(StateLog::new(&node.id, &node.board)),
             peers: Peers::new(&node),
-            tally: Tally::open(&node).await?,
-            writes_sent: Arc::default(),
+            redirect_counter: RedirectCounter::open(&node).await?,
+            sent_write_count: Arc::default(),
             recent_writes: Arc::default(),
             duplicate_policy,
         };
         let cache = links.cache.clone();
-        watch_peers(&node, &links.peers, &links.tally, move || cache.mark_all_stale());
+        watch_peers(&node, &links.peers, &links.redirect_counter, move || cache.mark_all_stale());
         let (server_node, owner) = (node.clone(), links.clone());
         spawn(async move {
             let handler = move |_, request| {
                 let owner = owner.clone();
-                async move { owner.serve(request).await }
+                async move { owner.handle_request(request).await }
             };
             if let Err(error) = peers::serve(&server_node, handler).await {
                 tracing::error!("could not listen for peer connections: {error}");
@@ -116,15 +116,15 @@ fn start(node: Node, duplicate_policy: DuplicatePolicy) -> NodeFuture {
 }
 
 #[derive(Clone)]
-struct OwnedLinks {
+struct OwnerCachedLinks {
     node_id: Arc<str>,
-    ring: Arc<Ring>,
+    ring: Arc<HashRing>,
     store: Store,
     cache: Cache,
     peers: Peers<Request, Reply>,
-    tally: Tally,
+    redirect_counter: RedirectCounter,
     /// The number of writes that this incarnation of the node has sent to owners.
-    writes_sent: Arc<AtomicU64>,
+    sent_write_count: Arc<AtomicU64>,
     recent_writes: Arc<Mutex<RecentWrites>>,
     duplicate_policy: DuplicatePolicy,
 }
@@ -138,29 +138,31 @@ type RecentWrites = BTreeMap<Arc<str>, BTreeMap<u64, Arc<OnceCell<Reply>>>>;
 const DEDUP_WINDOW: u64 = 1000;
 
 /// Methods that run on a link's owner.
-impl OwnedLinks {
-    async fn serve(&self, request: Request) -> Reply {
+impl OwnerCachedLinks {
+    async fn handle_request(&self, request: Request) -> Reply {
         match request {
-            Request::Heartbeat(peer_lengths) => Reply::Redirects(self.tally.missing_from(&peer_lengths)),
+            Request::Heartbeat(peer_lengths) => {
+                Reply::Redirects(self.redirect_counter.segments_missing_from(&peer_lengths))
+            }
             Request::LookUp(code) => Reply::Found(self.look_up(&code).await.map_err(Into::into)),
-            Request::Write(key, write) => {
+            Request::Write(idempotency_key, write) => {
                 let write = async || Reply::Written(self.write_as_owner(&write).await.map_err(Into::into));
                 // Deliberate bug in `redis-ring-twice`.
                 if self.duplicate_policy == DuplicatePolicy::Reexecute {
                     return write().await;
                 }
-                self.result_cell(key).get_or_init(write).await.clone()
+                self.result_cell(idempotency_key).get_or_init(write).await.clone()
             }
             _ => Reply::Taken,
         }
     }
 
     /// Returns the cell that holds, or will hold, the result of this write.
-    fn result_cell(&self, (incarnation, number): IdempotencyKey) -> Arc<OnceCell<Reply>> {
+    fn result_cell(&self, (incarnation, sequence_number): IdempotencyKey) -> Arc<OnceCell<Reply>> {
         let mut recent_writes = self.recent_writes.lock().expect("the mutex is not poisoned");
         let results = recent_writes.entry(incarnation).or_default();
-        *results = results.split_off(&number.saturating_sub(DEDUP_WINDOW));
-        results.entry(number).or_default().clone()
+        *results = results.split_off(&sequence_number.saturating_sub(DEDUP_WINDOW));
+        results.entry(sequence_number).or_default().clone()
     }
 
     async fn look_up(&self, code: &str) -> Result<Option<String>, Unavailable> {
@@ -180,16 +182,16 @@ impl OwnedLinks {
                 self.cache.insert_unless_older(write.code(), entry);
                 Ok(result)
             }
-            Err(unavailable) => {
+            Err(error) => {
                 self.cache.mark_stale(write.code());
-                Err(unavailable)
+                Err(error)
             }
         }
     }
 }
 
 /// Methods that run on the node that receives a client's request.
-impl OwnedLinks {
+impl OwnerCachedLinks {
     /// Returns the owner of a link, or `None` if this node is the owner.
     fn remote_owner(&self, code: &str) -> Option<&Arc<str>> {
         Some(self.ring.owner(code)).filter(|owner| **owner != self.node_id)
@@ -208,8 +210,9 @@ impl OwnedLinks {
 
     async fn write(&self, write: Write) -> Result<WriteResult, Unavailable> {
         let Some(owner) = self.remote_owner(write.code()) else { return self.write_as_owner(&write).await };
-        let key = (self.tally.incarnation().clone(), self.writes_sent.fetch_add(1, Ordering::Relaxed));
-        match self.peers.request(owner, Request::Write(key, write), REQUEST_TIMEOUT).await? {
+        let idempotency_key =
+            (self.redirect_counter.incarnation().clone(), self.sent_write_count.fetch_add(1, Ordering::Relaxed));
+        match self.peers.request(owner, Request::Write(idempotency_key, write), REQUEST_TIMEOUT).await? {
             Reply::Written(result) => Ok(result?),
             reply => Err(Unavailable::MayTakeEffect(format!("{owner} answered {reply:?}"))),
         }
@@ -230,7 +233,7 @@ impl Write {
 }
 
 #[async_trait]
-impl Links for OwnedLinks {
+impl Links for OwnerCachedLinks {
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
         self.write(Write::Create { code: code.to_owned(), url: url.to_owned() }).await
     }
@@ -243,8 +246,13 @@ impl Links for OwnedLinks {
         self.write(Write::Retarget { code: code.to_owned(), url: url.to_owned() }).await
     }
 
-    async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<WriteResult, Unavailable> {
-        self.write(Write::CompareAndSet { code: code.to_owned(), old: old.to_owned(), new: new.to_owned() }).await
+    async fn compare_and_set(&self, code: &str, expected_url: &str, new_url: &str) -> Result<WriteResult, Unavailable> {
+        self.write(Write::CompareAndSet {
+            code: code.to_owned(),
+            old: expected_url.to_owned(),
+            new: new_url.to_owned(),
+        })
+        .await
     }
 
     async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
@@ -256,20 +264,20 @@ impl Links for OwnedLinks {
             Ok(url) => url,
             Err(_) => self.store.read(code).await?.url,
         };
-        super::follow(&self.tally, code, url).await
+        super::count_redirect_and_get_target(&self.redirect_counter, code, url).await
     }
 
     async fn follow_cached(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let entry = self.cache.get_any_age(code).ok_or(Unavailable::NotCached)?;
-        super::follow(&self.tally, code, entry.url).await
+        super::count_redirect_and_get_target(&self.redirect_counter, code, entry.url).await
     }
 
     async fn follow_fresh(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let url = self.look_up_at_owner(code).await?;
-        super::follow(&self.tally, code, url).await
+        super::count_redirect_and_get_target(&self.redirect_counter, code, url).await
     }
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
-        Ok(self.tally.total(code))
+        Ok(self.redirect_counter.redirect_count(code))
     }
 }

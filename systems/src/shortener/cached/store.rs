@@ -11,7 +11,7 @@ use super::cache::Entry;
 use super::{REQUEST_TIMEOUT, Write};
 use crate::node::Node;
 use crate::node::monitor::InvariantMonitor;
-use crate::shortener::redis_pool::{Lease, Pool, fail_without_effect};
+use crate::shortener::redis_pool::{Pool, PooledConnection, map_error_to_no_effect};
 use crate::shortener::{Unavailable, WriteResult};
 
 /// Versioned links in Redis. Clones share a connection pool.
@@ -49,7 +49,7 @@ impl Store {
 
     /// Reports a version's target to the invariant monitor. Caches compare entries only by version, so all nodes must
     /// agree on each version's target.
-    fn publish(&self, code: &str, entry: Entry) -> Entry {
+    fn report_version(&self, code: &str, entry: Entry) -> Entry {
         let version_label = format!("{} of {code}", entry.version);
         self.monitor.check_agreement(
             &self.node_id,
@@ -62,11 +62,11 @@ impl Store {
 
     /// Reads a link's current target and version.
     pub(super) async fn read(&self, code: &str) -> Result<Entry, Unavailable> {
-        let mut lease = self.pool.lease().await?;
-        let result = lease.run_pipeline(pipe().atomic().get(link_key(code)).get(version_key(code))).await;
-        let (url, version): (Option<String>, Option<u64>) = fail_without_effect(result)?;
-        lease.release();
-        Ok(self.publish(code, Entry { version: version.unwrap_or(0), url }))
+        let mut connection = self.pool.acquire().await?;
+        let result = connection.run_pipeline(pipe().atomic().get(link_key(code)).get(version_key(code))).await;
+        let (url, version): (Option<String>, Option<u64>) = map_error_to_no_effect(result)?;
+        connection.release();
+        Ok(self.report_version(code, Entry { version: version.unwrap_or(0), url }))
     }
 
     /// Executes a write. Returns its result and the link's entry after the write.
@@ -90,14 +90,16 @@ impl Store {
             Write::Retarget { code, url } => {
                 let mut transaction = pipe();
                 transaction.atomic().cmd("SET").arg(link_key(code)).arg(url).arg("XX");
-                let (set_reply, entry) = self.run_versioned(code, transaction).await?;
+                let (set_reply, entry) = self.run_and_bump_version(code, transaction).await?;
                 Ok((set_reply.map_or(WriteResult::Absent, |_| WriteResult::Done), entry))
             }
-            Write::CompareAndSet { code, old, new } => self.compare_and_set(code, old, new).await,
+            Write::CompareAndSet { code, old: expected_url, new: new_url } => {
+                self.compare_and_set(code, expected_url, new_url).await
+            }
             Write::Delete { code } => {
                 let mut transaction = pipe();
                 transaction.atomic().cmd("GETDEL").arg(link_key(code));
-                let (previous_url, entry) = self.run_versioned(code, transaction).await?;
+                let (previous_url, entry) = self.run_and_bump_version(code, transaction).await?;
                 Ok((previous_url.map_or(WriteResult::Absent, |_| WriteResult::Done), entry))
             }
         }
@@ -107,56 +109,68 @@ impl Store {
     async fn set_if_absent(&self, code: &str, url: &str) -> Result<(Option<String>, Entry), Unavailable> {
         let mut transaction = pipe();
         transaction.atomic().cmd("SET").arg(link_key(code)).arg(url).arg("NX").arg("GET");
-        self.run_versioned(code, transaction).await
+        self.run_and_bump_version(code, transaction).await
     }
 
     /// Runs a single-command transaction and increments the link's version with it. Incrementing the version when the
     /// command changes nothing is harmless.
-    async fn run_versioned(&self, code: &str, transaction: Pipeline) -> Result<(Option<String>, Entry), Unavailable> {
-        let mut lease = self.pool.lease().await?;
-        let (previous_url, entry) = run_versioned_on(&mut lease, code, transaction).await?.ok_or_else(|| {
-            Unavailable::MayTakeEffect("Redis discarded a transaction that watched nothing".to_owned())
-        })?;
-        lease.release();
-        Ok((previous_url, self.publish(code, entry)))
+    async fn run_and_bump_version(
+        &self,
+        code: &str,
+        transaction: Pipeline,
+    ) -> Result<(Option<String>, Entry), Unavailable> {
+        let mut connection = self.pool.acquire().await?;
+        let (previous_url, entry) =
+            run_and_bump_version_on(&mut connection, code, transaction).await?.ok_or_else(|| {
+                Unavailable::MayTakeEffect("Redis discarded a transaction that watched nothing".to_owned())
+            })?;
+        connection.release();
+        Ok((previous_url, self.report_version(code, entry)))
     }
 
-    async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<(WriteResult, Entry), Unavailable> {
-        let mut lease = self.pool.lease().await?;
+    async fn compare_and_set(
+        &self,
+        code: &str,
+        expected_url: &str,
+        new_url: &str,
+    ) -> Result<(WriteResult, Entry), Unavailable> {
+        let mut connection = self.pool.acquire().await?;
         let start_time = Instant::now();
         for _ in (0..MAX_CAS_ATTEMPTS).take_while(|_| start_time.elapsed() < CAS_RETRY_TIMEOUT) {
-            fail_without_effect(lease.run::<()>(cmd("WATCH").arg(link_key(code)).arg(version_key(code))).await)?;
+            map_error_to_no_effect(
+                connection.run::<()>(cmd("WATCH").arg(link_key(code)).arg(version_key(code))).await,
+            )?;
             // Both keys must be read in one command. A write between two reads would pair the old target with the new
             // version, and caches would then keep the wrong entry.
-            let result = lease.run(cmd("MGET").arg(link_key(code)).arg(version_key(code))).await;
-            let (url, version): (Option<String>, Option<u64>) = fail_without_effect(result)?;
-            if url.as_deref() != Some(old) {
-                fail_without_effect(lease.run::<()>(&cmd("UNWATCH")).await)?;
-                lease.release();
+            let result = connection.run(cmd("MGET").arg(link_key(code)).arg(version_key(code))).await;
+            let (url, version): (Option<String>, Option<u64>) = map_error_to_no_effect(result)?;
+            if url.as_deref() != Some(expected_url) {
+                map_error_to_no_effect(connection.run::<()>(&cmd("UNWATCH")).await)?;
+                connection.release();
                 let entry = Entry { version: version.unwrap_or(0), url: url.clone() };
-                return Ok((WriteResult::Refused(url), self.publish(code, entry)));
+                return Ok((WriteResult::Refused(url), self.report_version(code, entry)));
             }
             let mut transaction = pipe();
-            transaction.atomic().cmd("SET").arg(link_key(code)).arg(new);
-            if let Some((_, entry)) = run_versioned_on(&mut lease, code, transaction).await? {
-                lease.release();
-                return Ok((WriteResult::Done, self.publish(code, entry)));
+            transaction.atomic().cmd("SET").arg(link_key(code)).arg(new_url);
+            if let Some((_, entry)) = run_and_bump_version_on(&mut connection, code, transaction).await? {
+                connection.release();
+                return Ok((WriteResult::Done, self.report_version(code, entry)));
             }
         }
-        lease.release();
+        connection.release();
         Err(Unavailable::NoEffect(format!("others wrote {code} in between, again and again")))
     }
 }
 
-/// Runs `transaction` on `lease` and increments the link's version with it. Returns `None` if Redis aborted the
+/// Runs `transaction` on `connection` and increments the link's version with it. Returns `None` if Redis aborted the
 /// transaction because a watched key changed.
-async fn run_versioned_on(
-    lease: &mut Lease<'_>,
+async fn run_and_bump_version_on(
+    connection: &mut PooledConnection<'_>,
     code: &str,
     mut transaction: Pipeline,
 ) -> Result<Option<(Option<String>, Entry)>, Unavailable> {
     transaction.cmd("INCR").arg(version_key(code)).cmd("GET").arg(link_key(code));
-    let replies: Option<WriteReplies> = lease.run_pipeline(&transaction).await?;
+    let replies: Option<WriteReplies> = connection.run_pipeline(&transaction).await?;
     Ok(replies.map(|(previous_url, version, url)| (previous_url, Entry { version, url })))
 }
 
@@ -168,19 +182,19 @@ mod tests {
     use crate::net::Net;
     use crate::net::conditions::LinkConditions;
     use crate::net::message_log::Recorder;
-    use crate::node::REDIS;
+    use crate::node::REDIS_HOST;
     use crate::node::disk::SimulatedDisk;
-    use crate::redis::{Embedded, host};
-    use crate::system::Fsync;
+    use crate::redis::{EmbeddedRedis, host};
+    use crate::system::FsyncPolicy;
     use crate::test_cluster::{Cluster, standalone_node};
 
     #[test]
     fn a_rejected_compare_and_set_returns_a_matching_version_and_target() {
-        let mut cluster = Cluster::start(0, |_| unreachable!("the cluster has no nodes"));
-        cluster.sim.host(REDIS, || async {
-            let redis = Embedded::load(SimulatedDisk::default().disk())?;
-            let net = Net::simulated(REDIS.into(), Recorder::default(), LinkConditions::perfect(1));
-            host::serve(net, redis, Fsync::Always).await
+        let mut cluster = Cluster::start_node(0, |_| unreachable!("the cluster has no nodes"));
+        cluster.sim.host(REDIS_HOST, || async {
+            let redis = EmbeddedRedis::load(SimulatedDisk::default().disk())?;
+            let net = Net::simulated(REDIS_HOST.into(), Recorder::default(), LinkConditions::without_faults(1));
+            host::serve(net, redis, FsyncPolicy::Always).await
         });
         let (urls_by_version, observed_entries) = cluster.run_client(|_| async {
             let (code, store) = ("a".to_owned(), Store::new(&standalone_node("n1", &SimulatedDisk::default())));

@@ -20,27 +20,27 @@ pub(super) struct Timestamp(pub(super) u64);
 /// observed, even if the wall clock jumps.
 #[derive(Debug)]
 pub(super) struct HybridClock {
-    wall: Clock,
-    latest: Timestamp,
+    wall_clock: Clock,
+    latest_timestamp: Timestamp,
 }
 
 impl HybridClock {
-    pub(super) fn new(wall: Clock) -> HybridClock {
-        HybridClock { wall, latest: Timestamp::default() }
+    pub(super) fn new(wall_clock: Clock) -> HybridClock {
+        HybridClock { wall_clock, latest_timestamp: Timestamp::default() }
     }
 
     /// Returns the timestamp for a new event. If the logical counter overflows, it carries into the next millisecond,
     /// which preserves the order.
     pub(super) fn tick(&mut self) -> Timestamp {
-        let wall_ms = u64::try_from(self.wall.now().as_millis()).unwrap_or(u64::MAX);
-        let wall = wall_ms.min(u64::MAX >> LOGICAL_BITS) << LOGICAL_BITS;
-        self.latest = Timestamp(wall.max(self.latest.0 + 1));
-        self.latest
+        let wall_ms = u64::try_from(self.wall_clock.now().as_millis()).unwrap_or(u64::MAX);
+        let wall_timestamp = wall_ms.min(u64::MAX >> LOGICAL_BITS) << LOGICAL_BITS;
+        self.latest_timestamp = Timestamp(wall_timestamp.max(self.latest_timestamp.0 + 1));
+        self.latest_timestamp
     }
 
     /// Observes a timestamp from another source, so that all future timestamps are greater.
-    pub(super) fn observe(&mut self, stamp: Timestamp) {
-        self.latest = self.latest.max(stamp);
+    pub(super) fn observe(&mut self, timestamp: Timestamp) {
+        self.latest_timestamp = self.latest_timestamp.max(timestamp);
     }
 }
 
@@ -53,26 +53,26 @@ mod tests {
 
     #[test]
     fn timestamps_follow_an_accurate_wall_clock() {
-        let wall = Clock::default();
-        let mut clock = HybridClock::new(wall.clone());
-        let now_ms = u64::try_from(wall.now().as_millis()).unwrap();
+        let wall_clock = Clock::default();
+        let mut clock = HybridClock::new(wall_clock.clone());
+        let now_ms = u64::try_from(wall_clock.now().as_millis()).unwrap();
         assert_eq!(clock.tick(), Timestamp(now_ms << 16));
         assert_eq!(clock.tick(), Timestamp((now_ms << 16) + 1));
     }
 
     proptest! {
         #[test]
-        fn stamps_only_grow_however_the_wall_clock_jumps(events in prop::collection::vec((-5000..5000_i64, any::<u32>()), 1..100)) {
-            let wall = Clock::default();
-            let mut clock = HybridClock::new(wall.clone());
-            let mut latest = Timestamp::default();
+        fn timestamps_increase_despite_wall_clock_jumps(events in prop::collection::vec((-5000..5000_i64, any::<u32>()), 1..100)) {
+            let wall_clock = Clock::default();
+            let mut clock = HybridClock::new(wall_clock.clone());
+            let mut previous_timestamp = Timestamp::default();
             for (jump_ms, remote_stamp) in events {
-                wall.jump(jump_ms);
-                let heard = Timestamp(u64::from(remote_stamp) << 20);
-                clock.observe(heard);
-                let stamp = clock.tick();
-                prop_assert!(stamp > latest && stamp > heard);
-                latest = stamp;
+                wall_clock.jump(jump_ms);
+                let remote_timestamp = Timestamp(u64::from(remote_stamp) << 20);
+                clock.observe(remote_timestamp);
+                let timestamp = clock.tick();
+                prop_assert!(timestamp > previous_timestamp && timestamp > remote_timestamp);
+                previous_timestamp = timestamp;
             }
         }
     }

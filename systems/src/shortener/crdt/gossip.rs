@@ -25,7 +25,9 @@ const PULL_TIMEOUT: Duration = Duration::from_millis(400);
 /// A request for the links with changes that `seen` does not cover, starting after the code `after`.
 #[derive(Debug, Serialize, Deserialize)]
 struct Pull {
+    /// The requester's version vector.
     seen: VersionVector,
+    /// The last link code of the previous chunk, or `None` to request the first chunk.
     after: Option<String>,
 }
 
@@ -36,28 +38,28 @@ pub(super) async fn run(node: &Node, store: Store) -> Result<(), NodeError> {
         let (peers, store) = (peers.clone(), store.clone());
         spawn(async move {
             loop {
-                if let Err(error) = pull(&peers, &peer, &store).await {
+                if let Err(error) = pull_from_peer(&peers, &peer, &store).await {
                     tracing::debug!("could not pull updates from {peer}: {error}");
                 }
                 tokio::time::sleep(PULL_INTERVAL).await;
             }
         });
     }
-    let handler = move |_: Arc<str>, pull: Pull| {
-        let chunk = store.newer_than(&pull.seen, pull.after.as_deref());
+    let handler = move |_: Arc<str>, request: Pull| {
+        let chunk = store.chunk_newer_than(&request.seen, request.after.as_deref());
         async move { chunk }
     };
     peers::serve(node, handler).await
 }
 
 /// Fetches and merges all changes that `peer` has and this node is missing.
-async fn pull(peers: &Peers<Pull, Chunk>, peer: &Arc<str>, store: &Store) -> Result<(), NodeError> {
-    let seen = store.seen();
-    let (mut after, mut first_chunk_version) = (None, None);
+async fn pull_from_peer(peers: &Peers<Pull, Chunk>, peer: &Arc<str>, store: &Store) -> Result<(), NodeError> {
+    let local_version = store.version_vector();
+    let (mut last_code, mut first_chunk_version) = (None, None);
     loop {
-        let request = Pull { seen: seen.clone(), after: after.take() };
+        let request = Pull { seen: local_version.clone(), after: last_code.take() };
         let chunk = peers.request(peer, request, PULL_TIMEOUT).await?;
-        after = chunk.links.last().map(|(code, _)| code.clone());
+        last_code = chunk.links.last().map(|(code, _)| code.clone());
         // Only the first chunk's version vector is safe to adopt. The chunks contain every change that it covers, but
         // they may miss later changes.
         first_chunk_version.get_or_insert(chunk.seen);

@@ -29,22 +29,22 @@ pub(super) struct Link {
 }
 
 impl Link {
-    pub(super) fn seen(&self) -> &VersionVector {
+    pub(super) fn version_vector(&self) -> &VersionVector {
         &self.seen
     }
 
-    pub(super) fn redirects(&self) -> u64 {
+    pub(super) fn redirect_count(&self) -> u64 {
         self.redirects.value()
     }
 
     /// Returns the URL of the winning target.
-    pub(super) fn winner(&self) -> Option<&str> {
+    pub(super) fn winning_url(&self) -> Option<&str> {
         self.targets.last().map(|(_, url)| url.as_str())
     }
 
     /// Returns the winning URL and its siblings without duplicates, or `None` if the link does not exist.
     pub(super) fn target(&self) -> Option<Target> {
-        let url = self.winner()?.to_owned();
+        let url = self.winning_url()?.to_owned();
         let siblings: BTreeSet<&String> = self.targets.iter().map(|(_, url)| url).collect();
         let siblings = siblings.into_iter().filter(|sibling| **sibling != url).cloned().collect();
         Some(Target { url, siblings })
@@ -56,24 +56,24 @@ impl Link {
         let Target { url, siblings } = self.target()?;
         let siblings_suffix =
             if siblings.is_empty() { String::new() } else { format!(", with siblings {}", siblings.join(", ")) };
-        Some(describe_link(&(url + &siblings_suffix), self.redirects()))
+        Some(describe_link(&(url + &siblings_suffix), self.redirect_count()))
     }
 
     /// Adds a target and keeps the existing targets. Re-adding a target under a new dot protects it from deletes that
     /// observed only the old dot.
-    pub(super) fn add(&mut self, dot: Dot, url: &str) {
+    pub(super) fn add_target(&mut self, dot: Dot, url: &str) {
         self.targets.retain(|(_, existing_url)| existing_url != url);
         self.insert_target(dot, url);
     }
 
     /// Replaces all targets that this replica has observed with a new target.
-    pub(super) fn put(&mut self, dot: Dot, url: &str) {
+    pub(super) fn replace_targets(&mut self, dot: Dot, url: &str) {
         self.targets.clear();
         self.insert_target(dot, url);
     }
 
     /// Removes all targets that this replica has observed.
-    pub(super) fn clear(&mut self, dot: Dot) {
+    pub(super) fn clear_targets(&mut self, dot: Dot) {
         self.targets.clear();
         self.seen.observe(dot);
     }
@@ -93,32 +93,32 @@ impl Link {
     /// observed it yet.
     pub(super) fn merge(&mut self, other: &Link) {
         self.targets.retain(|target| other.targets.contains(target) || !other.seen.covers(&target.0));
-        let unseen = other.targets.iter().filter(|(dot, _)| !self.seen.covers(dot));
-        self.targets.extend(unseen.cloned());
+        let unseen_targets = other.targets.iter().filter(|(dot, _)| !self.seen.covers(dot));
+        self.targets.extend(unseen_targets.cloned());
         self.seen.merge(&other.seen);
         self.redirects.merge(&other.redirects);
     }
 
     /// Returns the merge of both states.
-    pub(super) fn merged(&self, other: &Link) -> Link {
-        let mut joined = self.clone();
-        joined.merge(other);
-        joined
+    pub(super) fn merged_with(&self, other: &Link) -> Link {
+        let mut merged_link = self.clone();
+        merged_link.merge(other);
+        merged_link
     }
 
     /// Merges both states but adds up the redirect counts. This is the deliberate bug in `crdt-sum`.
     pub(super) fn merged_adding_counts(&self, other: &Link) -> Link {
-        let mut joined = self.merged(other);
-        joined.redirects = self.redirects.sum_with(&other.redirects);
-        joined
+        let mut merged_link = self.merged_with(other);
+        merged_link.redirects = self.redirects.sum_with(&other.redirects);
+        merged_link
     }
 
     /// Merges both states but keeps every target that either state has, even if the other removed it. This is the
     /// deliberate bug in `crdt-resurrects`.
     pub(super) fn merged_keeping_removed(&self, other: &Link) -> Link {
-        let mut joined = self.merged(other);
-        joined.targets.extend(self.targets.union(&other.targets).cloned());
-        joined
+        let mut merged_link = self.merged_with(other);
+        merged_link.targets.extend(self.targets.union(&other.targets).cloned());
+        merged_link
     }
 
     /// Returns the approximate size of this link in a message, in bytes.

@@ -8,32 +8,34 @@
 //! | [`counter`], [`link`] | The replicated data types |
 //! | [`replica`], [`store`] | A node's replica and its persistence |
 //! | [`gossip`] | Anti-entropy between replicas |
-//! | [`weakened`] | Buggy variants |
+//! | [`buggy`] | Buggy variants |
 //!
 //! Source: Shapiro, Preguiça, Baquero and Zawirski, "Conflict-free Replicated Data Types" (SSS 2011).
 //!
 //! This module does not use the `crdts` crate. That crate keeps deferred operations in hash maps with struct keys,
 //! which cannot be serialized as JSON and have a nondeterministic order.
 
+pub mod buggy;
 mod clock;
 mod counter;
 mod gossip;
-#[cfg(test)]
-mod laws;
 mod link;
+#[cfg(test)]
+mod merge_tests;
 mod replica;
 mod store;
 mod version;
-pub mod weakened;
 
 use async_trait::async_trait;
 use futures::future::try_join;
 
 use super::{Links, Target, Unavailable, WriteResult, api};
+#[doc(hidden)]
+pub use crate::compat::in_shortener_crdt::*;
 use crate::net::http;
 use crate::node::{Node, NodeFuture};
-use crate::system::description::{Failure, SystemDescription};
-use crate::system::{Claim, Level, MINIMUM, Offer, System};
+use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 use store::Store;
 
 /// The CRDT-based link shortener. Every live node serves requests, and all nodes eventually converge.
@@ -45,13 +47,13 @@ pub const CRDT: System = System {
     offers: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::Siblings, Offer::Delete, Offer::Count],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: false }],
+    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "Every node stores all links and serves requests from its local replica. A node syncs each change \
                     to disk before acknowledging it, and pulls missing changes from its peers (anti-entropy). Merging \
                     gives the same result in any order. Among concurrent updates, the highest hybrid logical clock \
                     timestamp wins, and the other updates are kept as siblings.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: &["stale-read", "non-linearizable"],
             steps: &[
                 "One node applies a write to its local replica and acknowledges it.",
@@ -63,7 +65,7 @@ pub const CRDT: System = System {
             cost: "At least one round trip per request, and no service on the minority side of a partition.",
         }],
     },
-    start: |node| start(node, CORRECT_RULES),
+    start: |node| start(node, CORRECT_CONFIG),
 };
 
 /// How a node combines a link from a peer with its local state.
@@ -81,17 +83,17 @@ enum MergeStrategy {
 
 /// The settings that distinguish the variants.
 #[derive(Clone, Copy, Debug)]
-struct Rules {
+struct VariantConfig {
     merge_strategy: MergeStrategy,
     /// Whether a change is synced to disk before it is acknowledged.
     sync_before_ack: bool,
 }
 
-const CORRECT_RULES: Rules = Rules { merge_strategy: MergeStrategy::Merge, sync_before_ack: true };
+const CORRECT_CONFIG: VariantConfig = VariantConfig { merge_strategy: MergeStrategy::Merge, sync_before_ack: true };
 
-fn start(node: Node, rules: Rules) -> NodeFuture {
+fn start(node: Node, config: VariantConfig) -> NodeFuture {
     Box::pin(async move {
-        let store = Store::open(&node, rules)?;
+        let store = Store::open(&node, config)?;
         let router = api::router(CrdtLinks(store.clone()));
         try_join(gossip::run(&node, store), http::serve(&node.net, router)).await.map(|_| ())
     })
@@ -103,26 +105,26 @@ struct CrdtLinks(Store);
 #[async_trait]
 impl Links for CrdtLinks {
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        let create = self.0.update(code, |link, dot| match link.winner() {
-            Some(current) if current != url => Err(refused(current)),
+        let pending_update = self.0.update(code, |link, dot| match link.winning_url() {
+            Some(current_url) if current_url != url => Err(refused(current_url)),
             _ => {
-                link.add(dot, url);
+                link.add_target(dot, url);
                 Ok(WriteResult::Done)
             }
         });
-        create.await
+        pending_update.await
     }
 
     /// Following a link increments its redirect count, so it is also a write.
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        let follow = self.0.update(code, |link, dot| match link.target() {
+        let pending_update = self.0.update(code, |link, dot| match link.target() {
             None => Err(None),
             target => {
                 link.count_redirect(dot);
                 Ok(target)
             }
         });
-        follow.await
+        pending_update.await
     }
 
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
@@ -130,39 +132,39 @@ impl Links for CrdtLinks {
     }
 
     async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        let claim = self.0.update(alias, |link, dot| {
-            if let Some(current) = link.winner() {
-                return Err(refused(current));
+        let pending_update = self.0.update(alias, |link, dot| {
+            if let Some(current_url) = link.winning_url() {
+                return Err(refused(current_url));
             }
-            link.add(dot, url);
+            link.add_target(dot, url);
             Ok(WriteResult::Done)
         });
-        claim.await
+        pending_update.await
     }
 
     async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        let retarget = self.0.update(code, |link, dot| {
-            link.winner().ok_or(WriteResult::Absent)?;
-            link.put(dot, url);
+        let pending_update = self.0.update(code, |link, dot| {
+            link.winning_url().ok_or(WriteResult::Absent)?;
+            link.replace_targets(dot, url);
             Ok(WriteResult::Done)
         });
-        retarget.await
+        pending_update.await
     }
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
-        Ok(self.0.link(code).redirects())
+        Ok(self.0.link(code).redirect_count())
     }
 
     async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
-        let delete = self.0.update(code, |link, dot| {
-            link.winner().ok_or(WriteResult::Absent)?;
-            link.clear(dot);
+        let pending_update = self.0.update(code, |link, dot| {
+            link.winning_url().ok_or(WriteResult::Absent)?;
+            link.clear_targets(dot);
             Ok(WriteResult::Done)
         });
-        delete.await
+        pending_update.await
     }
 }
 
-fn refused(current: &str) -> WriteResult {
-    WriteResult::Refused(Some(current.to_owned()))
+fn refused(current_url: &str) -> WriteResult {
+    WriteResult::Refused(Some(current_url.to_owned()))
 }

@@ -18,16 +18,16 @@ use crate::node::clock::Clock;
 const MAX_CHUNK_BYTES: usize = 16 << 10;
 
 /// A map from codes to links.
-type Links = BTreeMap<String, Link>;
+type LinksByCode = BTreeMap<String, Link>;
 
 /// A node's in-memory replica of all links.
 #[derive(Debug)]
 pub(super) struct Replica {
     local_actor: Actor,
     clock: HybridClock,
-    links: Links,
+    links: LinksByCode,
     /// The changes that `links` is known to include. `links` may also include later changes.
-    seen: VersionVector,
+    version_vector: VersionVector,
     /// An index that maps each actor to its latest change to each link, as a map from timestamp to link code.
     latest_changes: BTreeMap<Actor, BTreeMap<Timestamp, String>>,
 }
@@ -43,22 +43,22 @@ pub(super) struct Chunk {
 }
 
 impl Replica {
-    pub(super) fn new(me: Actor, wall: Clock) -> Replica {
-        let clock = HybridClock::new(wall);
+    pub(super) fn new(local_actor: Actor, wall_clock: Clock) -> Replica {
+        let clock = HybridClock::new(wall_clock);
         Replica {
-            local_actor: me,
+            local_actor,
             clock,
-            links: Links::new(),
-            seen: VersionVector::default(),
+            links: LinksByCode::new(),
+            version_vector: VersionVector::default(),
             latest_changes: BTreeMap::new(),
         }
     }
 
-    pub(super) fn seen(&self) -> &VersionVector {
-        &self.seen
+    pub(super) fn version_vector(&self) -> &VersionVector {
+        &self.version_vector
     }
 
-    pub(super) fn links(&self) -> &Links {
+    pub(super) fn links(&self) -> &LinksByCode {
         &self.links
     }
 
@@ -74,40 +74,44 @@ impl Replica {
 
     /// Stores a local change to a link.
     pub(super) fn apply_local_change(&mut self, code: &str, updated_link: Link) {
-        self.seen.observe(Dot { at: updated_link.seen().latest(&self.local_actor), by: self.local_actor.clone() });
-        self.store(code, updated_link);
+        self.version_vector.observe(Dot {
+            at: updated_link.version_vector().latest_timestamp(&self.local_actor),
+            by: self.local_actor.clone(),
+        });
+        self.store_link(code, updated_link);
     }
 
     /// Replaces the stored state of a link and updates the change index.
-    pub(super) fn store(&mut self, code: &str, link: Link) {
+    pub(super) fn store_link(&mut self, code: &str, link: Link) {
         if let Some(old_link) = self.links.get(code) {
-            for (actor, at) in old_link.seen().iter() {
+            for (actor, timestamp) in old_link.version_vector().iter() {
                 if let Some(changes) = self.latest_changes.get_mut(actor) {
-                    changes.remove(&at);
+                    changes.remove(&timestamp);
                 }
             }
         }
-        for (actor, at) in link.seen().iter() {
-            self.clock.observe(at);
-            self.latest_changes.entry(actor.clone()).or_default().insert(at, code.to_owned());
+        for (actor, timestamp) in link.version_vector().iter() {
+            self.clock.observe(timestamp);
+            self.latest_changes.entry(actor.clone()).or_default().insert(timestamp, code.to_owned());
         }
         self.links.insert(code.to_owned(), link);
     }
 
-    /// Records that this replica includes every change that `seen` covers.
-    pub(super) fn mark_seen(&mut self, seen: &VersionVector) {
-        self.seen.merge(seen);
+    /// Records that this replica includes every change that `version_vector` covers.
+    pub(super) fn mark_seen(&mut self, version_vector: &VersionVector) {
+        self.version_vector.merge(version_vector);
     }
 
-    /// Returns the links with changes that `peer_version` does not cover. The chunk starts after the code `after` and
-    /// holds as many links as fit in one message.
-    pub(super) fn newer_than(&self, peer_version: &VersionVector, after: Option<&str>) -> Chunk {
+    /// Returns the links with changes that `peer_version` does not cover. The chunk starts after the code `after_code`
+    /// and holds as many links as fit in one message.
+    pub(super) fn chunk_newer_than(&self, peer_version: &VersionVector, after_code: Option<&str>) -> Chunk {
         let mut codes = BTreeSet::new();
         for (actor, changes) in &self.latest_changes {
-            let unseen = changes.range((Bound::Excluded(peer_version.latest(actor)), Bound::Unbounded));
-            codes.extend(unseen.map(|(_, code)| code.as_str()).filter(|code| Some(*code) > after));
+            let unseen_changes =
+                changes.range((Bound::Excluded(peer_version.latest_timestamp(actor)), Bound::Unbounded));
+            codes.extend(unseen_changes.map(|(_, code)| code.as_str()).filter(|code| Some(*code) > after_code));
         }
-        let mut chunk = Chunk { seen: self.seen.clone(), ..Chunk::default() };
+        let mut chunk = Chunk { seen: self.version_vector.clone(), ..Chunk::default() };
         let mut size_bytes = 0;
         for code in codes {
             let link = self.link(code);

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::link::Link;
 use super::replica::{Chunk, Replica};
 use super::version::{Actor, Dot, VersionVector};
-use super::{MergeStrategy, Rules};
+use super::{MergeStrategy, VariantConfig};
 use crate::node::Node;
 use crate::node::disk::DiskError;
 use crate::node::journal::{Journal, JournalError};
@@ -28,14 +28,14 @@ enum Record {
 /// A node's durable replica. Clones share the same state.
 #[derive(Clone, Debug)]
 pub(super) struct Store {
-    state: Arc<Mutex<State>>,
+    state: Arc<Mutex<StoreState>>,
     journal: Journal<Record>,
-    rules: Rules,
-    states: StateLog,
+    config: VariantConfig,
+    state_log: StateLog,
 }
 
 #[derive(Debug)]
-struct State {
+struct StoreState {
     replica: Replica,
     record_count: usize,
     /// Set after a failed sync. The journal's durability is then unknown until the journal is rewritten.
@@ -44,28 +44,28 @@ struct State {
 
 impl Store {
     /// Starts a new incarnation of the node and loads the state that earlier incarnations saved to disk.
-    pub(super) fn open(node: &Node, rules: Rules) -> Result<Store, JournalError> {
-        let (incarnations, past_incarnations) = Journal::<u64>::open(&node.disk, "lives")?;
+    pub(super) fn open(node: &Node, config: VariantConfig) -> Result<Store, JournalError> {
+        let (incarnation_journal, past_incarnations) = Journal::<u64>::open(&node.disk, "lives")?;
         let incarnation = past_incarnations.last().unwrap_or(&0) + 1;
         // Persist the incarnation number before any change uses it. Otherwise a crash could cause the number to be
         // reused.
-        incarnations.rewrite([&incarnation])?;
+        incarnation_journal.rewrite([&incarnation])?;
         node.board.begin_incarnation(&node.id, "lives", incarnation);
         let (journal, records) = Journal::open(&node.disk, "links")?;
         let mut replica = Replica::new(Actor { node: node.id.clone(), incarnation }, node.clock.clone());
-        let count = records.len();
+        let record_count = records.len();
         for record in records {
             match record {
-                Record::Link(code, link) => replica.store(&code, link),
-                Record::Seen(seen) => replica.mark_seen(&seen),
+                Record::Link(code, link) => replica.store_link(&code, link),
+                Record::Seen(version_vector) => replica.mark_seen(&version_vector),
             }
         }
-        let states = StateLog::new(&node.id, &node.board);
+        let state_log = StateLog::new(&node.id, &node.board);
         for (code, link) in replica.links() {
-            states.record_value(code, link.describe());
+            state_log.record_value(code, link.describe());
         }
-        let state = State { replica, record_count: count, sync_failed: false };
-        Ok(Store { state: Arc::new(Mutex::new(state)), journal, rules, states })
+        let state = StoreState { replica, record_count, sync_failed: false };
+        Ok(Store { state: Arc::new(Mutex::new(state)), journal, config, state_log })
     }
 
     /// Returns this replica's state for a link.
@@ -73,31 +73,31 @@ impl Store {
         self.state().replica.link(code)
     }
 
-    pub(super) fn seen(&self) -> VersionVector {
-        self.state().replica.seen().clone()
+    pub(super) fn version_vector(&self) -> VersionVector {
+        self.state().replica.version_vector().clone()
     }
 
     /// Returns the next chunk of links that a peer with the version vector `peer_version` is missing.
-    pub(super) fn newer_than(&self, peer_version: &VersionVector, after: Option<&str>) -> Chunk {
-        self.state().replica.newer_than(peer_version, after)
+    pub(super) fn chunk_newer_than(&self, peer_version: &VersionVector, after_code: Option<&str>) -> Chunk {
+        self.state().replica.chunk_newer_than(peer_version, after_code)
     }
 
     /// Durably updates a link under a new dot. The closure returns `Err` with its result if there is nothing to update.
     pub(super) async fn update<T>(
         &self,
         code: &str,
-        change: impl FnOnce(&mut Link, Dot) -> Result<T, T>,
+        apply_change: impl FnOnce(&mut Link, Dot) -> Result<T, T>,
     ) -> Result<T, Unavailable> {
         let result = {
             let mut state = self.state();
             let (mut link, dot) = (state.replica.link(code), state.replica.next_dot());
-            let result = match change(&mut link, dot) {
+            let result = match apply_change(&mut link, dot) {
                 Ok(result) => result,
                 Err(result) => return Ok(result),
             };
             self.append(&mut state, &Record::Link(code.to_owned(), link.clone()))
                 .map_err(|error| no_effect_error(&error))?;
-            self.states.record_value(code, link.describe());
+            self.state_log.record_value(code, link.describe());
             state.replica.apply_local_change(code, link);
             result
         };
@@ -110,8 +110,8 @@ impl Store {
         let mut state = self.state();
         for (code, remote_link) in links {
             let local_link = state.replica.link(&code);
-            let joined = match self.rules.merge_strategy {
-                MergeStrategy::Merge => local_link.merged(&remote_link),
+            let merged_link = match self.config.merge_strategy {
+                MergeStrategy::Merge => local_link.merged_with(&remote_link),
                 // Deliberate bug in `crdt-lossy`.
                 MergeStrategy::Replace => remote_link,
                 // Deliberate bug in `crdt-sum`.
@@ -119,30 +119,30 @@ impl Store {
                 // Deliberate bug in `crdt-resurrects`.
                 MergeStrategy::KeepRemoved => local_link.merged_keeping_removed(&remote_link),
             };
-            if joined != local_link {
-                self.append(&mut state, &Record::Link(code.clone(), joined.clone()))?;
-                self.states.record_value(&code, joined.describe());
-                state.replica.store(&code, joined);
+            if merged_link != local_link {
+                self.append(&mut state, &Record::Link(code.clone(), merged_link.clone()))?;
+                self.state_log.record_value(&code, merged_link.describe());
+                state.replica.store_link(&code, merged_link);
             }
         }
         Ok(())
     }
 
-    /// Durably records that every change covered by `seen` has been merged. The version vector is advertised only after
-    /// the sync, because peers never resend a change that a replica claims to have.
-    pub(super) async fn mark_seen(&self, seen: VersionVector) -> Result<(), DiskError> {
-        if self.state().replica.seen().includes(&seen) {
+    /// Durably records that every change covered by `version_vector` has been merged. The version vector is advertised
+    /// only after the sync, because peers never resend a change that a replica claims to have.
+    pub(super) async fn mark_seen(&self, version_vector: VersionVector) -> Result<(), DiskError> {
+        if self.state().replica.version_vector().includes(&version_vector) {
             return Ok(());
         }
-        self.append(&mut self.state(), &Record::Seen(seen.clone()))?;
+        self.append(&mut self.state(), &Record::Seen(version_vector.clone()))?;
         self.sync().await?;
-        self.state().replica.mark_seen(&seen);
+        self.state().replica.mark_seen(&version_vector);
         Ok(())
     }
 
-    fn append(&self, state: &mut State, record: &Record) -> Result<(), DiskError> {
+    fn append(&self, state: &mut StoreState, record: &Record) -> Result<(), DiskError> {
         if state.sync_failed || state.record_count > 2 * state.replica.links().len() + COMPACTION_SLACK {
-            self.rewrite(state)?;
+            self.compact_journal(state)?;
         }
         self.journal.append(record)?;
         state.record_count += 1;
@@ -150,9 +150,9 @@ impl Store {
     }
 
     /// Compacts the journal to one record per link, plus the version vector.
-    fn rewrite(&self, state: &mut State) -> Result<(), DiskError> {
-        let links = state.replica.links().iter().map(|(code, link)| Record::Link(code.clone(), link.clone()));
-        let records: Vec<Record> = links.chain([Record::Seen(state.replica.seen().clone())]).collect();
+    fn compact_journal(&self, state: &mut StoreState) -> Result<(), DiskError> {
+        let link_records = state.replica.links().iter().map(|(code, link)| Record::Link(code.clone(), link.clone()));
+        let records: Vec<Record> = link_records.chain([Record::Seen(state.replica.version_vector().clone())]).collect();
         self.journal.rewrite(&records)?;
         state.record_count = records.len();
         state.sync_failed = false;
@@ -161,7 +161,7 @@ impl Store {
 
     async fn sync(&self) -> Result<(), DiskError> {
         // Deliberate bug in `crdt-no-fsync`.
-        if !self.rules.sync_before_ack {
+        if !self.config.sync_before_ack {
             return Ok(());
         }
         let result = self.journal.sync().await;
@@ -169,7 +169,7 @@ impl Store {
         result
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, StoreState> {
         self.state.lock().expect("the mutex is not poisoned")
     }
 }

@@ -43,7 +43,9 @@ impl TryFrom<String> for Actor {
 /// The unique ID of a change. Dots are ordered by timestamp, and the actor breaks ties.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Dot {
+    /// The time of the change.
     pub(super) at: Timestamp,
+    /// The actor that made the change.
     pub(super) by: Actor,
 }
 
@@ -55,32 +57,32 @@ pub(super) struct VersionVector(BTreeMap<Actor, Timestamp>);
 
 impl VersionVector {
     pub(super) fn covers(&self, dot: &Dot) -> bool {
-        self.latest(&dot.by) >= dot.at
+        self.latest_timestamp(&dot.by) >= dot.at
     }
 
     /// Returns the timestamp of the latest change seen from `actor`, or the zero timestamp if there is none.
-    pub(super) fn latest(&self, actor: &Actor) -> Timestamp {
+    pub(super) fn latest_timestamp(&self, actor: &Actor) -> Timestamp {
         self.0.get(actor).copied().unwrap_or_default()
     }
 
     pub(super) fn observe(&mut self, dot: Dot) {
-        let latest = self.0.entry(dot.by).or_default();
-        *latest = dot.at.max(*latest);
+        let latest_timestamp = self.0.entry(dot.by).or_default();
+        *latest_timestamp = dot.at.max(*latest_timestamp);
     }
 
     /// Merges `other`, so that this vector covers every change that either vector covered.
     pub(super) fn merge(&mut self, other: &VersionVector) {
-        for (by, at) in other.iter() {
-            self.observe(Dot { at, by: by.clone() });
+        for (actor, timestamp) in other.iter() {
+            self.observe(Dot { at: timestamp, by: actor.clone() });
         }
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (&Actor, Timestamp)> {
-        self.0.iter().map(|(actor, stamp)| (actor, *stamp))
+        self.0.iter().map(|(actor, timestamp)| (actor, *timestamp))
     }
 
     /// Returns whether this vector covers every change that `other` covers.
     pub(super) fn includes(&self, other: &VersionVector) -> bool {
-        other.iter().all(|(actor, at)| self.latest(actor) >= at)
+        other.iter().all(|(actor, timestamp)| self.latest_timestamp(actor) >= timestamp)
     }
 }

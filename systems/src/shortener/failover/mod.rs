@@ -21,9 +21,9 @@
 //! | `primary` | Executes operations, replicates them and waits for acknowledgments |
 //! | `replica` | Applies the primary's log |
 //! | `sentinel` | Monitors the primary, votes and promotes a replica |
-//! | `front` | Forwards link shortener requests to the primary |
+//! | `frontend` | Forwards link shortener requests to the primary |
 
-mod front;
+mod frontend;
 mod operation;
 mod primary;
 mod replica;
@@ -43,9 +43,9 @@ use super::api;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::description::{Failure, LOST_WRITE_ANOMALIES, SystemDescription};
-use crate::system::{Claim, Level, MINIMUM, Offer, System};
-use front::Frontend;
+use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use frontend::Frontend;
 use operation::{Operation, Outcome};
 use sentinel::Sentinel;
 use server::Server;
@@ -55,7 +55,7 @@ use store::{Entry, LogPosition};
 /// under faults that cause a failover.
 const CLAIMS: &[Claim] = &[
     Claim { level: Level::Linearizable, under: &["none", "skew"], weakened: false },
-    Claim { level: Level::Linearizable, under: MINIMUM, weakened: true },
+    Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true },
 ];
 
 /// The link shortener with Sentinel-style failover. It is linearizable as long as no failover happens.
@@ -72,7 +72,7 @@ pub const REDIS_FAILOVER: System = System {
         mechanism: "One primary executes every operation and acknowledges it immediately. Replication is \
                     asynchronous. When a majority of the sentinels agree that the primary is down, they promote a \
                     replica and start a new epoch.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "A majority of the nodes lose contact with the primary, which keeps acknowledging writes.",
@@ -89,7 +89,7 @@ pub const REDIS_FAILOVER: System = System {
                    writes but does not eliminate them.",
         }],
     },
-    start: |node| start(node, Variant { waits_for_majority: false, longest_log_wins: false }),
+    start: |node| start(node, VariantConfig { waits_for_majority: false, longest_log_wins: false }),
 };
 
 /// A buggy variant in which a write waits for a majority, but is executed and visible even if it never reaches a
@@ -104,7 +104,7 @@ pub const REDIS_WAIT: System = System {
         mechanism: "One primary executes every operation immediately and replicates its log. It acknowledges a write \
                     once a majority of the nodes has received it. At a failover, the sentinels promote the replica \
                     with the longest log.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "The primary executes a write but cannot reach a majority, so it reports an unknown outcome. The \
@@ -119,7 +119,7 @@ pub const REDIS_WAIT: System = System {
             cost: "One round trip to a majority per operation, including reads.",
         }],
     },
-    start: |node| start(node, Variant { waits_for_majority: true, longest_log_wins: false }),
+    start: |node| start(node, VariantConfig { waits_for_majority: true, longest_log_wins: false }),
     ..REDIS_FAILOVER
 };
 
@@ -132,7 +132,7 @@ pub const REDIS_WAIT_LONGEST: System = System {
         mechanism: "One primary executes every operation immediately and replicates its log. It acknowledges a write \
                     once a majority of the nodes has received it. The longest log wins an election. The longest log \
                     also wins when two primaries meet after a partition.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "[if partition] The primary is partitioned from the majority. It cannot acknowledge writes, but it \
@@ -149,13 +149,13 @@ pub const REDIS_WAIT_LONGEST: System = System {
             cost: "The old primary's unacknowledged writes are discarded, which is safe.",
         }],
     },
-    start: |node| start(node, Variant { waits_for_majority: true, longest_log_wins: true }),
+    start: |node| start(node, VariantConfig { waits_for_majority: true, longest_log_wins: true }),
     ..REDIS_WAIT
 };
 
 /// The settings that distinguish the variants.
 #[derive(Clone, Copy, Debug)]
-struct Variant {
+struct VariantConfig {
     /// Whether a write is acknowledged only after a majority of the nodes has it.
     waits_for_majority: bool,
     /// Whether a primary that meets a primary of a higher epoch compares log lengths instead of stepping down
@@ -196,7 +196,9 @@ enum Request {
 /// and apply to any replica.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct LogSegment {
+    /// The sender's view of the current epoch and its primary.
     reign: Reign,
+    /// The log position that the entries follow, or `None` if the entries are the entire log.
     onto: Option<LogPosition>,
     entries: Vec<Entry>,
 }
@@ -217,17 +219,17 @@ enum Reply {
     Agreed(bool),
 }
 
-fn start(node: Node, variant: Variant) -> NodeFuture {
+fn start(node: Node, variant: VariantConfig) -> NodeFuture {
     Box::pin(async move {
         let server = Server::load(&node, variant).await?;
         let peers: Peers<Request, Reply> = Peers::new(&node);
         let sentinel = Sentinel::new(&node, server.clone(), peers.clone());
-        server.replicate(&peers);
-        sentinel.monitor();
-        let (server_node, components) = (node.clone(), (server.clone(), sentinel));
+        server.start_replication(&peers);
+        sentinel.start_monitoring();
+        let (server_node, server_and_sentinel) = (node.clone(), (server.clone(), sentinel));
         spawn(async move {
             let handler = move |_, request| {
-                let (server, sentinel) = components.clone();
+                let (server, sentinel) = server_and_sentinel.clone();
                 async move { handle_request(&server, &sentinel, request).await }
             };
             if let Err(error) = peers::serve(&server_node, handler).await {
@@ -247,7 +249,7 @@ async fn handle_request(server: &Server, sentinel: &Sentinel, request: Request) 
             server.status_reply()
         }
         Request::Promote(leadership) => {
-            server.follow(leadership);
+            server.follow_primary(leadership);
             server.status_reply()
         }
         Request::IsDown(leadership) => Reply::Agreed(sentinel.considers_down(&leadership)),

@@ -9,13 +9,33 @@ use crate::shortener::WriteResult;
 /// An operation on a link.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Operation {
-    Create { code: String, url: String },
-    Claim { alias: String, url: String },
-    Retarget { code: String, url: String },
-    CompareAndSet { code: String, old: String, new: String },
-    Delete { code: String },
-    Follow { code: String },
-    Redirects { code: String },
+    Create {
+        code: String,
+        url: String,
+    },
+    Claim {
+        alias: String,
+        url: String,
+    },
+    Retarget {
+        code: String,
+        url: String,
+    },
+    /// Sets the target to `new` if the current target is `old`.
+    CompareAndSet {
+        code: String,
+        old: String,
+        new: String,
+    },
+    Delete {
+        code: String,
+    },
+    Follow {
+        code: String,
+    },
+    Redirects {
+        code: String,
+    },
 }
 
 /// The result of an [`Operation`].
@@ -41,7 +61,7 @@ impl Operation {
     /// Executes the operation. Returns its outcome and the log record of its writes, which is empty if nothing was
     /// written.
     pub(super) fn execute(&self, engine: &mut Engine) -> (Outcome, Vec<u8>) {
-        let mut redis = RecordingEngine { engine, record: BytesMut::new() };
+        let mut redis = RecordingEngine { engine, log_record: BytesMut::new() };
         let outcome = match self {
             Operation::Create { code, url } => {
                 let current_url = redis.set_if_absent(code, url).filter(|current_url| current_url != url);
@@ -56,63 +76,65 @@ impl Operation {
                 )
             }
             Operation::Retarget { code, url } => {
-                let set_reply = redis.run(&["SET", &link_key(code), url, "XX"]);
+                let set_reply = redis.run_command(&["SET", &link_key(code), url, "XX"]);
                 Outcome::Answered(set_reply.map_or(WriteResult::Absent, |_| WriteResult::Done))
             }
-            Operation::CompareAndSet { code, old, new } => redis.compare_and_set(code, old, new),
+            Operation::CompareAndSet { code, old: expected_url, new: new_url } => {
+                redis.compare_and_set(code, expected_url, new_url)
+            }
             Operation::Delete { code } => {
-                let deleted = redis.run(&["GETDEL", &link_key(code)]);
-                redis.run(&["DEL", &redirects_key(code)]);
-                Outcome::Answered(deleted.map_or(WriteResult::Absent, |_| WriteResult::Done))
+                let deleted_url = redis.run_command(&["GETDEL", &link_key(code)]);
+                redis.run_command(&["DEL", &redirects_key(code)]);
+                Outcome::Answered(deleted_url.map_or(WriteResult::Absent, |_| WriteResult::Done))
             }
             Operation::Follow { code } => {
-                let url = redis.run(&["GET", &link_key(code)]);
+                let url = redis.run_command(&["GET", &link_key(code)]);
                 if url.is_some() {
-                    redis.run(&["INCR", &redirects_key(code)]);
+                    redis.run_command(&["INCR", &redirects_key(code)]);
                 }
                 Outcome::Leads(url)
             }
             Operation::Redirects { code } => {
-                let count = redis.run(&["GET", &redirects_key(code)]);
+                let count = redis.run_command(&["GET", &redirects_key(code)]);
                 Outcome::Followed(count.and_then(|count| count.parse().ok()).unwrap_or(0))
             }
         };
-        (outcome, redis.record.into())
+        (outcome, redis.log_record.into())
     }
 }
 
 /// A Redis engine that collects the log records of the writes that it executes.
 struct RecordingEngine<'e> {
     engine: &'e mut Engine,
-    record: BytesMut,
+    log_record: BytesMut,
 }
 
 impl RecordingEngine<'_> {
     /// Runs one command and returns its reply as text, or `None` for a null reply.
-    fn run(&mut self, args: &[&str]) -> Option<String> {
-        let command: Vec<Bytes> = args.iter().map(|word| Bytes::copy_from_slice(word.as_bytes())).collect();
+    fn run_command(&mut self, args: &[&str]) -> Option<String> {
+        let command: Vec<Bytes> = args.iter().map(|arg| Bytes::copy_from_slice(arg.as_bytes())).collect();
         let response = self.engine.execute(&mut Session::default(), &command);
-        self.record.extend_from_slice(&response.log);
+        self.log_record.extend_from_slice(&response.log);
         match response.reply {
             Reply::Bulk(text) => Some(String::from_utf8_lossy(&text).into_owned()),
             Reply::Status(text) => Some(text.into_owned()),
             Reply::Integer(number) => Some(number.to_string()),
             Reply::Null => None,
-            other => unreachable!("links are strings and counts are numbers, but {args:?} gave {other:?}"),
+            reply => unreachable!("links are strings and counts are numbers, but {args:?} gave {reply:?}"),
         }
     }
 
     /// Creates the link if it does not exist. Otherwise returns its current target.
     fn set_if_absent(&mut self, code: &str, url: &str) -> Option<String> {
-        self.run(&["SET", &link_key(code), url, "NX", "GET"])
+        self.run_command(&["SET", &link_key(code), url, "NX", "GET"])
     }
 
-    fn compare_and_set(&mut self, code: &str, old: &str, new: &str) -> Outcome {
-        let current_url = self.run(&["GET", &link_key(code)]);
-        if current_url.as_deref() != Some(old) {
+    fn compare_and_set(&mut self, code: &str, expected_url: &str, new_url: &str) -> Outcome {
+        let current_url = self.run_command(&["GET", &link_key(code)]);
+        if current_url.as_deref() != Some(expected_url) {
             return Outcome::Answered(WriteResult::Refused(current_url));
         }
-        self.run(&["SET", &link_key(code), new]);
+        self.run_command(&["SET", &link_key(code), new_url]);
         Outcome::Answered(WriteResult::Done)
     }
 }

@@ -13,7 +13,7 @@ use super::{LogSegment, PEER_TIMEOUT, Reign, Reply, Request};
 use crate::net::peers::Peers;
 use crate::node::spawn;
 
-/// How long a write waits for acknowledgments (the timeout of `ACK_TIMEOUT`).
+/// How long a write waits for acknowledgments. This corresponds to the timeout argument of Redis's WAIT command.
 const ACK_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The delay before the primary retries an unreachable replica.
@@ -23,24 +23,24 @@ impl Server {
     /// Executes an operation if this node is the primary. Every reply, even for a read, waits until the state that it
     /// observed is durable.
     pub(super) async fn execute(&self, operation: &Operation) -> Reply {
-        let (result, epoch, wrote) = {
+        let (result, epoch, has_written) = {
             let mut state = self.state();
-            let Reign { epoch, primary, .. } = state.persistent.reign.clone();
+            let Reign { epoch, primary, .. } = state.persistent_state.reign.clone();
             if primary != self.node_id {
                 return Reply::NotPrimary(primary);
             }
-            let end_before = state.store.end();
+            let previous_log_end = state.store.log_end();
             let result = state.store.execute(operation, epoch);
-            (result, epoch, state.store.end() != end_before)
+            (result, epoch, state.store.log_end() != previous_log_end)
         };
         let sync_result = match result {
-            Ok(outcome) => self.sync_log().await.map(|end| (outcome, end)),
+            Ok(outcome) => self.sync_log().await.map(|log_end| (outcome, log_end)),
             Err(error) => Err(error),
         };
         match sync_result {
             // Deliberate bug in `redis-wait`.
-            Ok((outcome, end)) if wrote && self.variant.waits_for_majority => {
-                self.wait_for_majority(outcome, end, epoch).await
+            Ok((outcome, log_end)) if has_written && self.variant.waits_for_majority => {
+                self.wait_for_majority(outcome, log_end, epoch).await
             }
             // Deliberate bug in `redis-failover`.
             Ok((outcome, _)) => Reply::Executed(outcome),
@@ -48,33 +48,34 @@ impl Server {
         }
     }
 
-    /// Implements `ACK_TIMEOUT`: acknowledges the write once a majority has the log up to `end`.
-    async fn wait_for_majority(&self, outcome: Outcome, end: LogPosition, epoch: u64) -> Reply {
-        let acknowledged = async {
+    /// Implements Redis's WAIT command: acknowledges the write once a majority has the log up to `log_end`.
+    async fn wait_for_majority(&self, outcome: Outcome, log_end: LogPosition, epoch: u64) -> Reply {
+        let majority_ack = async {
             loop {
                 let notification = self.state_changed.notified();
-                match self.count_acks(end, epoch) {
-                    Some(ack_count) if ack_count < self.majority => notification.await,
+                match self.count_acks(log_end, epoch) {
+                    Some(ack_count) if ack_count < self.majority_size => notification.await,
                     final_count => return final_count,
                 }
             }
         };
-        match timeout(ACK_TIMEOUT, acknowledged).await {
+        match timeout(ACK_TIMEOUT, majority_ack).await {
             Ok(Some(_)) => Reply::Executed(outcome),
             Ok(None) => Reply::Uncertain("another primary was promoted".into()),
             Err(_) => Reply::Uncertain("too few replicas acknowledged".into()),
         }
     }
 
-    /// Returns the number of nodes that have the log up to `end`, or `None` if the epoch has ended.
-    fn count_acks(&self, end: LogPosition, epoch: u64) -> Option<usize> {
+    /// Returns the number of nodes that have the log up to `log_end`, or `None` if the epoch has ended.
+    fn count_acks(&self, log_end: LogPosition, epoch: u64) -> Option<usize> {
         let state = self.state();
-        let acknowledged = state.replicas.values().filter(|replica| replica.offset >= end.offset).count();
-        (state.persistent.reign.epoch == epoch).then_some(acknowledged + 1)
+        let replica_ack_count =
+            state.replica_log_ends.values().filter(|replica| replica.offset >= log_end.offset).count();
+        (state.persistent_state.reign.epoch == epoch).then_some(replica_ack_count + 1)
     }
 
     /// Starts tasks that stream the log to every replica whenever this node is the primary.
-    pub(super) fn replicate(&self, peers: &Peers<Request, Reply>) {
+    pub(super) fn start_replication(&self, peers: &Peers<Request, Reply>) {
         for replica in self.peers.clone() {
             let (server, peers) = (self.clone(), peers.clone());
             spawn(async move {
@@ -84,7 +85,7 @@ impl Server {
                         notification.await;
                         continue;
                     };
-                    if !server.send(&peers, &replica, segment).await {
+                    if !server.send_segment(&peers, &replica, segment).await {
                         sleep(RETRY_DELAY).await;
                     }
                 }
@@ -96,14 +97,14 @@ impl Server {
     /// the primary.
     fn segment_for(&self, replica: &Arc<str>) -> Option<LogSegment> {
         let state = self.state();
-        let leadership = state.persistent.reign.clone();
+        let leadership = state.persistent_state.reign.clone();
         let durable_end = state.store.durable_end();
-        match state.replicas.get(replica) {
+        match state.replica_log_ends.get(replica) {
             _ if leadership.primary != self.node_id => None,
-            Some(end) if *end == durable_end => None,
-            Some(end) => {
-                let (onto, entries) = state.store.entries_after(*end);
-                Some(LogSegment { reign: leadership, onto, entries })
+            Some(log_end) if *log_end == durable_end => None,
+            Some(log_end) => {
+                let (base_position, entries) = state.store.entries_after(*log_end);
+                Some(LogSegment { reign: leadership, onto: base_position, entries })
             }
             // The replica's log position is unknown. Send an empty probe, because the reply includes the position.
             None => Some(LogSegment { reign: leadership, onto: Some(durable_end), entries: Vec::new() }),
@@ -111,9 +112,9 @@ impl Server {
     }
 
     /// Sends log entries to a replica. Returns whether the replica replied and is in the same epoch.
-    async fn send(&self, peers: &Peers<Request, Reply>, replica: &Arc<str>, segment: LogSegment) -> bool {
+    async fn send_segment(&self, peers: &Peers<Request, Reply>, replica: &Arc<str>, segment: LogSegment) -> bool {
         let epoch = segment.reign.epoch;
-        let Ok(Reply::At(peer_leadership, end)) =
+        let Ok(Reply::At(peer_leadership, log_end)) =
             peers.request(replica, Request::Replicate(segment), PEER_TIMEOUT).await
         else {
             return false;
@@ -121,8 +122,8 @@ impl Server {
         let is_same_epoch = peer_leadership.epoch == epoch;
         self.observe_leadership(peer_leadership);
         let mut state = self.state();
-        if is_same_epoch && state.persistent.reign.epoch == epoch {
-            state.replicas.insert(replica.clone(), end);
+        if is_same_epoch && state.persistent_state.reign.epoch == epoch {
+            state.replica_log_ends.insert(replica.clone(), log_end);
             drop(state);
             self.state_changed.notify_waiters();
         }

@@ -9,7 +9,7 @@ impl Server {
     /// Applies entries from the primary, and replies with the resulting log position.
     pub(super) async fn handle_replicate(&self, segment: LogSegment) -> Reply {
         self.observe_leadership(segment.reign.clone());
-        let result = match self.merge(segment) {
+        let result = match self.apply_segment(segment) {
             Ok(()) => self.sync_log().await.map(drop),
             Err(error) => Err(error),
         };
@@ -19,15 +19,15 @@ impl Server {
         }
     }
 
-    fn merge(&self, segment: LogSegment) -> Result<(), DiskError> {
+    fn apply_segment(&self, segment: LogSegment) -> Result<(), DiskError> {
         let mut state = self.state();
         let epoch = segment.reign.epoch;
-        if segment.reign != state.persistent.reign || segment.reign.primary == self.node_id {
+        if segment.reign != state.persistent_state.reign || segment.reign.primary == self.node_id {
             return Ok(());
         }
-        let end = state.store.end();
+        let log_end = state.store.log_end();
         match segment.onto {
-            Some(onto) if onto == end => {
+            Some(base_position) if base_position == log_end => {
                 state.matched_epoch = Some(epoch);
                 state.store.append(segment.entries)
             }
@@ -35,12 +35,12 @@ impl Server {
             None if state.matched_epoch != Some(epoch) => {
                 tracing::info!(
                     "discards its log of {} commands and copies the log of {} ({} commands)",
-                    end.offset,
+                    log_end.offset,
                     segment.reign.primary,
                     segment.entries.len()
                 );
                 state.matched_epoch = Some(epoch);
-                state.store.replace(segment.entries)
+                state.store.replace_log(segment.entries)
             }
             _ => Ok(()),
         }

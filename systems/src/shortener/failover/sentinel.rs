@@ -34,21 +34,21 @@ pub(super) struct Sentinel {
     peer_ids: Vec<Arc<str>>,
     rng: ChaCha8Rng,
     /// The time of each node's last reply.
-    last_reply: Arc<Mutex<BTreeMap<Arc<str>, Instant>>>,
+    last_reply_times: Arc<Mutex<BTreeMap<Arc<str>, Instant>>>,
     /// The time until which this sentinel leaves the failover to the candidate that it voted for.
     defer_until: Arc<Mutex<Instant>>,
 }
 
 impl Sentinel {
     pub(super) fn new(node: &Node, server: Server, peers: Peers<Request, Reply>) -> Sentinel {
-        let last_reply = node.peers.iter().map(|peer| (peer.clone(), Instant::now())).collect();
-        let last_reply = Arc::new(Mutex::new(last_reply));
+        let last_reply_times = node.peers.iter().map(|peer| (peer.clone(), Instant::now())).collect();
+        let last_reply_times = Arc::new(Mutex::new(last_reply_times));
         let defer_until = Arc::new(Mutex::new(Instant::now()));
-        Sentinel { server, peers, peer_ids: node.peers.clone(), rng: node.rng.clone(), last_reply, defer_until }
+        Sentinel { server, peers, peer_ids: node.peers.clone(), rng: node.rng.clone(), last_reply_times, defer_until }
     }
 
     /// Starts the background tasks that ping peers and monitor the primary.
-    pub(super) fn monitor(&self) {
+    pub(super) fn start_monitoring(&self) {
         for peer in self.peer_ids.clone() {
             let sentinel = self.clone();
             spawn(async move {
@@ -73,17 +73,20 @@ impl Sentinel {
     /// Pings a node. Returns the end of its log, or `None` if it does not reply.
     async fn ping(&self, peer: &Arc<str>) -> Option<LogPosition> {
         let request = Request::Hello(self.server.leadership());
-        let Ok(Reply::At(leadership, end)) = self.peers.request(peer, request, PEER_TIMEOUT).await else { return None };
-        self.last_reply.lock().expect("the mutex is not poisoned").insert(peer.clone(), Instant::now());
+        let Ok(Reply::At(leadership, log_end)) = self.peers.request(peer, request, PEER_TIMEOUT).await else {
+            return None;
+        };
+        self.last_reply_times.lock().expect("the mutex is not poisoned").insert(peer.clone(), Instant::now());
         self.server.observe_leadership(leadership);
-        Some(end)
+        Some(log_end)
     }
 
     /// Returns whether `leadership` is current and this sentinel considers its primary down.
     pub(super) fn considers_down(&self, leadership: &Reign) -> bool {
-        let last_reply = self.last_reply.lock().expect("the mutex is not poisoned").get(&leadership.primary).copied();
+        let last_reply_time =
+            self.last_reply_times.lock().expect("the mutex is not poisoned").get(&leadership.primary).copied();
         *leadership == self.server.leadership()
-            && last_reply.is_some_and(|last_reply| last_reply.elapsed() > DOWN_AFTER)
+            && last_reply_time.is_some_and(|last_reply_time| last_reply_time.elapsed() > DOWN_AFTER)
     }
 
     /// Grants a vote to the first candidate that requests it in an epoch.
@@ -101,7 +104,7 @@ impl Sentinel {
         }
         let leadership = self.server.leadership();
         let failed_primary = Some(&leadership.primary);
-        if self.server.has_rival() {
+        if self.server.has_competing_primary() {
             self.fail_over(None).await;
         } else if self.considers_down(&leadership)
             && self.majority_agrees(Request::IsDown(leadership.clone()), failed_primary).await
@@ -117,10 +120,10 @@ impl Sentinel {
 
     /// Sends a yes-or-no request to the peers and returns whether a majority agrees. This sentinel counts as a yes.
     async fn majority_agrees(&self, request: Request, failed_primary: Option<&Arc<str>>) -> bool {
-        let calls =
+        let requests =
             self.peers_except(failed_primary).map(|peer| self.peers.request(peer, request.clone(), PEER_TIMEOUT));
-        let agreed = |reply: &Result<Reply, _>| matches!(reply, Ok(Reply::Agreed(true)));
-        1 + join_all(calls).await.iter().filter(|reply| agreed(reply)).count() >= self.server.majority
+        let is_agreement = |reply: &Result<Reply, _>| matches!(reply, Ok(Reply::Agreed(true)));
+        1 + join_all(requests).await.iter().filter(|reply| is_agreement(reply)).count() >= self.server.majority_size
     }
 
     /// Runs an election and, if this sentinel wins, promotes the node with the longest log. `failed_primary` is
@@ -130,26 +133,30 @@ impl Sentinel {
         if !self.majority_agrees(Request::Vote(epoch), failed_primary).await {
             return;
         }
-        let Some(primary) = self.longest_log(failed_primary).await else { return };
+        let Some(primary) = self.find_node_with_longest_log(failed_primary).await else { return };
         let leadership = Reign { epoch, primary, settled: failed_primary.is_none() };
         tracing::info!("wins the election for epoch {epoch} and promotes {}", leadership.primary);
         if leadership.primary == self.server.node_id {
-            return self.server.follow(leadership);
+            return self.server.follow_primary(leadership);
         }
         let reply = self.peers.request(&leadership.primary, Request::Promote(leadership.clone()), PEER_TIMEOUT).await;
         // Without a reply, the outcome is unknown. If the node was promoted, its own sentinel announces the new epoch.
         if matches!(reply, Ok(Reply::At(peer_leadership, _)) if peer_leadership == leadership) {
-            self.server.follow(leadership);
+            self.server.follow_primary(leadership);
         }
     }
 
     /// Returns the responding node with the highest log offset. Ties go to the node whose name sorts first.
-    async fn longest_log(&self, failed_primary: Option<&Arc<str>>) -> Option<Arc<str>> {
-        let ends = join_all(self.peers_except(failed_primary).map(|peer| self.ping(peer))).await;
-        let mut candidates: Vec<(&Arc<str>, LogPosition)> =
-            self.peers_except(failed_primary).zip(ends).filter_map(|(peer, end)| Some((peer, end?))).collect();
+    async fn find_node_with_longest_log(&self, failed_primary: Option<&Arc<str>>) -> Option<Arc<str>> {
+        let log_ends = join_all(self.peers_except(failed_primary).map(|peer| self.ping(peer))).await;
+        let mut candidates: Vec<(&Arc<str>, LogPosition)> = self
+            .peers_except(failed_primary)
+            .zip(log_ends)
+            .filter_map(|(peer, log_end)| Some((peer, log_end?)))
+            .collect();
         candidates.push((&self.server.node_id, self.server.log_end()));
-        let longest = candidates.into_iter().min_by_key(|(node, end)| (std::cmp::Reverse(end.offset), *node));
-        longest.map(|(node, _)| node.clone())
+        let best_candidate =
+            candidates.into_iter().min_by_key(|(node, log_end)| (std::cmp::Reverse(log_end.offset), *node));
+        best_candidate.map(|(node, _)| node.clone())
     }
 }

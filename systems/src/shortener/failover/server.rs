@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
 use super::store::{LogPosition, Store};
-use super::{Reign, Reply, Variant};
+use super::{Reign, Reply, VariantConfig};
 use crate::annotations::Role;
 use crate::node::disk::DiskError;
 use crate::node::journal::Journal;
@@ -21,62 +21,66 @@ use crate::node::{Node, NodeError};
 pub(super) struct Server {
     pub(super) node_id: Arc<str>,
     pub(super) peers: Vec<Arc<str>>,
-    pub(super) majority: usize,
-    pub(super) variant: Variant,
+    pub(super) majority_size: usize,
+    pub(super) variant: VariantConfig,
     monitor: InvariantMonitor,
-    state: Arc<Mutex<State>>,
+    state: Arc<Mutex<ServerState>>,
     /// Notified when log entries become durable, a replica acknowledges entries, or a new epoch begins.
     pub(super) state_changed: Arc<Notify>,
 }
 
-pub(super) struct State {
+pub(super) struct ServerState {
     pub(super) store: Store,
-    pub(super) persistent: Memory,
+    pub(super) persistent_state: Memory,
     persistent_journal: Journal<Memory>,
     /// The end of each replica's log, as last reported to the primary.
-    pub(super) replicas: BTreeMap<Arc<str>, LogPosition>,
+    pub(super) replica_log_ends: BTreeMap<Arc<str>, LogPosition>,
     /// The epoch in which this node's log is known to be a prefix of the primary's log.
     pub(super) matched_epoch: Option<u64>,
     /// A competing primary with a higher epoch. This node, also a primary, does not step down until their logs have
     /// been compared.
-    rival: Option<Reign>,
+    competing_primary: Option<Reign>,
 }
 
 /// The state that a node must keep across restarts.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Memory {
+    /// The latest known epoch and its primary.
     pub(super) reign: Reign,
     /// The highest epoch in which the node has voted.
     voted: u64,
 }
 
-impl State {
+impl ServerState {
     /// Durably saves the persistent state. A failure is only logged.
     fn persist(&self) {
-        if let Err(error) = self.persistent_journal.rewrite([&self.persistent]) {
-            tracing::error!("could not save {:?}, so it will be lost at the next restart: {error}", self.persistent);
+        if let Err(error) = self.persistent_journal.rewrite([&self.persistent_state]) {
+            tracing::error!(
+                "could not save {:?}, so it will be lost at the next restart: {error}",
+                self.persistent_state
+            );
         }
     }
 }
 
 impl Server {
     /// Loads the node's state from disk. An empty disk means that the cluster has just started.
-    pub(super) async fn load(node: &Node, variant: Variant) -> Result<Server, NodeError> {
+    pub(super) async fn load(node: &Node, variant: VariantConfig) -> Result<Server, NodeError> {
         let (persistent_journal, saved_states) = Journal::open(&node.disk, "sentinel")?;
         let first_node = node.all_nodes().swap_remove(0);
         let initial_state = Memory { reign: Reign { epoch: 0, primary: first_node, settled: false }, voted: 0 };
-        let state = State {
+        let state = ServerState {
             store: Store::load(&node.disk).await?.with_state_log(StateLog::new(&node.id, &node.board)),
-            persistent: saved_states.into_iter().next_back().unwrap_or(initial_state),
+            persistent_state: saved_states.into_iter().next_back().unwrap_or(initial_state),
             persistent_journal,
-            replicas: BTreeMap::new(),
+            replica_log_ends: BTreeMap::new(),
             matched_epoch: None,
-            rival: None,
+            competing_primary: None,
         };
         let server = Server {
             node_id: node.id.clone(),
             peers: node.peers.clone(),
-            majority: node.majority(),
+            majority_size: node.majority(),
             variant,
             monitor: node.board.clone(),
             state: Arc::new(Mutex::new(state)),
@@ -86,18 +90,18 @@ impl Server {
         Ok(server)
     }
 
-    pub(super) fn state(&self) -> MutexGuard<'_, State> {
+    pub(super) fn state(&self) -> MutexGuard<'_, ServerState> {
         self.state.lock().expect("the mutex is not poisoned")
     }
 
     /// Returns the current epoch and its primary, which may be this node.
     pub(super) fn leadership(&self) -> Reign {
-        self.state().persistent.reign.clone()
+        self.state().persistent_state.reign.clone()
     }
 
     /// Returns the end of this node's log.
     pub(super) fn log_end(&self) -> LogPosition {
-        self.state().store.end()
+        self.state().store.log_end()
     }
 
     /// Returns a reply with the current primary and the end of this node's log.
@@ -107,14 +111,14 @@ impl Server {
 
     /// Syncs the current log to disk and returns the position up to which it is durable.
     pub(super) async fn sync_log(&self) -> Result<LogPosition, DiskError> {
-        let (journal, end) = {
+        let (journal, log_end) = {
             let state = self.state();
-            (state.store.journal(), state.store.end())
+            (state.store.journal(), state.store.log_end())
         };
         journal.sync().await?;
-        self.state().store.mark_durable(end);
+        self.state().store.mark_durable(log_end);
         self.state_changed.notify_waiters();
-        Ok(end)
+        Ok(log_end)
     }
 
     fn publish_role(&self) {
@@ -136,55 +140,55 @@ impl Server {
     /// Handles a report of an epoch and its primary. This node follows a higher epoch unless it is a primary that
     /// contests the epoch.
     pub(super) fn observe_leadership(&self, leadership: Reign) {
-        let contested = {
+        let is_contested = {
             let mut state = self.state();
-            let current = &state.persistent.reign;
+            let current_leadership = &state.persistent_state.reign;
             // Deliberate bug in `redis-wait-longest`.
-            let contested = self.variant.longest_log_wins
-                && current.primary == self.node_id
+            let is_contested = self.variant.longest_log_wins
+                && current_leadership.primary == self.node_id
                 && leadership.primary != self.node_id
-                && current.epoch < leadership.epoch
+                && current_leadership.epoch < leadership.epoch
                 && !leadership.settled;
-            if contested {
-                state.rival = Some(leadership.clone());
+            if is_contested {
+                state.competing_primary = Some(leadership.clone());
             }
-            contested
+            is_contested
         };
-        if !contested {
-            self.follow(leadership);
+        if !is_contested {
+            self.follow_primary(leadership);
         }
     }
 
     /// Follows the given primary if its epoch is higher than the current epoch.
-    pub(super) fn follow(&self, leadership: Reign) {
+    pub(super) fn follow_primary(&self, leadership: Reign) {
         {
             let mut state = self.state();
-            if leadership.epoch <= state.persistent.reign.epoch {
+            if leadership.epoch <= state.persistent_state.reign.epoch {
                 return;
             }
             tracing::info!("recognizes {} as the primary for epoch {}", leadership.primary, leadership.epoch);
-            state.persistent.voted = state.persistent.voted.max(leadership.epoch);
-            state.persistent.reign = leadership;
+            state.persistent_state.voted = state.persistent_state.voted.max(leadership.epoch);
+            state.persistent_state.reign = leadership;
             state.persist();
-            state.replicas.clear();
-            state.rival = None;
+            state.replica_log_ends.clear();
+            state.competing_primary = None;
         }
         self.publish_role();
         self.state_changed.notify_waiters();
     }
 
     /// Returns whether this node is contesting another primary.
-    pub(super) fn has_rival(&self) -> bool {
-        self.state().rival.is_some()
+    pub(super) fn has_competing_primary(&self) -> bool {
+        self.state().competing_primary.is_some()
     }
 
     /// Grants a vote to the first candidate that requests it in an epoch. The vote is saved to disk before this method
     /// returns.
     pub(super) fn vote(&self, epoch: u64) -> bool {
         let mut state = self.state();
-        let is_granted = epoch > state.persistent.voted;
+        let is_granted = epoch > state.persistent_state.voted;
         if is_granted {
-            state.persistent.voted = epoch;
+            state.persistent_state.voted = epoch;
             state.persist();
         }
         is_granted
@@ -193,9 +197,9 @@ impl Server {
     /// Picks a new epoch, votes for this node in it, and returns the epoch.
     pub(super) fn start_election(&self) -> u64 {
         let mut state = self.state();
-        let rival_epoch = state.rival.as_ref().map_or(0, |rival| rival.epoch);
-        state.persistent.voted = state.persistent.voted.max(rival_epoch) + 1;
+        let competing_epoch = state.competing_primary.as_ref().map_or(0, |competitor| competitor.epoch);
+        state.persistent_state.voted = state.persistent_state.voted.max(competing_epoch) + 1;
         state.persist();
-        state.persistent.voted
+        state.persistent_state.voted
     }
 }

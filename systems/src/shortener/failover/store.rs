@@ -34,7 +34,7 @@ pub(super) struct Store {
     journal: Journal<Entry>,
     /// The number of entries that are known to be on disk.
     durable_len: usize,
-    states: StateLog,
+    state_log: StateLog,
 }
 
 impl Store {
@@ -42,34 +42,34 @@ impl Store {
     pub(super) async fn load(disk: &Disk) -> Result<Store, JournalError> {
         let (journal, log) = Journal::open(disk, "replicated.aof")?;
         journal.sync().await?;
-        Ok(Store { engine: replay(&log), durable_len: log.len(), log, journal, states: StateLog::default() })
+        Ok(Store { engine: replay(&log), durable_len: log.len(), log, journal, state_log: StateLog::default() })
     }
 
-    /// Returns this store, configured to publish the values of its keys to `states`.
-    pub(super) fn with_state_log(self, states: StateLog) -> Store {
-        let store = Store { states, ..self };
+    /// Returns this store, configured to publish the values of its keys to `state_log`.
+    pub(super) fn with_state_log(self, state_log: StateLog) -> Store {
+        let store = Store { state_log, ..self };
         store.publish_all();
         store
     }
 
     fn publish_all(&self) {
         for (key, value) in self.engine.describe_all_keys() {
-            self.states.record_value(&key, value);
+            self.state_log.record_value(&key, value);
         }
     }
 
-    pub(super) fn end(&self) -> LogPosition {
-        self.end_at(self.log.len())
+    pub(super) fn log_end(&self) -> LogPosition {
+        self.position_at(self.log.len())
     }
 
-    fn end_at(&self, offset: usize) -> LogPosition {
-        let last = self.log[..offset].last();
-        LogPosition { offset, epoch: last.map_or(0, |entry| entry.epoch) }
+    fn position_at(&self, offset: usize) -> LogPosition {
+        let last_entry = self.log[..offset].last();
+        LogPosition { offset, epoch: last_entry.map_or(0, |entry| entry.epoch) }
     }
 
-    /// Returns whether a log that ends at `end` is a prefix of this log.
-    pub(super) fn has_prefix(&self, end: LogPosition) -> bool {
-        end.offset <= self.log.len() && self.end_at(end.offset) == end
+    /// Returns whether a log that ends at `position` is a prefix of this log.
+    pub(super) fn has_prefix(&self, position: LogPosition) -> bool {
+        position.offset <= self.log.len() && self.position_at(position.offset) == position
     }
 
     /// Executes an operation as the primary of `epoch`. Its writes count as durable only after [`Store::mark_durable`]
@@ -78,7 +78,7 @@ impl Store {
         let (outcome, record) = operation.execute(&mut self.engine);
         if !record.is_empty() {
             let record = String::from_utf8(record).expect("codes and urls are text");
-            self.push(Entry { epoch, record })?;
+            self.push_entry(Entry { epoch, record })?;
         }
         Ok(outcome)
     }
@@ -86,15 +86,15 @@ impl Store {
     /// Applies and appends entries from the primary.
     pub(super) fn append(&mut self, entries: Vec<Entry>) -> Result<(), DiskError> {
         for entry in entries {
-            apply(&mut self.engine, &entry);
-            self.push(entry)?;
+            apply_entry(&mut self.engine, &entry);
+            self.push_entry(entry)?;
         }
         Ok(())
     }
 
-    fn push(&mut self, entry: Entry) -> Result<(), DiskError> {
+    fn push_entry(&mut self, entry: Entry) -> Result<(), DiskError> {
         for (key, value) in self.engine.describe_keys_in_log(entry.record.as_bytes()) {
-            self.states.record_value(&key, value);
+            self.state_log.record_value(&key, value);
         }
         let result = self.journal.append(&entry);
         self.log.push(entry);
@@ -102,11 +102,11 @@ impl Store {
     }
 
     /// Durably replaces this log with the primary's entire log.
-    pub(super) fn replace(&mut self, entries: Vec<Entry>) -> Result<(), DiskError> {
+    pub(super) fn replace_log(&mut self, entries: Vec<Entry>) -> Result<(), DiskError> {
         self.journal.rewrite(&entries)?;
         let old_engine = std::mem::replace(&mut self.engine, replay(&entries));
         for (key, _) in old_engine.describe_all_keys() {
-            self.states.record_value(&key, None);
+            self.state_log.record_value(&key, None);
         }
         self.publish_all();
         self.durable_len = entries.len();
@@ -114,11 +114,11 @@ impl Store {
         Ok(())
     }
 
-    /// Returns `end` and the durable entries after it. If `end` is not a position in this log, returns `None` and all
-    /// durable entries.
-    pub(super) fn entries_after(&self, end: LogPosition) -> (Option<LogPosition>, Vec<Entry>) {
-        if self.has_prefix(end) {
-            (Some(end), self.log[end.offset.min(self.durable_len)..self.durable_len].to_vec())
+    /// Returns `position` and the durable entries after it. If `position` is not a position in this log, returns `None`
+    /// and all durable entries.
+    pub(super) fn entries_after(&self, position: LogPosition) -> (Option<LogPosition>, Vec<Entry>) {
+        if self.has_prefix(position) {
+            (Some(position), self.log[position.offset.min(self.durable_len)..self.durable_len].to_vec())
         } else {
             (None, self.log[..self.durable_len].to_vec())
         }
@@ -126,7 +126,7 @@ impl Store {
 
     /// Returns the end of the durable part of the log.
     pub(super) fn durable_end(&self) -> LogPosition {
-        self.end_at(self.durable_len)
+        self.position_at(self.durable_len)
     }
 
     /// Returns the journal. Syncing it makes all current entries durable.
@@ -134,10 +134,10 @@ impl Store {
         self.journal.clone()
     }
 
-    /// Records that all entries up to `end` are on disk.
-    pub(super) fn mark_durable(&mut self, end: LogPosition) {
-        if self.has_prefix(end) {
-            self.durable_len = self.durable_len.max(end.offset);
+    /// Records that all entries up to `position` are on disk.
+    pub(super) fn mark_durable(&mut self, position: LogPosition) {
+        if self.has_prefix(position) {
+            self.durable_len = self.durable_len.max(position.offset);
         }
     }
 }
@@ -145,12 +145,12 @@ impl Store {
 fn replay(log: &[Entry]) -> Engine {
     let mut engine = Engine::default();
     for entry in log {
-        apply(&mut engine, entry);
+        apply_entry(&mut engine, entry);
     }
     engine
 }
 
-fn apply(engine: &mut Engine, entry: &Entry) {
+fn apply_entry(engine: &mut Engine, entry: &Entry) {
     let mut session = Session::default();
     let mut bytes = BytesMut::from(entry.record.as_str());
     while let Some(request) = take_request(&mut bytes).expect("an engine wrote it, and its checksum is right") {

@@ -7,28 +7,28 @@ use tokio::time::sleep;
 
 use super::operation::{Operation, Outcome};
 use super::store::Store;
-use super::{Variant, start};
+use super::{VariantConfig, start};
 use crate::net::Net;
 use crate::net::http::Client;
 use crate::node::disk::SimulatedDisk;
 use crate::shortener::client::LinkClient;
-use crate::shortener::{WriteResult, code};
+use crate::shortener::{WriteResult, short_code};
 use crate::test_cluster::Cluster;
 
-const FAILOVER: Variant = Variant { waits_for_majority: false, longest_log_wins: false };
+const FAILOVER: VariantConfig = VariantConfig { waits_for_majority: false, longest_log_wins: false };
 
-fn load(disk: &SimulatedDisk) -> Store {
+fn load_store(disk: &SimulatedDisk) -> Store {
     Store::load(&disk.disk()).now_or_never().expect("the simulated disk completes immediately").unwrap()
 }
 
 /// Writes a link under each code and syncs the log.
-fn write(store: &mut Store, epoch: u64, codes: &[&str]) {
+fn write_links(store: &mut Store, epoch: u64, codes: &[&str]) {
     for code in codes {
         let operation = Operation::Claim { alias: (*code).to_owned(), url: "https://example.com".into() };
         assert_eq!(store.execute(&operation, epoch).unwrap(), Outcome::Answered(WriteResult::Done));
     }
     store.journal().sync().now_or_never().expect("the simulated disk completes immediately").unwrap();
-    store.mark_durable(store.end());
+    store.mark_durable(store.log_end());
 }
 
 fn link_exists(store: &mut Store, code: &str) -> bool {
@@ -38,68 +38,75 @@ fn link_exists(store: &mut Store, code: &str) -> bool {
 #[test]
 fn only_synced_entries_are_replicated_and_survive_power_loss() {
     let disk = SimulatedDisk::default();
-    let mut store = load(&disk);
-    write(&mut store, 1, &["a", "b"]);
-    let durable_end = store.end();
+    let mut store = load_store(&disk);
+    write_links(&mut store, 1, &["a", "b"]);
+    let durable_end = store.log_end();
     store.execute(&Operation::Delete { code: "a".into() }, 1).unwrap();
     assert_eq!(store.durable_end(), durable_end);
     disk.lose_unsynced();
-    let mut reloaded = load(&disk);
-    assert_eq!(reloaded.end(), durable_end);
-    assert!(link_exists(&mut reloaded, "a") && link_exists(&mut reloaded, "b") && !link_exists(&mut reloaded, "c"));
+    let mut reloaded_store = load_store(&disk);
+    assert_eq!(reloaded_store.log_end(), durable_end);
+    assert!(
+        link_exists(&mut reloaded_store, "a")
+            && link_exists(&mut reloaded_store, "b")
+            && !link_exists(&mut reloaded_store, "c")
+    );
 }
 
 #[test]
 fn a_lagging_log_gets_the_suffix_and_a_diverged_log_gets_a_full_copy() {
     let (primary_disk, replica_disk) = (SimulatedDisk::default(), SimulatedDisk::default());
-    let (mut primary, mut replica) = (load(&primary_disk), load(&replica_disk));
-    write(&mut primary, 1, &["a"]);
-    let (onto, entries) = primary.entries_after(replica.end());
-    assert_eq!((onto, entries.len()), (Some(replica.end()), 1));
+    let (mut primary, mut replica) = (load_store(&primary_disk), load_store(&replica_disk));
+    write_links(&mut primary, 1, &["a"]);
+    let (base_position, entries) = primary.entries_after(replica.log_end());
+    assert_eq!((base_position, entries.len()), (Some(replica.log_end()), 1));
     replica.append(entries).unwrap();
 
-    write(&mut replica, 1, &["only here", "and this"]);
-    write(&mut primary, 2, &["b"]);
-    assert!(!primary.has_prefix(replica.end()));
-    let (onto, entries) = primary.entries_after(replica.end());
-    assert_eq!((onto, entries.len()), (None, 2));
-    replica.replace(entries).unwrap();
+    write_links(&mut replica, 1, &["only here", "and this"]);
+    write_links(&mut primary, 2, &["b"]);
+    assert!(!primary.has_prefix(replica.log_end()));
+    let (base_position, entries) = primary.entries_after(replica.log_end());
+    assert_eq!((base_position, entries.len()), (None, 2));
+    replica.replace_log(entries).unwrap();
     replica_disk.lose_unsynced();
-    let mut reloaded = load(&replica_disk);
-    assert_eq!(reloaded.end(), primary.end());
+    let mut reloaded_store = load_store(&replica_disk);
+    assert_eq!(reloaded_store.log_end(), primary.log_end());
     assert!(
-        link_exists(&mut reloaded, "a") && link_exists(&mut reloaded, "b") && !link_exists(&mut reloaded, "only here")
+        link_exists(&mut reloaded_store, "a")
+            && link_exists(&mut reloaded_store, "b")
+            && !link_exists(&mut reloaded_store, "only here")
     );
 }
 
 /// Runs three nodes and partitions the primary, `n1`, for almost five seconds. Creates three links on `n1`, and one
 /// link on `n2` after the failover. For each side, returns whether it acknowledged all of its writes and how many of
 /// its links `n3` serves after the partition heals.
-fn run_split_brain(variant: Variant) -> ([bool; 2], [usize; 2]) {
-    let mut cluster = Cluster::start(3, move |node| start(node, variant));
-    let script = |net: Net| async move {
-        let mut http = Client::new(net, Duration::from_secs(1));
-        let mut client = LinkClient::new(&mut http);
+fn run_split_brain(variant: VariantConfig) -> ([bool; 2], [usize; 2]) {
+    let mut cluster = Cluster::start_node(3, move |node| start(node, variant));
+    let client_script = |net: Net| async move {
+        let mut http_client = Client::new(net, Duration::from_secs(1));
+        let mut client = LinkClient::new(&mut http_client);
         let old_primary_urls = ["https://old.example/1", "https://old.example/2", "https://old.example/3"];
         let new_primary_urls = ["https://new.example"];
-        let (mut acknowledged, mut visible_counts) = ([true; 2], [0; 2]);
+        let (mut all_acknowledged, mut visible_counts) = ([true; 2], [0; 2]);
         for (side, delay_ms, node, urls) in
             [(0, 300, "n1", &old_primary_urls[..]), (1, 3000, "n2", &new_primary_urls[..])]
         {
             sleep(Duration::from_millis(delay_ms)).await;
             for url in urls {
-                acknowledged[side] &= client.create(&node.into(), url).await == Ok(WriteResult::Done);
+                all_acknowledged[side] &= client.create(&node.into(), url).await == Ok(WriteResult::Done);
             }
         }
         sleep(Duration::from_secs(3)).await;
         for (side, urls) in [&old_primary_urls[..], &new_primary_urls[..]].into_iter().enumerate() {
             for url in urls {
-                visible_counts[side] += usize::from(client.follow(&"n3".into(), &code(url)).await.unwrap().is_some());
+                visible_counts[side] +=
+                    usize::from(client.follow(&"n3".into(), &short_code(url)).await.unwrap().is_some());
             }
         }
-        (acknowledged, visible_counts)
+        (all_acknowledged, visible_counts)
     };
-    cluster.run_client_with_hook(script, |cluster, now_ms| {
+    cluster.run_client_with_hook(client_script, |cluster, now_ms| {
         for peer in ["n2", "n3"] {
             match now_ms {
                 200 => cluster.sim.partition("n1", peer),
@@ -117,10 +124,13 @@ fn a_deposed_primary_loses_its_unreplicated_writes() {
 
 #[test]
 fn with_wait_a_partitioned_primary_acknowledges_no_writes() {
-    assert_eq!(run_split_brain(Variant { waits_for_majority: true, ..FAILOVER }), ([false, true], [0, 1]));
+    assert_eq!(run_split_brain(VariantConfig { waits_for_majority: true, ..FAILOVER }), ([false, true], [0, 1]));
 }
 
 #[test]
 fn an_old_primary_with_a_longer_log_wins_and_acknowledged_writes_are_lost() {
-    assert_eq!(run_split_brain(Variant { waits_for_majority: true, longest_log_wins: true }), ([false, true], [3, 0]));
+    assert_eq!(
+        run_split_brain(VariantConfig { waits_for_majority: true, longest_log_wins: true }),
+        ([false, true], [3, 0])
+    );
 }

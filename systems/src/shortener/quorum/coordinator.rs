@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::hints::Hints;
+use super::hints::HintStore;
 use super::replica::{LINK_VERSION_LABEL, Replica};
 use super::{HandoffPolicy, Reply, Request};
 use crate::net::peers::{Peers, request_all};
@@ -20,7 +20,9 @@ const HANDOFF_INTERVAL: Duration = Duration::from_millis(100);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{replied} of {needed} replicas replied")]
 pub(super) struct NoQuorumError {
+    /// The number of replicas that replied.
     replied: usize,
+    /// The quorum size.
     needed: usize,
 }
 
@@ -31,7 +33,7 @@ pub(super) struct Coordinator {
     all_nodes: Vec<Arc<str>>,
     peers: Peers<Request, Reply>,
     replica: Replica,
-    hints: Option<Hints>,
+    hints: Option<HintStore>,
     monitor: InvariantMonitor,
 }
 
@@ -41,7 +43,7 @@ impl Coordinator {
         node: &Node,
         peers: Peers<Request, Reply>,
         replica: Replica,
-        hints: Option<Hints>,
+        hints: Option<HintStore>,
     ) -> Coordinator {
         let (node_id, monitor) = (node.id.clone(), node.board.clone());
         Coordinator { node_id, all_nodes: node.all_nodes(), peers, replica, hints, monitor }
@@ -52,33 +54,37 @@ impl Coordinator {
         self.all_nodes.len()
     }
 
-    /// Sends `request` to all replicas and returns the first `needed` replies. The remaining replicas still receive the
-    /// request.
-    pub(super) async fn gather(&self, request: &Request, needed: usize) -> Result<Vec<Reply>, NoQuorumError> {
-        let mut reply_rx = request_all(&self.all_nodes, |owner| {
+    /// Sends `request` to all replicas and returns the first `quorum_size` replies. The remaining replicas still
+    /// receive the request.
+    pub(super) async fn request_quorum(
+        &self,
+        request: &Request,
+        quorum_size: usize,
+    ) -> Result<Vec<Reply>, NoQuorumError> {
+        let mut reply_rx = request_all(&self.all_nodes, |replica_id| {
             let (coordinator, request) = (self.clone(), request.clone());
-            async move { coordinator.call_replica(&owner, request).await }
+            async move { coordinator.call_replica(&replica_id, request).await }
         });
         let mut replies = Vec::new();
-        while replies.len() < needed {
+        while replies.len() < quorum_size {
             let reply = reply_rx.recv().await;
-            replies.push(reply.ok_or(NoQuorumError { replied: replies.len(), needed })?);
+            replies.push(reply.ok_or(NoQuorumError { replied: replies.len(), needed: quorum_size })?);
         }
         Ok(replies)
     }
 
     /// Sends a request to one replica. If the replica fails and hints are enabled, this node replies on its behalf.
     /// Returns `None` if there is no reply.
-    async fn call_replica(&self, owner: &Arc<str>, request: Request) -> Option<Reply> {
-        let reply = if *owner == self.node_id {
+    async fn call_replica(&self, replica_id: &Arc<str>, request: Request) -> Option<Reply> {
+        let reply = if *replica_id == self.node_id {
             Some(self.replica.handle_request(request.clone()).await)
         } else {
-            self.peers.request(owner, request.clone(), REPLICA_TIMEOUT).await.ok()
+            self.peers.request(replica_id, request.clone(), REPLICA_TIMEOUT).await.ok()
         };
         if let (Request::Store(records), Some(Reply::Stored)) = (&request, &reply) {
             for record in records {
                 self.monitor.record_acknowledged(
-                    owner,
+                    replica_id,
                     LINK_VERSION_LABEL,
                     &record.code,
                     (record.held.version.time, 0),
@@ -87,7 +93,7 @@ impl Coordinator {
         }
         match (reply, &self.hints) {
             // Deliberate bug in `quorum-sloppy`.
-            (Some(Reply::Failed) | None, Some(hints)) => hints.reply_on_behalf_of(owner, request).await,
+            (Some(Reply::Failed) | None, Some(hints)) => hints.reply_on_behalf_of(replica_id, request).await,
             (Some(Reply::Failed), None) => None,
             (reply, _) => reply,
         }

@@ -11,7 +11,7 @@
 //! | `coordinator` | Sends a request to all replicas and waits for a quorum |
 //! | `register` | The algorithm, in which reads and writes each have two phases |
 //! | `hints` | Hinted handoff for the sloppy variants |
-//! | [`weakened`] | Buggy variants |
+//! | [`buggy`] | Buggy variants |
 //!
 //! A register cannot provide consensus, so aliases, compare-and-set and deletion are not supported. Redirects are not
 //! counted, because an increment also needs more than a register.
@@ -20,12 +20,12 @@
 //! repeated or delayed creates change nothing. If two *different* URLs have the same code, a later create is rejected.
 //! Concurrent creates may both be acknowledged, and one of them wins.
 
+pub mod buggy;
 mod coordinator;
 mod hints;
 mod register;
 mod replica;
 mod version;
-pub mod weakened;
 
 #[cfg(test)]
 mod tests;
@@ -35,15 +35,17 @@ use futures::future::try_join;
 use serde::{Deserialize, Serialize};
 
 use super::{Links, Target, Unavailable, WriteResult, api};
+#[doc(hidden)]
+pub use crate::compat::in_shortener_quorum::*;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::fail_stop::FailStop;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, majority};
 use crate::system::description::SystemDescription;
-use crate::system::{Claim, Level, MINIMUM, Offer, System};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 use coordinator::{Coordinator, NoQuorumError};
-use hints::Hints;
+use hints::HintStore;
 use register::Register;
 use replica::{Record, Replica};
 use version::{VersionGenerator, VersionSource, Versioned};
@@ -58,7 +60,7 @@ pub const QUORUM: System = System {
     offers: &[Offer::Links, Offer::Retarget],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: false }],
+    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
     story: SystemDescription {
         mechanism: "Every node stores a versioned replica of every link. A write reads the highest version from a \
                     majority, then stores a higher version on a majority. A read takes the highest version from a \
@@ -71,13 +73,13 @@ pub const QUORUM: System = System {
 
 /// The settings that distinguish the variants.
 #[derive(Clone, Copy, Debug)]
-struct Variant {
+struct VariantConfig {
     /// Maps the replica count to the quorum size for a read or for the first phase of a write.
     read_quorum: fn(usize) -> usize,
     /// Maps the replica count to the quorum size for a write.
     write_quorum: fn(usize) -> usize,
     /// Whether a read writes its value back, so that later reads cannot return an older value.
-    write_back: bool,
+    read_writes_back: bool,
     /// The source of version numbers.
     version_source: VersionSource,
     /// Whether a replica syncs a write to disk before acknowledging it.
@@ -96,10 +98,10 @@ enum HandoffPolicy {
 }
 
 /// The ABD algorithm as published.
-const ABD: Variant = Variant {
+const ABD: VariantConfig = VariantConfig {
     read_quorum: majority,
     write_quorum: majority,
-    write_back: true,
+    read_writes_back: true,
     version_source: VersionSource::Counter,
     sync_before_ack: true,
     hinted_handoff: None,
@@ -125,17 +127,17 @@ enum Reply {
     Failed,
 }
 
-fn start(node: Node, variant: Variant) -> NodeFuture {
+fn start(node: Node, variant: VariantConfig) -> NodeFuture {
     Box::pin(async move {
-        let writer = VersionGenerator::begin_incarnation(&node, variant.version_source).await?;
+        let version_generator = VersionGenerator::begin_incarnation(&node, variant.version_source).await?;
         let fail_stop = FailStop::new();
-        let states = StateLog::new(&node.id, &node.board);
-        let replica = Replica::open(&node.disk, variant.sync_before_ack, fail_stop.clone())?.with_state_log(states);
+        let state_log = StateLog::new(&node.id, &node.board);
+        let replica = Replica::open(&node.disk, variant.sync_before_ack, fail_stop.clone())?.with_state_log(state_log);
         node.board.check_recovered(&node.id, replica::LINK_VERSION_LABEL, |code| {
             replica.version_time(code).map(|time| (time, 0))
         });
         let uses_hints = variant.hinted_handoff.is_some();
-        let hints = if uses_hints { Some(Hints::open(&node, &replica, fail_stop.clone())?) } else { None };
+        let hints = if uses_hints { Some(HintStore::open(&node, &replica, fail_stop.clone())?) } else { None };
         let coordinator = Coordinator::new(&node, Peers::new(&node), replica.clone(), hints);
         if let Some(policy) = variant.hinted_handoff {
             coordinator.start_handoff(policy);
@@ -144,24 +146,24 @@ fn start(node: Node, variant: Variant) -> NodeFuture {
             let replica = replica.clone();
             async move { replica.handle_request(request).await }
         });
-        let links = Register::new(coordinator, writer, variant);
+        let links = Register::new(coordinator, version_generator, variant);
         let http_server = http::serve(&node.net, api::router(links));
-        fail_stop.guard(async { try_join(peer_server, http_server).await.map(|_| ()) }).await
+        fail_stop.run_until_disk_failure(async { try_join(peer_server, http_server).await.map(|_| ()) }).await
     })
 }
 
 #[async_trait]
 impl Links for Register {
     async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        match self.read(code).await.map_err(no_effect)? {
-            Some(current) if current.url == url => Ok(WriteResult::Done),
-            Some(current) => Ok(WriteResult::Refused(Some(current.url))),
-            None => self.write(code, url, None).await.map(|()| WriteResult::Done).map_err(may_take_effect),
+        match self.read(code).await.map_err(no_effect_error)? {
+            Some(current_value) if current_value.url == url => Ok(WriteResult::Done),
+            Some(current_value) => Ok(WriteResult::Refused(Some(current_value.url))),
+            None => self.write(code, url, None).await.map(|()| WriteResult::Done).map_err(unknown_outcome_error),
         }
     }
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        let value = self.read(code).await.map_err(no_effect)?;
+        let value = self.read(code).await.map_err(no_effect_error)?;
         Ok(value.map(|value| value.url.into()))
     }
 
@@ -171,19 +173,24 @@ impl Links for Register {
     }
 
     async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        let Some(latest) = self.query(code).await.map_err(no_effect)?.highest else { return Ok(WriteResult::Absent) };
-        self.write(code, url, Some(&latest.version)).await.map(|()| WriteResult::Done).map_err(may_take_effect)
+        let Some(latest_value) = self.query(code).await.map_err(no_effect_error)?.highest_value else {
+            return Ok(WriteResult::Absent);
+        };
+        self.write(code, url, Some(&latest_value.version))
+            .await
+            .map(|()| WriteResult::Done)
+            .map_err(unknown_outcome_error)
     }
 }
 
 /// Converts a quorum failure that occurred before any new value was stored. A read's write-back does not count as an
 /// effect, because it only repeats another client's write.
-fn no_effect(error: NoQuorumError) -> Unavailable {
+fn no_effect_error(error: NoQuorumError) -> Unavailable {
     Unavailable::NoEffect(error.to_string())
 }
 
 /// Converts a quorum failure during a write. The value may have reached some replicas or may still reach them, and any
 /// read that sees it will write it back.
-fn may_take_effect(error: NoQuorumError) -> Unavailable {
+fn unknown_outcome_error(error: NoQuorumError) -> Unavailable {
     Unavailable::MayTakeEffect(error.to_string())
 }

@@ -3,43 +3,47 @@
 use super::coordinator::{Coordinator, NoQuorumError};
 use super::replica::Record;
 use super::version::{Version, VersionGenerator, Versioned};
-use super::{Reply, Request, Variant};
+use super::{Reply, Request, VariantConfig};
 
 /// Serves the registers of all links on one node.
 pub(super) struct Register {
     coordinator: Coordinator,
-    writer: VersionGenerator,
-    variant: Variant,
+    version_generator: VersionGenerator,
+    variant: VariantConfig,
 }
 
 /// The result of querying a read quorum for a link.
 pub(super) struct QueryResult {
     /// The value with the highest version.
-    pub(super) highest: Option<Versioned>,
+    pub(super) highest_value: Option<Versioned>,
     /// The number of responding replicas that have the highest version.
     holder_count: usize,
 }
 
 impl Register {
-    pub(super) fn new(coordinator: Coordinator, writer: VersionGenerator, variant: Variant) -> Register {
-        Register { coordinator, writer, variant }
+    pub(super) fn new(
+        coordinator: Coordinator,
+        version_generator: VersionGenerator,
+        variant: VariantConfig,
+    ) -> Register {
+        Register { coordinator, version_generator, variant }
     }
 
     /// Runs the first phase of a read or write, which finds the highest version in a read quorum.
     pub(super) async fn query(&self, code: &str) -> Result<QueryResult, NoQuorumError> {
         let quorum_size = (self.variant.read_quorum)(self.coordinator.replica_count());
-        let replies = self.coordinator.gather(&Request::Query(code.to_owned()), quorum_size).await?;
+        let replies = self.coordinator.request_quorum(&Request::Query(code.to_owned()), quorum_size).await?;
         let value: Vec<Versioned> = replies.into_iter().filter_map(Reply::into_value).collect();
-        let highest = value.iter().max_by_key(|value| &value.version).cloned();
-        let holders = value.iter().filter(|value| Some(*value) == highest.as_ref()).count();
-        Ok(QueryResult { highest, holder_count: holders })
+        let highest_value = value.iter().max_by_key(|value| &value.version).cloned();
+        let holder_count = value.iter().filter(|value| Some(*value) == highest_value.as_ref()).count();
+        Ok(QueryResult { highest_value, holder_count })
     }
 
     /// Runs the second phase of a read or write, which ensures that a write quorum has this version or a newer version.
     async fn store(&self, code: &str, value: Versioned) -> Result<(), NoQuorumError> {
         let quorum_size = (self.variant.write_quorum)(self.coordinator.replica_count());
         let record = Record { code: code.to_owned(), held: value };
-        self.coordinator.gather(&Request::Store(vec![record]), quorum_size).await.map(|_stored| ())
+        self.coordinator.request_quorum(&Request::Store(vec![record]), quorum_size).await.map(|_stored| ())
     }
 
     /// Reads a link. Queries a quorum and writes the highest version back, so that no later read returns an older
@@ -48,11 +52,11 @@ impl Register {
     /// The write-back is skipped if a write quorum has already reported that version. Replicas report only durable
     /// values, so the write-back would be redundant.
     pub(super) async fn read(&self, code: &str) -> Result<Option<Versioned>, NoQuorumError> {
-        let QueryResult { highest, holder_count: holders } = self.query(code).await?;
+        let QueryResult { highest_value: highest, holder_count } = self.query(code).await?;
         // Deliberate bug in `quorum-no-write-back`.
         if let Some(value) = &highest
-            && self.variant.write_back
-            && holders < (self.variant.write_quorum)(self.coordinator.replica_count())
+            && self.variant.read_writes_back
+            && holder_count < (self.variant.write_quorum)(self.coordinator.replica_count())
         {
             self.store(code, value.clone()).await?;
         }
@@ -66,7 +70,11 @@ impl Register {
         url: &str,
         latest_version: Option<&Version>,
     ) -> Result<(), NoQuorumError> {
-        self.store(code, Versioned { version: self.writer.next(latest_version), url: url.to_owned() }).await
+        self.store(
+            code,
+            Versioned { version: self.version_generator.next_version(latest_version), url: url.to_owned() },
+        )
+        .await
     }
 }
 

@@ -22,6 +22,7 @@ pub(super) const LINK_VERSION_LABEL: &str = "version of link";
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) code: String,
+    /// The link's target and its version.
     pub(super) held: Versioned,
 }
 
@@ -32,7 +33,7 @@ pub(super) struct Replica {
     links: Arc<Mutex<LinkMap>>,
     sync_before_ack: bool,
     fail_stop: FailStop,
-    states: StateLog,
+    state_log: StateLog,
 }
 
 type LinkMap = BTreeMap<String, Versioned>;
@@ -46,24 +47,24 @@ impl Replica {
         for record in records {
             insert_if_newer(&mut links, record);
         }
-        let states = StateLog::default();
-        let replica = Replica { journal, links: Arc::new(Mutex::new(links)), sync_before_ack, fail_stop, states };
+        let state_log = StateLog::default();
+        let replica = Replica { journal, links: Arc::new(Mutex::new(links)), sync_before_ack, fail_stop, state_log };
         replica.journal.rewrite(&replica.records())?;
         Ok(replica)
     }
 
-    /// Returns this replica, configured to publish its contents to `states`.
-    pub(super) fn with_state_log(self, states: StateLog) -> Replica {
-        for (code, value) in self.held().iter() {
-            states.record_versioned_value(code, value.to_string(), Some(value.version.time));
+    /// Returns this replica, configured to publish its contents to `state_log`.
+    pub(super) fn with_state_log(self, state_log: StateLog) -> Replica {
+        for (code, value) in self.lock_links().iter() {
+            state_log.record_versioned_value(code, value.to_string(), Some(value.version.time));
         }
-        Replica { states, ..self }
+        Replica { state_log, ..self }
     }
 
     /// Handles a request from a peer or from this node.
     pub(super) async fn handle_request(&self, request: Request) -> Reply {
         match request {
-            Request::Query(code) => Reply::Held(self.held().get(&code).cloned()),
+            Request::Query(code) => Reply::Held(self.lock_links().get(&code).cloned()),
             Request::Store(records) => match self.store(records).await {
                 Ok(()) => Reply::Stored,
                 Err(error) => {
@@ -76,17 +77,17 @@ impl Replica {
 
     /// Returns the time component of the link's stored version.
     pub(super) fn version_time(&self, code: &str) -> Option<u64> {
-        self.held().get(code).map(|value| value.version.time)
+        self.lock_links().get(code).map(|value| value.version.time)
     }
 
     /// Returns the records of all links.
     pub(super) fn records(&self) -> Vec<Record> {
-        self.held().iter().map(|(code, value)| Record { code: code.clone(), held: value.clone() }).collect()
+        self.lock_links().iter().map(|(code, value)| Record { code: code.clone(), held: value.clone() }).collect()
     }
 
     /// Stores the records that are newer than the stored versions.
     async fn store(&self, mut records: Vec<Record>) -> Result<(), DiskError> {
-        records.retain(|record| is_newer(&self.held(), record));
+        records.retain(|record| is_newer(&self.lock_links(), record));
         if records.is_empty() {
             return Ok(());
         }
@@ -97,21 +98,25 @@ impl Replica {
         if self.sync_before_ack {
             self.fail_stop.unwrap_or_halt(self.journal.sync().await).await;
         }
-        let mut links = self.held();
+        let mut links = self.lock_links();
         for record in records {
-            self.states.record_versioned_value(&record.code, record.held.to_string(), Some(record.held.version.time));
+            self.state_log.record_versioned_value(
+                &record.code,
+                record.held.to_string(),
+                Some(record.held.version.time),
+            );
             insert_if_newer(&mut links, record);
         }
         Ok(())
     }
 
-    fn held(&self) -> MutexGuard<'_, LinkMap> {
+    fn lock_links(&self) -> MutexGuard<'_, LinkMap> {
         self.links.lock().expect("the mutex is not poisoned")
     }
 }
 
 fn is_newer(links: &LinkMap, record: &Record) -> bool {
-    links.get(&record.code).is_none_or(|stored| stored.version < record.held.version)
+    links.get(&record.code).is_none_or(|stored_value| stored_value.version < record.held.version)
 }
 
 /// Keeps the highest version regardless of arrival order. This is a replica's only conflict rule.

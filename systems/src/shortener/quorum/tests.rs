@@ -7,14 +7,14 @@ use futures::FutureExt;
 
 use super::replica::{Record, Replica};
 use super::version::{Version, VersionSource, Versioned};
-use super::{ABD, HandoffPolicy, Reply, Request, Variant, start};
+use super::{ABD, HandoffPolicy, Reply, Request, VariantConfig, start};
 use crate::net::Net;
 use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::node::disk::{DiskFault, SimulatedDisk};
 use crate::node::fail_stop::FailStop;
 use crate::shortener::client::LinkClient;
-use crate::shortener::{WriteResult, code};
+use crate::shortener::{WriteResult, short_code};
 use crate::test_cluster::Cluster;
 
 const URL: &str = "https://example.com";
@@ -24,7 +24,7 @@ fn record(time: u64, url: &str) -> Record {
     Record { code: "code".into(), held: Versioned { version, url: url.into() } }
 }
 
-fn open(disk: &SimulatedDisk) -> Replica {
+fn open_replica(disk: &SimulatedDisk) -> Replica {
     Replica::open(&disk.disk(), true, FailStop::new()).unwrap()
 }
 
@@ -36,7 +36,7 @@ fn store(replica: &Replica, record: Record) -> Option<Reply> {
 fn stored_url(replica: &Replica) -> Option<String> {
     match replica.handle_request(Request::Query("code".into())).now_or_never() {
         Some(Reply::Held(value)) => value.map(|value| value.url),
-        other => panic!("expected the stored value in response to a query, got {other:?}"),
+        reply => panic!("expected the stored value in response to a query, got {reply:?}"),
     }
 }
 
@@ -44,20 +44,20 @@ fn stored_url(replica: &Replica) -> Option<String> {
 fn keeps_the_highest_version_in_any_order_and_across_power_loss() {
     for order in [[1, 2, 3], [3, 1, 2], [2, 3, 1]] {
         let disk = SimulatedDisk::default();
-        let replica = open(&disk);
+        let replica = open_replica(&disk);
         for time in order {
             assert!(matches!(store(&replica, record(time, &time.to_string())), Some(Reply::Stored)));
         }
         assert_eq!(stored_url(&replica).as_deref(), Some("3"));
         disk.lose_unsynced();
-        assert_eq!(stored_url(&open(&disk)).as_deref(), Some("3"));
+        assert_eq!(stored_url(&open_replica(&disk)).as_deref(), Some("3"));
     }
 }
 
 #[test]
 fn does_not_serve_a_write_whose_sync_failed() {
     let disk = SimulatedDisk::default();
-    let replica = open(&disk);
+    let replica = open_replica(&disk);
     disk.set_fault(DiskFault { sync_fails: true, ..DiskFault::default() });
     assert!(store(&replica, record(1, "one")).is_none());
     assert_eq!(stored_url(&replica), None);
@@ -68,74 +68,74 @@ fn does_not_serve_a_write_whose_sync_failed() {
 #[test]
 fn syncs_page_cache_leftovers_before_serving_them() {
     let disk = SimulatedDisk::default();
-    let replica = open(&disk);
+    let replica = open_replica(&disk);
     disk.set_fault(DiskFault { sync_fails: true, ..DiskFault::default() });
     assert!(store(&replica, record(1, "one")).is_none());
     disk.set_fault(DiskFault::default());
-    let reopened = open(&disk);
-    assert_eq!(stored_url(&reopened).as_deref(), Some("one"));
+    let reopened_replica = open_replica(&disk);
+    assert_eq!(stored_url(&reopened_replica).as_deref(), Some("one"));
     disk.lose_unsynced();
-    assert_eq!(stored_url(&open(&disk)).as_deref(), Some("one"));
+    assert_eq!(stored_url(&open_replica(&disk)).as_deref(), Some("one"));
 }
 
 /// Runs three nodes with the clock of `n1` one minute behind. Retargets a link on `n2` and then on `n1`, and returns
 /// the target that `n3` serves.
-fn last_of_two_updates(variant: Variant) -> Option<String> {
-    let mut cluster = Cluster::start(3, move |node| {
-        if node.id.as_ref() == "n1" && node.clock.ahead_ms() == 0 {
+fn target_after_two_skewed_updates(variant: VariantConfig) -> Option<String> {
+    let mut cluster = Cluster::start_node(3, move |node| {
+        if node.id.as_ref() == "n1" && node.clock.skew_ms() == 0 {
             node.clock.jump(-60_000);
         }
         start(node, variant)
     });
     cluster.run_client(|net: Net| async move {
-        let mut http = Client::new(net, Duration::from_secs(1));
-        let mut links = LinkClient::new(&mut http);
+        let mut http_client = Client::new(net, Duration::from_secs(1));
+        let mut link_client = LinkClient::new(&mut http_client);
         let [n1, n2, n3]: [Arc<str>; 3] = ["n1", "n2", "n3"].map(Arc::from);
-        assert_eq!(links.create(&n2, URL).await, Ok(WriteResult::Done));
-        assert_eq!(links.retarget(&n2, &code(URL), "https://two.org").await, Ok(WriteResult::Done));
-        assert_eq!(links.retarget(&n1, &code(URL), "https://one.org").await, Ok(WriteResult::Done));
-        links.follow(&n3, &code(URL)).await.unwrap()
+        assert_eq!(link_client.create(&n2, URL).await, Ok(WriteResult::Done));
+        assert_eq!(link_client.retarget(&n2, &short_code(URL), "https://two.org").await, Ok(WriteResult::Done));
+        assert_eq!(link_client.retarget(&n1, &short_code(URL), "https://one.org").await, Ok(WriteResult::Done));
+        link_client.follow(&n3, &short_code(URL)).await.unwrap()
     })
 }
 
 #[test]
 fn clock_skew_loses_an_update_only_with_wall_clock_versions() {
-    assert_eq!(last_of_two_updates(ABD).as_deref(), Some("https://one.org"));
-    let lww = Variant { version_source: VersionSource::WallClock, ..ABD };
-    assert_eq!(last_of_two_updates(lww).as_deref(), Some("https://two.org"));
+    assert_eq!(target_after_two_skewed_updates(ABD).as_deref(), Some("https://one.org"));
+    let last_write_wins_variant = VariantConfig { version_source: VersionSource::WallClock, ..ABD };
+    assert_eq!(target_after_two_skewed_updates(last_write_wins_variant).as_deref(), Some("https://two.org"));
 }
 
 #[test]
 fn a_repeated_create_is_acknowledged_and_one_after_a_retarget_is_refused() {
-    let mut cluster = Cluster::start(3, |node| start(node, ABD));
+    let mut cluster = Cluster::start_node(3, |node| start(node, ABD));
     let results = cluster.run_client(|net: Net| async move {
-        let mut http = Client::new(net, Duration::from_secs(1));
-        let mut links = LinkClient::new(&mut http);
+        let mut http_client = Client::new(net, Duration::from_secs(1));
+        let mut link_client = LinkClient::new(&mut http_client);
         let [n1, n2]: [Arc<str>; 2] = ["n1", "n2"].map(Arc::from);
-        let retarget_missing = links.retarget(&n1, &code(URL), "https://two.org").await.unwrap();
-        let first_create = links.create(&n1, URL).await.unwrap();
-        let repeated_create = links.create(&n2, URL).await.unwrap();
-        let claim_result = links.claim(&n2, "alias", URL).await;
+        let missing_link_result = link_client.retarget(&n1, &short_code(URL), "https://two.org").await.unwrap();
+        let first_create = link_client.create(&n1, URL).await.unwrap();
+        let repeated_create = link_client.create(&n2, URL).await.unwrap();
+        let claim_result = link_client.claim(&n2, "alias", URL).await;
         assert!(matches!(claim_result, Err(CallError::Refused(_))), "{claim_result:?}");
-        links.retarget(&n2, &code(URL), "https://two.org").await.unwrap();
-        [retarget_missing, first_create, repeated_create, links.create(&n1, URL).await.unwrap()]
+        link_client.retarget(&n2, &short_code(URL), "https://two.org").await.unwrap();
+        [missing_link_result, first_create, repeated_create, link_client.create(&n1, URL).await.unwrap()]
     });
-    let refused = WriteResult::Refused(Some("https://two.org".into()));
-    assert_eq!(results, [WriteResult::Absent, WriteResult::Done, WriteResult::Done, refused]);
+    let expected_refusal = WriteResult::Refused(Some("https://two.org".into()));
+    assert_eq!(results, [WriteResult::Absent, WriteResult::Done, WriteResult::Done, expected_refusal]);
 }
 
 #[test]
 fn an_isolated_node_accepts_writes_only_with_hinted_handoff() {
-    let serve_alone = |variant: Variant| {
-        let mut cluster = Cluster::start(3, move |node| start(node, variant));
+    let write_on_isolated_node = |variant: VariantConfig| {
+        let mut cluster = Cluster::start_node(3, move |node| start(node, variant));
         let client_script = |net: Net| async move {
-            let mut http = Client::new(net, Duration::from_secs(1));
-            let mut links = LinkClient::new(&mut http);
+            let mut http_client = Client::new(net, Duration::from_secs(1));
+            let mut link_client = LinkClient::new(&mut http_client);
             let [n1, n2]: [Arc<str>; 2] = ["n1", "n2"].map(Arc::from);
             tokio::time::sleep(Duration::from_millis(200)).await;
-            let create_result = links.create(&n1, URL).await;
+            let create_result = link_client.create(&n1, URL).await;
             tokio::time::sleep(Duration::from_secs(2)).await;
-            (create_result.is_ok(), links.follow(&n2, &code(URL)).await.unwrap())
+            (create_result.is_ok(), link_client.follow(&n2, &short_code(URL)).await.unwrap())
         };
         cluster.run_client_with_hook(client_script, |cluster, now_ms| match now_ms {
             100 => cluster.sim.partition("n1", "n2"),
@@ -145,9 +145,9 @@ fn an_isolated_node_accepts_writes_only_with_hinted_handoff() {
             _ => {}
         })
     };
-    assert_eq!(serve_alone(ABD), (false, None));
+    assert_eq!(write_on_isolated_node(ABD), (false, None));
     assert_eq!(
-        serve_alone(Variant { hinted_handoff: Some(HandoffPolicy::UntilStored), ..ABD }),
+        write_on_isolated_node(VariantConfig { hinted_handoff: Some(HandoffPolicy::UntilStored), ..ABD }),
         (true, Some(URL.to_owned()))
     );
 }
@@ -155,27 +155,27 @@ fn an_isolated_node_accepts_writes_only_with_hinted_handoff() {
 /// Runs five nodes. `n1` retargets a link and is partitioned from all nodes except `n2` at `partition_ms`. After the
 /// partition heals, the link is read on `n1`, and then on `n3` while `n1` and `n2` are paused. Returns the results of
 /// both reads.
-fn reads_after_interrupted_write(variant: Variant, partition_ms: u64) -> [Option<String>; 2] {
-    let mut cluster = Cluster::start(5, move |node| start(node, variant));
+fn reads_after_interrupted_write(variant: VariantConfig, partition_ms: u64) -> [Option<String>; 2] {
+    let mut cluster = Cluster::start_node(5, move |node| start(node, variant));
     let client_script = |net: Net| async move {
-        let mut http = Client::new(net, Duration::from_secs(1));
-        let mut links = LinkClient::new(&mut http);
+        let mut http_client = Client::new(net, Duration::from_secs(1));
+        let mut link_client = LinkClient::new(&mut http_client);
         let [n1, n3]: [Arc<str>; 2] = ["n1", "n3"].map(Arc::from);
         let start_time = tokio::time::Instant::now();
-        assert_eq!(links.create(&n1, URL).await, Ok(WriteResult::Done));
+        assert_eq!(link_client.create(&n1, URL).await, Ok(WriteResult::Done));
         tokio::time::sleep_until(start_time + Duration::from_millis(500)).await;
         // Whether the write is acknowledged depends on when the partition starts.
-        let write_result = links.retarget(&n1, &code(URL), "https://new.org").await;
+        let write_result = link_client.retarget(&n1, &short_code(URL), "https://new.org").await;
         tokio::time::sleep_until(start_time + Duration::from_secs(2)).await;
-        let first = links.follow(&n1, &code(URL)).await.unwrap();
-        let is_visible = first.as_deref() == Some("https://new.org");
+        let first_read = link_client.follow(&n1, &short_code(URL)).await.unwrap();
+        let is_visible = first_read.as_deref() == Some("https://new.org");
         assert!(
             !is_visible || !matches!(write_result, Err(CallError::Refused(_))),
             "the write was reported to have no effect: {write_result:?}"
         );
         assert!(is_visible || write_result.is_err(), "an acknowledged write must be visible");
         tokio::time::sleep_until(start_time + Duration::from_secs(3)).await;
-        [first, links.follow(&n3, &code(URL)).await.unwrap()]
+        [first_read, link_client.follow(&n3, &short_code(URL)).await.unwrap()]
     };
     cluster.run_client_with_hook(client_script, move |cluster, now_ms| {
         for peer in ["n3", "n4", "n5"] {
@@ -186,20 +186,20 @@ fn reads_after_interrupted_write(variant: Variant, partition_ms: u64) -> [Option
             }
         }
         if now_ms == 2900 {
-            cluster.gates["n1"].pause();
-            cluster.gates["n2"].pause();
+            cluster.pause_gates["n1"].pause();
+            cluster.pause_gates["n2"].pause();
         }
     })
 }
 
 #[test]
 fn without_write_back_a_later_read_can_return_the_old_target() {
-    let read_inversions = |variant: Variant| {
+    let read_inversions = |variant: VariantConfig| {
         let reads = (500..560).step_by(5).map(move |partition_ms| reads_after_interrupted_write(variant, partition_ms));
-        reads.filter(|[first, second]| first != second).collect::<Vec<_>>()
+        reads.filter(|[first_read, second_read]| first_read != second_read).collect::<Vec<_>>()
     };
     assert_eq!(read_inversions(ABD), Vec::<[Option<String>; 2]>::new());
-    let read_inversions = read_inversions(Variant { write_back: false, ..ABD });
+    let read_inversions = read_inversions(VariantConfig { read_writes_back: false, ..ABD });
     assert!(!read_inversions.is_empty(), "no partition time left the new URL on only a minority");
     assert!(
         read_inversions.iter().all(|reads| *reads == [Some("https://new.org".into()), Some(URL.into())]),

@@ -52,9 +52,9 @@ pub(super) enum VersionSource {
 /// Generates the versions for one incarnation of a node. Clones share the sequence counter.
 #[derive(Clone, Debug)]
 pub(super) struct VersionGenerator {
-    id: Arc<str>,
+    node_id: Arc<str>,
     incarnation: u64,
-    sequence: Arc<AtomicU64>,
+    next_sequence: Arc<AtomicU64>,
     source: VersionSource,
     clock: Clock,
 }
@@ -67,12 +67,12 @@ impl VersionGenerator {
         source: VersionSource,
     ) -> Result<VersionGenerator, JournalError> {
         let incarnation = node.begin_incarnation("incarnation").await?;
-        let (id, clock) = (node.id.clone(), node.clock.clone());
-        Ok(VersionGenerator { id, incarnation, sequence: Arc::default(), source, clock })
+        let (node_id, clock) = (node.id.clone(), node.clock.clone());
+        Ok(VersionGenerator { node_id, incarnation, next_sequence: Arc::default(), source, clock })
     }
 
     /// Returns the version for a new write. `latest_version` is the highest version that the writer has read.
-    pub(super) fn next(&self, latest_version: Option<&Version>) -> Version {
+    pub(super) fn next_version(&self, latest_version: Option<&Version>) -> Version {
         let time = match self.source {
             VersionSource::Counter | VersionSource::CounterOnly => {
                 latest_version.map_or(0, |latest_version| latest_version.time) + 1
@@ -84,8 +84,8 @@ impl VersionGenerator {
         if self.source == VersionSource::CounterOnly {
             return Version { time, writer: "".into(), incarnation: 0, sequence: 0 };
         }
-        let sequence = self.sequence.fetch_add(1, Ordering::Relaxed);
-        Version { time, writer: self.id.clone(), incarnation: self.incarnation, sequence }
+        let sequence = self.next_sequence.fetch_add(1, Ordering::Relaxed);
+        Version { time, writer: self.node_id.clone(), incarnation: self.incarnation, sequence }
     }
 }
 
@@ -108,15 +108,15 @@ mod tests {
     #[test]
     fn new_versions_are_unique_and_exceed_the_observed_version() {
         let (n1_disk, n2_disk) = (SimulatedDisk::default(), SimulatedDisk::default());
-        let observed_version = start_incarnation("n9", &SimulatedDisk::default()).next(None);
+        let observed_version = start_incarnation("n9", &SimulatedDisk::default()).next_version(None);
         let mut versions: Vec<Version> = Vec::new();
-        for writer in
+        for generator in
             [start_incarnation("n1", &n1_disk), start_incarnation("n1", &n1_disk), start_incarnation("n2", &n2_disk)]
         {
             versions.extend([
-                writer.next(Some(&observed_version)),
-                writer.next(Some(&observed_version)),
-                writer.clone().next(Some(&observed_version)),
+                generator.next_version(Some(&observed_version)),
+                generator.next_version(Some(&observed_version)),
+                generator.clone().next_version(Some(&observed_version)),
             ]);
             // A power loss must not roll back an incarnation number that has been used.
             n1_disk.lose_unsynced();
@@ -130,9 +130,9 @@ mod tests {
 
     #[test]
     fn the_counter_takes_precedence_over_the_node_name() {
-        let (low, high) =
+        let (n1_generator, n9_generator) =
             (start_incarnation("n1", &SimulatedDisk::default()), start_incarnation("n9", &SimulatedDisk::default()));
-        let first = high.next(None);
-        assert!(low.next(Some(&first)) > first);
+        let first_version = n9_generator.next_version(None);
+        assert!(n1_generator.next_version(Some(&first_version)) > first_version);
     }
 }

@@ -13,9 +13,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::Rule;
-use super::locker::Mode;
-use super::message::{Phase, Reply, Request, Status, Tid};
-use super::operator::winner;
+use super::lock_manager::LockMode;
+use super::message::{Reply, Request, StartupPhase, Status, Tid};
+use super::operator::split_brain_winner;
 use super::replica::Replica;
 use crate::annotations::Role;
 
@@ -37,43 +37,45 @@ enum LoadSource {
 }
 
 /// Locates the newest replica, based on the status of the responding nodes.
-fn find_load_source(nodes: &BTreeMap<Arc<str>, Status>, node_id: &Arc<str>) -> LoadSource {
-    let waits_for = |node: &Arc<str>| LoadSource::WaitFor(BTreeSet::from([node.clone()]));
-    if let Some(master) = &nodes[node_id].master {
-        match nodes.get(master) {
-            Some(status) if status.phase == Phase::Running => return LoadSource::Node(master.clone()),
+fn find_load_source(node_statuses: &BTreeMap<Arc<str>, Status>, node_id: &Arc<str>) -> LoadSource {
+    let wait_for_node = |node: &Arc<str>| LoadSource::WaitFor(BTreeSet::from([node.clone()]));
+    if let Some(master) = &node_statuses[node_id].master {
+        match node_statuses.get(master) {
+            Some(status) if status.phase == StartupPhase::Running => return LoadSource::Node(master.clone()),
             // Two nodes that name each other as master would wait forever.
             Some(status) if status.master.is_some() => {}
-            _ => return waits_for(master),
+            _ => return wait_for_node(master),
         }
     }
-    if let Some(active) = winner(nodes) {
-        return LoadSource::Node(active.clone());
+    if let Some(winning_node) = split_brain_winner(node_statuses) {
+        return LoadSource::Node(winning_node.clone());
     }
-    let candidates = possibly_newer_nodes(nodes, node_id);
-    let unresponsive: BTreeSet<Arc<str>> =
-        candidates.iter().filter(|name| !nodes.contains_key(*name)).cloned().collect();
-    if !unresponsive.is_empty() {
-        return LoadSource::WaitFor(unresponsive);
+    let candidates = possibly_newer_nodes(node_statuses, node_id);
+    let unresponsive_nodes: BTreeSet<Arc<str>> =
+        candidates.iter().filter(|name| !node_statuses.contains_key(*name)).cloned().collect();
+    if !unresponsive_nodes.is_empty() {
+        return LoadSource::WaitFor(unresponsive_nodes);
     }
     // The last nodes to go down all considered each other active, so no other node outlived them.
-    let is_last = |name: &&Arc<str>| {
-        possibly_newer_nodes(nodes, name).iter().all(|other| possibly_newer_nodes(nodes, other).contains(*name))
+    let was_last_to_go_down = |name: &&Arc<str>| {
+        possibly_newer_nodes(node_statuses, name)
+            .iter()
+            .all(|other_node| possibly_newer_nodes(node_statuses, other_node).contains(*name))
     };
-    match candidates.iter().find(is_last) {
-        Some(last) if last != node_id => waits_for(last),
+    match candidates.iter().find(was_last_to_go_down) {
+        Some(last_node) if last_node != node_id => wait_for_node(last_node),
         _ => LoadSource::Disk,
     }
 }
 
 /// Returns the nodes whose replicas may be at least as new as the replica of `node`. These are the nodes that were
 /// active when `node` went down and, transitively, the nodes that were active when those nodes went down.
-fn possibly_newer_nodes(nodes: &BTreeMap<Arc<str>, Status>, node: &Arc<str>) -> BTreeSet<Arc<str>> {
+fn possibly_newer_nodes(node_statuses: &BTreeMap<Arc<str>, Status>, node: &Arc<str>) -> BTreeSet<Arc<str>> {
     let mut visited = BTreeSet::from([node.clone()]);
     let mut stack = vec![node];
     while let Some(name) = stack.pop() {
-        let copies = nodes.get(name).into_iter().flat_map(|status| status.copies.keys());
-        stack.extend(copies.filter(|name| visited.insert((*name).clone())));
+        let active_replicas = node_statuses.get(name).into_iter().flat_map(|status| status.copies.keys());
+        stack.extend(active_replicas.filter(|name| visited.insert((*name).clone())));
     }
     visited
 }
@@ -81,79 +83,83 @@ fn possibly_newer_nodes(nodes: &BTreeMap<Arc<str>, Status>, node: &Arc<str>) -> 
 impl Replica {
     /// Loads the tables, retrying until it succeeds.
     pub(super) async fn load(self) {
-        let (tid, start_time) = (self.begin(), Instant::now());
+        let (txn_id, start_time) = (self.begin_transaction(), Instant::now());
         self.state_log().report_role(Role::starting());
-        let mut last_logged = BTreeSet::new();
+        let mut last_logged_nodes = BTreeSet::new();
         while !self.is_running() {
             match find_load_source(&self.node_statuses(), &self.node_id) {
                 LoadSource::Disk => self.load_from_disk().await,
-                LoadSource::Node(node) => self.load_from(&tid, &node).await,
+                LoadSource::Node(node) => self.load_from(&txn_id, &node).await,
                 // Deliberate bug in `tables-force-load`.
                 LoadSource::WaitFor(_)
-                    if !self.rules.enforces(Rule::AwaitLastCopy) && start_time.elapsed() >= FORCE_LOAD_TIMEOUT =>
+                    if !self.config.enforces(Rule::AwaitNewestReplica)
+                        && start_time.elapsed() >= FORCE_LOAD_TIMEOUT =>
                 {
                     tracing::warn!("force_load_table: stops waiting for the other replicas");
                     self.load_from_disk().await;
                 }
                 LoadSource::WaitFor(awaited_nodes) => {
-                    if last_logged != awaited_nodes && start_time.elapsed() >= FORCE_LOAD_TIMEOUT {
+                    if last_logged_nodes != awaited_nodes && start_time.elapsed() >= FORCE_LOAD_TIMEOUT {
                         let names: Vec<&str> = awaited_nodes.iter().map(AsRef::as_ref).collect();
                         tracing::info!("waits for {}, which may have newer tables", names.join(", "));
-                        last_logged = awaited_nodes;
+                        last_logged_nodes = awaited_nodes;
                     }
                 }
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
-        self.end(&tid);
+        self.end_transaction(&txn_id);
     }
 
     async fn load_from_disk(&self) {
-        self.state().copies = [(self.node_id.clone(), self.incarnation)].into();
+        self.state().active_replicas = [(self.node_id.clone(), self.incarnation)].into();
         self.persist_active_replicas().await;
         let mut state = self.state();
         state.tables.publish_all(&self.state_log());
-        state.phase = Phase::Running;
+        state.phase = StartupPhase::Running;
         self.state_log().report_role(Role::running());
         tracing::info!("loads the tables from disk");
     }
 
     /// Copies the tables from `node` while all active replicas are locked. Changes nothing if any replica does not
     /// grant the lock.
-    async fn load_from(&self, tid: &Tid, node: &Arc<str>) {
-        let Some(mut copies) = self.state().peer_statuses.get(node).map(|status| status.copies.clone()) else { return };
-        copies.remove(&self.node_id);
-        let replies = self.call_each(&copies, &Request::Lock(tid.clone(), Mode::Load)).await;
+    async fn load_from(&self, txn_id: &Tid, node: &Arc<str>) {
+        let Some(mut active_replicas) = self.state().peer_statuses.get(node).map(|status| status.copies.clone()) else {
+            return;
+        };
+        active_replicas.remove(&self.node_id);
+        let replies = self.call_each(&active_replicas, &Request::Lock(txn_id.clone(), LockMode::Load)).await;
         if replies.iter().all(|reply| matches!(reply, Some(Reply::Granted)))
-            && let Some(Reply::Table(tables, active)) = self.call(node, 0, Request::SendTable(tid.clone())).await
-            && active == copies
+            && let Some(Reply::Table(tables, source_active_replicas)) =
+                self.call(node, 0, Request::SendTable(txn_id.clone())).await
+            && source_active_replicas == active_replicas
         {
-            let joined_copies = {
+            let replicas_after_join = {
                 let mut state = self.state();
                 state.tables = *tables;
                 state.tables.publish_all(&self.state_log());
-                state.copies = active;
-                state.copies.insert(self.node_id.clone(), self.incarnation);
-                (state.master, state.phase) = (None, Phase::Joining);
-                state.locker.lock(tid, &Mode::Load);
-                self.dump(&mut state).map(|()| state.copies.clone())
+                state.active_replicas = source_active_replicas;
+                state.active_replicas.insert(self.node_id.clone(), self.incarnation);
+                (state.master, state.phase) = (None, StartupPhase::Joining);
+                state.lock_manager.lock(txn_id, &LockMode::Load);
+                self.compact_log(&mut state).map(|()| state.active_replicas.clone())
             };
-            let joined_copies = self.ok_or_fail_stop(joined_copies).await;
-            self.call_all_active(&Request::AddActiveReplica(tid.clone())).await;
+            let replicas_after_join = self.ok_or_fail_stop(replicas_after_join).await;
+            self.call_all_active(&Request::AddActiveReplica(txn_id.clone())).await;
             if self.active_replicas().len() > 1 {
                 self.persist_active_replicas().await;
-                self.state().phase = Phase::Running;
+                self.state().phase = StartupPhase::Running;
                 self.state_log().report_role(Role::running());
                 tracing::info!("loads the tables from {node}");
             } else {
                 // All other nodes are down. They may restart without knowing about this replica, so it must wait for
                 // them.
                 let mut state = self.state();
-                (state.copies, state.phase) = (joined_copies, Phase::Starting);
+                (state.active_replicas, state.phase) = (replicas_after_join, StartupPhase::Starting);
             }
-            self.release(tid);
+            self.release_locks(txn_id);
         }
-        self.call_each(&copies, &Request::Release(tid.clone())).await;
+        self.call_each(&active_replicas, &Request::Release(txn_id.clone())).await;
     }
 }
 
@@ -162,14 +168,14 @@ mod tests {
     use super::*;
 
     /// Returns the status of starting nodes. Each node is paired with the replicas that were active when it went down.
-    fn starting_nodes(nodes: &[(&str, &str)]) -> BTreeMap<Arc<str>, Status> {
-        let status = |copies: &str| Status {
+    fn starting_nodes(node_statuses: &[(&str, &str)]) -> BTreeMap<Arc<str>, Status> {
+        let status = |active_replicas: &str| Status {
             incarnation: 2,
-            phase: Phase::Starting,
-            copies: copies.split(' ').map(|name| (name.into(), 1)).collect(),
+            phase: StartupPhase::Starting,
+            copies: active_replicas.split(' ').map(|name| (name.into(), 1)).collect(),
             master: None,
         };
-        nodes.iter().map(|(name, copies)| ((*name).into(), status(copies))).collect()
+        node_statuses.iter().map(|(name, active_replicas)| ((*name).into(), status(active_replicas))).collect()
     }
 
     fn wait_for(names: &[&str]) -> LoadSource {
@@ -194,19 +200,19 @@ mod tests {
 
     #[test]
     fn the_first_of_the_last_surviving_nodes_loads_from_disk() {
-        let nodes = starting_nodes(&[("n1", "n1 n2 n3"), ("n2", "n2 n3"), ("n3", "n2 n3")]);
-        let sources = ["n1", "n2", "n3"].map(|name| find_load_source(&nodes, &name.into()));
+        let node_statuses = starting_nodes(&[("n1", "n1 n2 n3"), ("n2", "n2 n3"), ("n3", "n2 n3")]);
+        let sources = ["n1", "n2", "n3"].map(|name| find_load_source(&node_statuses, &name.into()));
         assert_eq!(sources, [wait_for(&["n2"]), LoadSource::Disk, wait_for(&["n2"])], "n1 went down before them");
     }
 
     #[test]
     fn loads_from_an_active_replica_unless_a_master_is_set() {
-        let mut nodes = starting_nodes(&[("n1", "n1"), ("n2", "n2"), ("n3", "n3")]);
-        nodes.get_mut("n2").unwrap().phase = Phase::Running;
-        assert_eq!(find_load_source(&nodes, &"n1".into()), LoadSource::Node("n2".into()));
-        nodes.get_mut("n1").unwrap().master = Some("n3".into());
-        assert_eq!(find_load_source(&nodes, &"n1".into()), wait_for(&["n3"]));
-        nodes.get_mut("n3").unwrap().phase = Phase::Running;
-        assert_eq!(find_load_source(&nodes, &"n1".into()), LoadSource::Node("n3".into()));
+        let mut node_statuses = starting_nodes(&[("n1", "n1"), ("n2", "n2"), ("n3", "n3")]);
+        node_statuses.get_mut("n2").unwrap().phase = StartupPhase::Running;
+        assert_eq!(find_load_source(&node_statuses, &"n1".into()), LoadSource::Node("n2".into()));
+        node_statuses.get_mut("n1").unwrap().master = Some("n3".into());
+        assert_eq!(find_load_source(&node_statuses, &"n1".into()), wait_for(&["n3"]));
+        node_statuses.get_mut("n3").unwrap().phase = StartupPhase::Running;
+        assert_eq!(find_load_source(&node_statuses, &"n1".into()), LoadSource::Node("n3".into()));
     }
 }

@@ -18,7 +18,7 @@ pub(super) enum Entry {
     /// The node started. The value is the number of times it has started so far.
     Started(u64),
     Committed(Tid, Vec<Write>),
-    /// The complete set of active replicas. Mnesia instead logs a `mnesia_down` for each node that leaves the set.
+    /// The complete set of active replicas. Mnesia instead logs a `mark_peer_down` for each node that leaves the set.
     Active(ActiveReplicas),
     /// Records `set_master_nodes`: on its next start, the node loads its tables from the named node.
     Master(Arc<str>),
@@ -29,10 +29,11 @@ pub(super) enum Entry {
 /// The state that results from replaying all log entries.
 #[derive(Debug, Default)]
 pub(super) struct RecoveredState {
-    pub(super) incarnations: u64,
+    pub(super) incarnation_count: u64,
     pub(super) tables: Tables,
     /// The replicas that were last recorded as active, or `None` on a new disk.
-    pub(super) active: Option<ActiveReplicas>,
+    pub(super) active_replicas: Option<ActiveReplicas>,
+    /// The node from which the operator has directed this node to load its tables.
     pub(super) master: Option<Arc<str>>,
     /// The number of entries in the log.
     pub(super) entry_count: usize,
@@ -43,9 +44,9 @@ impl Extend<Entry> for RecoveredState {
         for entry in entries {
             self.entry_count += 1;
             match entry {
-                Entry::Started(incarnations) => self.incarnations = incarnations,
-                Entry::Committed(tid, writes) => self.tables.apply(&tid, &writes),
-                Entry::Active(copies) => self.active = Some(copies),
+                Entry::Started(incarnation_count) => self.incarnation_count = incarnation_count,
+                Entry::Committed(txn_id, writes) => self.tables.apply(&txn_id, &writes),
+                Entry::Active(active_replicas) => self.active_replicas = Some(active_replicas),
                 Entry::Master(master) => self.master = Some(master),
                 Entry::Dump(tables) => self.tables = tables,
             }

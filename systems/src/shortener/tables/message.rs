@@ -6,13 +6,14 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::locker::Mode;
+use super::lock_manager::LockMode;
 use super::records::{Key, Tables, Write};
 
 /// The ID of a transaction or dirty operation. IDs are ordered by a Lamport clock, and a smaller ID is older. A
 /// restarted transaction keeps its ID, so it eventually becomes the oldest transaction.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Tid {
+    /// The coordinator's Lamport clock value when the transaction began.
     pub(super) clock: u64,
     /// The coordinating node.
     pub(super) node: Arc<str>,
@@ -22,14 +23,14 @@ pub(super) struct Tid {
 
 impl Tid {
     /// Returns the name of the coordinator's incarnation, such as `n1/2`.
-    pub(super) fn session(&self) -> String {
+    pub(super) fn session_name(&self) -> String {
         format!("{}/{}", self.node, self.incarnation)
     }
 }
 
 impl fmt::Display for Tid {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.session(), self.clock)
+        write!(f, "{}/{}", self.session_name(), self.clock)
     }
 }
 
@@ -42,7 +43,7 @@ pub(super) enum Request {
     /// `oldest` have ended.
     Ping { incarnation: u64, oldest: u64 },
     /// Locks a record on the receiver's replica, or the entire replica for a table load.
-    Lock(Tid, Mode),
+    Lock(Tid, LockMode),
     /// Requests a vote on the commit. The receiver must hold the locks on these keys for the transaction.
     AskCommit(Tid, Vec<Key>),
     /// Commits the writes. The set lists the nodes whose replicas take part in the commit.
@@ -79,7 +80,7 @@ pub(super) enum Reply {
 
 /// A node's startup phase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum Phase {
+pub(super) enum StartupPhase {
     /// The node has not loaded its tables.
     Starting,
     /// The node has loaded its tables, but not all other replicas know this yet.
@@ -91,7 +92,7 @@ pub(super) enum Phase {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Status {
     pub(super) incarnation: u64,
-    pub(super) phase: Phase,
+    pub(super) phase: StartupPhase,
     /// The replicas that the node considers active. During startup, these are the replicas that were active when it
     /// went down.
     pub(super) copies: ActiveReplicas,

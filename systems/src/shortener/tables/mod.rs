@@ -10,17 +10,17 @@
 //! | Module | Purpose | Mnesia equivalent |
 //! |---|---|---|
 //! | `records` | The `link` and `lock` tables, and the redirect counter | `mnesia:create_table/2` |
-//! | `functions` | The link shortener's transaction functions | The function passed to `mnesia:transaction/1` |
+//! | `txn_functions` | The link shortener's transaction functions | The function passed to `mnesia:transaction/1` |
 //! | `transaction` | The coordinator role and dirty operations | `mnesia_tm` |
 //! | `participant` | Handles requests from other nodes | `mnesia_tm` |
-//! | `locker` | Two-phase locking with wait-die | `mnesia_locker` |
+//! | `lock_manager` | Two-phase locking with wait-die | `mnesia_locker` |
 //! | `replica` | The local replica and the set of active replicas | `disc_copies`, `mnesia_recover` |
 //! | `log` | The replica's log on disk | `LATEST.LOG` |
 //! | `monitor` | Detects failures and partitions | `mnesia_monitor` |
 //! | `loader` | Finds the newest replica at startup | `mnesia_controller`, `mnesia_loader` |
 //! | `operator` | Resolves a split brain | `mnesia:set_master_nodes/1` |
 //! | `message` | Messages between nodes | |
-//! | [`weakened`] | Buggy variants | |
+//! | [`buggy`] | Buggy variants | |
 //!
 //! Source: Erlang/OTP, "Mnesia User's Guide", the chapters "Transactions and Other Access Contexts" and "Mnesia System
 //! Information".
@@ -39,9 +39,9 @@
 //! Redirects are counted with `dirty_update_counter` in a `sync_dirty` activity, and read with `dirty_read`. All other
 //! operations are transactions.
 
-mod functions;
+pub mod buggy;
 mod loader;
-mod locker;
+mod lock_manager;
 mod log;
 mod message;
 mod monitor;
@@ -52,15 +52,17 @@ mod replica;
 #[cfg(test)]
 mod tests;
 mod transaction;
-pub mod weakened;
+mod txn_functions;
 
 use futures::future::try_join3;
 
 use super::api;
+#[doc(hidden)]
+pub use crate::compat::in_shortener_tables::*;
 use crate::net::{http, peers};
 use crate::node::fail_stop::FailStop;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::description::{Failure, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
+use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{Claim, Level, Offer, System};
 use replica::Replica;
 
@@ -68,28 +70,28 @@ use replica::Replica;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Rule {
     /// A write lock is acquired on every active replica.
-    LockEveryCopy,
+    LockEveryReplica,
     /// Reads acquire locks.
     LockReads,
     /// A commit is synced to disk before it is acknowledged.
     SyncLog,
     /// A starting node waits for the replicas that were active when it went down.
-    AwaitLastCopy,
+    AwaitNewestReplica,
     /// A starting node serves no requests until its tables are loaded.
-    LoadFirst,
+    LoadBeforeServing,
 }
 
 /// The configuration of a node.
 #[derive(Clone, Copy, Debug)]
-struct Rules {
-    /// The `majority` table option, which rejects updates unless more than half of the replicas are active.
-    majority: bool,
+struct VariantConfig {
+    /// The `requires_majority` table option, which rejects updates unless more than half of the replicas are active.
+    requires_majority: bool,
     disabled_rule: Option<Rule>,
 }
 
-const DEFAULT_RULES: Rules = Rules { majority: false, disabled_rule: None };
+const DEFAULT_CONFIG: VariantConfig = VariantConfig { requires_majority: false, disabled_rule: None };
 
-impl Rules {
+impl VariantConfig {
     fn enforces(self, rule: Rule) -> bool {
         self.disabled_rule != Some(rule)
     }
@@ -114,7 +116,7 @@ pub const TABLES: System = System {
                     active replica and is synced to all their disks before it is acknowledged. A node that stops \
                     responding is marked as down (mnesia_down), and the other nodes continue without it.",
         failures: &[
-            Failure {
+            FailureMode {
                 anomalies: &["stale-read", "non-linearizable", "below-lower-bound", "went-back"],
                 steps: &[
                     "[if partition] The network is partitioned. Each side marks the other side's nodes as down and \
@@ -126,7 +128,7 @@ pub const TABLES: System = System {
                 variant: Some("raft"),
                 cost: "One round trip to a majority per read, and no service on the minority side of a partition.",
             },
-            Failure {
+            FailureMode {
                 anomalies: LOST_WRITE_ANOMALIES,
                 steps: &[
                     "[if partition] The network is partitioned. Each side marks the other side's nodes as down and \
@@ -143,7 +145,7 @@ pub const TABLES: System = System {
             },
         ],
     },
-    start: |node| start(node, DEFAULT_RULES),
+    start: |node| start(node, DEFAULT_CONFIG),
 };
 
 /// The Mnesia-style system in which the minority side of a partition serves only reads.
@@ -156,7 +158,7 @@ pub const TABLES_MAJORITY: System = System {
     story: SystemDescription {
         mechanism: "This system is `tables`, except that a write transaction aborts unless a majority of the replicas \
                     is active. Every node still serves reads from its local replica.",
-        failures: &[Failure {
+        failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "[if partition] The network is partitioned. The minority side aborts every write (no_majority), and \
@@ -169,26 +171,26 @@ pub const TABLES_MAJORITY: System = System {
             cost: "One round trip to a majority per read, and no reads on the minority side of a partition.",
         }],
     },
-    start: |node| start(node, Rules { majority: true, ..DEFAULT_RULES }),
+    start: |node| start(node, VariantConfig { requires_majority: true, ..DEFAULT_CONFIG }),
     ..TABLES
 };
 
-fn start(node: Node, rules: Rules) -> NodeFuture {
+fn start(node: Node, config: VariantConfig) -> NodeFuture {
     Box::pin(async move {
         let fail_stop = FailStop::new();
-        let replica = Replica::open(&node, rules, fail_stop.clone()).await?;
+        let replica = Replica::open(&node, config, fail_stop.clone()).await?;
         for peer in &node.peers {
             spawn(replica.clone().monitor_peer(peer.clone()));
         }
         spawn(replica.clone().load());
         let server_replica = replica.clone();
-        let handler = move |from, request| {
+        let handler = move |sender, request| {
             let replica = server_replica.clone();
-            async move { replica.handle_request(&from, request).await }
+            async move { replica.handle_request(&sender, request).await }
         };
         let peer_server = peers::serve(&node, handler);
         let http_server = http::serve(&node.net, api::router(replica.clone()));
-        let work = async { try_join3(peer_server, http_server, replica.run_operator()).await.map(|_| ()) };
-        fail_stop.guard(work).await
+        let node_tasks = async { try_join3(peer_server, http_server, replica.run_operator()).await.map(|_| ()) };
+        fail_stop.run_until_disk_failure(node_tasks).await
     })
 }

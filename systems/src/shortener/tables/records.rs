@@ -76,37 +76,37 @@ impl Tables {
         self.links.get(code).cloned().unwrap_or_default()
     }
 
-    pub(super) fn lock(&self, name: &str) -> ClientLock {
+    pub(super) fn client_lock(&self, name: &str) -> ClientLock {
         self.locks.get(name).cloned().unwrap_or_default()
     }
 
-    pub(super) fn redirects(&self, code: &str) -> u64 {
+    pub(super) fn redirect_count(&self, code: &str) -> u64 {
         self.redirects.get(code).copied().unwrap_or_default()
     }
 
-    /// Publishes the state of these links to `states`.
-    pub(super) fn publish<'c>(&self, codes: impl IntoIterator<Item = &'c String>, states: &StateLog) {
+    /// Publishes the state of these links to `state_log`.
+    pub(super) fn publish<'c>(&self, codes: impl IntoIterator<Item = &'c String>, state_log: &StateLog) {
         for code in codes {
             let Link { url, history, .. } = self.link(code);
-            let description = url.map(|url| describe_link(&url, self.redirects(code)));
-            states.record_value(code, description.or_else(|| (!history.is_empty()).then(|| format!("{history:?}"))));
+            let description = url.map(|url| describe_link(&url, self.redirect_count(code)));
+            state_log.record_value(code, description.or_else(|| (!history.is_empty()).then(|| format!("{history:?}"))));
         }
     }
 
-    /// Publishes the state of all links to `states`.
-    pub(super) fn publish_all(&self, states: &StateLog) {
-        self.publish(self.links.keys(), states);
+    /// Publishes the state of all links to `state_log`.
+    pub(super) fn publish_all(&self, state_log: &StateLog) {
+        self.publish(self.links.keys(), state_log);
     }
 
-    /// Returns the clock value of the latest commit from an incarnation, which is named by [`Tid::session`].
+    /// Returns the clock value of the latest commit from an incarnation, which is named by [`Tid::session_name`].
     pub(super) fn latest_commit(&self, session: &str) -> Option<u64> {
         self.latest.get(session).copied()
     }
 
     /// Applies the writes of a committed transaction.
-    pub(super) fn apply(&mut self, tid: &Tid, writes: &[Write]) {
-        let latest = self.latest.entry(tid.session()).or_default();
-        *latest = tid.clock.max(*latest);
+    pub(super) fn apply(&mut self, txn_id: &Tid, writes: &[Write]) {
+        let latest_clock = self.latest.entry(txn_id.session_name()).or_default();
+        *latest_clock = txn_id.clock.max(*latest_clock);
         for write in writes {
             match write {
                 Write::Link(code, link) => {

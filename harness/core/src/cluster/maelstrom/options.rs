@@ -12,11 +12,13 @@ use serde_json::json;
 pub use super::topology::Topology;
 use crate::cluster::ProgramCluster;
 use crate::cluster::template::{NodeContext, Template};
+#[doc(hidden)]
+pub use crate::compat::in_cluster_maelstrom_options::*;
 
 /// The Maelstrom workload to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
-pub enum Kind {
+pub enum WorkloadKind {
     /// Each response must repeat the value in the request.
     Echo,
     /// Generated IDs must be unique across all nodes.
@@ -42,7 +44,7 @@ pub enum Kind {
 /// The distribution of message latencies.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
-pub enum Spread {
+pub enum LatencyDistribution {
     /// Every message has the same latency.
     #[default]
     Constant,
@@ -57,13 +59,13 @@ pub enum Spread {
 #[serde(deny_unknown_fields)]
 pub struct Maelstrom {
     /// The workload that the clients run.
-    pub workload: Kind,
+    pub workload: WorkloadKind,
     /// The mean latency between nodes, in milliseconds.
     #[serde(default)]
     pub latency_ms: u64,
     /// The distribution of message latencies.
     #[serde(default)]
-    pub latency_dist: Spread,
+    pub latency_dist: LatencyDistribution,
     /// The topology that determines each node's neighbors in the `broadcast` workload.
     #[serde(default)]
     pub topology: Topology,
@@ -71,19 +73,19 @@ pub struct Maelstrom {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub availability_ppm: Option<u32>,
     /// The isolation levels that transactions are checked against.
-    #[serde(default = "strict")]
+    #[serde(default = "default_consistency_models")]
     pub consistency_models: Vec<String>,
     /// The number of keys in use at a time, in the transaction and Kafka workloads.
-    #[serde(default = "ten")]
+    #[serde(default = "default_key_count")]
     pub key_count: usize,
     /// The maximum number of operations in a transaction.
-    #[serde(default = "four")]
+    #[serde(default = "default_max_txn_length")]
     pub max_txn_length: usize,
     /// The number of writes after which a key is replaced by a new key, in the transaction and Kafka workloads.
-    #[serde(default = "sixteen")]
+    #[serde(default = "default_max_writes_per_key")]
     pub max_writes_per_key: usize,
     /// The mean time between fault events, in milliseconds.
-    #[serde(default = "ten_seconds")]
+    #[serde(default = "default_nemesis_interval_ms")]
     pub nemesis_interval_ms: u64,
     /// Whether to log every message that a node sends.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -93,28 +95,28 @@ pub struct Maelstrom {
     pub log_net_recv: bool,
 }
 
-fn strict() -> Vec<String> {
+fn default_consistency_models() -> Vec<String> {
     vec!["strict-serializable".into()]
 }
 
-fn ten() -> usize {
+fn default_key_count() -> usize {
     10
 }
 
-fn four() -> usize {
+fn default_max_txn_length() -> usize {
     4
 }
 
-fn sixteen() -> usize {
+fn default_max_writes_per_key() -> usize {
     16
 }
 
-fn ten_seconds() -> u64 {
+fn default_nemesis_interval_ms() -> u64 {
     10_000
 }
 
 /// The default interval between faults, which netsplit's built-in nemeses are tuned for.
-const DEFAULT_INTERVAL_MS: u64 = 10_000;
+const DEFAULT_NEMESIS_INTERVAL_MS: u64 = 10_000;
 
 /// The maximum random extra delay for a message between nodes. The jitter can reorder messages, because the network
 /// does not guarantee ordering.
@@ -131,51 +133,61 @@ const MIN_LATENCY_MS: u64 = 5;
 pub const TOLERATED_FAMILIES: &[&str] =
     &["none", "partition", "one-way", "flapping", "slow", "loss", "reordering", "pause"];
 
-impl Kind {
+impl WorkloadKind {
     /// Returns whether the workload is checked by final reads, after the nodes have had time to converge.
-    pub fn converges(self) -> bool {
-        matches!(self, Kind::Broadcast | Kind::GSet | Kind::GCounter | Kind::PnCounter | Kind::Kafka)
+    pub fn needs_convergence(self) -> bool {
+        matches!(
+            self,
+            WorkloadKind::Broadcast
+                | WorkloadKind::GSet
+                | WorkloadKind::GCounter
+                | WorkloadKind::PnCounter
+                | WorkloadKind::Kafka
+        )
     }
 
     /// Returns the time that nodes are given to converge before the final reads.
     pub fn quiet_period(self) -> Duration {
-        Duration::from_secs(if self.converges() { 10 } else { 0 })
+        Duration::from_secs(if self.needs_convergence() { 10 } else { 0 })
     }
 }
 
 impl Maelstrom {
     /// Creates the default options for `workload`.
-    pub fn new(workload: Kind) -> Maelstrom {
+    pub fn new(workload: WorkloadKind) -> Maelstrom {
         Maelstrom {
             workload,
             latency_ms: 0,
-            latency_dist: Spread::Constant,
+            latency_dist: LatencyDistribution::Constant,
             topology: Topology::Grid,
             availability_ppm: None,
-            consistency_models: strict(),
-            key_count: ten(),
-            max_txn_length: four(),
-            max_writes_per_key: sixteen(),
-            nemesis_interval_ms: ten_seconds(),
+            consistency_models: default_consistency_models(),
+            key_count: default_key_count(),
+            max_txn_length: default_max_txn_length(),
+            max_writes_per_key: default_max_writes_per_key(),
+            nemesis_interval_ms: default_nemesis_interval_ms(),
             log_net_send: false,
             log_net_recv: false,
         }
     }
 
     /// Returns a config that runs `command` on `nodes` nodes. Panics if `command` is empty.
-    pub fn cluster(self, command: &[String], nodes: usize) -> ProgramCluster {
-        let quiet = humantime::format_duration(self.workload.quiet_period()).to_string();
+    pub fn into_cluster(self, command: &[String], nodes: usize) -> ProgramCluster {
+        let quiet_period = humantime::format_duration(self.workload.quiet_period()).to_string();
         let command: Vec<Template<NodeContext>> = command.iter().map(|word| Template::literal(word)).collect();
-        let cluster = json!({ "command": command, "nodes": nodes, "start": "1s", "quiet": quiet, "maelstrom": self });
+        let cluster =
+            json!({ "command": command, "nodes": nodes, "start": "1s", "quiet": quiet_period, "maelstrom": self });
         serde_json::from_value(cluster).expect("only `command` is required")
     }
 
     /// Returns the consistency level that the nodes must provide.
-    pub fn level(&self) -> Level {
-        let strict = strict();
+    pub fn consistency_level(&self) -> Level {
+        let default_models = default_consistency_models();
         match self.workload {
-            Kind::TxnListAppend | Kind::TxnRwRegister if self.consistency_models != strict => Level::Serializable,
-            kind if kind.converges() => Level::Eventual,
+            WorkloadKind::TxnListAppend | WorkloadKind::TxnRwRegister if self.consistency_models != default_models => {
+                Level::Serializable
+            }
+            kind if kind.needs_convergence() => Level::Eventual,
             _ => Level::Linearizable,
         }
     }
@@ -190,38 +202,38 @@ impl Maelstrom {
     }
 
     /// Returns the client's request timeout.
-    pub fn deadline(&self) -> Duration {
+    pub fn request_timeout(&self) -> Duration {
         match self.workload {
-            Kind::LinKv => Duration::from_millis((10 * self.latency_ms).max(1000)),
+            WorkloadKind::LinKv => Duration::from_millis((10 * self.latency_ms).max(1000)),
             _ => Duration::from_secs(5),
         }
     }
 
     /// Returns the base latency of a link between two nodes.
-    pub fn link_ms(&self) -> u64 {
+    pub fn link_latency_ms(&self) -> u64 {
         match self.latency_dist {
-            Spread::Constant => self.latency_ms.next_multiple_of(MIN_LATENCY_MS).max(MIN_LATENCY_MS),
+            LatencyDistribution::Constant => self.latency_ms.next_multiple_of(MIN_LATENCY_MS).max(MIN_LATENCY_MS),
             _ => MIN_LATENCY_MS,
         }
     }
 
     /// Returns the length of the healthy periods between faults, in thousandths of the default length.
-    pub fn calm_permille(&self) -> u32 {
-        u32::try_from(self.nemesis_interval_ms * 1000 / DEFAULT_INTERVAL_MS).unwrap_or(u32::MAX)
+    pub fn healthy_period_permille(&self) -> u32 {
+        u32::try_from(self.nemesis_interval_ms * 1000 / DEFAULT_NEMESIS_INTERVAL_MS).unwrap_or(u32::MAX)
     }
 
     /// Returns a random delay to apply before a message enters its link, which is the sampled latency minus the link's
-    /// base latency. `to_node` is false for services, whose links have the minimum latency.
-    pub fn sample_send_delay(&self, rng: &mut ChaCha8Rng, to_node: bool) -> Duration {
+    /// base latency. `is_to_node` is false for services, whose links have the minimum latency.
+    pub fn sample_send_delay(&self, rng: &mut ChaCha8Rng, is_to_node: bool) -> Duration {
         let mean_us = self.latency_ms * 1000;
         let latency_us = match self.latency_dist {
-            Spread::Constant if to_node => self.link_ms() * 1000,
-            Spread::Constant => mean_us,
-            Spread::Uniform => rng.random_range(0..=2 * mean_us),
-            Spread::Exponential => sample_exponential(rng, mean_us),
+            LatencyDistribution::Constant if is_to_node => self.link_latency_ms() * 1000,
+            LatencyDistribution::Constant => mean_us,
+            LatencyDistribution::Uniform => rng.random_range(0..=2 * mean_us),
+            LatencyDistribution::Exponential => sample_exponential(rng, mean_us),
         };
-        let jitter_us = if to_node { rng.random_range(0..=JITTER_MS * 1000) } else { 0 };
-        let link_ms = if to_node { self.link_ms() } else { MIN_LATENCY_MS };
+        let jitter_us = if is_to_node { rng.random_range(0..=JITTER_MS * 1000) } else { 0 };
+        let link_ms = if is_to_node { self.link_latency_ms() } else { MIN_LATENCY_MS };
         Duration::from_micros((latency_us + jitter_us).saturating_sub(link_ms * 1000))
     }
 }
@@ -231,22 +243,24 @@ impl Maelstrom {
 /// Logarithms are not reproducible across machines. Instead, this function counts steps of `mean / 100` until an event
 /// with probability 1/100 occurs.
 fn sample_exponential(rng: &mut ChaCha8Rng, mean: u64) -> u64 {
-    let hundredths = (0..1000).take_while(|_| !rng.random_ratio(1, 100)).count() as u64;
-    mean * hundredths / 100
+    let step_count = (0..1000).take_while(|_| !rng.random_ratio(1, 100)).count() as u64;
+    mean * step_count / 100
 }
 
 #[cfg(test)]
 mod tests {
-    use netsplit_runtime::node::dice::labeled_rng;
+    use netsplit_runtime::node::rng::labeled_rng;
 
     use super::*;
 
     #[test]
     fn latencies_match_the_mean_and_allow_reordering() {
-        for latency_dist in [Spread::Constant, Spread::Uniform, Spread::Exponential] {
-            let options = Maelstrom { latency_ms: 100, latency_dist, ..Maelstrom::new(Kind::Broadcast) };
+        for latency_dist in
+            [LatencyDistribution::Constant, LatencyDistribution::Uniform, LatencyDistribution::Exponential]
+        {
+            let options = Maelstrom { latency_ms: 100, latency_dist, ..Maelstrom::new(WorkloadKind::Broadcast) };
             let mut rng = labeled_rng(1, "latency");
-            let link_latency = Duration::from_millis(options.link_ms());
+            let link_latency = Duration::from_millis(options.link_latency_ms());
             let latencies: Vec<Duration> =
                 (0..2000).map(|_| link_latency + options.sample_send_delay(&mut rng, true)).collect();
             let mean_ms = latencies.iter().sum::<Duration>().as_millis() / 2000;

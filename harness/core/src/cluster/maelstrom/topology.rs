@@ -29,18 +29,22 @@ pub enum Topology {
 impl Topology {
     /// Returns the neighbors of each node.
     pub fn neighbors<'n>(self, nodes: &[&'n str]) -> BTreeMap<&'n str, Vec<&'n str>> {
-        let count = nodes.len();
-        let side = (1..=count).find(|side| side * side >= count).unwrap_or(1);
-        let is_parent = |branches: usize, a: usize, b: usize| b > 0 && (b - 1) / branches == a;
-        let has_edge = |a: usize, b: usize| match self {
-            Topology::Grid => b == a + side || b == a + 1 && !b.is_multiple_of(side),
-            Topology::Line => b == a + 1,
-            Topology::Tree | Topology::Tree2 => is_parent(2, a, b),
-            Topology::Tree3 => is_parent(3, a, b),
-            Topology::Tree4 => is_parent(4, a, b),
-            Topology::Total => a < b,
+        let node_count = nodes.len();
+        let grid_width = (1..=node_count).find(|grid_width| grid_width * grid_width >= node_count).unwrap_or(1);
+        let is_parent = |fanout: usize, parent: usize, child: usize| child > 0 && (child - 1) / fanout == parent;
+        let has_edge = |lower: usize, higher: usize| match self {
+            Topology::Grid => higher == lower + grid_width || higher == lower + 1 && !higher.is_multiple_of(grid_width),
+            Topology::Line => higher == lower + 1,
+            Topology::Tree | Topology::Tree2 => is_parent(2, lower, higher),
+            Topology::Tree3 => is_parent(3, lower, higher),
+            Topology::Tree4 => is_parent(4, lower, higher),
+            Topology::Total => lower < higher,
         };
-        let neighbors_of = |a: usize| (0..count).filter(move |&b| has_edge(a, b) || has_edge(b, a)).map(|b| nodes[b]);
+        let neighbors_of = |node_index: usize| {
+            (0..node_count)
+                .filter(move |&peer_index| has_edge(node_index, peer_index) || has_edge(peer_index, node_index))
+                .map(|peer_index| nodes[peer_index])
+        };
         nodes.iter().enumerate().map(|(index, node)| (*node, neighbors_of(index).collect())).collect()
     }
 }
@@ -56,14 +60,18 @@ mod tests {
             let neighbors = topology.neighbors(&nodes);
             (neighbors["n0"].join(" "), neighbors["n3"].join(" "))
         };
-        for (topology, first, fourth) in [
+        for (topology, expected_first, expected_fourth) in [
             (Topology::Grid, "n1 n3", "n0 n4"),
             (Topology::Line, "n1", "n2 n4"),
             (Topology::Tree, "n1 n2", "n1"),
             (Topology::Tree4, "n1 n2 n3 n4", "n0"),
             (Topology::Total, "n1 n2 n3 n4", "n0 n1 n2 n4"),
         ] {
-            assert_eq!(first_and_fourth_neighbors(topology), (first.to_owned(), fourth.to_owned()), "{topology:?}");
+            assert_eq!(
+                first_and_fourth_neighbors(topology),
+                (expected_first.to_owned(), expected_fourth.to_owned()),
+                "{topology:?}"
+            );
         }
     }
 }

@@ -6,10 +6,10 @@ use netsplit_nemesis::Fault;
 use serde::Deserialize;
 use serde::de::value::MapDeserializer;
 
-use crate::unknown::resolve_fault_alias;
+use crate::suggestions::resolve_fault_alias;
 
 /// Returns the names of all fault kinds.
-pub(super) fn kinds() -> &'static [&'static str] {
+pub(super) fn fault_kinds() -> &'static [&'static str] {
     expected_names(&[("fault", "?")])
 }
 
@@ -21,34 +21,35 @@ const NEMESIS_TO_KIND: [(&str, &str); 4] =
 pub(super) fn resolve_kind(name: &str) -> Option<&'static str> {
     let name = resolve_fault_alias(name);
     let name = NEMESIS_TO_KIND.iter().find(|(nemesis, _)| *nemesis == name).map_or(name, |(_, kind)| kind);
-    kinds().iter().copied().find(|kind| *kind == name)
+    fault_kinds().iter().copied().find(|kind| *kind == name)
 }
 
-/// Replaces a key that is an alias of a kind. The aliases `clock` and `delay` are also fields, and stay fields.
+/// Resolves a key that is an alias of a fault kind. The aliases `clock` and `delay` are also field names, so they are
+/// returned unchanged.
 pub(super) fn resolve_key(key: &str) -> &str {
     resolve_kind(key).filter(|_| !is_field(key)).unwrap_or(key)
 }
 
 /// Returns whether any kind of fault has a field with this key.
 pub(super) fn is_field(key: &str) -> bool {
-    let mut all_fields = kinds().iter().flat_map(|kind| fields(kind));
+    let mut all_fields = fault_kinds().iter().flat_map(|kind| fields_of_kind(kind));
     all_fields.any(|field| field.strip_suffix(super::MS_SUFFIX).unwrap_or(field) == key)
 }
 
 /// Returns the field names of a fault kind.
-pub(super) fn fields(kind: &str) -> &'static [&'static str] {
+pub(super) fn fields_of_kind(kind: &str) -> &'static [&'static str] {
     expected_names(&[("fault", kind), ("?", "")])
 }
 
 /// Returns the field whose value is written under the kind's own name, as in `crash = ["n1"]`.
 pub(super) fn main_field(kind: &str) -> Option<&'static str> {
-    super::HOST_FIELDS.into_iter().find(|field| fields(kind).contains(field))
+    super::HOST_FIELDS.into_iter().find(|field| fields_of_kind(kind).contains(field))
 }
 
 /// Deserializes a deliberately invalid fault, and returns the names that serde expected in place of the first unknown
 /// name.
-fn expected_names(fault: &[(&str, &str)]) -> &'static [&'static str] {
-    let result = Fault::deserialize(MapDeserializer::new(fault.iter().copied()));
+fn expected_names(fault_entries: &[(&str, &str)]) -> &'static [&'static str] {
+    let result = Fault::deserialize(MapDeserializer::new(fault_entries.iter().copied()));
     result.err().map_or(&[], |ExpectedNames(names)| names)
 }
 
@@ -84,10 +85,10 @@ mod tests {
 
     #[test]
     fn serde_reports_fault_kinds_and_fields() {
-        assert!(kinds().contains(&"cut") && kinds().contains(&"power-loss"), "{:?}", kinds());
-        assert_eq!(fields("cut"), ["kind", "sides"]);
+        assert!(fault_kinds().contains(&"cut") && fault_kinds().contains(&"power-loss"), "{:?}", fault_kinds());
+        assert_eq!(fields_of_kind("cut"), ["kind", "sides"]);
         assert_eq!(main_field("cut"), Some("sides"));
         assert_eq!(main_field("crash"), Some("hosts"));
-        assert!(fields("no such kind").contains(&"cut"), "for an unknown kind, serde lists the kinds");
+        assert!(fields_of_kind("no such kind").contains(&"cut"), "for an unknown kind, serde lists the kinds");
     }
 }

@@ -10,9 +10,9 @@ use serde_json::{Map, Value, json};
 use toml::Spanned;
 use toml::de::{DeString, DeTable, DeValue};
 
-use super::kinds::{fields, is_field, kinds, main_field, resolve_key, resolve_kind};
+use super::kinds::{fault_kinds, fields_of_kind, is_field, main_field, resolve_key, resolve_kind};
 use super::{DISKS_TABLE, HOST_FIELDS, MS_SUFFIX, ScheduleFile};
-use crate::unknown::{NameError, did_you_mean, explain_toml_error, unknown_name_message};
+use crate::suggestions::{NameError, did_you_mean, explain_toml_error, unknown_name_message};
 use crate::untrusted;
 
 /// An error in a schedule file.
@@ -25,11 +25,11 @@ pub struct ScheduleError {
     pub reason: String,
 }
 
-/// Parses the schedule file `text` for the hosts of `cluster` and a main phase of the given `length`. The steps are
-/// numbered in order of their start times.
-pub fn read(text: &str, cluster: &Cluster, length: Duration) -> Result<ScheduleFile, ScheduleError> {
-    let reader = Parser { text, cluster, hosts: valid_target_names(cluster), length };
-    let mut schedule_file = reader.parse_file()?;
+/// Parses the schedule file `text` for the hosts of `cluster` and a main phase of the given `main_phase_length`. The
+/// steps are numbered in order of their start times.
+pub fn read(text: &str, cluster: &Cluster, main_phase_length: Duration) -> Result<ScheduleFile, ScheduleError> {
+    let parser = Parser { text, cluster, valid_targets: valid_target_names(cluster), main_phase_length };
+    let mut schedule_file = parser.parse_file()?;
     schedule_file.schedule.sort_by_key(|step| step.at_ms);
     for (id, step) in (0..).zip(&mut schedule_file.schedule) {
         step.id = id;
@@ -58,18 +58,18 @@ const COMMON_KEYS: [&str; 3] = ["at", "for", MID_SYNC_KEY];
 struct Parser<'t> {
     text: &'t str,
     cluster: &'t Cluster,
-    hosts: Vec<String>,
-    length: Duration,
+    valid_targets: Vec<String>,
+    main_phase_length: Duration,
 }
 
-type Entry<'t> = (&'t str, &'t Spanned<DeValue<'t>>);
+type TableEntry<'t> = (&'t str, &'t Spanned<DeValue<'t>>);
 
 impl Parser<'_> {
     fn parse_file(&self) -> Result<ScheduleFile, ScheduleError> {
-        let file = DeTable::parse(self.text)
+        let document = DeTable::parse(self.text)
             .map_err(|error| self.error_at(&error.span().unwrap_or_default(), error.message().to_owned()))?;
         let mut schedule_file = ScheduleFile::default();
-        for (name, value) in file.get_ref() {
+        for (name, value) in document.get_ref() {
             match (name.get_ref().as_ref(), value.get_ref()) {
                 ("fault", DeValue::Array(faults)) => {
                     for fault in faults {
@@ -83,12 +83,14 @@ impl Parser<'_> {
                     }
                 }
                 (DISKS_TABLE, DeValue::Table(disks)) => schedule_file.syncs_ms = self.parse_disks(disks)?,
-                (other, _) => {
-                    let suggestion =
-                        did_you_mean(other, ["fault", DISKS_TABLE].into_iter().filter(|key| *key != other));
+                (unexpected_key, _) => {
+                    let suggestion = did_you_mean(
+                        unexpected_key,
+                        ["fault", DISKS_TABLE].into_iter().filter(|key| *key != unexpected_key),
+                    );
                     let reason = format!(
                         "unexpected key `{}`{suggestion}; a schedule consists of `[[fault]]` tables and an optional `[disks]` table",
-                        sanitize_name(other)
+                        sanitize_name(unexpected_key)
                     );
                     return Err(self.error_at(&name.span(), reason));
                 }
@@ -101,7 +103,7 @@ impl Parser<'_> {
         let parse_entry = |(name, value): (&Spanned<DeString<'_>>, &Spanned<DeValue<'_>>)| {
             let (node, hosts) = (name.get_ref().as_ref(), self.cluster.hosts());
             if !hosts.iter().any(|host| host == node) {
-                return Err(self.error_at(&name.span(), unknown_host(node, &hosts)));
+                return Err(self.error_at(&name.span(), unknown_host_message(node, &hosts)));
             }
             Ok((node.to_owned(), to_millis(self.parse_duration(node, value)?)))
         };
@@ -109,15 +111,16 @@ impl Parser<'_> {
     }
 
     fn parse_step(&self, table_span: &Range<usize>, table: &DeTable<'_>) -> Result<Step, ScheduleError> {
-        let entries: Vec<Entry<'_>> = table.iter().map(|(name, value)| (resolve_key(name.get_ref()), value)).collect();
+        let entries: Vec<TableEntry<'_>> =
+            table.iter().map(|(name, value)| (resolve_key(name.get_ref()), value)).collect();
         self.check_keys(&entries)?;
         let start = self.required_duration(table_span, &entries, "at", "the start time")?;
         let duration = self.required_duration(table_span, &entries, "for", "the duration")?;
-        if start >= self.length {
+        if start >= self.main_phase_length {
             let reason = format!(
                 "the fault starts at {}, but the main phase ends at {}; start the fault earlier, or increase --duration",
                 humantime::format_duration(start),
-                humantime::format_duration(self.length)
+                humantime::format_duration(self.main_phase_length)
             );
             return Err(self
                 .error_at(&find_entry(&entries, "at").map_or(table_span.clone(), |(_, start)| start.span()), reason));
@@ -132,15 +135,17 @@ impl Parser<'_> {
 
     /// Rejects a fault that is named twice, and a misspelled `at` or `for`, which would otherwise be reported as
     /// missing.
-    fn check_keys(&self, entries: &[Entry<'_>]) -> Result<(), ScheduleError> {
-        let missing: Vec<&str> = ["at", "for"].into_iter().filter(|key| find_entry(entries, key).is_none()).collect();
+    fn check_keys(&self, entries: &[TableEntry<'_>]) -> Result<(), ScheduleError> {
+        let missing_keys: Vec<&str> =
+            ["at", "for"].into_iter().filter(|key| find_entry(entries, key).is_none()).collect();
         for (index, (name, value)) in entries.iter().enumerate() {
             if find_entry(&entries[..index], name).is_some() {
                 let reason = format!("two keys of this table name the fault `{name}`; remove one of them");
                 return Err(self.error_at(&value.span(), reason));
             }
-            let is_known = *name == "fault" || COMMON_KEYS.contains(name) || kinds().contains(name) || is_field(name);
-            let suggestion = did_you_mean(name, missing.iter().copied());
+            let is_known =
+                *name == "fault" || COMMON_KEYS.contains(name) || fault_kinds().contains(name) || is_field(name);
+            let suggestion = did_you_mean(name, missing_keys.iter().copied());
             if !is_known && !suggestion.is_empty() {
                 return Err(self.error_at(&value.span(), format!("unknown key `{}`{suggestion}", sanitize_name(name))));
             }
@@ -151,7 +156,7 @@ impl Parser<'_> {
     fn required_duration(
         &self,
         table_span: &Range<usize>,
-        entries: &[Entry<'_>],
+        entries: &[TableEntry<'_>],
         name: &str,
         description: &str,
     ) -> Result<Duration, ScheduleError> {
@@ -164,7 +169,7 @@ impl Parser<'_> {
         self.parse_duration(name, value)
     }
 
-    fn parse_mid_sync(&self, entries: &[Entry<'_>]) -> Result<bool, ScheduleError> {
+    fn parse_mid_sync(&self, entries: &[TableEntry<'_>]) -> Result<bool, ScheduleError> {
         let Some((_, value)) = find_entry(entries, MID_SYNC_KEY) else { return Ok(false) };
         value
             .get_ref()
@@ -173,48 +178,49 @@ impl Parser<'_> {
     }
 
     fn parse_duration(&self, name: &str, value: &Spanned<DeValue<'_>>) -> Result<Duration, ScheduleError> {
-        let parsed = value.get_ref().as_str().and_then(|text| humantime::parse_duration(text).ok());
-        let validated =
-            parsed.filter(|time| time.as_millis() <= u128::from(u32::MAX) && time.subsec_nanos() % 1_000_000 == 0);
-        validated.ok_or_else(|| {
+        let parsed_duration = value.get_ref().as_str().and_then(|text| humantime::parse_duration(text).ok());
+        let valid_duration = parsed_duration
+            .filter(|time| time.as_millis() <= u128::from(u32::MAX) && time.subsec_nanos() % 1_000_000 == 0);
+        valid_duration.ok_or_else(|| {
             let reason = format!("`{name}` must be a duration in whole milliseconds, such as \"2s\" or \"1s 500ms\"");
             self.error_at(&value.span(), reason)
         })
     }
 
     /// Converts the entries, except for the common keys, to serde's representation of a fault and deserializes it.
-    fn parse_fault(&self, table_span: &Range<usize>, entries: &[Entry<'_>]) -> Result<Fault, ScheduleError> {
+    fn parse_fault(&self, table_span: &Range<usize>, entries: &[TableEntry<'_>]) -> Result<Fault, ScheduleError> {
         let kind = self.parse_kind(table_span, entries)?;
-        let mut fault = Map::from_iter([("fault".to_owned(), json!(kind))]);
+        let mut fault_json = Map::from_iter([("fault".to_owned(), json!(kind))]);
         for (name, value) in entries {
             if COMMON_KEYS.contains(name) || *name == "fault" {
                 continue;
             }
             let field = if *name == kind { main_field(kind).unwrap_or(name) } else { name };
             let ms_field = format!("{field}{MS_SUFFIX}");
-            if fields(kind).contains(&ms_field.as_str()) {
-                fault.insert(ms_field, json!(to_millis(self.parse_duration(name, value)?)));
-            } else if fields(kind).contains(&field) {
+            if fields_of_kind(kind).contains(&ms_field.as_str()) {
+                fault_json.insert(ms_field, json!(to_millis(self.parse_duration(name, value)?)));
+            } else if fields_of_kind(kind).contains(&field) {
                 let value = self.to_json(value, HOST_FIELDS.contains(&field))?;
                 // A single host does not need to be wrapped in a list.
                 let value = if HOST_FIELDS.contains(&field) && value.is_string() { json!([value]) } else { value };
-                fault.insert(field.to_owned(), value);
-            } else if kinds().contains(name) {
+                fault_json.insert(field.to_owned(), value);
+            } else if fault_kinds().contains(name) {
                 let reason =
                     format!("`{kind}` and `{name}` are two faults; move `{name}` to its own `[[fault]]` table");
                 return Err(self.error_at(&value.span(), reason));
             } else {
-                let valid_keys = fields(kind).iter().map(|field| field.strip_suffix(MS_SUFFIX).unwrap_or(field));
+                let valid_keys =
+                    fields_of_kind(kind).iter().map(|field| field.strip_suffix(MS_SUFFIX).unwrap_or(field));
                 let valid_keys: Vec<&str> = valid_keys.chain(COMMON_KEYS).collect();
                 let reason =
                     unknown_name_message(("key", &format!("keys for `{kind}`")), &sanitize_name(name), &valid_keys);
                 return Err(self.error_at(&value.span(), reason));
             }
         }
-        if fields(kind).contains(&PARTITION_KIND_KEY) {
-            fault.entry(PARTITION_KIND_KEY).or_insert_with(|| json!(CutKind::Stall));
+        if fields_of_kind(kind).contains(&PARTITION_KIND_KEY) {
+            fault_json.entry(PARTITION_KIND_KEY).or_insert_with(|| json!(CutKind::Stall));
         }
-        serde_json::from_value(Value::Object(fault)).map_err(|error| {
+        serde_json::from_value(Value::Object(fault_json)).map_err(|error| {
             let message = error.to_string();
             let mut spans = entries.iter().map(|(_, value)| value.span());
             let span = match NameError::parse(&message) {
@@ -230,33 +236,37 @@ impl Parser<'_> {
     }
 
     /// Determines the fault kind, which is either the value of `fault` or one of the keys.
-    fn parse_kind<'e>(&self, table_span: &Range<usize>, entries: &'e [Entry<'e>]) -> Result<&'e str, ScheduleError> {
+    fn parse_kind<'e>(
+        &self,
+        table_span: &Range<usize>,
+        entries: &'e [TableEntry<'e>],
+    ) -> Result<&'e str, ScheduleError> {
         if let Some((_, value)) = find_entry(entries, "fault") {
             let kind = value.get_ref().as_str().unwrap_or_default();
-            return resolve_kind(kind).ok_or_else(|| self.unknown_kind(&value.span(), kind));
+            return resolve_kind(kind).ok_or_else(|| self.unknown_kind_error(&value.span(), kind));
         }
-        if let Some((kind, _)) = entries.iter().find(|(name, _)| kinds().contains(name)) {
+        if let Some((kind, _)) = entries.iter().find(|(name, _)| fault_kinds().contains(name)) {
             return Ok(kind);
         }
         let mut other_entries = entries.iter().filter(|(name, _)| !COMMON_KEYS.contains(name));
         match other_entries.clone().find(|(name, _)| !is_field(name)).or_else(|| other_entries.next()) {
-            Some((name, value)) => Err(self.unknown_kind(&value.span(), name)),
+            Some((name, value)) => Err(self.unknown_kind_error(&value.span(), name)),
             None => Err(self.error_at(
                 table_span,
-                format!("the table names no fault; add one of these keys: {}", format_list(kinds())),
+                format!("the table names no fault; add one of these keys: {}", format_list(fault_kinds())),
             )),
         }
     }
 
-    fn unknown_kind(&self, span: &Range<usize>, kind: &str) -> ScheduleError {
-        self.error_at(span, unknown_name_message(("fault", "faults"), &sanitize_name(kind), kinds()))
+    fn unknown_kind_error(&self, span: &Range<usize>, kind: &str) -> ScheduleError {
+        self.error_at(span, unknown_name_message(("fault", "faults"), &sanitize_name(kind), fault_kinds()))
     }
 
     /// Converts a TOML value to JSON. If `is_host_field` is true, every string must be a valid host name.
     fn to_json(&self, value: &Spanned<DeValue<'_>>, is_host_field: bool) -> Result<Value, ScheduleError> {
         Ok(match value.get_ref() {
-            DeValue::String(name) if is_host_field && !self.hosts.iter().any(|host| host == name) => {
-                return Err(self.error_at(&value.span(), unknown_host(name, &self.hosts)));
+            DeValue::String(name) if is_host_field && !self.valid_targets.iter().any(|host| host == name) => {
+                return Err(self.error_at(&value.span(), unknown_host_message(name, &self.valid_targets)));
             }
             DeValue::String(text) => json!(text),
             DeValue::Boolean(flag) => json!(flag),
@@ -284,11 +294,11 @@ impl Parser<'_> {
     }
 }
 
-fn find_entry<'e>(entries: &[Entry<'e>], name: &str) -> Option<Entry<'e>> {
+fn find_entry<'e>(entries: &[TableEntry<'e>], name: &str) -> Option<TableEntry<'e>> {
     entries.iter().find(|(key, _)| *key == name).copied()
 }
 
-fn unknown_host(name: &str, hosts: &[String]) -> String {
+fn unknown_host_message(name: &str, hosts: &[String]) -> String {
     // A suggestion would be arbitrary, because all node names are similar.
     format!("unknown host `{}`; valid hosts: {}", sanitize_name(name), hosts.join(", "))
 }

@@ -12,15 +12,15 @@ use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::{NEMESES, Registry};
 
-fn cluster() -> Cluster {
+fn test_cluster() -> Cluster {
     Cluster { nodes: vec!["n1".into(), "n2".into(), "n3".into()], redis: Some("redis".into()), leads: true }
 }
 
-const LENGTH: Duration = Duration::from_secs(30);
+const MAIN_PHASE_LENGTH: Duration = Duration::from_secs(30);
 
 /// Returns the line number and the message of the error for the invalid schedule `text`.
 fn parse_error(text: &str) -> (usize, String) {
-    let error = read(text, &cluster(), LENGTH).expect_err("the schedule is invalid");
+    let error = read(text, &test_cluster(), MAIN_PHASE_LENGTH).expect_err("the schedule is invalid");
     (error.line, error.reason)
 }
 
@@ -50,12 +50,13 @@ for = \"1s\"
 slow = [\"leader\", \"clients\"]
 delay = { uniform = [10, 300] }
 ";
-    let ScheduleFile { schedule, syncs_ms } = read(text, &cluster(), LENGTH).expect("the schedule is valid");
+    let ScheduleFile { schedule, syncs_ms } =
+        read(text, &test_cluster(), MAIN_PHASE_LENGTH).expect("the schedule is valid");
     assert_eq!(syncs_ms.into_iter().collect::<Vec<_>>(), [("n2".to_owned(), 80)]);
     let sides = vec![vec!["n1".to_owned(), "n2".to_owned()], vec!["n3".to_owned()]];
     let power_loss = Fault::PowerLoss { hosts: vec![Target::Host("redis".into())], torn_permille: 0 };
     let hosts = vec![Target::Leader, Target::Host("clients".into())];
-    let slow = Fault::Slow { hosts, delay: Delay::Uniform(10, 300) };
+    let slow_fault = Fault::Slow { hosts, delay: Delay::Uniform(10, 300) };
     assert_eq!(
         schedule,
         [
@@ -67,7 +68,7 @@ delay = { uniform = [10, 300] }
                 mid_sync: false,
                 fault: Fault::Cut { kind: CutKind::Drop, sides }
             },
-            Step { id: 2, at_ms: 5000, lasts_ms: 1000, mid_sync: false, fault: slow },
+            Step { id: 2, at_ms: 5000, lasts_ms: 1000, mid_sync: false, fault: slow_fault },
         ]
     );
 }
@@ -75,7 +76,7 @@ delay = { uniform = [10, 300] }
 #[test]
 fn partitions_stall_messages_by_default() {
     let text = "[[fault]]\nat = \"1s\"\nfor = \"1s\"\nisolate = \"n1\"\n";
-    let step = read(text, &cluster(), LENGTH).expect("the schedule is valid").schedule.remove(0);
+    let step = read(text, &test_cluster(), MAIN_PHASE_LENGTH).expect("the schedule is valid").schedule.remove(0);
     assert_eq!(step.fault.partition_kind(), Some(CutKind::Stall));
 }
 
@@ -116,8 +117,8 @@ fn errors_include_the_line_and_a_fix() {
     assert_eq!(line, 2);
 }
 
-fn one_fault(keys: &str) -> String {
-    format!("[[fault]]\nat = '1s'\nfor = '1s'\n{keys}")
+fn single_fault_schedule(toml_lines: &str) -> String {
+    format!("[[fault]]\nat = '1s'\nfor = '1s'\n{toml_lines}")
 }
 
 #[test]
@@ -129,21 +130,26 @@ fn an_alias_gives_the_same_fault() {
         ("latency = 'n1'\ndelay = { constant = 5 }", "slow = 'n1'\ndelay = { constant = 5 }"),
         ("partition = [['n1'], ['n2']]", "cut = [['n1'], ['n2']]"),
     ] {
-        let [alias, name] = [alias, name].map(|keys| read(&one_fault(keys), &cluster(), LENGTH).expect(keys));
+        let [alias, name] = [alias, name]
+            .map(|keys| read(&single_fault_schedule(keys), &test_cluster(), MAIN_PHASE_LENGTH).expect(keys));
         assert_eq!(alias, name);
     }
-    assert!(parse_error(&one_fault("kill = 'n1'\ncrash = 'n2'")).1.contains("two keys of this table name the fault"));
+    assert!(
+        parse_error(&single_fault_schedule("kill = 'n1'\ncrash = 'n2'"))
+            .1
+            .contains("two keys of this table name the fault")
+    );
 }
 
 #[test]
 fn suggests_the_spelling_of_a_key_a_fault_or_a_value() {
     for (text, line, expected) in [
-        (one_fault("kil = 'n1'"), 4, "crash"),
-        (one_fault("skwe = 'n1'\nclock = { jump = 5 }"), 4, "skew"),
-        (one_fault("packet-loss = 'n1'"), 4, "weather"),
-        (one_fault("isolate = 'n1'\nkind = 'dorp'"), 5, "drop"),
-        (one_fault("skew = 'n1'\nclock = { jmup = 5 }"), 5, "jump"),
-        (one_fault("crash = 'n1'\nmidsync = true"), 5, "mid_sync"),
+        (single_fault_schedule("kil = 'n1'"), 4, "crash"),
+        (single_fault_schedule("skwe = 'n1'\nclock = { jump = 5 }"), 4, "skew"),
+        (single_fault_schedule("packet-loss = 'n1'"), 4, "weather"),
+        (single_fault_schedule("isolate = 'n1'\nkind = 'dorp'"), 5, "drop"),
+        (single_fault_schedule("skew = 'n1'\nclock = { jmup = 5 }"), 5, "jump"),
+        (single_fault_schedule("crash = 'n1'\nmidsync = true"), 5, "mid_sync"),
         ("[[fault]]\nat = '1s'\nduration = '1s'\ncrash = 'n1'".into(), 3, "for"),
         ("[[faults]]".into(), 1, "fault"),
     ] {
@@ -158,7 +164,7 @@ fn interleave_fault_round_trips() {
     let fault = Fault::Interleave { hosts: vec![Target::Host("n1".into())], order: 7 };
     let schedule = vec![Step { id: 0, at_ms: 1000, lasts_ms: 2000, mid_sync: false, fault }];
     let schedule_file = ScheduleFile { schedule, syncs_ms: BTreeMap::new() };
-    assert_eq!(read(&write(&schedule_file), &cluster(), LENGTH), Ok(schedule_file));
+    assert_eq!(read(&write(&schedule_file), &test_cluster(), MAIN_PHASE_LENGTH), Ok(schedule_file));
 }
 
 proptest! {
@@ -166,19 +172,19 @@ proptest! {
     fn generated_schedules_round_trip(seed in any::<u64>()) {
         // Use only every second nemesis, because all names together would exceed the length limit of a plan.
         let rust_node_nemeses = NEMESES.iter().filter(|nemesis| nemesis.name != INTERLEAVE.name);
-        let every_second = rust_node_nemeses.skip((seed % 2) as usize).step_by(2);
-        let nemesis = every_second.map(|nemesis| nemesis.name).collect::<Vec<_>>().join(",");
+        let alternate_nemeses = rust_node_nemeses.skip((seed % 2) as usize).step_by(2);
+        let nemesis = alternate_nemeses.map(|nemesis| nemesis.name).collect::<Vec<_>>().join(",");
         let config = Config { nemesis, ..Config::default() };
         let case = Case::generate(seed, &config, &Registry::builtin()).expect("the names are known");
         prop_assert!(!case.schedule.is_empty());
         let schedule_file = ScheduleFile { schedule: case.schedule.clone(), syncs_ms: case.syncs_ms.clone() };
         let text = write(&schedule_file);
-        let parsed = read(&text, &case.cluster(), LENGTH);
+        let parsed = read(&text, &case.cluster(), MAIN_PHASE_LENGTH);
         prop_assert!(parsed.as_ref() == Ok(&schedule_file), "{parsed:?}\n{text}");
     }
 
     #[test]
     fn parser_never_panics(text in "(\\[\\[fault\\]\\]|at|for|cut|crash|=|\"|\n|\\[|\\]|n1|1s|,|é| ){0,40}") {
-        let _result = read(&text, &cluster(), LENGTH);
+        let _result = read(&text, &test_cluster(), MAIN_PHASE_LENGTH);
     }
 }

@@ -10,13 +10,13 @@ use netsplit_runtime::net::Stream;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 
-use super::engine::{Programs, State};
+use super::engine::{Programs, ProgramsState};
 use crate::cluster::node_program::CLIENTS_ADDRESS;
 
 /// A connection that a simulated client opened to a program.
 pub(super) struct Connection {
     /// The index of the node that runs the program.
-    pub(super) node: usize,
+    pub(super) node_index: usize,
     /// The host at the other end.
     pub(super) peer: Arc<str>,
     /// The channel to the task that forwards the connection's bytes.
@@ -29,7 +29,7 @@ pub(super) enum ConnectionEvent {
     /// The program sent these bytes.
     Bytes(Vec<u8>),
     /// The program shut down its sending side.
-    Finish,
+    Shutdown,
     /// The program reset the connection.
     Reset,
     /// The network lost the connection.
@@ -68,33 +68,38 @@ impl Programs {
     /// connections on that port.
     pub(super) fn accept_connection(
         &self,
-        node: usize,
+        node_index: usize,
         port: u16,
         stream: &Stream,
     ) -> Result<(End, UnboundedReceiver<ConnectionEvent>), Refusal> {
         let state = &mut *self.0.borrow_mut();
         let peer = stream.peer();
-        let address = state.nodes.iter().find(|node| node.name == **peer).map_or(CLIENTS_ADDRESS, |node| node.address);
-        let from = SocketAddrV4::new(address, FIRST_INCOMING_PORT + stream.port().saturating_sub(FIRST_SIMULATED_PORT));
-        let id = state.nodes[node].id;
-        let end = match state.engine.dial(id, port, from) {
+        let address = state
+            .nodes
+            .iter()
+            .find(|node_index| node_index.name == **peer)
+            .map_or(CLIENTS_ADDRESS, |node_index| node_index.address);
+        let source_address =
+            SocketAddrV4::new(address, FIRST_INCOMING_PORT + stream.port().saturating_sub(FIRST_SIMULATED_PORT));
+        let id = state.nodes[node_index].id;
+        let endpoint = match state.engine.dial(id, port, source_address) {
             // Clients can also reach a program that listens only on its loopback address.
             Err(Refusal::Refused) => {
-                state.engine.dial(id, port, SocketAddrV4::new(Ipv4Addr::LOCALHOST, from.port()))?
+                state.engine.dial(id, port, SocketAddrV4::new(Ipv4Addr::LOCALHOST, source_address.port()))?
             }
             result => result?,
         };
-        state.engine.enable_flow_control(end);
-        Ok((end, state.register_connection(end, node, peer.clone())))
+        state.engine.enable_flow_control(endpoint);
+        Ok((endpoint, state.register_connection(endpoint, node_index, peer.clone())))
     }
 
     /// Breaks the connections between two hosts and notifies their programs. Data that was lost on these connections is
     /// never retransmitted.
     pub(crate) fn lose_connections(&self, a: &str, b: &str) {
-        let State { connections, nodes, .. } = &*self.0.borrow();
+        let ProgramsState { connections, nodes, .. } = &*self.0.borrow();
         for connection in connections.values() {
-            let ends = [nodes[connection.node].name.as_str(), &connection.peer];
-            if ends == [a, b] || ends == [b, a] {
+            let connection_hosts = [nodes[connection.node_index].name.as_str(), &connection.peer];
+            if connection_hosts == [a, b] || connection_hosts == [b, a] {
                 // Sending fails only if the connection has just ended.
                 let _ = connection.events_tx.send(ConnectionEvent::Lost);
             }
@@ -102,17 +107,22 @@ impl Programs {
     }
 
     /// Forwards bytes until both sides have shut down or one side breaks the connection.
-    pub(super) async fn forward_connection(self, end: End, stream: Stream, events: UnboundedReceiver<ConnectionEvent>) {
+    pub(super) async fn forward_connection(
+        self,
+        endpoint: End,
+        stream: Stream,
+        events: UnboundedReceiver<ConnectionEvent>,
+    ) {
         let (reader, writer) = tokio::io::split(stream);
         let open_halves = Cell::new(2);
         let result = tokio::try_join!(
-            self.forward_to_program(end, reader, &open_halves),
-            self.forward_to_client(end, writer, events, &open_halves)
+            self.forward_to_program(endpoint, reader, &open_halves),
+            self.forward_to_client(endpoint, writer, events, &open_halves)
         );
         let state = &mut *self.0.borrow_mut();
-        state.connections.remove(&end);
+        state.connections.remove(&endpoint);
         if let Err(CloseReason::Broken) = result
-            && let Err(error) = state.engine.reset(end)
+            && let Err(error) = state.engine.reset(endpoint)
         {
             state.fail(error);
         }
@@ -121,22 +131,22 @@ impl Programs {
     /// Forwards bytes from the client to the program.
     async fn forward_to_program(
         &self,
-        end: End,
+        endpoint: End,
         mut reader: ReadHalf<Stream>,
         open_halves: &Cell<u8>,
     ) -> Result<(), CloseReason> {
-        let mut bytes = vec![0; MAX_SEGMENT_BYTES];
+        let mut buffer = vec![0; MAX_SEGMENT_BYTES];
         loop {
-            while self.0.borrow().engine.unread_bytes(end) > MAX_UNREAD_BYTES {
+            while self.0.borrow().engine.unread_bytes(endpoint) > MAX_UNREAD_BYTES {
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
-            let count = reader.read(&mut bytes).await.map_err(|_| CloseReason::Broken)?;
+            let bytes_read = reader.read(&mut buffer).await.map_err(|_| CloseReason::Broken)?;
             let engine = &mut self.0.borrow_mut().engine;
-            if count == 0 {
-                engine.finish(end);
+            if bytes_read == 0 {
+                engine.finish(endpoint);
                 return close_half(open_halves);
             }
-            engine.deliver(end, &bytes[..count]);
+            engine.deliver(endpoint, &buffer[..bytes_read]);
         }
     }
 
@@ -144,7 +154,7 @@ impl Programs {
     /// program may still reset the connection.
     async fn forward_to_client(
         &self,
-        end: End,
+        endpoint: End,
         mut writer: WriteHalf<Stream>,
         mut events: UnboundedReceiver<ConnectionEvent>,
         open_halves: &Cell<u8>,
@@ -154,10 +164,10 @@ impl Programs {
                 ConnectionEvent::Bytes(bytes) => {
                     for segment in bytes.chunks(MAX_SEGMENT_BYTES) {
                         writer.write_all(segment).await.map_err(|_| CloseReason::Broken)?;
-                        self.0.borrow_mut().engine.acknowledge_sent(end, segment.len());
+                        self.0.borrow_mut().engine.acknowledge_sent(endpoint, segment.len());
                     }
                 }
-                ConnectionEvent::Finish => {
+                ConnectionEvent::Shutdown => {
                     writer.shutdown().await.map_err(|_| CloseReason::Broken)?;
                     close_half(open_halves)?;
                 }

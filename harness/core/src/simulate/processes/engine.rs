@@ -16,69 +16,69 @@ use super::ProgramError;
 use super::client::ResponseTracker;
 use super::connection::{Connection, ConnectionEvent};
 use super::files::{self, CopiedFiles, RunDir};
-use super::floods::{self, StdoutMeter};
 use super::host::HostCommand;
 use super::links::SimulatedLinks;
 use super::log::LogFile;
 use super::machine::MachineState;
-use super::pace::PaceMonitor;
-use super::support;
+use super::output_limits::{self, StdoutMeter};
+use super::platform_support;
+use super::slowdown::SlowdownMonitor;
 use crate::cluster::Mounts;
 use crate::cluster::node_program::{NodeProgram, client_address, node_address};
 use crate::deployment::{InstalledPrograms, RunParams};
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, DEFAULT_SYNC_LATENCY, RedisKind};
 use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
-use crate::recording::Reading;
+use crate::recording::MonotonicReading;
 use crate::recording::log::with_host;
-use crate::stdio_protocol::Protocol;
+use crate::stdio_protocol::StdioProtocol;
 
 /// A shared handle to the real programs of a run.
 #[derive(Clone)]
-pub(crate) struct Programs(pub(super) Rc<RefCell<State>>);
+pub(crate) struct Programs(pub(super) Rc<RefCell<ProgramsState>>);
 
 /// The state behind [`Programs`]. Fields are dropped in declaration order, so the programs exit before their directory
 /// is removed.
-pub(super) struct State {
+pub(super) struct ProgramsState {
     pub(super) engine: Cluster,
-    pub(super) nodes: Vec<Node>,
+    pub(super) nodes: Vec<ProgramNode>,
     /// The connections from simulated clients, keyed by the program's endpoint.
     pub(super) connections: BTreeMap<End, Connection>,
     /// Transports the traffic between programs.
-    pub(super) carrier: Carrier,
+    pub(super) transport: Carrier,
     pub(super) links: SimulatedLinks,
     /// The protocol that the programs use on their standard input and output, if any.
-    pub(super) protocol: Option<Rc<dyn Protocol>>,
+    pub(super) protocol: Option<Rc<dyn StdioProtocol>>,
     /// The port that clients connect to.
     pub(super) port: u16,
     /// The operation types that client programs have responded to.
     pub(super) client_responses: ResponseTracker,
     /// The results of the `[monotonic]` requests.
-    pub(super) readings: Vec<Reading>,
-    copies: CopiedFiles,
+    pub(super) readings: Vec<MonotonicReading>,
+    copied_files: CopiedFiles,
     /// See [`crate::recording::Recording::statuses`].
-    pub(super) statuses: BTreeMap<String, Vec<(Duration, i32)>>,
+    pub(super) exit_statuses: BTreeMap<String, Vec<(Duration, i32)>>,
     /// The error that stops the run, if any.
     error: Option<ProgramError>,
-    pub(super) pace: PaceMonitor,
+    pub(super) pace_monitor: SlowdownMonitor,
     /// Limits the output of all programs that netsplit has to buffer.
-    pub(super) buffered_bytes: RateLimit,
+    pub(super) output_rate_limit: RateLimit,
     _dir: RunDir,
 }
 
 /// A node and its program.
-pub(super) struct Node {
+pub(super) struct ProgramNode {
     /// The name of the node's host. All client programs share one host name.
     pub(super) name: String,
     pub(super) address: Ipv4Addr,
     pub(super) id: netsplit_processes::NodeId,
     pub(super) program: Program,
     /// A program that must run to completion before the node's first start.
-    prepare: Option<Program>,
+    prepare_program: Option<Program>,
     pub(super) is_preparing: bool,
-    files: BTreeMap<String, String>,
+    initial_files: BTreeMap<String, String>,
     /// Whether the node's directory is fresh, so that its initial files still have to be written.
-    pub(super) is_new: bool,
+    pub(super) needs_initial_files: bool,
     /// The number of times that the host has started a process.
     pub(super) start_count: u64,
     /// The channel to the host's current task.
@@ -86,62 +86,66 @@ pub(super) struct Node {
     /// The channel to the reader of the program's standard output.
     pub(super) stdout_tx: Option<UnboundedSender<Vec<u8>>>,
     /// The ports that the program has listened on since it started.
-    pub(super) ports: BTreeSet<u16>,
+    pub(super) listening_ports: BTreeSet<u16>,
     pub(super) log: LogFile,
-    pub(super) stdout: StdoutMeter,
+    pub(super) stdout_meter: StdoutMeter,
     pub(super) machine: MachineState,
 }
 
 impl Programs {
     /// Creates the programs of `case` without starting them. Returns `None` if the case has no real programs.
     pub(crate) fn new(case: &Case, machines: &BTreeMap<String, Machine>) -> Result<Option<Programs>, ProgramError> {
-        let size = RunParams {
+        let run_params = RunParams {
             workload: case.workload,
             nodes: &case.nodes,
-            clients: case.scripts.len(),
+            client_count: case.scripts.len(),
             seed: case.seed,
             tick_ms: case.tick_ms,
             plan_format: case.format,
-            redis: case.system.redis.filter(|_| case.redis == RedisKind::Server),
+            redis_fsync: case.system.redis.filter(|_| case.redis == RedisKind::Server),
         };
-        let Some(installed) = case.deployment().programs(&size)? else { return Ok(None) };
+        let Some(installed_programs) = case.deployment().programs(&run_params)? else { return Ok(None) };
         let InstalledPrograms {
-            nodes: mut programs,
-            clients,
+            node_programs: mut programs,
+            client_commands: clients,
             port,
-            real_time_ports: in_real_time,
-            initial_clock_time: clocks_begin,
+            real_time_ports: ports_in_real_time,
+            initial_clock_time: clock_start_time,
             protocol,
             mounts,
-        } = installed;
-        if in_real_time.is_some() { support::require_real_time() } else { support::require_engine() }?;
+        } = installed_programs;
+        if ports_in_real_time.is_some() {
+            platform_support::require_real_time()
+        } else {
+            platform_support::require_engine()
+        }?;
         let dir = RunDir::new()?;
-        let mut engine = if let Some(ports) = in_real_time {
+        let mut engine = if let Some(ports) = ports_in_real_time {
             Cluster::Real(RealTime::new(dir.path(), ports)?.into())
         } else {
             let mut engine = Engine::new(case.seed, dir.path(), Bounds::default())?;
-            if let Some(since_epoch) = clocks_begin {
+            if let Some(since_epoch) = clock_start_time {
                 engine.set_date(since_epoch);
             }
             Cluster::Virtual(engine.into())
         };
-        let (mut nodes, start) = (Vec::new(), Duration::from_millis(case.start_ms));
+        let (mut nodes, main_phase_start) = (Vec::new(), Duration::from_millis(case.start_ms));
         for (index, name) in case.cluster().hosts().iter().enumerate() {
             let Some(program) = programs.remove(name) else { continue };
-            let machine = MachineState::new(machines[name].clone(), case.sync_latency(name), start);
-            let node = Node::new(&mut engine, (name, name, node_address(index)), program, &mounts, machine)?;
+            let machine = MachineState::new(machines[name].clone(), case.sync_latency(name), main_phase_start);
+            let node = ProgramNode::new(&mut engine, (name, name, node_address(index)), program, &mounts, machine)?;
             nodes.push(if protocol.is_some() { node.with_stdio() } else { node });
         }
         for (client_index, command) in clients.into_iter().enumerate() {
-            let names = (CLIENTS, &*format!("{CLIENTS}{}", client_index + 1), client_address(client_index));
+            let identity = (CLIENTS, &*format!("{CLIENTS}{}", client_index + 1), client_address(client_index));
             let (program, machine) = (NodeProgram { command, ..NodeProgram::default() }, Machine::default());
             nodes.push(
-                Node::new(
+                ProgramNode::new(
                     &mut engine,
-                    names,
+                    identity,
                     program,
                     &mounts,
-                    MachineState::new(machine, DEFAULT_SYNC_LATENCY, start),
+                    MachineState::new(machine, DEFAULT_SYNC_LATENCY, main_phase_start),
                 )?
                 .with_stdio(),
             );
@@ -155,35 +159,35 @@ impl Programs {
             }
         }
         let (client_responses, error) = (ResponseTracker::default(), None);
-        let state = State {
+        let state = ProgramsState {
             engine,
             nodes,
             connections: BTreeMap::new(),
-            carrier,
+            transport: carrier,
             links,
             protocol,
             port,
             client_responses,
             readings: Vec::new(),
-            statuses: BTreeMap::new(),
-            copies: case.plan.cluster.as_ref().map(CopiedFiles::new).unwrap_or_default(),
+            exit_statuses: BTreeMap::new(),
+            copied_files: case.plan.cluster.as_ref().map(CopiedFiles::new).unwrap_or_default(),
             error,
-            pace: PaceMonitor::new(),
-            buffered_bytes: RateLimit::new(MAX_BYTES_PER_SECOND),
+            pace_monitor: SlowdownMonitor::new(),
+            output_rate_limit: RateLimit::new(MAX_BYTES_PER_SECOND),
             _dir: dir,
         };
         Ok(Some(Programs(Rc::new(RefCell::new(state)))))
     }
 
     /// Returns the index of the node called `name`.
-    pub(crate) fn find(&self, name: &str) -> Option<usize> {
+    pub(crate) fn find_node_index(&self, name: &str) -> Option<usize> {
         self.0.borrow().nodes.iter().position(|node| node.name == name)
     }
 
     /// Appends `bytes` to the standard input of a node's program.
-    pub(crate) fn write_input(&self, node: usize, bytes: &[u8]) {
-        let State { engine, nodes, .. } = &mut *self.0.borrow_mut();
-        engine.write_input(nodes[node].id, bytes);
+    pub(crate) fn write_input(&self, node_index: usize, bytes: &[u8]) {
+        let ProgramsState { engine, nodes, .. } = &mut *self.0.borrow_mut();
+        engine.write_input(nodes[node_index].id, bytes);
     }
 
     /// Runs the programs until `time`, after the hosts have been stepped. An error ends the run, and
@@ -194,8 +198,8 @@ impl Programs {
             && let Err(error) = Engine::with_batched_runs(|| state.advance_to(time))
         {
             // Collect the programs' last output, because it may explain the error.
-            state.nodes.iter_mut().for_each(|node| node.log.follow(&node.name));
-            state.error = Some(floods::classify_error(error));
+            state.nodes.iter_mut().for_each(|node| node.log.copy_new_lines(&node.name));
+            state.error = Some(output_limits::to_program_error(error));
         }
         state.error.as_ref().map_or(Ok(()), |error| Err(error.to_string()))
     }
@@ -206,12 +210,12 @@ impl Programs {
     }
 
     /// Returns the time and status of each program that exited on its own, keyed by host.
-    pub(crate) fn statuses(&self) -> BTreeMap<String, Vec<(Duration, i32)>> {
-        self.0.borrow().statuses.clone()
+    pub(crate) fn exit_statuses(&self) -> BTreeMap<String, Vec<(Duration, i32)>> {
+        self.0.borrow().exit_statuses.clone()
     }
 
     /// Returns how often the programs set a timer, keyed by its duration. Only round durations are counted.
-    pub(crate) fn timers(&self) -> BTreeMap<Duration, u64> {
+    pub(crate) fn timer_counts(&self) -> BTreeMap<Duration, u64> {
         self.0.borrow().engine.timers_set()
     }
 
@@ -221,7 +225,7 @@ impl Programs {
     }
 }
 
-impl Node {
+impl ProgramNode {
     /// Creates a node from its host name, directory name and address.
     fn new(
         engine: &mut Cluster,
@@ -229,7 +233,7 @@ impl Node {
         program: NodeProgram,
         mounts: &Mounts,
         machine: MachineState,
-    ) -> Result<Node, ProgramError> {
+    ) -> Result<ProgramNode, ProgramError> {
         let id = engine.add_node(netsplit_processes::Machine { name: dir_name.to_owned(), address })?;
         let NodeProgram { command, prepare, mut environment, files } = program;
         if let Some(path) = command.first().and_then(|program| files::search_path_for(program, mounts)) {
@@ -237,28 +241,28 @@ impl Node {
         }
         let program =
             build_program(&command, &environment, mounts)?.ok_or_else(|| ProgramError::Missing(name.to_owned()))?;
-        Ok(Node {
+        Ok(ProgramNode {
             name: name.to_owned(),
             address,
             id,
             program,
-            prepare: build_program(&prepare, &environment, mounts)?,
+            prepare_program: build_program(&prepare, &environment, mounts)?,
             is_preparing: false,
-            files,
-            is_new: true,
+            initial_files: files,
+            needs_initial_files: true,
             start_count: 0,
             commands_tx: None,
             stdout_tx: None,
-            ports: BTreeSet::new(),
+            listening_ports: BTreeSet::new(),
             log: LogFile::new(engine.output(id)),
-            stdout: StdoutMeter::new(),
+            stdout_meter: StdoutMeter::new(),
             machine,
         })
     }
 
     /// Connects the program's standard input and output to netsplit.
-    fn with_stdio(self) -> Node {
-        Node { program: self.program.piped_stdio(), ..self }
+    fn with_stdio(self) -> ProgramNode {
+        ProgramNode { program: self.program.piped_stdio(), ..self }
     }
 }
 
@@ -273,21 +277,31 @@ fn build_program(
     Ok(Some(environment.iter().fold(program, |program, (name, value)| program.env(name, value))))
 }
 
-impl State {
+impl ProgramsState {
     /// Starts a node's program. Returns the receiver of the commands for the node's host task.
-    pub(super) fn start(&mut self, node: usize) -> UnboundedReceiver<HostCommand> {
+    pub(super) fn start(&mut self, node_index: usize) -> UnboundedReceiver<HostCommand> {
         let (commands_tx, commands_rx) = unbounded_channel();
-        if let Err(error) = self.try_start(node) {
+        if let Err(error) = self.try_start(node_index) {
             self.fail(error);
         }
-        self.nodes[node].commands_tx = Some(commands_tx);
-        self.nodes[node].start_count += 1;
-        self.nodes[node].stdout = StdoutMeter::new();
+        self.nodes[node_index].commands_tx = Some(commands_tx);
+        self.nodes[node_index].start_count += 1;
+        self.nodes[node_index].stdout_meter = StdoutMeter::new();
         commands_rx
     }
 
-    fn try_start(&mut self, node: usize) -> Result<(), ProgramError> {
-        let Node { name, id, program, prepare, is_preparing, files, is_new, ports, .. } = &mut self.nodes[node];
+    fn try_start(&mut self, node_index: usize) -> Result<(), ProgramError> {
+        let ProgramNode {
+            name,
+            id,
+            program,
+            prepare_program: prepare,
+            is_preparing,
+            initial_files: files,
+            needs_initial_files: is_new,
+            listening_ports: ports,
+            ..
+        } = &mut self.nodes[node_index];
         ports.clear();
         if std::mem::take(is_preparing) {
             // The preparation program was interrupted and may have left partial files, so start over with a new disk.
@@ -298,25 +312,25 @@ impl State {
             return Ok(self.engine.start(*id, program)?);
         }
         let file_contents = files.iter().map(|(name, text)| (name.clone(), self.engine.real_addresses(text))).collect();
-        self.copies.write(self.engine.node_dir(*id), name)?;
-        files::write(self.engine.node_dir(*id), name, &file_contents)?;
+        self.copied_files.copy_into(self.engine.node_dir(*id), name)?;
+        files::write_initial_files(self.engine.node_dir(*id), name, &file_contents)?;
         *is_preparing = prepare.is_some();
         Ok(self.engine.start(*id, prepare.as_ref().unwrap_or(program))?)
     }
 
     /// Handles a program that exited on its own. If the preparation program succeeded, the node's main program starts.
     /// Otherwise the host's task ends.
-    fn handle_exit(&mut self, node: usize, status: i32) {
-        let Node { name, id, program, is_preparing, log, .. } = &mut self.nodes[node];
+    fn handle_exit(&mut self, node_index: usize, status: i32) {
+        let ProgramNode { name, id, program, is_preparing, log, .. } = &mut self.nodes[node_index];
         if status == 0 && std::mem::take(is_preparing) {
             if let Err(error) = self.engine.start(*id, program) {
                 self.fail(error);
             }
             return;
         }
-        self.statuses.entry(name.clone()).or_default().push((self.engine.now(), status));
+        self.exit_statuses.entry(name.clone()).or_default().push((self.engine.now(), status));
         let reason = log.describe_exit(name, status);
-        self.send_command(node, HostCommand::Exit(status, reason));
+        self.send_command(node_index, HostCommand::Exit(status, reason));
     }
 
     /// Stops the run with `error`. Only the first error is kept.
@@ -329,40 +343,42 @@ impl State {
             node.machine.apply_to_engine(&mut self.engine, node.id, node.is_preparing)?;
         }
         self.links.step_end = time;
-        self.carrier.drop_powered_off_flows(&self.engine);
+        self.transport.drop_powered_off_flows(&self.engine);
         loop {
             for event in self.engine.run()? {
-                self.check_flood(&event)?;
-                self.route(event);
+                self.check_output_limits(&event)?;
+                self.route_event(event);
             }
-            let next = self.engine.next_timer().into_iter().chain(self.carrier.next()).min();
-            let Some(next) = next.filter(|&next| next <= time) else { break };
-            self.engine.advance_to(next);
+            let next_event_time = self.engine.next_timer().into_iter().chain(self.transport.next()).min();
+            let Some(next_event_time) = next_event_time.filter(|&next_event_time| next_event_time <= time) else {
+                break;
+            };
+            self.engine.advance_to(next_event_time);
             // Every endpoint of the carrier is a program, so the carrier returns no events that need handling.
-            self.carrier.deliver_due(next, &mut self.engine, &mut self.links)?;
+            self.transport.deliver_due(next_event_time, &mut self.engine, &mut self.links)?;
         }
         self.engine.advance_to(time);
         for node in &mut self.nodes {
             if self.engine.take_ran(node.id) {
-                node.log.follow(&node.name);
+                node.log.copy_new_lines(&node.name);
             }
             node.machine.report_impact(&mut self.engine, node.id);
         }
-        self.check_pace(time);
+        self.check_for_slowdown(time);
         Ok(())
     }
 
-    fn route(&mut self, event: Event) {
+    fn route_event(&mut self, event: Event) {
         match event {
             Event::Listens { node, port } => {
-                self.nodes[node.0].ports.insert(port);
+                self.nodes[node.0].listening_ports.insert(port);
                 self.send_command(node.0, HostCommand::Listen(port));
             }
             Event::Sent { end, bytes } if self.connections.contains_key(&end) => {
                 self.notify_connection(end, ConnectionEvent::Bytes(bytes));
             }
             Event::Finished { end } if self.connections.contains_key(&end) => {
-                self.notify_connection(end, ConnectionEvent::Finish);
+                self.notify_connection(end, ConnectionEvent::Shutdown);
             }
             Event::Reset { end } if self.connections.contains_key(&end) => {
                 self.notify_connection(end, ConnectionEvent::Reset);
@@ -384,15 +400,15 @@ impl State {
                 Some(stdout_tx) => drop(stdout_tx.send(bytes)),
                 None => self.send_command(node.0, HostCommand::Printed(bytes)),
             },
-            event => drop(self.carrier.route(self.engine.now(), event, &mut self.links)),
+            event => drop(self.transport.route_event(self.engine.now(), event, &mut self.links)),
         }
     }
 
     /// Sends a command to a node's host task. The command is dropped if the host is down.
-    fn send_command(&mut self, node: usize, order: HostCommand) {
-        if let Some(commands_tx) = &self.nodes[node].commands_tx {
+    fn send_command(&mut self, node_index: usize, command: HostCommand) {
+        if let Some(commands_tx) = &self.nodes[node_index].commands_tx {
             // Sending fails only if the host is down.
-            let _ = commands_tx.send(order);
+            let _ = commands_tx.send(command);
         }
     }
 
@@ -400,18 +416,18 @@ impl State {
     /// connection.
     pub(super) fn register_connection(
         &mut self,
-        end: End,
-        node: usize,
+        endpoint: End,
+        node_index: usize,
         peer: Arc<str>,
     ) -> UnboundedReceiver<ConnectionEvent> {
         let (events_tx, events_rx) = unbounded_channel();
-        self.connections.insert(end, Connection { node, peer, events_tx });
+        self.connections.insert(endpoint, Connection { node_index, peer, events_tx });
         events_rx
     }
 
     /// Forwards a program's event to the task that handles the client's connection.
-    fn notify_connection(&mut self, end: End, event: ConnectionEvent) {
-        if let Some(connection) = self.connections.get(&end) {
+    fn notify_connection(&mut self, endpoint: End, event: ConnectionEvent) {
+        if let Some(connection) = self.connections.get(&endpoint) {
             // Sending fails only if the host has just dropped the connection.
             let _ = connection.events_tx.send(event);
         }

@@ -18,8 +18,8 @@ pub(super) struct RunDir(TempDir);
 impl RunDir {
     pub(super) fn new() -> Result<RunDir, ProgramError> {
         let root = ROOT_DIR.as_ref().map_err(|error| ProgramError::Folder(error.to_string()))?;
-        let created = tempfile::Builder::new().prefix("run-").tempdir_in(&root.dir);
-        created.map(RunDir).map_err(|error| ProgramError::Folder(error.to_string()))
+        let temp_dir_result = tempfile::Builder::new().prefix("run-").tempdir_in(&root.dir);
+        temp_dir_result.map(RunDir).map_err(|error| ProgramError::Folder(error.to_string()))
     }
 
     pub(super) fn path(&self) -> &Path {
@@ -73,16 +73,16 @@ impl CopiedFiles {
         CopiedFiles { source_dir: cluster.config_dir(), names: cluster.copy.clone() }
     }
 
-    pub(super) fn write(&self, dir: &Path, node: &str) -> Result<(), ProgramError> {
+    pub(super) fn copy_into(&self, dir: &Path, node: &str) -> Result<(), ProgramError> {
         self.names.iter().try_for_each(|name| {
-            self.copy(name, dir).map_err(|error| {
+            self.copy_entry(name, dir).map_err(|error| {
                 let reason = format!("copying it from {} failed: {error}", self.source_dir.display());
                 ProgramError::File { node: node.to_owned(), name: name.clone(), reason }
             })
         })
     }
 
-    fn copy(&self, name: &str, dir: &Path) -> io::Result<()> {
+    fn copy_entry(&self, name: &str, dir: &Path) -> io::Result<()> {
         for entry in cluster::list_recursively(&self.source_dir, name)? {
             let (from, to) = (self.source_dir.join(&entry), dir.join(&entry));
             if from.is_dir() {
@@ -97,7 +97,11 @@ impl CopiedFiles {
 }
 
 /// Writes a node's initial files to its directory.
-pub(super) fn write(dir: &Path, node: &str, files: &BTreeMap<String, String>) -> Result<(), ProgramError> {
+pub(super) fn write_initial_files(
+    dir: &Path,
+    node: &str,
+    files: &BTreeMap<String, String>,
+) -> Result<(), ProgramError> {
     for (name, content) in files {
         let file_error = |reason: String| ProgramError::File { node: node.to_owned(), name: name.clone(), reason };
         let is_inside_dir = Path::new(name).components().all(|part| matches!(part, Component::Normal(_)));

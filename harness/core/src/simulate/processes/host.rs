@@ -34,35 +34,35 @@ const SYN_RETRY_DELAY: Duration = Duration::from_secs(1);
 
 impl Programs {
     /// Runs the program of a node until it exits. The error describes the exit.
-    pub(crate) async fn run_node(self, node: usize, net: Net) -> Result<(), NodeError> {
-        let commands = self.0.borrow_mut().start(node);
+    pub(crate) async fn run_node(self, node_index: usize, net: Net) -> Result<(), NodeError> {
+        let commands = self.0.borrow_mut().start(node_index);
         let protocol = self.0.borrow().protocol.clone();
         let session = match protocol {
             Some(protocol) => {
                 let programs = self.clone();
-                let input = Rc::new(move |bytes: &[u8]| programs.write_input(node, bytes));
-                Some(protocol.start_session(node, input, &net).await?)
+                let write_stdin = Rc::new(move |bytes: &[u8]| programs.write_input(node_index, bytes));
+                Some(protocol.start_session(node_index, write_stdin, &net).await?)
             }
             None => None,
         };
-        self.serve(node, net, commands, session).await
+        self.handle_commands(node_index, net, commands, session).await
     }
 
     /// Handles a program's commands until the program exits. `session` is set if the program communicates over standard
     /// I/O.
-    pub(super) async fn serve(
+    pub(super) async fn handle_commands(
         self,
-        node: usize,
+        node_index: usize,
         net: Net,
         mut commands: UnboundedReceiver<HostCommand>,
         session: Option<Rc<dyn StdioSession>>,
     ) -> Result<(), NodeError> {
         self.0.borrow_mut().links.attach(&net);
-        let mut ports = BTreeSet::new();
+        let mut listening_ports = BTreeSet::new();
         while let Some(command) = commands.recv().await {
             match command {
-                HostCommand::Listen(port) if ports.insert(port) => {
-                    spawn_local(self.clone().accept(node, net.clone(), port));
+                HostCommand::Listen(port) if listening_ports.insert(port) => {
+                    spawn_local(self.clone().accept_loop(node_index, net.clone(), port));
                 }
                 HostCommand::Listen(_) => {}
                 HostCommand::Printed(bytes) => {
@@ -83,15 +83,15 @@ impl Programs {
     }
 
     /// Accepts connections until the host is stopped.
-    async fn accept(self, node: usize, net: Net, port: u16) {
+    async fn accept_loop(self, node_index: usize, net: Net, port: u16) {
         let listener = match net.listen(port).await {
             Ok(listener) => listener,
             Err(error) => return tracing::warn!("cannot accept connections on port {port}: {error}"),
         };
         while let Ok(stream) = listener.accept().await {
-            match self.accept_connection(node, port, &stream) {
-                Ok((end, events)) => drop(spawn_local(self.clone().forward_connection(end, stream, events))),
-                Err(Refusal::TimedOut) => drop(spawn_local(self.clone().retry_connection(node, port, stream))),
+            match self.accept_connection(node_index, port, &stream) {
+                Ok((endpoint, events)) => drop(spawn_local(self.clone().forward_connection(endpoint, stream, events))),
+                Err(Refusal::TimedOut) => drop(spawn_local(self.clone().retry_connection(node_index, port, stream))),
                 // Dropping the stream closes the connection for the client.
                 Err(_) => {}
             }
@@ -100,10 +100,10 @@ impl Programs {
 
     /// Retries a connection while the program's accept queue is full. A kernel drops the SYN in that case, and the
     /// client retransmits it.
-    async fn retry_connection(self, node: usize, port: u16, stream: Stream) {
+    async fn retry_connection(self, node_index: usize, port: u16, stream: Stream) {
         loop {
             sleep(SYN_RETRY_DELAY).await;
-            match self.accept_connection(node, port, &stream) {
+            match self.accept_connection(node_index, port, &stream) {
                 Ok((end, events)) => return self.forward_connection(end, stream, events).await,
                 Err(Refusal::TimedOut) => {}
                 Err(_) => return,

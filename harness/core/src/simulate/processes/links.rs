@@ -9,7 +9,7 @@ use netsplit_processes::{Links, Packet, PacketKind, Way};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::packets::{self, Passage};
 
-use super::engine::{Programs, State};
+use super::engine::{Programs, ProgramsState};
 use crate::plan::{CLIENTS, Plan};
 
 /// The latency of a packet that stays within a node.
@@ -19,7 +19,7 @@ const LOOPBACK_LATENCY: Duration = Duration::from_micros(20);
 pub(super) struct SimulatedLinks {
     /// The network handle of any one host. It is `None` until the first program starts.
     net: Option<Net>,
-    hosts: BTreeMap<Ipv4Addr, Arc<str>>,
+    host_by_address: BTreeMap<Ipv4Addr, Arc<str>>,
     /// The latency of each link, keyed by source and destination host.
     latencies: BTreeMap<(String, String), Duration>,
     /// The latency of links that the plan does not list.
@@ -38,7 +38,7 @@ impl SimulatedLinks {
         });
         SimulatedLinks {
             net: None,
-            hosts: BTreeMap::new(),
+            host_by_address: BTreeMap::new(),
             latencies: latencies.collect(),
             default_latency: Duration::from_millis(plan.tick_ms),
             step_end: Duration::ZERO,
@@ -47,7 +47,7 @@ impl SimulatedLinks {
 
     /// Registers the host name for `address`.
     pub(super) fn add_host(&mut self, address: Ipv4Addr, name: &str) {
-        self.hosts.insert(address, name.into());
+        self.host_by_address.insert(address, name.into());
     }
 
     /// Attaches the links to the simulated network of `net`, unless they are already attached.
@@ -63,14 +63,16 @@ impl SimulatedLinks {
     /// cross a link.
     fn to_sim_packet<'a>(&'a self, packet: &'a Packet<'_>) -> Option<(&'a Net, packets::Packet<'a>)> {
         let Packet { from, to, kind, bytes, is_repeated } = *packet;
-        let port = |dialled: bool, from: SocketAddrV4, to: SocketAddrV4| if dialled { from.port() } else { to.port() };
+        let initiator_port =
+            |dialled: bool, from: SocketAddrV4, to: SocketAddrV4| if dialled { from.port() } else { to.port() };
         let connection = match kind {
             PacketKind::Open => None,
-            PacketKind::Segment { dialled } => Some((port(dialled, from, to), dialled)),
+            PacketKind::Segment { dialled } => Some((initiator_port(dialled, from, to), dialled)),
             PacketKind::Datagram => Some((from.port(), true)),
         };
         let is_datagram = kind == PacketKind::Datagram;
-        let (net, from, to) = (self.net.as_ref()?, self.hosts.get(from.ip())?, self.hosts.get(to.ip())?);
+        let (net, from, to) =
+            (self.net.as_ref()?, self.host_by_address.get(from.ip())?, self.host_by_address.get(to.ip())?);
         (from != to).then_some((net, packets::Packet { from, to, connection, bytes, is_datagram, is_repeated }))
     }
 }
@@ -78,7 +80,7 @@ impl SimulatedLinks {
 impl Programs {
     /// Releases the packets that are queued on a throttled link. They arrive after the link's latency plus `delay`.
     pub(crate) fn flush_throttled_link(&self, from: &str, to: &str, delay: Duration) {
-        let State { engine, nodes, carrier, links, .. } = &mut *self.0.borrow_mut();
+        let ProgramsState { engine, nodes, transport: carrier, links, .. } = &mut *self.0.borrow_mut();
         let arrival_deadline = engine.now() + links.latency(from, to) + delay;
         for sender in nodes.iter().filter(|node| node.name == from) {
             for receiver in nodes.iter().filter(|node| node.name == to) {
@@ -104,7 +106,9 @@ impl Links for SimulatedLinks {
     }
 
     fn way(&self, _now: Duration, from: Ipv4Addr, to: Ipv4Addr) -> Way {
-        let (Some(net), Some(from), Some(to)) = (&self.net, self.hosts.get(&from), self.hosts.get(&to)) else {
+        let (Some(net), Some(from), Some(to)) =
+            (&self.net, self.host_by_address.get(&from), self.host_by_address.get(&to))
+        else {
             return Way::Open;
         };
         match net.link_state(from, to) {
@@ -115,7 +119,9 @@ impl Links for SimulatedLinks {
     }
 
     fn is_narrow(&self, from: Ipv4Addr, to: Ipv4Addr) -> bool {
-        let (Some(net), Some(from), Some(to)) = (&self.net, self.hosts.get(&from), self.hosts.get(&to)) else {
+        let (Some(net), Some(from), Some(to)) =
+            (&self.net, self.host_by_address.get(&from), self.host_by_address.get(&to))
+        else {
             return false;
         };
         net.is_throttled(from, to)

@@ -11,16 +11,16 @@ use crate::program_output::LineBuffer;
 use crate::recording::log::with_host;
 
 /// The maximum number of bytes that one program contributes to the run's log.
-const MAX_BYTES: usize = 8 << 20;
+const MAX_LOG_BYTES_PER_PROGRAM: usize = 8 << 20;
 
 /// The maximum number of a program's lines in the run's log.
-const MAX_LINES: usize = 250_000;
+const MAX_LOG_LINES_PER_PROGRAM: usize = 250_000;
 
 /// Longer lines are truncated.
 const MAX_LINE_BYTES: usize = 64 << 10;
 
-/// After a program's share of the log is used up, only this much of the end of a burst is read. It may explain why the
-/// program ended.
+/// Once a program has reached its log limit, only this many bytes at the end of a burst of output are read. These bytes
+/// may explain why the program exited.
 const TAIL_BYTES: u64 = 1 << 20;
 
 /// The number of bytes read from the log file at a time.
@@ -43,14 +43,14 @@ const MAX_REASON_LINE_CHARS: usize = 400;
 pub(super) struct LogFile {
     path: PathBuf,
     file: Option<File>,
-    /// The bytes and lines that were offered to the run's log.
-    read_bytes: usize,
-    read_lines: usize,
+    /// The number of bytes that count toward the program's log limit.
+    logged_bytes: usize,
+    logged_lines: usize,
     buffer: LineBuffer,
     recent_lines: VecDeque<String>,
     /// The last error line, the line after it and the latest line, together with the number of lines since the error.
     /// The latest line is kept because the error may be a harmless startup warning.
-    reason: (Vec<String>, usize),
+    error_context: (Vec<String>, usize),
     /// The status (or negated signal) and the last output of the program's most recent exit.
     last_exit: Option<(i32, String)>,
 }
@@ -58,34 +58,35 @@ pub(super) struct LogFile {
 impl LogFile {
     /// Creates a reader for the file at `path`, which may not exist yet.
     pub(super) fn new(path: PathBuf) -> LogFile {
-        let (file, last, reason, end) = Default::default();
+        let (file, no_recent_lines, reason, no_exit) = Default::default();
         LogFile {
             path,
             file,
-            read_bytes: 0,
-            read_lines: 0,
+            logged_bytes: 0,
+            logged_lines: 0,
             buffer: LineBuffer::new(MAX_LINE_BYTES),
-            recent_lines: last,
-            reason,
-            last_exit: end,
+            recent_lines: no_recent_lines,
+            error_context: reason,
+            last_exit: no_exit,
         }
     }
 
     /// Copies the lines that the program has completed since the last call to the run's log.
-    pub(super) fn follow(&mut self, node: &str) {
+    pub(super) fn copy_new_lines(&mut self, node: &str) {
         let Some(mut file) = self.file.take().or_else(|| File::open(&self.path).ok()) else { return };
         // This costs one system call if nothing was logged, which is the case for most steps. After a read error, the
         // next call tries again.
         let (mut bytes, mut burst_bytes, mut burst_lines) = ([0; CHUNK_BYTES], 0, 0);
-        while let Ok(count @ 1..) = file.read(&mut bytes) {
-            for line in self.buffer.push(&bytes[..count]) {
+        while let Ok(bytes_read @ 1..) = file.read(&mut bytes) {
+            for line in self.buffer.push(&bytes[..bytes_read]) {
                 self.record_line(node, &line);
                 burst_lines += 1;
             }
-            burst_bytes += count;
-            // Blank lines and truncated lines do not use up the program's share, so the burst itself is limited too.
-            let is_flood = burst_bytes > 2 * MAX_BYTES || burst_lines > 2 * MAX_LINES;
-            if (is_flood || self.is_full()) && self.skip_to_tail(node, &mut file).is_ok() {
+            burst_bytes += bytes_read;
+            // Blank lines and truncated lines do not count toward the program's log limit, so the size of the burst is
+            // limited too.
+            let is_flood = burst_bytes > 2 * MAX_LOG_BYTES_PER_PROGRAM || burst_lines > 2 * MAX_LOG_LINES_PER_PROGRAM;
+            if (is_flood || self.is_over_limit()) && self.skip_to_tail(node, &mut file).is_ok() {
                 break;
             }
         }
@@ -98,9 +99,9 @@ impl LogFile {
         let tail_start = file.metadata()?.len().saturating_sub(TAIL_BYTES);
         if file.stream_position()? < tail_start {
             file.seek(SeekFrom::Start(tail_start))?;
-            let partial = self.buffer.take_partial();
-            self.record_line(node, &partial);
-            if !self.is_full() {
+            let partial_line = self.buffer.take_partial_line();
+            self.record_line(node, &partial_line);
+            if !self.is_over_limit() {
                 with_host(node, || tracing::warn!("part of a burst of log output is omitted"));
             }
         }
@@ -112,9 +113,9 @@ impl LogFile {
         Ok(())
     }
 
-    /// Returns whether the program has used up its share of the run's log.
-    fn is_full(&self) -> bool {
-        self.read_bytes > MAX_BYTES || self.read_lines > MAX_LINES
+    /// Returns whether the program has reached its limit of bytes or lines in the run's log.
+    fn is_over_limit(&self) -> bool {
+        self.logged_bytes > MAX_LOG_BYTES_PER_PROGRAM || self.logged_lines > MAX_LOG_LINES_PER_PROGRAM
     }
 
     fn record_line(&mut self, node: &str, line: &[u8]) {
@@ -125,14 +126,14 @@ impl LogFile {
         if line.is_empty() {
             return;
         }
-        if !self.is_full() {
-            self.read_bytes += line.len();
-            self.read_lines += 1;
-            if self.is_full() {
-                let max_mib = MAX_BYTES >> 20;
+        if !self.is_over_limit() {
+            self.logged_bytes += line.len();
+            self.logged_lines += 1;
+            if self.is_over_limit() {
+                let max_mib = MAX_LOG_BYTES_PER_PROGRAM >> 20;
                 with_host(node, || {
                     tracing::warn!(
-                        "the program logged more than {max_mib} MiB or {MAX_LINES} lines, so later lines are \
+                        "the program logged more than {max_mib} MiB or {MAX_LOG_LINES_PER_PROGRAM} lines, so later lines are \
                          omitted"
                     );
                 });
@@ -145,13 +146,13 @@ impl LogFile {
 
     /// Remembers a line in case it is needed to explain an exit.
     fn remember_line(&mut self, line: String) {
-        let (reason, lines_since_error) = &mut self.reason;
+        let (error_lines, lines_since_error) = &mut self.error_context;
         if is_error_line(&line) {
-            (*reason, *lines_since_error) = (vec![line.clone()], 0);
-        } else if !reason.is_empty() && !is_backtrace_line(&line) {
+            (*error_lines, *lines_since_error) = (vec![line.clone()], 0);
+        } else if !error_lines.is_empty() && !is_backtrace_line(&line) {
             *lines_since_error += 1;
-            reason.truncate(EXIT_REASON_LINES - 1);
-            reason.push(line.clone());
+            error_lines.truncate(EXIT_REASON_LINES - 1);
+            error_lines.push(line.clone());
         }
         self.recent_lines.push_back(line);
         if self.recent_lines.len() > EXIT_REASON_LINES {
@@ -162,13 +163,13 @@ impl LogFile {
     /// Records and describes the program's exit, using its last log lines. A negative `status` is a negated signal
     /// number.
     pub(super) fn describe_exit(&mut self, node: &str, status: i32) -> String {
-        self.follow(node);
-        let partial_line = self.buffer.take_partial();
+        self.copy_new_lines(node);
+        let partial_line = self.buffer.take_partial_line();
         self.record_line(node, &partial_line);
         let status_text = if status < 0 { format!("signal {}", -status) } else { format!("status {status}") };
         let output = self.last_lines();
         self.recent_lines.clear();
-        self.reason = Default::default();
+        self.error_context = Default::default();
         let reason = if output.is_empty() {
             format!("its program ended with {status_text} and logged nothing")
         } else {
@@ -179,8 +180,8 @@ impl LogFile {
     }
 
     /// Returns a number that changes whenever the program logs a line.
-    pub(super) fn activity(&self) -> usize {
-        self.read_bytes
+    pub(super) fn activity_counter(&self) -> usize {
+        self.logged_bytes
     }
 
     /// Returns the status (or negated signal) of the program's most recent exit, if it has exited.
@@ -204,9 +205,9 @@ impl LogFile {
 
     /// Returns the lines around the most recent error, or the last lines if there is no recent error.
     fn last_lines(&self) -> String {
-        let (reason, lines_since_error) = &self.reason;
-        if !reason.is_empty() && *lines_since_error <= MAX_REASON_AGE_LINES {
-            return reason.join(" | ");
+        let (error_lines, lines_since_error) = &self.error_context;
+        if !error_lines.is_empty() && *lines_since_error <= MAX_REASON_AGE_LINES {
+            return error_lines.join(" | ");
         }
         self.recent_lines.iter().map(String::as_str).collect::<Vec<_>>().join(" | ")
     }
@@ -229,9 +230,9 @@ mod tests {
     #[test]
     fn strips_ansi_colors() {
         let dir = tempfile::tempdir().unwrap();
-        let log = dir.path().join("log");
-        std::fs::write(&log, "\u{1b}[2m12:00:01\u{1b}[0m \u{1b}[31mERROR\u{1b}[0m no disk\n").unwrap();
-        let output = LogFile::new(log).describe_exit("n1", 1);
+        let log_path = dir.path().join("log");
+        std::fs::write(&log_path, "\u{1b}[2m12:00:01\u{1b}[0m \u{1b}[31mERROR\u{1b}[0m no disk\n").unwrap();
+        let output = LogFile::new(log_path).describe_exit("n1", 1);
         assert_eq!(output, "its program ended with status 1: 12:00:01 ERROR no disk");
     }
     #[test]
@@ -251,14 +252,14 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_is_truncated_and_the_last_error_is_still_found() {
+    fn excessive_output_is_truncated_and_the_last_error_is_still_found() {
         let long_line = format!("{}\n", "x".repeat(MAX_LINE_BYTES - 1));
-        for (flood, max_bytes) in
-            [(long_line.repeat(320), MAX_BYTES + (1 << 16)), ("x".repeat(20 << 20), 3 * MAX_LINE_BYTES)]
+        for (excessive_output, max_bytes) in
+            [(long_line.repeat(320), MAX_LOG_BYTES_PER_PROGRAM + (1 << 16)), ("x".repeat(20 << 20), 3 * MAX_LINE_BYTES)]
         {
             let dir = tempfile::tempdir().unwrap();
             let (path, log) = (dir.path().join("log"), crate::recording::log::Log::default());
-            std::fs::write(&path, flood + "\nfatal: out of disk").unwrap();
+            std::fs::write(&path, excessive_output + "\nfatal: out of disk").unwrap();
             let output = crate::recording::log::capture(&log, || LogFile::new(path).describe_exit("n1", 2));
             assert_eq!(output, "its program ended with status 2: fatal: out of disk");
             assert!((MAX_LINE_BYTES..max_bytes).contains(&log.take().len()));

@@ -22,7 +22,7 @@ pub(super) struct MachineState {
     is_preparing: bool,
     is_paused: bool,
     clock_offset_ms: i64,
-    disk_faults: Option<DiskFault>,
+    applied_disk_fault: Option<DiskFault>,
     thread_order: Option<u32>,
 }
 
@@ -36,7 +36,7 @@ impl MachineState {
             is_preparing: false,
             is_paused: false,
             clock_offset_ms: 0,
-            disk_faults: None,
+            applied_disk_fault: None,
             thread_order: None,
         }
     }
@@ -58,7 +58,7 @@ impl MachineState {
         if std::mem::replace(&mut self.is_paused, is_paused) != is_paused {
             if is_paused { engine.pause(node) } else { engine.resume(node) }
         }
-        let clock_offset_ms = self.machine.clock.ahead_ms();
+        let clock_offset_ms = self.machine.clock.skew_ms();
         if std::mem::replace(&mut self.clock_offset_ms, clock_offset_ms) != clock_offset_ms {
             engine.set_clock(node, clock_offset_ms);
         }
@@ -70,10 +70,10 @@ impl MachineState {
             sync_lies: active_faults.sync_lies,
             sync_takes: if is_preparing { Duration::ZERO } else { sync_latency + active_faults.sync_delay },
         };
-        if self.disk_faults.replace(disk_faults) != Some(disk_faults) {
+        if self.applied_disk_fault.replace(disk_faults) != Some(disk_faults) {
             engine.set_disk_fault(node, disk_faults);
         }
-        let thread_order = self.machine.threads.current_order();
+        let thread_order = self.machine.threads.order_seed();
         if std::mem::replace(&mut self.thread_order, thread_order) != thread_order {
             engine.interleave(node, thread_order.map(u64::from))?;
         }
@@ -92,32 +92,36 @@ impl MachineState {
 
 impl Programs {
     /// Kills a node's program and all its child processes, because the node's host was stopped.
-    pub(crate) fn kill(&self, node: usize) {
-        self.0.borrow_mut().connections.retain(|_, connection| connection.node != node);
-        self.with_engine(node, Cluster::kill);
+    pub(crate) fn kill(&self, node_index: usize) {
+        self.0.borrow_mut().connections.retain(|_, connection| connection.node_index != node_index);
+        self.with_engine(node_index, Cluster::kill);
     }
 
     /// Discards a node's unsynced data, as described in [`Cluster::lose_power`]. Returns the number of bytes lost.
-    pub(crate) fn lose_power(&self, node: usize, torn_permille: u16) -> u64 {
-        self.with_engine(node, |engine, id| engine.lose_power(id, torn_permille))
+    pub(crate) fn lose_power(&self, node_index: usize, torn_permille: u16) -> u64 {
+        self.with_engine(node_index, |engine, id| engine.lose_power(id, torn_permille))
     }
 
     /// Replaces a node's disk with a new disk that contains only the program's initial files. Returns the number of
     /// bytes lost.
-    pub(crate) fn wipe_disk(&self, node: usize) -> u64 {
-        self.0.borrow_mut().nodes[node].is_new = true;
-        self.with_engine(node, Cluster::replace_disk)
+    pub(crate) fn wipe_disk(&self, node_index: usize) -> u64 {
+        self.0.borrow_mut().nodes[node_index].needs_initial_files = true;
+        self.with_engine(node_index, Cluster::replace_disk)
     }
 
     /// Flips one bit in a node's files, as described in [`Cluster::flip_bit`].
-    pub(crate) fn flip_bit(&self, node: usize, at_permille: u16, bit: u8) -> bool {
-        self.with_engine(node, |engine, id| engine.flip_bit(id, at_permille, bit))
+    pub(crate) fn flip_bit(&self, node_index: usize, at_permille: u16, bit: u8) -> bool {
+        self.with_engine(node_index, |engine, id| engine.flip_bit(id, at_permille, bit))
     }
 
     /// Applies `action` to a node in the engine. An engine error ends the run.
-    fn with_engine<T: Default>(&self, node: usize, action: impl FnOnce(&mut Cluster, NodeId) -> Result<T, Error>) -> T {
+    fn with_engine<T: Default>(
+        &self,
+        node_index: usize,
+        action: impl FnOnce(&mut Cluster, NodeId) -> Result<T, Error>,
+    ) -> T {
         let state = &mut *self.0.borrow_mut();
-        action(&mut state.engine, state.nodes[node].id).unwrap_or_else(|error| {
+        action(&mut state.engine, state.nodes[node_index].id).unwrap_or_else(|error| {
             state.fail(error);
             T::default()
         })

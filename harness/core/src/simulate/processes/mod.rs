@@ -12,29 +12,29 @@
 //! | `connection` | Forwards the bytes of a client connection in both directions |
 //! | `links` | Routes packets between programs, subject to network faults |
 //! | `machine` | Applies clock faults, disk faults, pauses and crashes |
-//! | `pace` | Reports busy programs when simulated time advances slowly |
+//! | `slowdown` | Reports busy programs when simulated time advances slowly |
 //! | `files` | Creates the run's directory and the programs' initial files |
 //! | `log` | Copies program output to the run's log |
-//! | `floods` | Limits the output of programs |
-//! | `ready` | Waits until the nodes pass their health checks |
+//! | `output_limits` | Limits the output of programs |
+//! | `health_checks` | Waits until the nodes pass their health checks |
 //! | `startup_loops` | Ends a run whose programs keep failing during startup |
 //! | `monotonic` | Polls nodes for counters that must never decrease |
-//! | `support` | Checks whether this machine can run real programs |
+//! | `platform_support` | Checks whether this machine can run real programs |
 
 mod client;
 mod connection;
 mod engine;
 mod files;
-mod floods;
+mod health_checks;
 mod host;
 mod links;
 mod log;
 mod machine;
 mod monotonic;
-mod pace;
-mod ready;
+mod output_limits;
+mod platform_support;
+mod slowdown;
 mod startup_loops;
-mod support;
 
 use std::time::Duration;
 
@@ -44,15 +44,15 @@ use crate::cluster::ProgramsNotAllowedError;
 pub use crate::cluster::node_program::{NodeProgram, address};
 #[doc(hidden)]
 pub use crate::compat::in_simulate_processes::*;
-use crate::recording::{EarlyEnd, Panicked};
+use crate::recording::{EarlyEnd, EarlyTermination};
 pub(crate) use engine::Programs;
-pub use support::{probe_engine, require_engine};
+pub use platform_support::{probe_engine, require_engine};
 
 /// The reason that the programs of a case could not be started or could not continue.
 #[derive(Debug, thiserror::Error)]
 pub enum ProgramError {
     /// The engine cannot run on this machine, or a program did something nondeterministic.
-    #[error("{0}{alternatives}", alternatives = support::alternatives(.0))]
+    #[error("{0}{alternatives}", alternatives = platform_support::suggest_alternatives(.0))]
     Engine(#[from] netsplit_processes::Error),
     /// The user has not authorized running these programs.
     #[error(transparent)]
@@ -112,9 +112,9 @@ impl ProgramError {
     }
 
     /// Converts an exceeded resource limit into a finding. Any other error is returned unchanged as `Err`.
-    pub(crate) fn into_finding(self) -> Result<Panicked, ProgramError> {
+    pub(crate) fn into_finding(self) -> Result<EarlyTermination, ProgramError> {
         match self {
-            ProgramError::Engine(Error::Excess { ref node, ref program, ref excess }) => Ok(Panicked {
+            ProgramError::Engine(Error::Excess { ref node, ref program, ref excess }) => Ok(EarlyTermination {
                 message: self.to_string(),
                 location: node.clone(),
                 backtrace: "the program was stopped because it exceeded a resource limit".into(),

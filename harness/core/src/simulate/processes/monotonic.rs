@@ -9,7 +9,7 @@ use tokio::time::sleep;
 use super::engine::Programs;
 use crate::cluster::plugin::{self, NumberReader};
 use crate::plan::case::Case;
-use crate::recording::{Reading, log};
+use crate::recording::{MonotonicReading, log};
 
 /// The delay between a response and the next request. A decrease that lasts less than this may be missed.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -18,37 +18,53 @@ impl Programs {
     /// Starts polling every counter on every node that serves clients.
     pub(crate) fn start_polling_counters(&self, case: &Case, net: &Net) {
         let Some(cluster) = &case.plan.cluster else { return };
-        let (start, deadline) = (Duration::from_millis(case.start_ms), Duration::from_millis(case.deadline_ms));
-        for node in case.asked_nodes() {
+        let (main_phase_start, request_timeout) =
+            (Duration::from_millis(case.start_ms), Duration::from_millis(case.deadline_ms));
+        for node in case.client_facing_nodes() {
             for (name, request) in &cluster.monotonic {
                 let reader = plugin::program_support().number_reader(
                     cluster,
                     net,
                     node.as_str().into(),
                     request.clone(),
-                    deadline,
+                    request_timeout,
                 );
-                spawn_local(self.clone().poll_counter(name.clone(), node.clone(), start, reader));
+                spawn_local(self.clone().poll_counter(name.clone(), node.clone(), main_phase_start, reader));
             }
         }
     }
 
     /// Removes and returns all readings.
-    pub(crate) fn take_readings(&self) -> Vec<Reading> {
+    pub(crate) fn take_readings(&self) -> Vec<MonotonicReading> {
         std::mem::take(&mut self.0.borrow_mut().readings)
     }
 
-    async fn poll_counter(self, name: String, node: String, start: Duration, mut reader: Box<dyn NumberReader>) {
-        let node_index = self.find(&node).expect("the node exists");
+    async fn poll_counter(
+        self,
+        counter_name: String,
+        node: String,
+        start_delay: Duration,
+        mut reader: Box<dyn NumberReader>,
+    ) {
+        let node_index = self.find_node_index(&node).expect("the node exists");
         let start_count = || self.0.borrow().nodes[node_index].start_count;
-        sleep(start).await;
+        sleep(start_delay).await;
         loop {
             let incarnation = start_count();
-            let answer = reader.read().await;
+            let response = reader.read().await;
             // If the node restarted during the request, the response could be from either process.
-            let answer =
-                if start_count() == incarnation { answer } else { Err("the node restarted during the request".into()) };
-            let reading = Reading { name: name.clone(), node: node.clone(), incarnation, at: log::now(), answer };
+            let response = if start_count() == incarnation {
+                response
+            } else {
+                Err("the node restarted during the request".into())
+            };
+            let reading = MonotonicReading {
+                name: counter_name.clone(),
+                node: node.clone(),
+                incarnation,
+                at: log::now(),
+                answer: response,
+            };
             self.0.borrow_mut().readings.push(reading);
             sleep(POLL_INTERVAL).await;
         }

@@ -1,4 +1,5 @@
-//! Ends a run early if a program is in a crash loop during startup, instead of restarting it until `start` has passed.
+//! Ends a run early if a program is in a crash loop during startup, instead of restarting it until `startup_timeout`
+//! has passed.
 //!
 //! Many services exit until their database is up. A loop is therefore reported only if no other node is still making
 //! progress.
@@ -8,8 +9,8 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 use super::ProgramError;
-use super::engine::{Node, Programs, State};
-use super::ready::startup_advice;
+use super::engine::{ProgramNode, Programs, ProgramsState};
+use super::health_checks::startup_advice;
 use crate::plan::CLIENTS;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -24,25 +25,28 @@ const MAX_FAILURES_IF_PEERS_IDLE: usize = 10;
 const HEALTHY_AFTER: Duration = Duration::from_secs(10);
 
 impl Programs {
-    /// Watches all nodes for the duration `start`, and fails the run if a node is in a crash loop that is unlikely to
-    /// end.
-    pub(super) async fn watch_startup_loops(self, start: Duration) {
+    /// Watches all nodes for the duration `startup_timeout`, and fails the run if a node is in a crash loop that is
+    /// unlikely to end.
+    pub(super) async fn watch_startup_loops(self, startup_timeout: Duration) {
         let start_time = Instant::now();
-        let (mut activity, mut idle_since) = (Vec::new(), Duration::ZERO);
-        while start_time.elapsed() + POLL_INTERVAL < start {
+        let (mut previous_activity, mut idle_since) = (Vec::new(), Duration::ZERO);
+        while start_time.elapsed() + POLL_INTERVAL < startup_timeout {
             sleep(POLL_INTERVAL).await;
             let state = &mut *self.0.borrow_mut();
             let now = state.engine.now();
             let nodes = state.nodes.iter().filter(|node| node.name != CLIENTS);
-            let (failing, healthy): (Vec<&Node>, Vec<&Node>) =
+            let (failing_nodes, healthy_nodes): (Vec<&ProgramNode>, Vec<&ProgramNode>) =
                 nodes.partition(|node| count_failures(state, node, now.saturating_sub(HEALTHY_AFTER)) > 0);
-            let current: Vec<_> = healthy.iter().map(|node| (node.ports.len(), node.log.activity())).collect();
-            if current != activity || healthy.iter().any(|node| node.ports.is_empty()) {
-                (activity, idle_since) = (current, now);
+            let current_activity: Vec<_> =
+                healthy_nodes.iter().map(|node| (node.listening_ports.len(), node.log.activity_counter())).collect();
+            if current_activity != previous_activity || healthy_nodes.iter().any(|node| node.listening_ports.is_empty())
+            {
+                (previous_activity, idle_since) = (current_activity, now);
             }
-            let max_failures = if healthy.is_empty() { MAX_FAILURES_IF_ALL_FAIL } else { MAX_FAILURES_IF_PEERS_IDLE };
-            let has_reached_limit = |node: &&Node| count_failures(state, node, idle_since) >= max_failures;
-            if let Some(node) = failing.first().filter(|_| failing.iter().all(has_reached_limit)) {
+            let max_failures =
+                if healthy_nodes.is_empty() { MAX_FAILURES_IF_ALL_FAIL } else { MAX_FAILURES_IF_PEERS_IDLE };
+            let has_reached_limit = |node: &&ProgramNode| count_failures(state, node, idle_since) >= max_failures;
+            if let Some(node) = failing_nodes.first().filter(|_| failing_nodes.iter().all(has_reached_limit)) {
                 let error = ProgramError::NotReady {
                     node: node.name.clone(),
                     within: Duration::from_secs(start_time.elapsed().as_secs() + 1),
@@ -53,7 +57,7 @@ impl Programs {
                     log: format!(
                         "{} {}",
                         node.log.describe_state(),
-                        startup_advice(node.log.exit_status(), &node.ports, state.port)
+                        startup_advice(node.log.exit_status(), &node.listening_ports, state.port)
                     ),
                 };
                 return state.fail(error);
@@ -62,8 +66,8 @@ impl Programs {
     }
 }
 
-/// Counts how often the node's program has exited with an error since `since`.
-fn count_failures(state: &State, node: &Node, since: Duration) -> usize {
-    let exits = state.statuses.get(&node.name).into_iter().flatten();
-    exits.filter(|(at, status)| *at >= since && *status != 0).count()
+/// Counts how often the node's program has exited with an error since `start_time`.
+fn count_failures(state: &ProgramsState, node: &ProgramNode, start_time: Duration) -> usize {
+    let exits = state.exit_statuses.get(&node.name).into_iter().flatten();
+    exits.filter(|(at, status)| *at >= start_time && *status != 0).count()
 }

@@ -7,7 +7,7 @@ use axum::http::header::{CONTENT_ENCODING, TRANSFER_ENCODING};
 use bytes::Bytes;
 use flate2::read::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
 
-use super::wire::{MAX_RESPONSE_BYTES, WireError};
+use super::framing::{MAX_RESPONSE_BYTES, WireError};
 use crate::cluster::values::excerpt;
 
 /// The maximum number of codings that are applied to one body.
@@ -15,8 +15,8 @@ const MAX_CODINGS: usize = 4;
 
 /// Removes all content and transfer codings from a body whose chunked framing has already been removed.
 pub(super) fn decode_body(headers: &HeaderMap, mut body: Bytes) -> Result<Bytes, WireError> {
-    let values = headers.get_all(CONTENT_ENCODING).iter().chain(headers.get_all(TRANSFER_ENCODING));
-    let codings: Vec<String> = values
+    let header_values = headers.get_all(CONTENT_ENCODING).iter().chain(headers.get_all(TRANSFER_ENCODING));
+    let codings: Vec<String> = header_values
         .flat_map(|value| value.as_bytes().split(|byte| *byte == b','))
         .map(|coding| String::from_utf8_lossy(coding).trim().to_ascii_lowercase())
         .filter(|coding| !["", "identity", "chunked"].contains(&coding.as_str()))
@@ -36,20 +36,20 @@ fn decode(coding: &str, mut input: &[u8]) -> Result<Vec<u8>, WireError> {
     let invalid_data_error =
         |error: &dyn std::fmt::Display| WireError::malformed(format!("invalid {coding} data: {error}"));
     let mut output = Vec::new();
-    let mut append = |decoder: &mut dyn Read| {
+    let mut append_decoded = |decoder: &mut dyn Read| {
         let remaining_bytes = MAX_RESPONSE_BYTES + 1 - output.len();
         decoder.take(remaining_bytes as u64).read_to_end(&mut output).map_err(|error| invalid_data_error(&error))?;
         if output.len() > MAX_RESPONSE_BYTES { Err(WireError::TooLarge) } else { Ok(()) }
     };
     match coding {
-        "gzip" | "x-gzip" => append(&mut MultiGzDecoder::new(input))?,
-        "deflate" if has_zlib_header(input) => append(&mut ZlibDecoder::new(input))?,
+        "gzip" | "x-gzip" => append_decoded(&mut MultiGzDecoder::new(input))?,
+        "deflate" if has_zlib_header(input) => append_decoded(&mut ZlibDecoder::new(input))?,
         // Some servers omit the zlib wrapper (RFC 9110, section 8.4.1.2).
-        "deflate" => append(&mut DeflateDecoder::new(input))?,
-        "br" => append(&mut brotli_decompressor::Decompressor::new(input, 4096))?,
+        "deflate" => append_decoded(&mut DeflateDecoder::new(input))?,
+        "br" => append_decoded(&mut brotli_decompressor::Decompressor::new(input, 4096))?,
         "zstd" => {
             while !input.is_empty() {
-                append(
+                append_decoded(
                     &mut ruzstd::decoding::StreamingDecoder::new(&mut input)
                         .map_err(|error| invalid_data_error(&error))?,
                 )?;

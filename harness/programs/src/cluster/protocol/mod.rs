@@ -4,6 +4,7 @@
 //! `outcome`.
 
 mod compression;
+pub(super) mod framing;
 pub(super) mod http;
 mod mysql;
 mod postgres;
@@ -14,4 +15,3 @@ pub(super) mod sql;
 pub(super) mod statements;
 #[cfg(test)]
 mod tests;
-pub(super) mod wire;

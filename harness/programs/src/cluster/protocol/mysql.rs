@@ -6,37 +6,38 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use serde_json::Value as Json;
 use sha1::{Digest, Sha1};
 
+use super::framing::{BufferedConnection, Transport, WireError};
 use super::sql::{ErrorClass, QueryError, QueryResult};
 use super::statements::leading_keywords;
-use super::wire::{Transport, Wire, WireError};
 use crate::cluster::request_config::Login;
 use crate::cluster::values::excerpt;
 
 /// `LONG_PASSWORD`, `PROTOCOL_41`, `TRANSACTIONS`, `SECURE_CONNECTION`, `MULTI_STATEMENTS`, `MULTI_RESULTS` and
 /// `PLUGIN_AUTH`. `FOUND_ROWS` is off, so that `SET v = IF(v = old, new, v)` counts a row only if it changed.
 const CAPABILITIES: u32 = 1 | (1 << 9) | (1 << 13) | (1 << 15) | (1 << 16) | (1 << 17) | (1 << 19);
-const CONNECT_WITH_DB: u32 = 1 << 3;
+const CLIENT_CONNECT_WITH_DB: u32 = 1 << 3;
 
-/// The server status flag for an open transaction. The next two constants are also status flags.
-const IN_TRANSACTION: u16 = 1;
-const AUTOCOMMIT: u16 = 1 << 1;
-const MORE_RESULTS: u16 = 1 << 3;
+/// The server status flag for an open transaction.
+const STATUS_IN_TRANSACTION: u16 = 1;
+const STATUS_AUTOCOMMIT: u16 = 1 << 1;
+const STATUS_MORE_RESULTS: u16 = 1 << 3;
 
-const UTF8MB4: u8 = 45;
+const CHARSET_UTF8MB4: u8 = 45;
 const COM_QUERY: u8 = 3;
-const TYPE_BIT: u8 = 16;
-const NATIVE_PASSWORD: &[u8] = b"mysql_native_password";
+const COLUMN_TYPE_BIT: u8 = 16;
+const NATIVE_PASSWORD_PLUGIN: &[u8] = b"mysql_native_password";
 
 /// A packet of this length is continued in the next packet.
 const MAX_PACKET_BYTES: u32 = 0xFF_FFFF;
 
-/// The first byte of an OK packet. The next three constants mark a NULL value, an EOF packet and an error packet.
-const OK: u8 = 0;
-const NULL: u8 = 0xFB;
-const EOF: u8 = 0xFE;
-const ERROR: u8 = 0xFF;
+/// The first byte of an OK packet.
+const OK_MARKER: u8 = 0;
+const NULL_MARKER: u8 = 0xFB;
+const EOF_MARKER: u8 = 0xFE;
+const ERROR_MARKER: u8 = 0xFF;
 
-/// The statements whose count of affected rows is meaningful. The protocol reports 0 for all others, such as `COMMIT`.
+/// The statements whose count of affected rows is meaningful. The protocol reports 0 for all other statements, such as
+/// `COMMIT`.
 const ROW_CHANGING_VERBS: &[&str] = &["INSERT", "UPDATE", "DELETE", "REPLACE", "WITH"];
 
 fn classify_error(code: u16, sqlstate: &str) -> ErrorClass {
@@ -51,46 +52,49 @@ fn classify_error(code: u16, sqlstate: &str) -> ErrorClass {
 }
 
 /// Starts a session in autocommit mode. A non-empty password requires the `mysql_native_password` plugin.
-pub(super) async fn log_in(wire: &mut Wire<impl Transport>, login: &Login) -> Result<(), QueryError> {
+pub(super) async fn log_in(
+    connection: &mut BufferedConnection<impl Transport>,
+    login: &Login,
+) -> Result<(), QueryError> {
     let user = login.user.as_deref().unwrap_or("root");
     let password = login.password.as_deref().unwrap_or_default();
     let database = login.database.as_deref().filter(|name| !name.is_empty());
-    let salt = greeting_salt(&receive(wire).await?).ok_or_else(|| malformed_error("greeting"))?;
+    let salt = parse_greeting_salt(&receive_packet(connection).await?).ok_or_else(|| malformed_error("greeting"))?;
     let proof = native_password_proof(password, &salt);
     let mut handshake = BytesMut::new();
-    handshake.put_u32_le(CAPABILITIES | database.map_or(0, |_| CONNECT_WITH_DB));
+    handshake.put_u32_le(CAPABILITIES | database.map_or(0, |_| CLIENT_CONNECT_WITH_DB));
     handshake.put_u32_le(MAX_PACKET_BYTES);
-    handshake.put_u8(UTF8MB4);
+    handshake.put_u8(CHARSET_UTF8MB4);
     handshake.put_bytes(0, 23);
     handshake.put_slice(user.as_bytes());
     handshake.put_slice(&[0, u8::try_from(proof.len()).expect("a SHA-1 digest has 20 bytes")]);
     handshake.put_slice(&proof);
-    for text in database.map(str::as_bytes).into_iter().chain([NATIVE_PASSWORD]) {
+    for text in database.map(str::as_bytes).into_iter().chain([NATIVE_PASSWORD_PLUGIN]) {
         handshake.put_slice(text);
         handshake.put_u8(0);
     }
-    send(wire, 1, &handshake).await?;
-    let mut response = receive(wire).await?;
+    send_packet(connection, 1, &handshake).await?;
+    let mut response = receive_packet(connection).await?;
     // The server can switch to another plugin or salt. Every plugin represents an empty password as an empty packet.
-    if let Some(switch) = response.strip_prefix(&[EOF]) {
-        let salt = switch.strip_prefix(NATIVE_PASSWORD).and_then(|rest| rest.get(1..21));
+    if let Some(auth_switch_request) = response.strip_prefix(&[EOF_MARKER]) {
+        let salt = auth_switch_request.strip_prefix(NATIVE_PASSWORD_PLUGIN).and_then(|rest| rest.get(1..21));
         if salt.is_some() || password.is_empty() {
-            send(wire, 3, &native_password_proof(password, salt.unwrap_or_default())).await?;
-            response = receive(wire).await?;
+            send_packet(connection, 3, &native_password_proof(password, salt.unwrap_or_default())).await?;
+            response = receive_packet(connection).await?;
         }
     }
-    if !response.starts_with(&[OK]) {
+    if !response.starts_with(&[OK_MARKER]) {
         let hint = "use mysql_native_password or an empty password";
         return Err(QueryError::Client(format!("unsupported authentication plugin for `{user}`; {hint}")));
     }
-    if parse_ok(response).ok_or_else(|| malformed_error("OK packet"))?.1 & AUTOCOMMIT == 0 {
-        query(wire, "SET autocommit = 1").await?;
+    if parse_ok_packet(response).ok_or_else(|| malformed_error("OK packet"))?.1 & STATUS_AUTOCOMMIT == 0 {
+        query(connection, "SET autocommit = 1").await?;
     }
     Ok(())
 }
 
 /// Returns the two parts of the salt in the server's greeting. The second part is optional.
-fn greeting_salt(greeting: &[u8]) -> Option<Vec<u8>> {
+fn parse_greeting_salt(greeting: &[u8]) -> Option<Vec<u8>> {
     let after_version = greeting.splitn(2, |byte| *byte == 0).nth(1)?;
     Some([after_version.get(4..12)?, after_version.get(31..43).unwrap_or_default()].concat())
 }
@@ -106,12 +110,15 @@ fn native_password_proof(password: &str, salt: &[u8]) -> Vec<u8> {
 }
 
 /// Runs a query, which may consist of several statements or call a procedure.
-pub(super) async fn query(wire: &mut Wire<impl Transport>, sql: &str) -> Result<QueryResult, QueryError> {
-    send(wire, 0, &[&[COM_QUERY], sql.as_bytes()].concat()).await?;
+pub(super) async fn query(
+    connection: &mut BufferedConnection<impl Transport>,
+    sql: &str,
+) -> Result<QueryResult, QueryError> {
+    send_packet(connection, 0, &[&[COM_QUERY], sql.as_bytes()].concat()).await?;
     let mut verbs = leading_keywords(sql).into_iter().peekable();
     let (mut result, mut may_have_committed) = (QueryResult::default(), false);
     loop {
-        let (content, status) = match read_result(wire).await {
+        let (content, status) = match read_result(connection).await {
             // Unlike PostgreSQL, MySQL commits each statement of a query separately.
             Err(QueryError::Server(message, _)) if may_have_committed => {
                 return Err(QueryError::Server(message, ErrorClass::Unknown));
@@ -119,9 +126,10 @@ pub(super) async fn query(wire: &mut Wire<impl Transport>, sql: &str) -> Result<
             other => other?,
         };
         match content {
-            ResultContent::AffectedRows(count) => {
-                let is_meaningful = verbs.next().is_some_and(|verb| ROW_CHANGING_VERBS.contains(&verb.as_str()));
-                result.row_counts.extend(is_meaningful.then_some(count));
+            ResultContent::AffectedRows(affected_rows) => {
+                let is_row_count_meaningful =
+                    verbs.next().is_some_and(|verb| ROW_CHANGING_VERBS.contains(&verb.as_str()));
+                result.row_counts.extend(is_row_count_meaningful.then_some(affected_rows));
             }
             ResultContent::Rows(rows) => {
                 // A procedure returns any number of result sets, followed by an OK packet.
@@ -129,9 +137,9 @@ pub(super) async fn query(wire: &mut Wire<impl Transport>, sql: &str) -> Result<
                 result.result_sets.push(rows);
             }
         }
-        result.in_transaction = status & IN_TRANSACTION != 0;
+        result.in_transaction = status & STATUS_IN_TRANSACTION != 0;
         may_have_committed |= !result.in_transaction;
-        if status & MORE_RESULTS == 0 {
+        if status & STATUS_MORE_RESULTS == 0 {
             return Ok(result);
         }
     }
@@ -145,40 +153,45 @@ enum ResultContent {
 }
 
 /// Reads one result and the status flags that follow it.
-async fn read_result(wire: &mut Wire<impl Transport>) -> Result<(ResultContent, u16), QueryError> {
-    let mut first_packet = receive(wire).await?;
-    if first_packet.starts_with(&[OK]) {
-        let (count, status) = parse_ok(first_packet).ok_or_else(|| malformed_error("OK packet"))?;
-        return Ok((ResultContent::AffectedRows(count), status));
+async fn read_result(connection: &mut BufferedConnection<impl Transport>) -> Result<(ResultContent, u16), QueryError> {
+    let mut first_packet = receive_packet(connection).await?;
+    if first_packet.starts_with(&[OK_MARKER]) {
+        let (affected_rows, status) = parse_ok_packet(first_packet).ok_or_else(|| malformed_error("OK packet"))?;
+        return Ok((ResultContent::AffectedRows(affected_rows), status));
     }
     let column_count = take_integer(&mut first_packet).ok_or_else(|| malformed_error("column count"))?;
-    let column_type = column_type(receive(wire).await?).ok_or_else(|| malformed_error("column definition"))?;
+    let column_type =
+        parse_column_type(receive_packet(connection).await?).ok_or_else(|| malformed_error("column definition"))?;
     // Skip the remaining column definitions and the EOF packet that follows them.
     for _ in 0..column_count {
-        receive(wire).await?;
+        receive_packet(connection).await?;
     }
     let mut rows = Vec::new();
     loop {
-        let packet = receive(wire).await?;
-        if let [EOF, _, _, low, high] = *packet {
+        let packet = receive_packet(connection).await?;
+        if let [EOF_MARKER, _, _, low, high] = *packet {
             return Ok((ResultContent::Rows(rows), u16::from_le_bytes([low, high])));
         }
         rows.push(parse_first_column(packet, column_type).ok_or_else(|| malformed_error("row"))?);
     }
 }
 
-async fn send(wire: &mut Wire<impl Transport>, sequence: u8, body: &[u8]) -> Result<(), QueryError> {
+async fn send_packet(
+    connection: &mut BufferedConnection<impl Transport>,
+    sequence_id: u8,
+    body: &[u8],
+) -> Result<(), QueryError> {
     let length = u32::try_from(body.len()).ok().filter(|length| *length < MAX_PACKET_BYTES);
     let length = length.ok_or_else(|| QueryError::Client("the query exceeds the limit of 16 MiB".into()))?;
-    Ok(wire.send(&[&length.to_le_bytes()[..3], &[sequence], body].concat()).await?)
+    Ok(connection.send(&[&length.to_le_bytes()[..3], &[sequence_id], body].concat()).await?)
 }
 
 /// Reads the next packet. Returns an `Err` for an error packet. Multi-packet payloads are not reassembled, because they
 /// always exceed the response size limit.
-async fn receive(wire: &mut Wire<impl Transport>) -> Result<Bytes, QueryError> {
-    let length = wire.take(4).await?.get_u32_le() & MAX_PACKET_BYTES;
-    let body = wire.take(length as usize).await?.freeze();
-    if body.starts_with(&[ERROR]) { Err(parse_server_error(body.slice(1..))) } else { Ok(body) }
+async fn receive_packet(connection: &mut BufferedConnection<impl Transport>) -> Result<Bytes, QueryError> {
+    let length = connection.read_bytes(4).await?.get_u32_le() & MAX_PACKET_BYTES;
+    let body = connection.read_bytes(length as usize).await?.freeze();
+    if body.starts_with(&[ERROR_MARKER]) { Err(parse_server_error(body.slice(1..))) } else { Ok(body) }
 }
 
 fn malformed_error(part: &str) -> WireError {
@@ -186,16 +199,16 @@ fn malformed_error(part: &str) -> WireError {
 }
 
 /// Returns the count of affected rows and the status flags.
-fn parse_ok(mut packet: Bytes) -> Option<(u64, u16)> {
+fn parse_ok_packet(mut packet: Bytes) -> Option<(u64, u16)> {
     packet.try_get_u8().ok()?;
-    let (count, _last_insert_id) = (take_integer(&mut packet)?, take_integer(&mut packet)?);
-    Some((count, packet.try_get_u16_le().ok()?))
+    let (affected_rows, _last_insert_id) = (take_integer(&mut packet)?, take_integer(&mut packet)?);
+    Some((affected_rows, packet.try_get_u16_le().ok()?))
 }
 
 /// Consumes a length-encoded integer.
 fn take_integer(bytes: &mut Bytes) -> Option<u64> {
     match bytes.try_get_u8().ok()? {
-        NULL | ERROR => None,
+        NULL_MARKER | ERROR_MARKER => None,
         0xFC => bytes.try_get_uint_le(2).ok(),
         0xFD => bytes.try_get_uint_le(3).ok(),
         0xFE => bytes.try_get_u64_le().ok(),
@@ -210,7 +223,7 @@ fn take_string(bytes: &mut Bytes) -> Option<Bytes> {
 }
 
 /// Returns the type in a column definition. It follows six names, the character set and the column length.
-fn column_type(mut definition: Bytes) -> Option<u8> {
+fn parse_column_type(mut definition: Bytes) -> Option<u8> {
     for _ in 0..6 {
         take_string(&mut definition)?;
     }
@@ -218,12 +231,12 @@ fn column_type(mut definition: Bytes) -> Option<u8> {
 }
 
 fn parse_first_column(mut row: Bytes, column_type: u8) -> Option<Json> {
-    if row.starts_with(&[NULL]) {
+    if row.starts_with(&[NULL_MARKER]) {
         return Some(Json::Null);
     }
     let mut value = take_string(&mut row)?;
     Some(match value.len() {
-        length @ 1..=8 if column_type == TYPE_BIT => value.get_uint(length).into(),
+        length @ 1..=8 if column_type == COLUMN_TYPE_BIT => value.get_uint(length).into(),
         _ => String::from_utf8_lossy(&value).into(),
     })
 }

@@ -12,9 +12,9 @@ use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, Messag
 use postgres_protocol::message::frontend;
 use serde_json::Value as Json;
 
+use super::framing::{BufferedConnection, Transport, WireError};
 use super::scram;
 use super::sql::{ErrorClass, QueryError, QueryResult};
-use super::wire::{Transport, Wire, WireError};
 use crate::cluster::request_config::Login;
 use crate::cluster::values::excerpt;
 
@@ -45,35 +45,39 @@ fn classify_error(sqlstate: &str) -> ErrorClass {
 }
 
 /// Starts a session with the `trust`, `password`, `md5` or `scram-sha-256` authentication method.
-pub(super) async fn log_in(wire: &mut Wire<impl Transport>, login: &Login) -> Result<(), QueryError> {
+pub(super) async fn log_in(
+    connection: &mut BufferedConnection<impl Transport>,
+    login: &Login,
+) -> Result<(), QueryError> {
     let user = login.user.as_deref().unwrap_or(DEFAULT_NAME);
     let database = login.database.as_deref().unwrap_or(DEFAULT_NAME);
-    let no_password = || QueryError::Client(format!("the server requires a password for `{user}`; set `password`"));
-    let password = || login.password.as_deref().ok_or_else(no_password);
-    send(wire, |out| frontend::startup_message([("user", user), ("database", database)], out)).await?;
+    let missing_password_error =
+        || QueryError::Client(format!("the server requires a password for `{user}`; set `password`"));
+    let password = || login.password.as_deref().ok_or_else(missing_password_error);
+    send(connection, |out| frontend::startup_message([("user", user), ("database", database)], out)).await?;
     // SCRAM needs three messages from the server (two requests and the final message). The other methods need fewer.
     for _ in 0..3 {
-        match receive(wire).await? {
+        match receive(connection).await? {
             Message::AuthenticationOk | Message::AuthenticationSaslFinal(_) => {
-                return read_results(wire).await.map(drop);
+                return read_results(connection).await.map(drop);
             }
             Message::AuthenticationCleartextPassword => {
                 let password = password()?;
-                send(wire, |out| frontend::password_message(password.as_bytes(), out)).await?;
+                send(connection, |out| frontend::password_message(password.as_bytes(), out)).await?;
             }
             Message::AuthenticationMd5Password(body) => {
                 let hash = md5_hash(user.as_bytes(), password()?.as_bytes(), body.salt());
-                send(wire, |out| frontend::password_message(hash.as_bytes(), out)).await?;
+                send(connection, |out| frontend::password_message(hash.as_bytes(), out)).await?;
             }
             Message::AuthenticationSasl(_) => {
                 password()?;
                 let client_first = scram::CLIENT_FIRST.as_bytes();
-                send(wire, |out| frontend::sasl_initial_response(SCRAM_SHA_256, client_first, out)).await?;
+                send(connection, |out| frontend::sasl_initial_response(SCRAM_SHA_256, client_first, out)).await?;
             }
             Message::AuthenticationSaslContinue(body) => {
                 let response = scram::build_client_final(scram::CLIENT_FIRST, body.data(), password()?);
                 let response = response.ok_or_else(|| WireError::malformed("invalid SCRAM challenge"))?;
-                send(wire, |out| frontend::sasl_response(response.as_bytes(), out)).await?;
+                send(connection, |out| frontend::sasl_response(response.as_bytes(), out)).await?;
             }
             Message::ErrorResponse(body) => return Err(parse_server_error(&body)?.0),
             _ => break,
@@ -83,26 +87,29 @@ pub(super) async fn log_in(wire: &mut Wire<impl Transport>, login: &Login) -> Re
 }
 
 /// Runs a query, which may consist of several statements.
-pub(super) async fn query(wire: &mut Wire<impl Transport>, sql: &str) -> Result<QueryResult, QueryError> {
-    send(wire, |out| frontend::query(sql, out)).await?;
-    read_results(wire).await
+pub(super) async fn query(
+    connection: &mut BufferedConnection<impl Transport>,
+    sql: &str,
+) -> Result<QueryResult, QueryError> {
+    send(connection, |out| frontend::query(sql, out)).await?;
+    read_results(connection).await
 }
 
 /// Encodes a frontend message with `encode` and sends the message.
 async fn send(
-    wire: &mut Wire<impl Transport>,
+    connection: &mut BufferedConnection<impl Transport>,
     encode: impl FnOnce(&mut BytesMut) -> io::Result<()>,
 ) -> Result<(), QueryError> {
     let mut message = BytesMut::new();
     encode(&mut message).map_err(|error| QueryError::Client(format!("invalid request: {error}")))?;
-    Ok(wire.send(&message).await?)
+    Ok(connection.send(&message).await?)
 }
 
 /// Reads and parses the next backend message.
-async fn receive(wire: &mut Wire<impl Transport>) -> Result<Message, WireError> {
+async fn receive(connection: &mut BufferedConnection<impl Transport>) -> Result<Message, WireError> {
     // The length is checked here because `Message::parse` allocates as much memory as the header announces.
-    let length = (&wire.peek(5).await?[1..]).get_u32() as usize;
-    let mut frame = wire.take(length.max(4).saturating_add(1)).await?;
+    let length = (&connection.peek(5).await?[1..]).get_u32() as usize;
+    let mut frame = connection.read_bytes(length.max(4).saturating_add(1)).await?;
     Message::parse(&mut frame).map_err(invalid_message)?.ok_or_else(|| invalid_message("truncated"))
 }
 
@@ -111,12 +118,12 @@ fn invalid_message(error: impl std::fmt::Display) -> WireError {
 }
 
 /// Reads messages until the server is ready for the next query.
-async fn read_results(wire: &mut Wire<impl Transport>) -> Result<QueryResult, QueryError> {
-    let (mut result, mut failure) = (QueryResult::default(), None);
+async fn read_results(connection: &mut BufferedConnection<impl Transport>) -> Result<QueryResult, QueryError> {
+    let (mut result, mut statement_error) = (QueryResult::default(), None);
     // The type OID of the first column and the rows read so far, if the current statement returns rows.
     let mut current_result_set: Option<(u32, Vec<Json>)> = None;
     loop {
-        match receive(wire).await? {
+        match receive(connection).await? {
             Message::RowDescription(body) => {
                 let first_field = body.fields().next().map_err(invalid_message)?;
                 current_result_set = Some((first_field.map_or(0, |field| field.type_oid()), Vec::new()));
@@ -135,14 +142,14 @@ async fn read_results(wire: &mut Wire<impl Transport>) -> Result<QueryResult, Qu
             }
             Message::ErrorResponse(body) => match parse_server_error(&body)? {
                 (error, true) => return Err(error),
-                (error, false) => failure = Some(error),
+                (error, false) => statement_error = Some(error),
             },
             Message::CopyInResponse(_) | Message::CopyOutResponse(_) => {
                 return Err(WireError::malformed("COPY to or from the client is not supported").into());
             }
             Message::ReadyForQuery(body) => {
                 result.in_transaction = body.status() != b'I';
-                return failure.map_or(Ok(result), Err);
+                return statement_error.map_or(Ok(result), Err);
             }
             _ => {}
         }
@@ -156,12 +163,12 @@ fn first_column(row: &DataRowBody, type_oid: u32) -> Result<Json, WireError> {
         Some(None) => return Ok(Json::Null),
         Some(Some(range)) => String::from_utf8_lossy(&row.buffer()[range]),
     };
-    let decoded = match type_oid {
+    let decoded_value = match type_oid {
         BOOL_OID => Some(Json::Bool(text.starts_with('t'))),
         BYTEA_OID => text.strip_prefix("\\x").and_then(decode_hex).map(|bytes| String::from_utf8_lossy(&bytes).into()),
         _ => None,
     };
-    Ok(decoded.unwrap_or_else(|| text.into()))
+    Ok(decoded_value.unwrap_or_else(|| text.into()))
 }
 
 fn decode_hex(hex: &str) -> Option<Vec<u8>> {

@@ -10,9 +10,9 @@ use netsplit_runtime::net::{Net, Stream};
 use netsplit_runtime::redis::encode_request;
 use tokio::time::{Instant, timeout_at};
 
+use super::framing::{BufferedConnection, WireError};
 use super::resp::{Reply, read_reply};
-use super::wire::{Wire, WireError};
-use crate::cluster::outcome::{Intent, Interpreter, Outcome};
+use crate::cluster::outcome::{AttemptResult, RequestPurpose, ResponseInterpreter};
 use crate::cluster::request_config::Login;
 use crate::cluster::route::{AttemptError, RedirectTarget};
 use crate::cluster::values::{excerpt, to_plain_text, undecodable_response_error};
@@ -49,7 +49,7 @@ fn classify_error(command: &str, error: &str) -> AttemptError {
     let is_script = ["EVAL", "EVALSHA", "FCALL"].iter().any(|name| command.eq_ignore_ascii_case(name));
     let is_rejected = REJECTION_ERROR_PREFIXES.iter().any(|prefix| error.starts_with(prefix));
     match *error.splitn(4, ' ').collect::<Vec<_>>() {
-        [code @ ("MOVED" | "ASK"), _, address] | [code @ "REDIRECT", address] => AttemptError::Moved(
+        [code @ ("MOVED" | "ASK"), _, address] | [code @ "REDIRECT", address] => AttemptError::Redirected(
             excerpt(error),
             RedirectTarget { is_ask_redirect: code == "ASK", ..RedirectTarget::parse(address) },
         ),
@@ -63,14 +63,18 @@ fn classify_error(command: &str, error: &str) -> AttemptError {
     }
 }
 
-/// Determines the outcome of a command from its reply. `words` holds the command name and its arguments.
-pub(crate) fn interpret(interpreter: &Interpreter<'_>, words: &[String], reply: Reply) -> Outcome {
-    let contains_ignore_case = |list: &[&str], word: &String| list.iter().any(|name| word.eq_ignore_ascii_case(name));
-    let zero_is_success = interpreter.intent == Intent::Write
-        && contains_ignore_case(ZERO_REPLY_SUCCESS_COMMANDS, &words[0])
-        && !words.iter().any(|word| contains_ignore_case(ZADD_CONDITION_OPTIONS, word));
+/// Determines the outcome of a command from its reply. `command_words` holds the command name and its arguments.
+pub(crate) fn interpret(
+    interpreter: &ResponseInterpreter<'_>,
+    command_words: &[String],
+    reply: Reply,
+) -> AttemptResult {
+    let contains_ignore_case = |names: &[&str], word: &String| names.iter().any(|name| word.eq_ignore_ascii_case(name));
+    let zero_is_success = interpreter.purpose == RequestPurpose::Write
+        && contains_ignore_case(ZERO_REPLY_SUCCESS_COMMANDS, &command_words[0])
+        && !command_words.iter().any(|word| contains_ignore_case(ZADD_CONDITION_OPTIONS, word));
     match reply {
-        Err(error) => interpreter.with_overrides(&error, || Err(classify_error(&words[0], &error))),
+        Err(error) => interpreter.with_overrides(&error, || Err(classify_error(&command_words[0], &error))),
         Ok(value) if zero_is_success && value == 0 => interpreter.with_overrides("0", || Ok(None)),
         Ok(value) => interpreter.with_overrides(&to_plain_text(&value), || interpreter.interpret_value(value)),
     }
@@ -82,7 +86,7 @@ pub(crate) struct Client {
     port: u16,
     login: Login,
     request_timeout: Duration,
-    connections: BTreeMap<Arc<str>, Wire<Stream>>,
+    connections: BTreeMap<Arc<str>, BufferedConnection<Stream>>,
 }
 
 impl Client {
@@ -91,19 +95,19 @@ impl Client {
     }
 
     /// Sends one command to `node` and returns the reply. Connects first if there is no open connection.
-    pub(crate) async fn call(&mut self, node: &Arc<str>, words: &[String]) -> Result<Reply, CallError> {
+    pub(crate) async fn call(&mut self, node: &Arc<str>, command_words: &[String]) -> Result<Reply, CallError> {
         let expires_at = Instant::now() + self.request_timeout;
-        let mut wire = match self.connections.remove(node) {
-            Some(wire) => wire,
+        let mut connection = match self.connections.remove(node) {
+            Some(connection) => connection,
             None => self.connect(node, expires_at).await?,
         };
         let connection_error = |reason: String| CallError::Lost(format!("the connection to {node} broke: {reason}"));
-        match timeout_at(expires_at, send_command(&mut wire, words)).await {
+        match timeout_at(expires_at, send_command(&mut connection, command_words)).await {
             Ok(Ok(reply)) => {
                 // Reuse the connection only if no bytes are left over, because extra bytes would be mistaken for the
                 // next reply.
-                if !wire.has_unread_bytes() {
-                    self.connections.insert(node.clone(), wire);
+                if !connection.has_unread_bytes() {
+                    self.connections.insert(node.clone(), connection);
                 }
                 Ok(reply)
             }
@@ -115,18 +119,18 @@ impl Client {
     }
 
     /// Opens a connection, authenticates and selects the database.
-    async fn connect(&self, node: &Arc<str>, expires_at: Instant) -> Result<Wire<Stream>, CallError> {
-        let mut wire = Wire::new(self.net.connect(node, self.port, self.request_timeout).await?);
+    async fn connect(&self, node: &Arc<str>, expires_at: Instant) -> Result<BufferedConnection<Stream>, CallError> {
+        let mut connection = BufferedConnection::new(self.net.connect(node, self.port, self.request_timeout).await?);
         let Login { user, password, database } = &self.login;
         let [user, password, database] = [user, password, database].map(|field| field.as_deref().unwrap_or_default());
-        let auth = match (user, password) {
+        let auth_command = match (user, password) {
             ("", "") => None,
             ("", _) => Some(vec!["AUTH", password]),
             _ => Some(vec!["AUTH", user, password]),
         };
-        let select = (!database.is_empty()).then(|| vec!["SELECT", database]);
-        for command in auth.into_iter().chain(select) {
-            let reason = match timeout_at(expires_at, send_command(&mut wire, &command)).await {
+        let select_command = (!database.is_empty()).then(|| vec!["SELECT", database]);
+        for command in auth_command.into_iter().chain(select_command) {
+            let reason = match timeout_at(expires_at, send_command(&mut connection, &command)).await {
                 Ok(Ok(Ok(_))) => continue,
                 Ok(Ok(Err(error))) => excerpt(&error),
                 Ok(Err(error)) => error.to_string(),
@@ -134,16 +138,19 @@ impl Client {
             };
             return Err(CallError::NotSent(format!("{} failed on {node}: {reason}", command[0])));
         }
-        Ok(wire)
+        Ok(connection)
     }
 }
 
 /// Sends a command and reads its reply.
-async fn send_command(wire: &mut Wire<Stream>, words: &[impl AsRef<[u8]>]) -> Result<Reply, WireError> {
+async fn send_command(
+    connection: &mut BufferedConnection<Stream>,
+    command_words: &[impl AsRef<[u8]>],
+) -> Result<Reply, WireError> {
     let mut request = BytesMut::new();
-    encode_request(words, &mut request);
-    wire.send(&request).await?;
-    read_reply(wire).await
+    encode_request(command_words, &mut request);
+    connection.send(&request).await?;
+    read_reply(connection).await
 }
 
 #[cfg(test)]
@@ -159,7 +166,7 @@ mod tests {
         let redirect = classify_error("SET", "ASK 7 n2:1");
         assert!(matches!(
             redirect,
-            AttemptError::Moved(_, RedirectTarget { is_ask_redirect: true, port: Some(1), .. })
+            AttemptError::Redirected(_, RedirectTarget { is_ask_redirect: true, port: Some(1), .. })
         ));
     }
 }

@@ -31,10 +31,10 @@ pub(super) fn build_client_final(client_first: &str, server_first: &[u8], passwo
         salted_password = xor(salted_password, block);
     }
     let client_key = hmac(&salted_password, b"Client Key");
-    let without_proof = format!("c=biws,r={}", attribute("r=")?);
-    let transcript = format!("{},{server_first},{without_proof}", client_first.strip_prefix("n,,")?);
+    let message_without_proof = format!("c=biws,r={}", attribute("r=")?);
+    let transcript = format!("{},{server_first},{message_without_proof}", client_first.strip_prefix("n,,")?);
     let proof = xor(client_key, hmac(&Sha256::digest(client_key), transcript.as_bytes()));
-    Some(format!("{without_proof},p={}", BASE64_STANDARD.encode(proof)))
+    Some(format!("{message_without_proof},p={}", BASE64_STANDARD.encode(proof)))
 }
 
 fn hmac(key: &[u8], message: &[u8]) -> [u8; 32] {
@@ -55,12 +55,12 @@ mod tests {
     #[test]
     fn proof_matches_the_postgres_protocol_crate() {
         for password in ["pencil", "p\u{e4}\u{a0}ss", "\u{7}"] {
-            let mut oracle = ScramSha256::new(password.as_bytes(), ChannelBinding::unsupported());
-            let client_first = String::from_utf8(oracle.message().to_vec()).unwrap();
+            let mut reference_client = ScramSha256::new(password.as_bytes(), ChannelBinding::unsupported());
+            let client_first = String::from_utf8(reference_client.message().to_vec()).unwrap();
             let server_first = format!("{}xyz,s=c2FsdA==,i=16", client_first.strip_prefix("n,,n=,").unwrap());
-            oracle.update(server_first.as_bytes()).unwrap();
-            let actual = build_client_final(&client_first, server_first.as_bytes(), password).unwrap();
-            assert_eq!(actual.as_bytes(), oracle.message());
+            reference_client.update(server_first.as_bytes()).unwrap();
+            let client_final = build_client_final(&client_first, server_first.as_bytes(), password).unwrap();
+            assert_eq!(client_final.as_bytes(), reference_client.message());
         }
     }
 

@@ -10,10 +10,10 @@ use netsplit_runtime::net::{Net, Stream};
 use serde_json::Value as Json;
 use tokio::time::timeout;
 
+use super::framing::{BufferedConnection, WireError};
 use super::statements::may_commit_before_failing;
-use super::wire::{Wire, WireError};
 use super::{mysql, postgres};
-use crate::cluster::outcome::{Effect, Intent, Interpreter, Outcome};
+use crate::cluster::outcome::{AttemptResult, RequestPurpose, ResponseInterpreter, WriteEffect};
 pub(crate) use crate::cluster::request::Dialect;
 use crate::cluster::request_config::Login;
 use crate::cluster::route::AttemptError;
@@ -41,6 +41,7 @@ pub(super) enum QueryError {
     /// The client gave up, for example after a timeout.
     #[error("{0}")]
     Client(String),
+    /// The response could not be read or decoded.
     #[error(transparent)]
     Wire(#[from] WireError),
 }
@@ -48,14 +49,16 @@ pub(super) enum QueryError {
 /// The effect of a statement for which the server returned an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ErrorClass {
+    /// The statement was rolled back and had no effect.
     RolledBack,
     /// The statement had no effect, and another node may accept it.
     Unavailable,
+    /// The statement may or may not have taken effect.
     Unknown,
 }
 
 /// A failed query or transaction.
-pub(crate) struct Failure {
+pub(crate) struct QueryFailure {
     /// The outcome as classified by the protocol's rules, before any overrides from the config.
     pub(crate) attempt_error: AttemptError,
     /// The server's error message, if any. The config can match this message to override the outcome.
@@ -68,7 +71,7 @@ pub(crate) struct Client {
     port: u16,
     login: Login,
     request_timeout: Duration,
-    connections: BTreeMap<Arc<str>, Wire<Stream>>,
+    connections: BTreeMap<Arc<str>, BufferedConnection<Stream>>,
 }
 
 impl Client {
@@ -85,30 +88,31 @@ impl Client {
         node: &Arc<str>,
         dialect: Dialect,
         queries: &[String],
-    ) -> Result<Vec<QueryResult>, Failure> {
+    ) -> Result<Vec<QueryResult>, QueryFailure> {
         let pooled_connection = self.connections.remove(node);
         let sent_count = Cell::new(0);
-        let to_failure = |error: QueryError| error.classify(queries, sent_count.get());
+        let to_failure = |error: QueryError| error.into_failure(queries, sent_count.get());
         let run_queries = async {
-            let mut wire = if let Some(wire) = pooled_connection {
-                wire
+            let mut connection = if let Some(connection) = pooled_connection {
+                connection
             } else {
                 let stream = self.net.connect(node, self.port, self.request_timeout).await;
-                let mut wire =
-                    Wire::new(stream.map_err(|error| Failure { attempt_error: error.into(), message: None })?);
-                log_in(dialect, &mut wire, &self.login).await.map_err(to_failure)?;
-                wire
+                let mut connection = BufferedConnection::new(
+                    stream.map_err(|error| QueryFailure { attempt_error: error.into(), message: None })?,
+                );
+                log_in(dialect, &mut connection, &self.login).await.map_err(to_failure)?;
+                connection
             };
             let mut results = Vec::new();
             for query in queries {
                 sent_count.set(sent_count.get() + 1);
-                match run_query(dialect, &mut wire, query).await {
+                match run_query(dialect, &mut connection, query).await {
                     Ok(result) => results.push(result),
                     // Roll back and keep the connection. Conflicts are frequent, and PostgreSQL starts a process for
                     // each new connection.
                     Err(error @ QueryError::Server(_, ErrorClass::RolledBack)) if queries.len() > 1 => {
-                        let is_usable = run_query(dialect, &mut wire, "ROLLBACK").await.is_ok();
-                        return Ok((is_usable.then_some(wire), Err(to_failure(error))));
+                        let is_usable = run_query(dialect, &mut connection, "ROLLBACK").await.is_ok();
+                        return Ok((is_usable.then_some(connection), Err(to_failure(error))));
                     }
                     Err(error) => return Err(to_failure(error)),
                 }
@@ -116,34 +120,42 @@ impl Client {
             // Do not reuse a connection with an open transaction, because the next request would read from a stale
             // snapshot.
             let is_usable = results.last().is_none_or(|result| !result.in_transaction);
-            Ok((is_usable.then_some(wire), Ok(results)))
+            Ok((is_usable.then_some(connection), Ok(results)))
         };
         let on_timeout =
             |_| Err(to_failure(QueryError::Client(format!("{node} did not answer within {:?}", self.request_timeout))));
-        let (wire, results) = timeout(self.request_timeout, run_queries).await.unwrap_or_else(on_timeout)?;
-        self.connections.extend(wire.map(|wire| (node.clone(), wire)));
+        let (connection, results) = timeout(self.request_timeout, run_queries).await.unwrap_or_else(on_timeout)?;
+        self.connections.extend(connection.map(|connection| (node.clone(), connection)));
         results
     }
 }
 
-async fn log_in(dialect: Dialect, wire: &mut Wire<Stream>, login: &Login) -> Result<(), QueryError> {
+async fn log_in(
+    dialect: Dialect,
+    connection: &mut BufferedConnection<Stream>,
+    login: &Login,
+) -> Result<(), QueryError> {
     match dialect {
-        Dialect::Postgres => postgres::log_in(wire, login).await,
-        Dialect::Mysql => mysql::log_in(wire, login).await,
+        Dialect::Postgres => postgres::log_in(connection, login).await,
+        Dialect::Mysql => mysql::log_in(connection, login).await,
     }
 }
 
-async fn run_query(dialect: Dialect, wire: &mut Wire<Stream>, sql: &str) -> Result<QueryResult, QueryError> {
+async fn run_query(
+    dialect: Dialect,
+    connection: &mut BufferedConnection<Stream>,
+    sql: &str,
+) -> Result<QueryResult, QueryError> {
     match dialect {
-        Dialect::Postgres => postgres::query(wire, sql).await,
-        Dialect::Mysql => mysql::query(wire, sql).await,
+        Dialect::Postgres => postgres::query(connection, sql).await,
+        Dialect::Mysql => mysql::query(connection, sql).await,
     }
 }
 
 impl QueryError {
-    /// Converts this error into a [`Failure`]. `sent_count` is the number of `queries` that were sent before the error
-    /// occurred.
-    pub(super) fn classify(self, queries: &[String], sent_count: usize) -> Failure {
+    /// Converts this error into a [`QueryFailure`]. `sent_count` is the number of `queries` that were sent before the
+    /// error occurred.
+    pub(super) fn into_failure(self, queries: &[String], sent_count: usize) -> QueryFailure {
         let reason = self.to_string();
         let (class, message, indeterminate_error) = match self {
             QueryError::Server(message, class) => (class, Some(message), CallError::Lost(reason.clone())),
@@ -162,64 +174,72 @@ impl QueryError {
             ErrorClass::Unavailable => AttemptError::Unavailable(CallError::Refused(reason)),
             ErrorClass::RolledBack | ErrorClass::Unknown => AttemptError::Final(CallError::Refused(reason)),
         };
-        Failure { attempt_error, message }
+        QueryFailure { attempt_error, message }
     }
 }
 
 /// Decides the outcome of a request that consists of one query.
-pub(crate) fn interpret(interpreter: &Interpreter<'_>, result: Result<QueryResult, Failure>) -> Outcome {
+pub(crate) fn interpret(
+    interpreter: &ResponseInterpreter<'_>,
+    result: Result<QueryResult, QueryFailure>,
+) -> AttemptResult {
     match result {
-        Err(Failure { attempt_error, message: Some(message) }) => {
+        Err(QueryFailure { attempt_error, message: Some(message) }) => {
             interpreter.with_overrides(&message, || Err(attempt_error))
         }
-        Err(Failure { attempt_error, message: None }) => Err(attempt_error),
-        Ok(result) if !interpreter.intent.is_read() && (result.in_transaction || result.rolled_back) => {
-            Effect::Unknown.into_result("the query did not commit its transaction; end it with COMMIT")
+        Err(QueryFailure { attempt_error, message: None }) => Err(attempt_error),
+        Ok(result) if !interpreter.purpose.is_read() && (result.in_transaction || result.rolled_back) => {
+            WriteEffect::Unknown.into_result("the query did not commit its transaction; end it with COMMIT")
         }
         Ok(result) => interpret_result(interpreter, result),
     }
 }
 
 /// Decides the outcome of a successful query or transaction step.
-pub(crate) fn interpret_result(interpreter: &Interpreter<'_>, result: QueryResult) -> Outcome {
-    let Interpreter { request, intent, .. } = *interpreter;
+pub(crate) fn interpret_result(interpreter: &ResponseInterpreter<'_>, result: QueryResult) -> AttemptResult {
+    let ResponseInterpreter { request, purpose: intent, .. } = *interpreter;
     let to_value = |mut rows: Vec<Json>| match rows.len() {
-        0 | 1 if intent != Intent::ReadList => rows.pop().unwrap_or_default(),
+        0 | 1 if intent != RequestPurpose::ReadList => rows.pop().unwrap_or_default(),
         _ => Json::Array(rows),
     };
     let mut values: Vec<Json> = result.result_sets.into_iter().map(to_value).collect();
-    let counts = result.row_counts;
-    let text =
-        values.last().map(to_plain_text).or(counts.last().map(u64::to_string)).unwrap_or_else(|| "no result".into());
-    interpreter.with_overrides(&text, || match intent {
+    let row_counts = result.row_counts;
+    let result_text = values
+        .last()
+        .map(to_plain_text)
+        .or(row_counts.last().map(u64::to_string))
+        .unwrap_or_else(|| "no result".into());
+    interpreter.with_overrides(&result_text, || match intent {
         _ if intent.is_read() || request.has_selector() => interpreter
             .interpret_value(values.pop().ok_or_else(|| unreadable_response_error("the query has no result set"))?),
         // Any of the statements could be the comparison, so the outcome is definite only if all statements report the
         // same effect.
-        Intent::Cas => {
-            let mut outcomes = counts
+        RequestPurpose::Cas => {
+            let mut outcomes = row_counts
                 .into_iter()
                 .map(Json::from)
                 .chain(values)
                 .map(|statement_result| interpreter.interpret_value(statement_result));
             let no_result_message = "no result: a compare-and-set must change a row, or select true or false";
-            let first_outcome = outcomes.next().unwrap_or_else(|| Effect::Unknown.into_result(no_result_message));
-            if outcomes.all(|other| outcome_effect(&other) == outcome_effect(&first_outcome)) {
+            let first_outcome = outcomes.next().unwrap_or_else(|| WriteEffect::Unknown.into_result(no_result_message));
+            if outcomes.all(|outcome| outcome_effect(&outcome) == outcome_effect(&first_outcome)) {
                 return first_outcome;
             }
-            Effect::Unknown.into_result("the statements of the compare-and-set have conflicting results")
+            WriteEffect::Unknown.into_result("the statements of the compare-and-set have conflicting results")
         }
-        Intent::Write if counts.iter().any(|count| *count > 0) => Ok(None),
+        RequestPurpose::Write if row_counts.iter().any(|count| *count > 0) => Ok(None),
         // A rule or a trigger can redirect a write, so that it has an effect despite a count of zero.
-        Intent::Write if !counts.is_empty() => Effect::Unknown.into_result("the query changed no rows"),
+        RequestPurpose::Write if !row_counts.is_empty() => {
+            WriteEffect::Unknown.into_result("the query changed no rows")
+        }
         _ => values.pop().map_or(Ok(None), |value| interpreter.interpret_value(value)),
     })
 }
 
-fn outcome_effect(outcome: &Outcome) -> Effect {
+fn outcome_effect(outcome: &AttemptResult) -> WriteEffect {
     match outcome {
-        Ok(_) => Effect::Applied,
-        Err(AttemptError::Final(CallError::Refused(_))) => Effect::NotApplied,
-        Err(_) => Effect::Unknown,
+        Ok(_) => WriteEffect::Applied,
+        Err(AttemptError::Final(CallError::Refused(_))) => WriteEffect::NotApplied,
+        Err(_) => WriteEffect::Unknown,
     }
 }

@@ -2,7 +2,7 @@
 
 /// Returns the first keyword of each statement in upper case. Comments and quoted text are skipped.
 pub(crate) fn leading_keywords(sql: &str) -> Vec<String> {
-    let (mut verbs, mut rest, mut is_at_start) = (Vec::new(), sql, true);
+    let (mut keywords, mut rest, mut is_at_statement_start) = (Vec::new(), sql, true);
     while let Some(first_char) = rest.chars().next() {
         let word_length = rest.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(rest.len());
         let skip_delimited =
@@ -10,30 +10,30 @@ pub(crate) fn leading_keywords(sql: &str) -> Vec<String> {
         rest = match first_char {
             '\'' | '"' | '`' => skip_delimited(&rest[..1], &rest[..1]),
             '-' if rest.starts_with("--") => skip_delimited("--", "\n"),
-            '#' if is_at_start => skip_delimited("#", "\n"),
+            '#' if is_at_statement_start => skip_delimited("#", "\n"),
             '/' if rest.starts_with("/*") => skip_delimited("/*", "*/"),
             '$' if rest.starts_with("$$") => skip_delimited("$$", "$$"),
             _ if word_length > 0 => {
-                if std::mem::take(&mut is_at_start) {
-                    verbs.push(rest[..word_length].to_ascii_uppercase());
+                if std::mem::take(&mut is_at_statement_start) {
+                    keywords.push(rest[..word_length].to_ascii_uppercase());
                 }
                 &rest[word_length..]
             }
             _ => {
-                is_at_start |= first_char == ';';
+                is_at_statement_start |= first_char == ';';
                 &rest[first_char.len_utf8()..]
             }
         };
     }
-    verbs
+    keywords
 }
 
 /// Returns whether `sql` can commit changes and then fail. This is possible if `sql` calls a procedure or has
 /// statements after a `COMMIT`.
 pub(super) fn may_commit_before_failing(sql: &str) -> bool {
-    let verbs = leading_keywords(sql);
-    verbs.iter().any(|verb| ["CALL", "DO", "EXECUTE", "XA"].contains(&verb.as_str()))
-        || verbs.iter().rev().skip(1).any(|verb| ["COMMIT", "END"].contains(&verb.as_str()))
+    let keywords = leading_keywords(sql);
+    keywords.iter().any(|keyword| ["CALL", "DO", "EXECUTE", "XA"].contains(&keyword.as_str()))
+        || keywords.iter().rev().skip(1).any(|keyword| ["COMMIT", "END"].contains(&keyword.as_str()))
         // A MariaDB compound statement (`BEGIN NOT ATOMIC ... END`) commits its statements one by one.
         || sql.to_ascii_uppercase().contains("NOT ATOMIC")
 }

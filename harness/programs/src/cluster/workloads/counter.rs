@@ -8,19 +8,19 @@ use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Invocation, Op, Workload, objects};
 use serde_json::Value as Json;
 
-use super::{Counter, Definition, RequestTable, TableField, placeholder_client, unknown_operation_error};
-use crate::cluster::outcome::Intent;
+use super::{Counter, RequestTable, TableAccessors, WorkloadDefinition, placeholder_client, unknown_operation_error};
+use crate::cluster::outcome::RequestPurpose;
 use crate::cluster::request::Request;
 use crate::cluster::request_checks::{validate_key_placeholder, validate_value_placeholder};
 use crate::cluster::requester::{RequestArgs, Requester};
 use crate::cluster::values::decode_counter;
 
 /// The `counter` workload.
-pub(super) static COUNTER: Definition = Definition {
+pub(super) static COUNTER: WorkloadDefinition = WorkloadDefinition {
     workload: Workload { name: "counter", ..objects::counter(placeholder_client) },
-    keys: Some((KeyDistribution::DEFAULT_FOR_OPERATIONS, objects::generate_increments)),
-    decode,
-    table: Some(TableField {
+    key_generation: Some((KeyDistribution::DEFAULT_FOR_OPERATIONS, objects::generate_increments)),
+    decode_result,
+    table_accessors: Some(TableAccessors {
         get: |cluster| Some(cluster.counter.as_ref()?),
         get_mut: |cluster| Some(cluster.counter.as_mut()?),
     }),
@@ -31,11 +31,11 @@ impl RequestTable for Counter {
         vec![&self.read, &self.increment]
     }
 
-    fn requests_mut(&mut self) -> Vec<(&'static str, Intent, &mut Request)> {
-        vec![("read", Intent::Read, &mut self.read), ("increment", Intent::Write, &mut self.increment)]
+    fn requests_mut(&mut self) -> Vec<(&'static str, RequestPurpose, &mut Request)> {
+        vec![("read", RequestPurpose::Read, &mut self.read), ("increment", RequestPurpose::Write, &mut self.increment)]
     }
 
-    fn validate_request(&self, request: &Request, _: Intent) -> Result<(), String> {
+    fn validate_request(&self, request: &Request, _: RequestPurpose) -> Result<(), String> {
         validate_value_placeholder(request, false)?;
         validate_key_placeholder(request, self)
     }
@@ -44,7 +44,7 @@ impl RequestTable for Counter {
         Box::pin(async move {
             match op.f.as_str() {
                 "increment" => requester
-                    .send(node, (&self.increment, Intent::Write, RequestArgs::from_op(op)))
+                    .send(node, (&self.increment, RequestPurpose::Write, RequestArgs::from_op(op)))
                     .await
                     .map(|_| Value::Nil),
                 "read" => decode_counter(requester.read(node, &self.read, RequestArgs::from_op(op)).await?),
@@ -59,6 +59,6 @@ impl RequestTable for Counter {
 }
 
 /// Converts a client program's result to the value in the history.
-fn decode(op: &Op, value: Option<Json>) -> Result<Value, CallError> {
+fn decode_result(op: &Op, value: Option<Json>) -> Result<Value, CallError> {
     if op.f == "read" { decode_counter(value) } else { Ok(Value::Nil) }
 }

@@ -8,19 +8,19 @@ use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Invocation, Op, Workload, objects};
 use serde_json::{Value as Json, json};
 
-use super::{Definition, Lists, RequestTable, TableField, placeholder_client, unknown_operation_error};
-use crate::cluster::outcome::Intent;
+use super::{Lists, RequestTable, TableAccessors, WorkloadDefinition, placeholder_client, unknown_operation_error};
+use crate::cluster::outcome::RequestPurpose;
 use crate::cluster::request::Request;
 use crate::cluster::request_checks::{validate_key_placeholder, validate_value_placeholder};
 use crate::cluster::requester::{RequestArgs, Requester};
 use crate::cluster::values::decode_list;
 
 /// The `lists` workload.
-pub(super) static LISTS_OF_NUMBERS: Definition = Definition {
+pub(super) static LISTS: WorkloadDefinition = WorkloadDefinition {
     workload: Workload { name: "lists", ..objects::lists(placeholder_client) },
-    keys: Some((KeyDistribution::DEFAULT_FOR_OPERATIONS, objects::generate_appends)),
-    decode: decode_steps,
-    table: Some(TableField {
+    key_generation: Some((KeyDistribution::DEFAULT_FOR_OPERATIONS, objects::generate_appends)),
+    decode_result: decode_steps,
+    table_accessors: Some(TableAccessors {
         get: |cluster| Some(cluster.lists.as_ref()?),
         get_mut: |cluster| Some(cluster.lists.as_mut()?),
     }),
@@ -31,18 +31,18 @@ impl RequestTable for Lists {
         vec![&self.read, &self.append]
     }
 
-    fn requests_mut(&mut self) -> Vec<(&'static str, Intent, &mut Request)> {
-        vec![("read", Intent::ReadList, &mut self.read), ("append", Intent::Write, &mut self.append)]
+    fn requests_mut(&mut self) -> Vec<(&'static str, RequestPurpose, &mut Request)> {
+        vec![("read", RequestPurpose::ReadList, &mut self.read), ("append", RequestPurpose::Write, &mut self.append)]
     }
 
-    fn validate_request(&self, request: &Request, intent: Intent) -> Result<(), String> {
-        validate_value_placeholder(request, intent == Intent::Write)?;
+    fn validate_request(&self, request: &Request, intent: RequestPurpose) -> Result<(), String> {
+        validate_value_placeholder(request, intent == RequestPurpose::Write)?;
         validate_key_placeholder(request, self)
     }
 
     fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         Box::pin(async move {
-            let step = op.args.first().and_then(Step::from_json).ok_or_else(|| unknown_operation_error(op))?;
+            let step = op.args.first().and_then(TxnStep::from_json).ok_or_else(|| unknown_operation_error(op))?;
             let response = requester.send(node, step.request(&self.append, &self.read)).await?;
             Ok(Op::new(&op.f, [step.to_completed_json(response)?]).value())
         })
@@ -70,29 +70,33 @@ pub(super) fn decode_steps(op: &Op, value: Option<Json>) -> Result<Value, CallEr
 }
 
 /// One step of a list operation: `["append", KEY, NUMBER]` or `["r", KEY, null]`.
-pub(super) struct Step<'o> {
+pub(super) struct TxnStep<'o> {
     is_append: bool,
     placeholder_values: RequestArgs<'o>,
 }
 
-impl<'o> Step<'o> {
+impl<'o> TxnStep<'o> {
     /// Parses a step from its JSON form. Returns `None` if the step is malformed.
-    pub(super) fn from_json(step: &'o Json) -> Option<Step<'o>> {
+    pub(super) fn from_json(step: &'o Json) -> Option<TxnStep<'o>> {
         match step.as_array()?.get(..3)? {
-            [Json::String(f), Json::String(key), value] => Some(Step {
-                is_append: f == "append",
-                placeholder_values: RequestArgs { key, value: Some(value), old: None },
+            [Json::String(step_kind), Json::String(key), value] => Some(TxnStep {
+                is_append: step_kind == "append",
+                placeholder_values: RequestArgs { key, value: Some(value), expected_value: None },
             }),
             _ => None,
         }
     }
 
     /// Returns the request to send for this step, with its intent and placeholder values.
-    pub(super) fn request(&self, append: &'o Request, read: &'o Request) -> (&'o Request, Intent, RequestArgs<'o>) {
+    pub(super) fn request(
+        &self,
+        append_request: &'o Request,
+        read_request: &'o Request,
+    ) -> (&'o Request, RequestPurpose, RequestArgs<'o>) {
         if self.is_append {
-            (append, Intent::Write, self.placeholder_values)
+            (append_request, RequestPurpose::Write, self.placeholder_values)
         } else {
-            (read, Intent::ReadList, self.placeholder_values)
+            (read_request, RequestPurpose::ReadList, self.placeholder_values)
         }
     }
 
@@ -112,8 +116,9 @@ mod tests {
 
     #[test]
     fn flattens_rows_with_several_numbers_into_one_list() {
-        let read = json!(["r", "k", null]);
-        let complete_read = |response| Step::from_json(&read).expect("it is a step").to_completed_json(Some(response));
+        let read_step = json!(["r", "k", null]);
+        let complete_read =
+            |response| TxnStep::from_json(&read_step).expect("it is a step").to_completed_json(Some(response));
         for response in [json!("1 2 3"), json!([1, 2, 3]), json!(["1", "2", "3"]), json!(["1 2", "3"])] {
             assert_eq!(complete_read(response), Ok(json!(["r", "k", [1, 2, 3]])));
         }

@@ -2,12 +2,12 @@
 
 use netsplit_workloads::{Workload, mutex};
 
-use super::{Definition, placeholder_client};
+use super::{WorkloadDefinition, placeholder_client};
 
 /// The `lock` workload. Its operations have no result, so the history repeats their arguments.
-pub(super) static LOCK: Definition = Definition {
+pub(super) static LOCK: WorkloadDefinition = WorkloadDefinition {
     workload: Workload { name: "lock", ..mutex::mutex(placeholder_client) },
-    keys: None,
-    decode: |op, _| Ok(op.value()),
-    table: None,
+    key_generation: None,
+    decode_result: |op, _| Ok(op.value()),
+    table_accessors: None,
 };

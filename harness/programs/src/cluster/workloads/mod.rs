@@ -1,6 +1,7 @@
 //! The workloads for real programs.
 //!
-//! Each workload has a [`Definition`] in a file of this directory and one entry in the table below. All other code
+//! Each workload has a [`WorkloadDefinition`] in a file of this directory and one entry in the table below. All other
+//! code
 //! reaches a workload through its definition. See "Add a workload" in `docs/extending.md`.
 
 mod counter;
@@ -21,12 +22,12 @@ pub use netsplit_core::cluster::clients::{ClientWorkload, Counter, Lists, Regist
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::load::KeyDistribution;
-use netsplit_workloads::{Client, Invocation, Op, Script, Shape, Workload};
+use netsplit_workloads::{Client, Invocation, Op, Script, Workload, WorkloadShape};
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
-use super::lines::ClientProgram;
-use super::outcome::Intent;
+use super::line_protocol::ClientProgram;
+use super::outcome::RequestPurpose;
 use super::request::Request;
 use super::requester::Requester;
 use super::{ClusterView, ProgramCluster};
@@ -36,14 +37,14 @@ use super::{ClusterView, ProgramCluster};
 macro_rules! workloads {
     ($($variant:ident => $definition:path,)*) => {
         /// Returns the definition of a workload.
-        fn definition_of(does: ClientWorkload) -> &'static Definition {
+        fn definition_of(does: ClientWorkload) -> &'static WorkloadDefinition {
             match does {
                 $(ClientWorkload::$variant => &$definition,)*
             }
         }
 
         /// Every workload. If a config has several request tables, the first one in this order is the default.
-        static DEFINITIONS: &[&Definition] = &[$(&$definition,)*];
+        static DEFINITIONS: &[&WorkloadDefinition] = &[$(&$definition,)*];
     };
 }
 
@@ -52,31 +53,31 @@ workloads! {
     CasRegisters => registers::CAS_REGISTERS,
     Set => set::SET,
     Counter => counter::COUNTER,
-    Lists => lists::LISTS_OF_NUMBERS,
+    Lists => lists::LISTS,
     Transactions => transactions::TRANSACTIONS,
     Lock => lock::LOCK,
     Queue => queue::QUEUE,
     ExactlyOnceQueue => queue::EXACTLY_ONCE_QUEUE,
 }
 
-/// A function that generates the clients' scripts for a given key configuration.
-pub(super) type ScriptGenerator = fn(&mut ChaCha8Rng, &Shape, KeyDistribution) -> Vec<Script>;
+/// A function that generates the clients' scripts for a given key distribution.
+pub(super) type ScriptGenerator = fn(&mut ChaCha8Rng, &WorkloadShape, KeyDistribution) -> Vec<Script>;
 
 /// Everything that netsplit needs to run one workload against real programs.
-pub(super) struct Definition {
+pub(super) struct WorkloadDefinition {
     /// The name, the operations and the checkers. The name is also the name of the request table, if there is one.
     pub(super) workload: Workload,
-    /// The key configuration for seed 0, and the script generator that uses it. `None` if the keys do not vary by seed.
-    pub(super) keys: Option<(KeyDistribution, ScriptGenerator)>,
+    /// The key distribution for seed 0, and the script generator that uses it. `None` if the keys do not vary by seed.
+    pub(super) key_generation: Option<(KeyDistribution, ScriptGenerator)>,
     /// Converts the `value` of a client program's `ok` response to the value in the history. A missing or null
     /// `value` is passed as `None`.
-    pub(super) decode: fn(&Op, Option<Json>) -> Result<Value, CallError>,
+    pub(super) decode_result: fn(&Op, Option<Json>) -> Result<Value, CallError>,
     /// The location of the request table in the config. `None` if only a client program can run the workload.
-    table: Option<TableField>,
+    table_accessors: Option<TableAccessors>,
 }
 
 /// Accessors for the field of [`ProgramCluster`] that holds a workload's request table.
-struct TableField {
+struct TableAccessors {
     get: fn(&ProgramCluster) -> Option<&dyn RequestTable>,
     get_mut: fn(&mut ProgramCluster) -> Option<&mut dyn RequestTable>,
 }
@@ -87,7 +88,7 @@ pub(super) trait RequestTable {
     fn requests(&self) -> Vec<&Request>;
 
     /// Returns all requests of the table, each with its TOML key and its intent.
-    fn requests_mut(&mut self) -> Vec<(&'static str, Intent, &mut Request)>;
+    fn requests_mut(&mut self) -> Vec<(&'static str, RequestPurpose, &mut Request)>;
 
     /// Checks that the table is runnable. Unlike [`RequestTable::validate_request`], this check also applies to
     /// capsules.
@@ -95,8 +96,8 @@ pub(super) trait RequestTable {
         Ok(())
     }
 
-    /// Checks one of the table's requests for mistakes, such as a placeholder that would have no value.
-    fn validate_request(&self, request: &Request, intent: Intent) -> Result<(), String>;
+    /// Checks one of the table's requests for errors, such as a placeholder that would have no value.
+    fn validate_request(&self, request: &Request, intent: RequestPurpose) -> Result<(), String>;
 
     /// Performs one operation by sending requests, starting at `node`.
     fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a>;
@@ -105,24 +106,24 @@ pub(super) trait RequestTable {
     fn clone_boxed(&self) -> Box<dyn RequestTable>;
 }
 
-impl Definition {
+impl WorkloadDefinition {
     /// Looks up a workload by name. An unknown name is an error.
     ///
     /// The two register workloads share a name and decode responses in the same way. Use
     /// [`ClusterView::definition`] to distinguish them.
-    pub(super) fn by_name(name: &str) -> Result<&'static Definition, String> {
+    pub(super) fn by_name(name: &str) -> Result<&'static WorkloadDefinition, String> {
         let definition = DEFINITIONS.iter().copied().find(|definition| definition.workload.name == name);
         definition.ok_or_else(|| format!("`{name}` is not a workload for real programs"))
     }
 
     /// Returns this workload's request table, if the config has one.
     fn request_table<'c>(&self, cluster: &'c ProgramCluster) -> Option<&'c dyn RequestTable> {
-        (self.table.as_ref()?.get)(cluster)
+        (self.table_accessors.as_ref()?.get)(cluster)
     }
 }
 
 /// A placeholder client that fails every operation. It is used when no cluster config defines the workload's requests.
-/// See [`ClusterView::client`] for the real client.
+/// See [`ClusterView::create_client`] for the real client.
 struct PlaceholderClient;
 
 impl Client for PlaceholderClient {
@@ -146,7 +147,7 @@ pub(super) fn visit_request_tables(
     mut visit: impl FnMut(&'static str, &mut dyn RequestTable),
 ) {
     for definition in DEFINITIONS {
-        if let Some(table) = definition.table.as_ref().and_then(|field| (field.get_mut)(cluster)) {
+        if let Some(table) = definition.table_accessors.as_ref().and_then(|field| (field.get_mut)(cluster)) {
             visit(definition.workload.name, table);
         }
     }
@@ -159,8 +160,8 @@ impl ClusterView<'_> {
     }
 
     /// Returns the request table of a workload, or `None` if the config has no table with this name.
-    pub(super) fn request_table(&self, workload: &str) -> Option<&dyn RequestTable> {
-        self.request_tables().find_map(|(name, table)| (name == workload).then_some(table))
+    pub(super) fn request_table(&self, workload_name: &str) -> Option<&dyn RequestTable> {
+        self.request_tables().find_map(|(name, table)| (name == workload_name).then_some(table))
     }
 
     /// Returns the requests that clients send: the workload requests, the health check and the discovery request.
@@ -179,12 +180,12 @@ impl ClusterView<'_> {
     }
 
     /// Returns the definition of a workload, or `None` if the config does not enable a workload with this name.
-    pub(super) fn definition(&self, workload: &str) -> Option<&'static Definition> {
-        self.definitions().find(|definition| definition.workload.name == workload)
+    pub(super) fn definition(&self, workload_name: &str) -> Option<&'static WorkloadDefinition> {
+        self.definitions().find(|definition| definition.workload.name == workload_name)
     }
 
     /// Returns the workloads of the client program, followed by the workloads that have a request table.
-    fn definitions(&self) -> impl Iterator<Item = &'static Definition> {
+    fn definitions(&self) -> impl Iterator<Item = &'static WorkloadDefinition> {
         let program_workloads = self.client.iter().flat_map(|client| &client.does).map(|kind| definition_of(*kind));
         program_workloads
             .chain(DEFINITIONS.iter().copied().filter(|definition| definition.request_table(self).is_some()))
@@ -217,19 +218,20 @@ mod tests {
 
     #[test]
     fn shared_and_mutable_accessors_find_the_same_requests() {
-        let with_cas = ALL_TABLES.replace("registers = {", "registers = { cas.put = '/{key}/{old}/{value}',");
-        for config in [ALL_TABLES, &with_cas] {
+        let config_with_cas = ALL_TABLES.replace("registers = {", "registers = { cas.put = '/{key}/{old}/{value}',");
+        for config in [ALL_TABLES, &config_with_cas] {
             let mut cluster = parse(config).unwrap();
-            let mut visited = Vec::new();
+            let mut visited_requests = Vec::new();
             visit_request_tables(&mut cluster, |name, table| {
-                visited.extend(table.requests_mut().into_iter().map(|(_, _, request)| (name, request.clone())));
+                visited_requests
+                    .extend(table.requests_mut().into_iter().map(|(_, _, request)| (name, request.clone())));
             });
             let view = ClusterView(&cluster);
             let tables = view.request_tables();
-            let shared_requests = tables.flat_map(|(name, table)| {
+            let requests_by_shared_ref = tables.flat_map(|(name, table)| {
                 table.requests().into_iter().map(move |table_request| (name, table_request.clone()))
             });
-            assert_eq!(shared_requests.collect::<Vec<_>>(), visited);
+            assert_eq!(requests_by_shared_ref.collect::<Vec<_>>(), visited_requests);
         }
     }
 
@@ -238,6 +240,6 @@ mod tests {
         let cluster = parse(ALL_TABLES).unwrap();
         let cluster = ClusterView(&cluster);
         assert!(cluster.definition("bank").is_none() && cluster.request_table("bank").is_none());
-        assert!(Definition::by_name("bank").is_err());
+        assert!(WorkloadDefinition::by_name("bank").is_err());
     }
 }

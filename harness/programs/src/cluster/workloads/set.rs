@@ -9,20 +9,20 @@ use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::{Invocation, Op, Workload, objects};
 use serde_json::Value as Json;
 
-use super::{Definition, RequestTable, Set, TableField, placeholder_client, unknown_operation_error};
+use super::{RequestTable, Set, TableAccessors, WorkloadDefinition, placeholder_client, unknown_operation_error};
 use crate::cluster::membership::find_members;
-use crate::cluster::outcome::Intent;
+use crate::cluster::outcome::RequestPurpose;
 use crate::cluster::request::Request;
 use crate::cluster::request_checks::reject_if;
 use crate::cluster::requester::{RequestArgs, Requester};
 use crate::cluster::values::{decode_list, to_history_value};
 
 /// The `set` workload.
-pub(super) static SET: Definition = Definition {
+pub(super) static SET: WorkloadDefinition = WorkloadDefinition {
     workload: Workload { name: "set", ..objects::set(placeholder_client) },
-    keys: None,
-    decode,
-    table: Some(TableField {
+    key_generation: None,
+    decode_result,
+    table_accessors: Some(TableAccessors {
         get: |cluster| Some(cluster.set.as_ref()?),
         get_mut: |cluster| Some(cluster.set.as_mut()?),
     }),
@@ -36,13 +36,13 @@ impl RequestTable for Set {
         vec![&self.read, &self.add]
     }
 
-    fn requests_mut(&mut self) -> Vec<(&'static str, Intent, &mut Request)> {
-        vec![("read", Intent::ReadList, &mut self.read), ("add", Intent::Write, &mut self.add)]
+    fn requests_mut(&mut self) -> Vec<(&'static str, RequestPurpose, &mut Request)> {
+        vec![("read", RequestPurpose::ReadList, &mut self.read), ("add", RequestPurpose::Write, &mut self.add)]
     }
 
-    fn validate_request(&self, request: &Request, _: Intent) -> Result<(), String> {
-        let has_parts = self.parts.is_some_and(|parts| parts.get() > 1);
-        reject_if(has_parts && !request.has_key(), "`parts` needs `{key}` in both `add` and `read`")
+    fn validate_request(&self, request: &Request, _: RequestPurpose) -> Result<(), String> {
+        let has_multiple_parts = self.parts.is_some_and(|parts| parts.get() > 1);
+        reject_if(has_multiple_parts && !request.has_key(), "`parts` needs `{key}` in both `add` and `read`")
     }
 
     fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
@@ -51,21 +51,22 @@ impl RequestTable for Set {
                 "add" => {
                     let key = &self.part_key(op.args.first().and_then(Json::as_u64));
                     requester
-                        .send(node, (&self.add, Intent::Write, RequestArgs { key, ..RequestArgs::from_op(op) }))
+                        .send(node, (&self.add, RequestPurpose::Write, RequestArgs { key, ..RequestArgs::from_op(op) }))
                         .await
                         .map(|_| op.value())
                 }
                 "read" if self.read.uses_placeholder("value") => {
-                    let chunk = op.args.len().div_ceil(MAX_CONCURRENT_LOOKUPS).max(1);
-                    let lookups = op.args.chunks(chunk).map(|chunk| find_members(requester.fork(), node, self, chunk));
+                    let chunk_size = op.args.len().div_ceil(MAX_CONCURRENT_LOOKUPS).max(1);
+                    let lookups =
+                        op.args.chunks(chunk_size).map(|elements| find_members(requester.fork(), node, self, elements));
                     Ok(Value::list(try_join_all(lookups).await?.concat()))
                 }
                 "read" => {
                     let mut members = Vec::new();
-                    for part in 0..self.parts.map_or(1, NonZeroU8::get) {
-                        let key = &self.part_key(Some(part.into()));
+                    for part_index in 0..self.parts.map_or(1, NonZeroU8::get) {
+                        let key = &self.part_key(Some(part_index.into()));
                         let read_request =
-                            (&self.read, Intent::ReadList, RequestArgs { key, ..RequestArgs::default() });
+                            (&self.read, RequestPurpose::ReadList, RequestArgs { key, ..RequestArgs::default() });
                         members.extend(decode_list(requester.send(node, read_request).await?)?);
                     }
                     Ok(Value::list(members.iter().map(to_history_value)))
@@ -81,6 +82,6 @@ impl RequestTable for Set {
 }
 
 /// Converts a client program's result to the value in the history.
-fn decode(op: &Op, value: Option<Json>) -> Result<Value, CallError> {
+fn decode_result(op: &Op, value: Option<Json>) -> Result<Value, CallError> {
     if op.f == "read" { Ok(Value::list(decode_list(value)?.iter().map(to_history_value))) } else { Ok(op.value()) }
 }

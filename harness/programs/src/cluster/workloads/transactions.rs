@@ -6,25 +6,27 @@ use netsplit_workloads::append::{self, APPEND};
 use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Invocation, Op, Workload};
 
-use super::lists::{Step, decode_steps};
-use super::{Definition, RequestTable, TableField, Transactions, placeholder_client, unknown_operation_error};
-use crate::cluster::outcome::Intent;
+use super::lists::{TxnStep, decode_steps};
+use super::{
+    RequestTable, TableAccessors, Transactions, WorkloadDefinition, placeholder_client, unknown_operation_error,
+};
+use crate::cluster::outcome::RequestPurpose;
 use crate::cluster::protocol::statements::leading_keywords;
 use crate::cluster::request::Request;
 use crate::cluster::request_checks::{reject_if, validate_key_placeholder, validate_value_placeholder};
 use crate::cluster::requester::Requester;
 
 /// The `transactions` workload.
-pub(super) static TRANSACTIONS: Definition = Definition {
+pub(super) static TRANSACTIONS: WorkloadDefinition = WorkloadDefinition {
     workload: Workload {
         name: "transactions",
         about: "transactions that append to lists and read them: isolation as Adya defines it",
         client: placeholder_client,
         ..APPEND
     },
-    keys: Some((KeyDistribution::DEFAULT_FOR_TRANSACTIONS, append::generate_with_keys)),
-    decode: decode_steps,
-    table: Some(TableField {
+    key_generation: Some((KeyDistribution::DEFAULT_FOR_TRANSACTIONS, append::generate_with_keys)),
+    decode_result: decode_steps,
+    table_accessors: Some(TableAccessors {
         get: |cluster| Some(cluster.transactions.as_ref()?),
         get_mut: |cluster| Some(cluster.transactions.as_mut()?),
     }),
@@ -35,8 +37,8 @@ impl RequestTable for Transactions {
         vec![&self.read, &self.append]
     }
 
-    fn requests_mut(&mut self) -> Vec<(&'static str, Intent, &mut Request)> {
-        vec![("read", Intent::ReadList, &mut self.read), ("append", Intent::Write, &mut self.append)]
+    fn requests_mut(&mut self) -> Vec<(&'static str, RequestPurpose, &mut Request)> {
+        vec![("read", RequestPurpose::ReadList, &mut self.read), ("append", RequestPurpose::Write, &mut self.append)]
     }
 
     fn validate(&self) -> Result<(), String> {
@@ -48,15 +50,15 @@ impl RequestTable for Transactions {
         )
     }
 
-    fn validate_request(&self, request: &Request, intent: Intent) -> Result<(), String> {
-        validate_value_placeholder(request, intent == Intent::Write)?;
+    fn validate_request(&self, request: &Request, intent: RequestPurpose) -> Result<(), String> {
+        validate_value_placeholder(request, intent == RequestPurpose::Write)?;
         validate_key_placeholder(request, self)?;
         let Some((_, statement)) = request.statement() else { return Ok(()) };
         let options = request.options();
         reject_if(
             leading_keywords(statement.as_str())
                 .iter()
-                .any(|verb| ["START", "COMMIT", "ROLLBACK"].contains(&verb.as_str())),
+                .any(|keyword| ["START", "COMMIT", "ROLLBACK"].contains(&keyword.as_str())),
             "netsplit begins and commits each transaction itself; write only the statements of one step",
         )?;
         reject_if(
@@ -64,23 +66,23 @@ impl RequestTable for Transactions {
             "`ok` and `none` have no effect in a transaction, because an error aborts it",
         )?;
         reject_if(
-            self.requests()
-                .iter()
-                .any(|sibling| sibling.port != request.port || sibling.options().login != options.login),
+            self.requests().iter().any(|other_request| {
+                other_request.port != request.port || other_request.options().login != options.login
+            }),
             "a transaction uses one connection; give both requests the same `port`, `user`, `password` and `database`",
         )
     }
 
     fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         Box::pin(async move {
-            let steps: Vec<Step<'_>> = op
+            let steps: Vec<TxnStep<'_>> = op
                 .args
                 .iter()
-                .map(Step::from_json)
+                .map(TxnStep::from_json)
                 .collect::<Option<_>>()
                 .ok_or_else(|| unknown_operation_error(op))?;
             let requests: Vec<_> = steps.iter().map(|step| step.request(&self.append, &self.read)).collect();
-            let responses = requester.transact(node, &requests).await?;
+            let responses = requester.run_transaction(node, &requests).await?;
             let completed_steps = steps
                 .iter()
                 .zip(responses)

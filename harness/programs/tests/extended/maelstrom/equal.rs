@@ -5,7 +5,7 @@ use std::process::Command;
 
 use netsplit_processes::Engine;
 
-use super::{PYTHON, require, run_python_node};
+use super::{PYTHON, require_program, run_python_node};
 use netsplit_core::capsule::digest;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
@@ -16,7 +16,7 @@ const CHILD_ENV_VAR: &str = "NETSPLIT_TEST_ALONE";
 
 #[test]
 fn a_run_in_another_process_is_equal() {
-    require(PYTHON);
+    require_program(PYTHON);
     let trial = run_python_node("broadcast", true, 7);
     let digest = digest::compute(&trial.recording);
     if std::env::var_os(CHILD_ENV_VAR).is_some() {
@@ -32,7 +32,7 @@ fn a_run_in_another_process_is_equal() {
 
 #[test]
 fn serialized_plan_reproduces_the_digest() {
-    require(PYTHON);
+    require_program(PYTHON);
     let trial = run_python_node("lin-kv", false, 3);
     let json = serde_json::to_string(&trial.case.plan).unwrap();
     let case = Case::from_plan(serde_json::from_str(&json).unwrap(), &Registry::builtin()).unwrap();

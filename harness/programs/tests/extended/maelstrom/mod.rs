@@ -13,21 +13,21 @@ use netsplit_nemesis::{Fault, Step};
 use netsplit_processes::Engine;
 use tempfile::TempDir;
 
-use crate::{PYTHON, require};
+use crate::{PYTHON, require_program};
 use netsplit_core::judge::Overall;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
 use netsplit_programs::maelstrom::Maelstrom;
-use netsplit_programs::maelstrom::options::Kind;
+use netsplit_programs::maelstrom::options::WorkloadKind;
 
-const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/extended/maelstrom/node.py");
+const PYTHON_NODE_PATH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/extended/maelstrom/node.py");
 
 /// Runs `command` on three nodes for ten seconds, with partitions.
-fn run(options: Maelstrom, command: &[&str], seed: u64) -> Trial {
+fn run_trial(options: Maelstrom, command: &[&str], seed: u64) -> Trial {
     let command: Vec<String> = command.iter().map(|&word| word.to_owned()).collect();
-    let cluster = options.cluster(&command, 3);
+    let cluster = options.into_cluster(&command, 3);
     cluster.allow();
     let registry = Registry::builtin().with_cluster(&cluster);
     let time_limit = Duration::from_secs(10);
@@ -37,13 +37,13 @@ fn run(options: Maelstrom, command: &[&str], seed: u64) -> Trial {
 }
 
 fn run_python_node(workload: &str, is_buggy: bool, seed: u64) -> Trial {
-    run_program(&[PYTHON, NODE], workload, is_buggy, seed)
+    run_program(&[PYTHON, PYTHON_NODE_PATH], workload, is_buggy, seed)
 }
 
 fn run_program(program: &[&str], workload: &str, is_buggy: bool, seed: u64) -> Trial {
-    let kind: Kind = clap::ValueEnum::from_str(workload, false).expect("the workload exists");
+    let kind: WorkloadKind = clap::ValueEnum::from_str(workload, false).expect("the workload exists");
     let buggy_arg = if is_buggy { &["wrong"][..] } else { &[] };
-    run(Maelstrom::new(kind), &[program, &[workload], buggy_arg].concat(), seed)
+    run_trial(Maelstrom::new(kind), &[program, &[workload], buggy_arg].concat(), seed)
 }
 
 /// The temporary directory and the path of the compiled `node.rs` executable.
@@ -57,10 +57,11 @@ static RUST_NODE: LazyLock<(TempDir, String)> = LazyLock::new(|| {
     (dir, program)
 });
 
-/// Asserts that the correct nodes of `workload` pass and that `checker` catches the buggy nodes, in both languages.
-fn check(workload: &str, checker: &str) {
-    require(PYTHON);
-    for program in [&[PYTHON, NODE][..], &[&RUST_NODE.1]] {
+/// Asserts that the correct nodes of `workload` pass and that `checker_name` catches the buggy nodes, in both
+/// languages.
+fn assert_detects_only_the_buggy_node(workload: &str, checker_name: &str) {
+    require_program(PYTHON);
+    for program in [&[PYTHON, PYTHON_NODE_PATH][..], &[&RUST_NODE.1]] {
         for seed in 0..2 {
             let correct_run = run_program(program, workload, false, seed);
             assert_eq!(
@@ -73,14 +74,14 @@ fn check(workload: &str, checker: &str) {
             assert!(correct_run.results.stats.overall.ok > 200, "{:?}", correct_run.results.stats.overall);
         }
         let buggy_signatures = |seed| run_program(program, workload, true, seed).signatures();
-        let finds_bug = |seed| buggy_signatures(seed).iter().any(|signature| signature.checker == checker);
+        let finds_bug = |seed| buggy_signatures(seed).iter().any(|signature| signature.checker == checker_name);
         assert!((0..3).any(finds_bug), "three runs of the buggy node found no bug: {program:?}");
     }
 }
 
 #[test]
 fn messages_queued_on_a_throttled_link_arrive_after_healing() {
-    require(PYTHON);
+    require_program(PYTHON);
     let case = run_python_node("echo", false, 0).case;
     let fault = Fault::Throttle { hosts: vec![case.nodes[0].clone().into()], bytes_per_s: 10 };
     let schedule = vec![Step { id: 0, at_ms: case.start_ms + 1000, lasts_ms: 2000, mid_sync: false, fault }];
@@ -92,50 +93,50 @@ fn messages_queued_on_a_throttled_link_arrive_after_healing() {
 
 #[test]
 fn detects_a_wrong_echo() {
-    check("echo", "protocol");
+    assert_detects_only_the_buggy_node("echo", "protocol");
 }
 
 #[test]
 fn detects_duplicate_ids() {
-    check("unique-ids", "unique");
+    assert_detects_only_the_buggy_node("unique-ids", "unique");
 }
 
 #[test]
 fn broadcast_without_retries_loses_messages() {
-    check("broadcast", "set-full");
+    assert_detects_only_the_buggy_node("broadcast", "set-full");
 }
 
 #[test]
 fn set_without_retries_loses_elements() {
-    check("g-set", "set-full");
+    assert_detects_only_the_buggy_node("g-set", "set-full");
 }
 
 #[test]
 fn g_counter_without_retries_loses_increments() {
-    check("g-counter", "pn-counter");
+    assert_detects_only_the_buggy_node("g-counter", "pn-counter");
 }
 
 #[test]
 fn pn_counter_without_retries_loses_updates() {
-    check("pn-counter", "pn-counter");
+    assert_detects_only_the_buggy_node("pn-counter", "pn-counter");
 }
 
 #[test]
 fn store_with_stale_reads_is_not_linearizable() {
-    check("lin-kv", "linearizable");
+    assert_detects_only_the_buggy_node("lin-kv", "linearizable");
 }
 
 #[test]
 fn non_atomic_appends_are_not_serializable() {
-    check("txn-list-append", "list-append");
+    assert_detects_only_the_buggy_node("txn-list-append", "list-append");
 }
 
 #[test]
 fn non_atomic_writes_are_not_serializable() {
-    check("txn-rw-register", "rw-register");
+    assert_detects_only_the_buggy_node("txn-rw-register", "rw-register");
 }
 
 #[test]
 fn non_atomic_log_append_reuses_an_offset() {
-    check("kafka", "kafka");
+    assert_detects_only_the_buggy_node("kafka", "kafka");
 }

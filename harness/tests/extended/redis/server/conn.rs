@@ -24,8 +24,8 @@ pub(crate) struct Conn {
 }
 
 impl Conn {
-    pub(super) fn open(socket: &Path) -> io::Result<Conn> {
-        let stream = UnixStream::connect(socket)?;
+    pub(super) fn open(socket_path: &Path) -> io::Result<Conn> {
+        let stream = UnixStream::connect(socket_path)?;
         stream.set_read_timeout(Some(IO_TIMEOUT))?;
         stream.set_write_timeout(Some(IO_TIMEOUT))?;
         Ok(Conn { stream })
@@ -40,21 +40,21 @@ impl Conn {
     pub(crate) fn send_requests(&mut self, requests: &[u8]) -> io::Result<Vec<u8>> {
         let expected_replies = count_requests(requests)?;
         self.stream.write_all(requests)?;
-        let mut received = Vec::new();
+        let mut reply_bytes = Vec::new();
         let (mut reply_count, mut decoded_len) = (0, 0);
         let mut chunk = [0; 4096];
         while reply_count < expected_replies {
             match self.stream.read(&mut chunk)? {
                 0 => return Err(io::ErrorKind::UnexpectedEof.into()),
-                length => received.extend_from_slice(&chunk[..length]),
+                length => reply_bytes.extend_from_slice(&chunk[..length]),
             }
-            while let Some(length) = reply_length(&received[decoded_len..])? {
+            while let Some(length) = reply_length(&reply_bytes[decoded_len..])? {
                 decoded_len += length;
                 reply_count += 1;
             }
         }
-        if reply_count == expected_replies && decoded_len == received.len() {
-            return Ok(received);
+        if reply_count == expected_replies && decoded_len == reply_bytes.len() {
+            return Ok(reply_bytes);
         }
         Err(invalid_data_error(format!("redis-server sent more than {expected_replies} replies")))
     }
@@ -102,17 +102,17 @@ mod nowhere {
 }
 
 fn count_requests(requests: &[u8]) -> io::Result<usize> {
-    let mut remaining = BytesMut::from(requests);
+    let mut unparsed_bytes = BytesMut::from(requests);
     let mut count = 0;
-    while take_request(&mut remaining).map_err(|error| invalid_data_error(error.to_string()))?.is_some() {
+    while take_request(&mut unparsed_bytes).map_err(|error| invalid_data_error(error.to_string()))?.is_some() {
         count += 1;
     }
-    if remaining.is_empty() { Ok(count) } else { Err(invalid_data_error("the last request is not whole".into())) }
+    if unparsed_bytes.is_empty() { Ok(count) } else { Err(invalid_data_error("the last request is not whole".into())) }
 }
 
 fn reply_length(bytes: &[u8]) -> io::Result<Option<usize>> {
-    let decoded = decode_range(bytes).map_err(|error| invalid_data_error(error.to_string()))?;
-    Ok(decoded.map(|(_, length)| length))
+    let decoded_frame = decode_range(bytes).map_err(|error| invalid_data_error(error.to_string()))?;
+    Ok(decoded_frame.map(|(_, length)| length))
 }
 
 fn invalid_data_error(reason: String) -> io::Error {

@@ -163,8 +163,8 @@ impl RedisServer {
         let manifest = fs::read_to_string(aof_dir.join("appendonly.aof.manifest"));
         let manifest = manifest.map_err(|source| self.io_error(source))?;
         let incremental_entry = manifest.lines().rev().find(|line| line.ends_with(" type i"));
-        let name = incremental_entry.and_then(|line| line.split(' ').nth(1));
-        name.map(|name| aof_dir.join(name)).ok_or_else(|| {
+        let file_name = incremental_entry.and_then(|line| line.split(' ').nth(1));
+        file_name.map(|file_name| aof_dir.join(file_name)).ok_or_else(|| {
             self.io_error(io::Error::other("the manifest of the append-only log names no incremental part"))
         })
     }
@@ -201,9 +201,9 @@ impl RedisServer {
     }
 
     fn wait_until_ready(&mut self) -> Result<()> {
-        let socket = self.socket_path();
+        let socket_path = self.socket_path();
         for _ in 0..STARTUP_TIMEOUT.as_millis() / POLL_INTERVAL.as_millis() {
-            if Conn::open(&socket).is_ok_and(|mut conn| conn.responds_to_ping()) {
+            if Conn::open(&socket_path).is_ok_and(|mut conn| conn.responds_to_ping()) {
                 return Ok(());
             }
             let exit_status = self.child.as_mut().map(Child::try_wait).transpose();

@@ -12,10 +12,10 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::time::Duration;
 
-use crate::engine::disk::maps::Snapshot;
+use crate::engine::disk::mmap::Snapshot;
 
-pub(super) const PAGE: u64 = 4096;
-const SECTOR: u64 = 512;
+pub(super) const PAGE_BYTES: u64 = 4096;
+const SECTOR_BYTES: u64 = 512;
 
 /// The delay after which unsynced data becomes durable. Linux takes 30 seconds, or up to a minute under load.
 pub(super) const WRITEBACK_DELAY: Duration = Duration::from_mins(1);
@@ -27,8 +27,8 @@ const MAX_SAVED_TRUNCATION_BYTES: u64 = 16 << 20;
 #[derive(Debug)]
 pub(super) struct DurableContent {
     /// The file's length on disk. `u64::MAX` means that the current length is durable.
-    length: u64,
-    /// The durable contents of each page modified since the last sync, up to `length`.
+    durable_length: u64,
+    /// The durable contents of each page modified since the last sync, up to `durable_length`.
     old_pages: BTreeMap<u64, Vec<u8>>,
     /// The durable contents of pages that a failed sync dropped. A later sync does not write these pages unless they
     /// are modified again.
@@ -45,10 +45,10 @@ pub(super) struct DurableContent {
 
 impl DurableContent {
     /// Creates the state of a file whose first `length` bytes are durable.
-    pub(super) fn durable(length: u64) -> DurableContent {
+    pub(super) fn with_durable_length(length: u64) -> DurableContent {
         let (old_pages, dropped_pages) = Default::default();
         DurableContent {
-            length,
+            durable_length: length,
             old_pages,
             dropped_pages,
             is_truncated: false,
@@ -58,20 +58,26 @@ impl DurableContent {
         }
     }
 
-    /// Saves the pages that a write to `bytes` is about to overwrite. `size` is the file's current length.
-    pub(super) fn before_write(&mut self, path: &Path, size: u64, bytes: &Range<u64>, now: Duration) -> io::Result<()> {
-        self.update_baseline(path, size, now)?;
+    /// Saves the pages that a write to `byte_range` is about to overwrite. `file_size` is the file's current length.
+    pub(super) fn before_write(
+        &mut self,
+        path: &Path,
+        file_size: u64,
+        byte_range: &Range<u64>,
+        now: Duration,
+    ) -> io::Result<()> {
+        self.update_baseline(path, file_size, now)?;
         self.dirty_since.get_or_insert(now);
         let mut file = None;
-        for page in page_range(bytes) {
+        for page in page_range(byte_range) {
             if let Some(durable_bytes) = self.dropped_pages.remove(&page) {
                 self.old_pages.insert(page, durable_bytes);
             }
-            let overwrites = bytes.start.max(page * PAGE) < self.length;
-            if overwrites && !self.old_pages.contains_key(&page) {
+            let overwrites_durable_data = byte_range.start.max(page * PAGE_BYTES) < self.durable_length;
+            if overwrites_durable_data && !self.old_pages.contains_key(&page) {
                 let file = match &mut file {
                     Some(file) => file,
-                    none => none.insert(File::open(path)?),
+                    unopened_file => unopened_file.insert(File::open(path)?),
                 };
                 self.old_pages.insert(page, self.read_durable_page(file, page)?);
             }
@@ -84,11 +90,11 @@ impl DurableContent {
         self.update_baseline(path, size, now)?;
         self.dirty_since.get_or_insert(now);
         self.allocated_length = self.allocated_length.min(new_size);
-        if self.length.saturating_sub(new_size) > MAX_SAVED_TRUNCATION_BYTES {
-            self.length = new_size;
-        } else if new_size < self.length {
+        if self.durable_length.saturating_sub(new_size) > MAX_SAVED_TRUNCATION_BYTES {
+            self.durable_length = new_size;
+        } else if new_size < self.durable_length {
             let file = File::open(path)?;
-            for page in new_size / PAGE..self.length.div_ceil(PAGE) {
+            for page in new_size / PAGE_BYTES..self.durable_length.div_ceil(PAGE_BYTES) {
                 if !self.old_pages.contains_key(&page) {
                     let durable_bytes =
                         self.dropped_pages.remove(&page).map_or_else(|| self.read_durable_page(&file, page), Ok)?;
@@ -106,8 +112,8 @@ impl DurableContent {
         if self.is_written_back(now) {
             self.mark_synced(path)?;
         }
-        if self.length == u64::MAX {
-            self.length = size;
+        if self.durable_length == u64::MAX {
+            self.durable_length = size;
         }
         Ok(())
     }
@@ -115,7 +121,7 @@ impl DurableContent {
     /// Makes a pending truncation durable, because a later change has reached the disk.
     fn commit_truncation(&mut self, size: u64) {
         if std::mem::take(&mut self.is_truncated) {
-            self.length = self.length.min(size);
+            self.durable_length = self.durable_length.min(size);
         }
     }
 
@@ -125,17 +131,17 @@ impl DurableContent {
 
     /// Returns the durable contents of a page that no system call has modified since the last sync.
     fn read_durable_page(&self, file: &File, page: u64) -> io::Result<Vec<u8>> {
-        let mut durable_bytes = vec![0; self.length.saturating_sub(page * PAGE).min(PAGE) as usize];
+        let mut durable_bytes = vec![0; self.durable_length.saturating_sub(page * PAGE_BYTES).min(PAGE_BYTES) as usize];
         match &self.snapshot {
             Some(snapshot) => snapshot.copy_to(page, &mut durable_bytes),
-            None => drop(read_at(file, &mut durable_bytes, page * PAGE)?),
+            None => drop(read_at(file, &mut durable_bytes, page * PAGE_BYTES)?),
         }
         Ok(durable_bytes)
     }
 
     /// Marks all changes made through system calls as durable, except for pages that a failed sync dropped.
     pub(super) fn mark_writes_synced(&mut self) {
-        self.length = u64::MAX;
+        self.durable_length = u64::MAX;
         self.old_pages.clear();
         self.is_truncated = false;
         self.dirty_since = None;
@@ -152,23 +158,23 @@ impl DurableContent {
 
     /// Returns whether the file is fully durable and no longer needs tracking.
     pub(super) fn can_stop_tracking(&self) -> bool {
-        self.length == u64::MAX
+        self.durable_length == u64::MAX
             && self.dropped_pages.is_empty()
             && self.allocated_length == 0
             && self.snapshot.is_none()
     }
 
-    /// Marks `bytes` as durable. Unsynced appended data before that range becomes a hole on disk.
-    pub(super) fn mark_range_synced(&mut self, file: &File, bytes: &Range<u64>) -> io::Result<()> {
+    /// Marks `byte_range` as durable. Unsynced appended data before that range becomes a hole on disk.
+    pub(super) fn mark_range_synced(&mut self, file: &File, byte_range: &Range<u64>) -> io::Result<()> {
         self.commit_truncation(file.metadata()?.len());
-        let pages = page_range(bytes);
-        if self.length < bytes.end {
-            for page in self.length / PAGE..pages.start {
+        let pages = page_range(byte_range);
+        if self.durable_length < byte_range.end {
+            for page in self.durable_length / PAGE_BYTES..pages.start {
                 if !self.old_pages.contains_key(&page) && !self.dropped_pages.contains_key(&page) {
                     self.old_pages.insert(page, self.read_durable_page(file, page)?);
                 }
             }
-            self.length = bytes.end;
+            self.durable_length = byte_range.end;
         }
         for page in pages.clone() {
             self.old_pages.remove(&page);
@@ -181,9 +187,12 @@ impl DurableContent {
     pub(super) fn mark_sync_failed(&mut self, file: &File, size: u64) -> io::Result<()> {
         self.detect_mapped_writes(file, size)?;
         self.is_truncated = false;
-        self.length = self.length.min(size);
-        for page in self.length / PAGE..size.div_ceil(PAGE) {
-            if !self.old_pages.contains_key(&page) && !self.dropped_pages.contains_key(&page) && self.length < size {
+        self.durable_length = self.durable_length.min(size);
+        for page in self.durable_length / PAGE_BYTES..size.div_ceil(PAGE_BYTES) {
+            if !self.old_pages.contains_key(&page)
+                && !self.dropped_pages.contains_key(&page)
+                && self.durable_length < size
+            {
                 self.old_pages.insert(page, self.read_durable_page(file, page)?);
             }
         }
@@ -195,7 +204,7 @@ impl DurableContent {
     /// Compares the file with its snapshot, and saves the old contents of pages modified through memory mappings.
     fn detect_mapped_writes(&mut self, file: &File, size: u64) -> io::Result<()> {
         let Some(snapshot) = &self.snapshot else { return Ok(()) };
-        let changed_pages = snapshot.changed_pages(file, size.min(self.length))?;
+        let changed_pages = snapshot.changed_pages(file, size.min(self.durable_length))?;
         for page in changed_pages {
             if !self.old_pages.contains_key(&page) && !self.dropped_pages.contains_key(&page) {
                 self.old_pages.insert(page, self.read_durable_page(file, page)?);
@@ -215,23 +224,31 @@ impl DurableContent {
         if torn_permille > 0 {
             self.commit_truncation(size);
         }
-        let length = if self.is_truncated { self.length } else { self.length.min(size) };
-        let sector_offsets = |page: &u64| (page * PAGE..length.min((page + 1) * PAGE)).step_by(SECTOR as usize);
+        let durable_length = if self.is_truncated { self.durable_length } else { self.durable_length.min(size) };
+        let sector_offsets = |page: &u64| {
+            (page * PAGE_BYTES..durable_length.min((page + 1) * PAGE_BYTES)).step_by(SECTOR_BYTES as usize)
+        };
         let overwritten_sectors: Vec<u64> = self.old_pages.keys().flat_map(sector_offsets).collect();
-        let appended_sectors = if size > length { size.div_ceil(SECTOR) - length / SECTOR } else { 0 };
+        let appended_sectors =
+            if size > durable_length { size.div_ceil(SECTOR_BYTES) - durable_length / SECTOR_BYTES } else { 0 };
         let surviving_sectors = (overwritten_sectors.len() as u64 + appended_sectors) * u64::from(torn_permille) / 1000;
         for &start in overwritten_sectors.iter().skip(surviving_sectors as usize) {
-            let page_offset = (start % PAGE) as usize;
-            let durable_bytes = self.old_pages[&(start / PAGE)].get(page_offset..).unwrap_or_default();
-            write_zero_padded(&file, durable_bytes, start, SECTOR.min(length - start))?;
+            let page_offset = (start % PAGE_BYTES) as usize;
+            let durable_bytes = self.old_pages[&(start / PAGE_BYTES)].get(page_offset..).unwrap_or_default();
+            write_zero_padded(&file, durable_bytes, start, SECTOR_BYTES.min(durable_length - start))?;
         }
         let final_length = match surviving_sectors.saturating_sub(overwritten_sectors.len() as u64) {
-            0 => length,
-            extra_sectors => size.min((length / SECTOR + extra_sectors) * SECTOR),
+            0 => durable_length,
+            extra_sectors => size.min((durable_length / SECTOR_BYTES + extra_sectors) * SECTOR_BYTES),
         };
         file.set_len(final_length)?;
-        for (page, durable_bytes) in self.dropped_pages.iter().filter(|(page, _)| *page * PAGE < final_length) {
-            write_zero_padded(&file, durable_bytes, page * PAGE, PAGE.min(final_length - page * PAGE))?;
+        for (page, durable_bytes) in self.dropped_pages.iter().filter(|(page, _)| *page * PAGE_BYTES < final_length) {
+            write_zero_padded(
+                &file,
+                durable_bytes,
+                page * PAGE_BYTES,
+                PAGE_BYTES.min(final_length - page * PAGE_BYTES),
+            )?;
         }
         Ok(size.saturating_sub(final_length))
     }
@@ -257,7 +274,7 @@ pub(super) fn read_at(file: &File, bytes: &mut [u8], start: u64) -> io::Result<u
     Ok(bytes_read)
 }
 
-/// Returns the range of page numbers that covers `bytes`.
-pub(super) fn page_range(bytes: &Range<u64>) -> Range<u64> {
-    bytes.start / PAGE..bytes.end.div_ceil(PAGE)
+/// Returns the range of page numbers that covers `byte_range`.
+pub(super) fn page_range(byte_range: &Range<u64>) -> Range<u64> {
+    byte_range.start / PAGE_BYTES..byte_range.end.div_ceil(PAGE_BYTES)
 }

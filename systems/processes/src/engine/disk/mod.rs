@@ -4,16 +4,16 @@
 //!
 //! | Topic | Modules |
 //! |---|---|
-//! | Durability of a file's contents | `content`, `maps` |
-//! | Durability of directory entries | `names`, and `naming` for the system calls |
+//! | Durability of a file's contents | `content`, `mmap` |
+//! | Durability of directory entries | `dir_journal`, and `dir_ops` for the system calls |
 //! | Writes and syncs | `writes`, `syncs` |
-//! | Power loss, disk replacement and bit flips | `loss` |
+//! | Power loss, disk replacement and bit flips | `faults` |
 
 mod content;
-mod loss;
-mod maps;
-mod names;
-mod naming;
+mod dir_journal;
+mod dir_ops;
+mod faults;
+mod mmap;
 mod syncs;
 #[cfg(test)]
 mod tests;
@@ -28,8 +28,8 @@ use std::time::Duration;
 
 use crate::engine::Engine;
 use crate::engine::disk::content::DurableContent;
-use crate::engine::disk::names::DirJournal;
-use crate::engine::disk::naming::PendingDirOp;
+use crate::engine::disk::dir_journal::DirJournal;
+use crate::engine::disk::dir_ops::PendingDirOp;
 use crate::engine::files::fifos::Fifos;
 use crate::engine::files::inodes::Inodes;
 use crate::engine::files::inotify::RenameCookies;
@@ -46,7 +46,7 @@ pub(crate) struct Disk {
     pub(crate) journal: DirJournal,
     /// The inodes that programs watch for changes. The engine must not keep a hidden link to these files, so that
     /// deleting one really removes its last link.
-    pub(crate) watched: BTreeSet<u64>,
+    pub(crate) watched_inodes: BTreeSet<u64>,
     /// The directory operation that a thread is currently executing.
     pending_dir_op: Option<PendingDirOp>,
     /// The inode and byte range of the synchronous write that a thread is currently executing.
@@ -57,11 +57,13 @@ pub(crate) struct Disk {
     rng_draw_count: u64,
     pub(crate) inodes: Inodes,
     pub(crate) fifos: Fifos,
-    pub(crate) renames: RenameCookies,
+    pub(crate) rename_cookies: RenameCookies,
     /// The threads that are waiting for a file lock.
     pub(crate) lock_waiters: BTreeMap<ThreadId, LockWait>,
+    /// The number of writes that failed because the disk was full, since the last call of `take_disk_use`.
     refused_writes: u64,
-    syncs: u64,
+    /// The number of syncs since the last call of `take_disk_use`.
+    sync_count: u64,
 }
 
 impl Disk {
@@ -72,14 +74,15 @@ impl Disk {
     /// Saves the data that is about to be removed by resizing the file at `path` to `length`.
     pub(crate) fn before_resize(&mut self, path: &Path, length: u64, now: Duration) -> Result<(), Error> {
         let Some(metadata) = path.metadata().ok().filter(Metadata::is_file) else { return Ok(()) };
-        let content = self.files.entry(metadata.ino()).or_insert_with(|| DurableContent::durable(metadata.len()));
+        let content =
+            self.files.entry(metadata.ino()).or_insert_with(|| DurableContent::with_durable_length(metadata.len()));
         content
             .before_resize(path, metadata.len(), length, now)
             .map_err(Error::system("reading a file before truncation"))
     }
 
     /// Records a private copy of a host file. Its content and its name are durable, like those of the original.
-    pub(crate) fn add_copy(&mut self, original: &Metadata, copy: &Metadata) {
+    pub(crate) fn record_private_copy(&mut self, original: &Metadata, copy: &Metadata) {
         self.inodes.add_copy((original.dev(), original.ino()), (copy.dev(), copy.ino()));
         self.files.remove(&copy.ino());
     }
@@ -87,7 +90,7 @@ impl Disk {
     /// Records the creation of an unnamed file.
     pub(crate) fn record_unnamed_file(&mut self, metadata: &Metadata, wall_time: Duration) {
         self.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);
-        self.files.insert(metadata.ino(), DurableContent::durable(0));
+        self.files.insert(metadata.ino(), DurableContent::with_durable_length(0));
     }
 }
 
@@ -101,7 +104,7 @@ impl Engine {
     pub fn take_disk_use(&mut self, node: NodeId) -> DiskUse {
         let is_syncing = self.tasks.node_threads(node).any(|(_, thread)| matches!(thread.wait, Some(Wait::Disk)));
         let disk = &mut self.nodes[node.0].disk;
-        let (refused_writes, syncs) = (std::mem::take(&mut disk.refused_writes), std::mem::take(&mut disk.syncs));
+        let (refused_writes, syncs) = (std::mem::take(&mut disk.refused_writes), std::mem::take(&mut disk.sync_count));
         DiskUse { refused_writes, syncs, is_syncing }
     }
 }

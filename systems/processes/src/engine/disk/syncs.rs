@@ -14,7 +14,7 @@ use syscalls::Sysno as S;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::disk::content::DurableContent;
-use crate::engine::disk::maps;
+use crate::engine::disk::mmap;
 use crate::engine::node::Node;
 use crate::engine::tasks::Wait;
 use crate::engine::vfs::{MountKind, SYSTEM_DIR};
@@ -25,7 +25,7 @@ use crate::program::{DiskFault, NodeId};
 const DISK_RNG_STREAM: u64 = u64::MAX - 1;
 
 /// The kinds of mount whose private files are stored on the node's disk.
-pub(super) const ON_DISK: [MountKind; 3] = [MountKind::Node, MountKind::Temporary, MountKind::Root];
+pub(super) const ON_DISK_MOUNT_KINDS: [MountKind; 3] = [MountKind::Node, MountKind::Temporary, MountKind::Root];
 
 impl Engine {
     /// Returns an action that blocks for the sync latency, or `None` if there is no latency or the thread has already
@@ -35,20 +35,20 @@ impl Engine {
         if latency.is_zero() || std::mem::take(&mut self.thread(call.thread).sync_completed) {
             return None;
         }
-        Some(Action::Wait(Wait::Disk, Some(self.deadline(call, latency))))
+        Some(Action::Wait(Wait::Disk, Some(self.deadline_after(call, latency))))
     }
 
     pub(crate) fn handle_sync(&mut self, call: &Call) -> Result<Action, CallError> {
         if call.number == S::msync && !call.args[0].is_multiple_of(4096) {
             return Err(Errno::EINVAL.into());
         }
-        if call.number == S::msync && !maps::is_synchronous(call) {
+        if call.number == S::msync && !mmap::is_synchronous(call) {
             return Ok(Action::Return(0));
         }
-        if let Some(wait) = self.wait_for_disk(call) {
-            return Ok(wait);
+        if let Some(wait_action) = self.wait_for_disk(call) {
+            return Ok(wait_action);
         }
-        self.node(call).disk.syncs += 1;
+        self.node(call).disk.sync_count += 1;
         let DiskFault { sync_fails, sync_lies, .. } = self.node(call).disk.fault;
         match call.number {
             S::sync | S::syncfs if sync_lies || sync_fails => {}
@@ -56,8 +56,8 @@ impl Engine {
             S::msync if sync_lies => {}
             S::msync => self.sync_mappings(call, sync_fails)?,
             _ => {
-                let copy = self.copy_descriptor(call, call.int_arg(0))?;
-                self.sync_file(call, &copy)?;
+                let fd_copy = self.copy_descriptor(call, call.int_arg(0))?;
+                self.sync_file(call, &fd_copy)?;
             }
         }
         if sync_fails && call.number != S::sync {
@@ -66,10 +66,10 @@ impl Engine {
         Ok(Action::Return(0))
     }
 
-    fn sync_file(&mut self, call: &Call, copy: &OwnedFd) -> Result<(), CallError> {
-        let file_stat = fstat(copy)?;
-        let kind = file_stat.st_mode & libc::S_IFMT;
-        if ![libc::S_IFREG, libc::S_IFDIR, libc::S_IFBLK].contains(&kind) {
+    fn sync_file(&mut self, call: &Call, fd_copy: &OwnedFd) -> Result<(), CallError> {
+        let file_stat = fstat(fd_copy)?;
+        let file_type = file_stat.st_mode & libc::S_IFMT;
+        if ![libc::S_IFREG, libc::S_IFDIR, libc::S_IFBLK].contains(&file_type) {
             return Err(Errno::EINVAL.into());
         }
         let path = PathBuf::from(format!("/proc/{}/fd/{}", call.tid, call.int_arg(0)));
@@ -88,8 +88,8 @@ impl Engine {
         if sync_lies || call.number == S::sync_file_range {
             return Ok(());
         }
-        if kind == libc::S_IFDIR {
-            let volume = std::fs::read_link(path).ok().and_then(|real_path| node.volume(&real_path));
+        if file_type == libc::S_IFDIR {
+            let volume = std::fs::read_link(path).ok().and_then(|real_path| node.volume_index(&real_path));
             node.disk.journal.commit(|change| Some(change.volume) == volume);
             return Ok(());
         }
@@ -108,7 +108,7 @@ impl Engine {
                 crate::engine::random::node_rng(seed ^ disk.rng_draw_count, node_index, DISK_RNG_STREAM)
                     .next_u32()
                     .is_multiple_of(2);
-            entry_changes.for_each(|change| change.synced = persists_entry);
+            entry_changes.for_each(|change| change.is_synced = persists_entry);
         }
         Ok(())
     }
@@ -125,8 +125,8 @@ impl Engine {
     fn sync_all(&mut self, node: NodeId) -> Result<(), Error> {
         self.sync_disk(node);
         let node = &mut self.nodes[node.0];
-        let is_mapped = node.disk.files.values().any(|content| content.snapshot.is_some());
-        for (path, metadata) in if is_mapped { node.list_files()? } else { Vec::new() } {
+        let has_mapped_files = node.disk.files.values().any(|content| content.snapshot.is_some());
+        for (path, metadata) in if has_mapped_files { node.list_files()? } else { Vec::new() } {
             if let Some(content) = node.disk.files.get_mut(&metadata.ino()) {
                 content.mark_synced(&path).map_err(Error::system("syncing a file"))?;
             }
@@ -139,7 +139,7 @@ impl Node {
     /// Returns the real paths of the file systems on the node's disk, starting with the node's directory. Each has its
     /// own journal.
     pub(super) fn volumes(&self) -> Vec<PathBuf> {
-        ON_DISK.into_iter().flat_map(|kind| self.files.private_layers(kind)).map(Path::to_owned).collect()
+        ON_DISK_MOUNT_KINDS.into_iter().flat_map(|kind| self.files.private_layers(kind)).map(Path::to_owned).collect()
     }
 
     /// Returns whether a real path is on one of the node's in-memory file systems, which a power loss empties.

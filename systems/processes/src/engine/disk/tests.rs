@@ -19,57 +19,66 @@ fn simulate_power_loss(seed: u64, torn_permille: u16) -> [Vec<u8>; 3] {
     fs::write(&path, vec![1; random_below(20_000) as usize]).unwrap();
     let file = OpenOptions::new().read(true).write(true).open(&path).unwrap();
     let size = || file.metadata().unwrap().len();
-    let (mut content, mut synced) = (DurableContent::durable(size()), fs::read(&path).unwrap());
+    let (mut content, mut synced_contents) = (DurableContent::with_durable_length(size()), fs::read(&path).unwrap());
     for step in 2..30 {
         let now = Duration::from_secs(step);
         match random_below(8) {
             0 => {
                 content.mark_synced(&path).unwrap();
-                synced = fs::read(&path).unwrap();
+                synced_contents = fs::read(&path).unwrap();
             }
             1 | 2 => {
                 let length = random_below(25_000);
                 content.before_resize(&path, size(), length, now).unwrap();
                 file.set_len(length).unwrap();
             }
-            kind => {
-                let start = if kind < 5 { size() } else { random_below(25_000) };
+            choice => {
+                let start = if choice < 5 { size() } else { random_below(25_000) };
                 let end = start + 1 + random_below(9000);
                 content.before_write(&path, size(), &(start..end), now).unwrap();
                 file.write_all_at(&vec![step as u8; (end - start) as usize], start).unwrap();
             }
         }
     }
-    let latest = fs::read(&path).unwrap();
+    let latest_contents = fs::read(&path).unwrap();
     content.roll_back(&path, size(), torn_permille, Duration::from_secs(30)).unwrap();
-    [synced, latest, fs::read(&path).unwrap()]
+    [synced_contents, latest_contents, fs::read(&path).unwrap()]
 }
 
 #[test]
 fn file_reverts_to_last_sync_without_torn_writes() {
     for seed in 0..300 {
-        let [synced, _, recovered] = simulate_power_loss(seed, 0);
-        assert!(recovered == synced, "seed {seed}: got {} bytes, expected {}", recovered.len(), synced.len());
+        let [synced_contents, _, recovered_contents] = simulate_power_loss(seed, 0);
+        assert!(
+            recovered_contents == synced_contents,
+            "seed {seed}: got {} bytes, expected {}",
+            recovered_contents.len(),
+            synced_contents.len()
+        );
     }
 }
 
 #[test]
 fn file_is_unchanged_if_all_sectors_survive() {
     for seed in 0..100 {
-        let [_, latest, recovered] = simulate_power_loss(seed, 1000);
-        assert!(recovered == latest, "seed {seed}");
+        let [_, latest_contents, recovered_contents] = simulate_power_loss(seed, 1000);
+        assert!(recovered_contents == latest_contents, "seed {seed}");
     }
 }
 
 #[test]
 fn each_sector_of_a_torn_write_is_old_or_new() {
     for seed in 0..300 {
-        let [synced, latest, recovered] = simulate_power_loss(seed, 1 + (seed * 37 % 998) as u16);
-        for (index, sector) in recovered.chunks(512).enumerate() {
+        let [synced_contents, latest_contents, recovered_contents] =
+            simulate_power_loss(seed, 1 + (seed * 37 % 998) as u16);
+        for (index, sector) in recovered_contents.chunks(512).enumerate() {
             let matches_version = |version: &Vec<u8>| {
                 version.chunks(512).nth(index).is_some_and(|expected_sector| expected_sector.starts_with(sector))
             };
-            assert!(matches_version(&synced) || matches_version(&latest), "seed {seed}, sector {index}");
+            assert!(
+                matches_version(&synced_contents) || matches_version(&latest_contents),
+                "seed {seed}, sector {index}"
+            );
         }
     }
 }

@@ -13,7 +13,7 @@ use syscalls::Sysno as S;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::{FdInfo, query_fd_info};
-use crate::engine::disk::content::{DurableContent, PAGE};
+use crate::engine::disk::content::{DurableContent, PAGE_BYTES};
 use crate::engine::tasks::ExitAction;
 use crate::engine::transfer::read_iovecs;
 use crate::error::Error;
@@ -35,25 +35,28 @@ impl Engine {
         };
         let rwf_flags = if call.number == S::pwritev2 { call.int_arg(5) } else { 0 };
         let has_offset = !matches!(call.number, S::write | S::writev) && offset != u64::MAX;
-        let write_plan = self.prepare_write(call, fd as i32, inode, has_offset.then_some(offset), count, rwf_flags)?;
-        let Some(PreparedWrite { bytes, is_synced }) = write_plan else { return Ok(Action::Kernel) };
+        let prepared_write =
+            self.prepare_write(call, fd as i32, inode, has_offset.then_some(offset), count, rwf_flags)?;
+        let Some(PreparedWrite { byte_range: bytes, is_synchronous: is_synced }) = prepared_write else {
+            return Ok(Action::PassToKernel);
+        };
         if bytes.end - bytes.start < count && !is_single_buffer {
             // A partial vectored write is not emulated, so fail the whole write.
             self.node(call).disk.refused_writes += 1;
             return Err(Errno::ENOSPC.into());
         }
         if is_synced {
-            if let Some(wait) = self.wait_for_disk(call) {
-                return Ok(wait);
+            if let Some(wait_action) = self.wait_for_disk(call) {
+                return Ok(wait_action);
             }
             self.node(call).disk.pending_sync_write = Some((inode, bytes));
-            return Ok(Action::KernelThen(call.entry, ExitAction::Callback(finish_sync_write)));
+            return Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(finish_sync_write)));
         }
         if bytes.end - bytes.start < count {
             let registers = call.with_args(|args| args[2] = bytes.end - bytes.start);
-            return Ok(Action::KernelThen(registers, ExitAction::Restore));
+            return Ok(Action::PassToKernelThen(registers, ExitAction::Restore));
         }
-        Ok(Action::Kernel)
+        Ok(Action::PassToKernel)
     }
 
     /// Saves the durable data that a write of `count` bytes is about to overwrite. The write starts at `offset`, or at
@@ -67,42 +70,44 @@ impl Engine {
         count: u64,
         rwf_flags: i32,
     ) -> Result<Option<PreparedWrite>, CallError> {
-        self.count_written(call, count)?;
+        self.count_written_by_call(call, count)?;
         if self.node(call).log_inode == inode {
-            self.count_logged(call, count)?;
+            self.count_log_bytes(call, count)?;
             return Ok(None);
         }
-        let copy = self.copy_if_written_often(call, fd)?;
+        let fd_copy = self.copy_if_written_often(call, fd)?;
         let path = PathBuf::from(format!("/proc/{}/fd/{fd}", call.tid));
-        let size = match &copy {
-            Some(copy) => fstat(copy)?.st_size as u64,
+        let size = match &fd_copy {
+            Some(fd_copy) => fstat(fd_copy)?.st_size as u64,
             None => fs::metadata(&path).map_err(|_| Errno::EBADF)?.len(),
         };
-        let FdInfo { flags, position, .. } = query_fd_info(call, fd, copy.as_deref())?;
-        let appends = flags & libc::O_APPEND != 0 || rwf_flags & RWF_APPEND != 0;
-        let start = if appends { size } else { offset.unwrap_or(position) };
-        let mut bytes = start..start.saturating_add(count);
+        let FdInfo { flags, position, .. } = query_fd_info(call, fd, fd_copy.as_deref())?;
+        let is_append = flags & libc::O_APPEND != 0 || rwf_flags & RWF_APPEND != 0;
+        let start = if is_append { size } else { offset.unwrap_or(position) };
+        let mut byte_range = start..start.saturating_add(count);
         let (now, wall_time) = (self.time.now(), self.wall_time(call));
         let is_full = self.is_on_full_disk(call, &path);
         let disk = &mut self.node(call).disk;
-        let content = disk.files.entry(inode).or_insert_with(|| DurableContent::durable(size));
+        let content = disk.files.entry(inode).or_insert_with(|| DurableContent::with_durable_length(size));
         if is_full {
-            bytes.end = bytes.end.min(writable_limit(size, content));
-            if bytes.is_empty() && count > 0 {
+            byte_range.end = byte_range.end.min(writable_limit(size, content));
+            if byte_range.is_empty() && count > 0 {
                 disk.refused_writes += 1;
                 return Err(Errno::ENOSPC.into());
             }
         }
-        content.before_write(&path, size, &bytes, now).map_err(Error::system("reading a file before an overwrite"))?;
+        content
+            .before_write(&path, size, &byte_range, now)
+            .map_err(Error::system("reading a file before an overwrite"))?;
         disk.inodes.record_modified(inode, wall_time);
-        let is_synced = flags & libc::O_DSYNC != 0 || rwf_flags & (RWF_DSYNC | RWF_SYNC) != 0;
-        Ok(Some(PreparedWrite { bytes, is_synced }))
+        let is_synchronous = flags & libc::O_DSYNC != 0 || rwf_flags & (RWF_DSYNC | RWF_SYNC) != 0;
+        Ok(Some(PreparedWrite { byte_range, is_synchronous }))
     }
 
     /// Returns whether an open file is on a full disk. In-memory file systems are never full.
     fn is_on_full_disk(&mut self, call: &Call, path: &Path) -> bool {
         let node = self.node(call);
-        node.disk.fault.full && fs::read_link(path).is_ok_and(|real_path| node.volume(&real_path).is_some())
+        node.disk.fault.full && fs::read_link(path).is_ok_and(|real_path| node.volume_index(&real_path).is_some())
     }
 
     /// Handles `fallocate`. Allocated space counts as written.
@@ -110,15 +115,15 @@ impl Engine {
         let [fd, _, start, length, ..] = call.args;
         let inode = self.descriptor(call, fd as i32)?.inode;
         // Only mode 0 and `FALLOC_FL_KEEP_SIZE` are treated as allocating space. The other modes free it.
-        let allocates = call.int_arg(1) & !libc::FALLOC_FL_KEEP_SIZE == 0;
+        let is_allocation = call.int_arg(1) & !libc::FALLOC_FL_KEEP_SIZE == 0;
         let path = PathBuf::from(format!("/proc/{}/fd/{fd}", call.tid));
         let size = fs::metadata(&path).map_err(|_| Errno::EBADF)?.len();
         let (now, is_full) = (self.time.now(), self.is_on_full_disk(call, &path));
         let disk = &mut self.node(call).disk;
-        let content = disk.files.entry(inode).or_insert_with(|| DurableContent::durable(size));
+        let content = disk.files.entry(inode).or_insert_with(|| DurableContent::with_durable_length(size));
         let end = start.saturating_add(length);
-        if !allocates {
-            return Ok(Action::Kernel);
+        if !is_allocation {
+            return Ok(Action::PassToKernel);
         }
         if is_full && end > writable_limit(size, content) {
             disk.refused_writes += 1;
@@ -126,35 +131,35 @@ impl Engine {
         }
         content.before_write(&path, size, &(size..size), now).map_err(Error::system("allocating disk space"))?;
         content.allocated_length = content.allocated_length.max(end);
-        self.count_written(call, length)?;
-        Ok(Action::Kernel)
+        self.count_written_by_call(call, length)?;
+        Ok(Action::PassToKernel)
     }
 }
 
 /// Returns the offset up to which a file can be written on a full disk. The rest of the file's last block is already
 /// allocated.
 fn writable_limit(size: u64, content: &DurableContent) -> u64 {
-    size.next_multiple_of(PAGE).max(content.allocated_length)
+    size.next_multiple_of(PAGE_BYTES).max(content.allocated_length)
 }
 
 /// A write that the engine has prepared for.
 pub(crate) struct PreparedWrite {
     /// The byte range to write, which may be shortened if the disk is full.
-    pub(crate) bytes: Range<u64>,
+    pub(crate) byte_range: Range<u64>,
     /// Whether the data must be durable when the call returns.
-    is_synced: bool,
+    is_synchronous: bool,
 }
 
 /// Finishes a synchronous write by marking the written range as durable, subject to disk faults.
 fn finish_sync_write(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     let disk = &mut engine.node(call).disk;
-    let Some((inode, bytes)) = disk.pending_sync_write.take() else { return Ok(result) };
+    let Some((inode, byte_range)) = disk.pending_sync_write.take() else { return Ok(result) };
     if result <= 0 {
         return Ok(result);
     }
-    disk.syncs += 1;
+    disk.sync_count += 1;
     let fault = disk.fault;
-    let written_range = bytes.start..bytes.start + result as u64;
+    let written_range = byte_range.start..byte_range.start + result as u64;
     let path = format!("/proc/{}/fd/{}", call.tid, call.int_arg(0));
     let file = File::open(path).map_err(Error::system("syncing a file"))?;
     let size = file.metadata().map_err(Error::system("syncing a file"))?.len();

@@ -10,7 +10,7 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::{Descriptor, Kind, query_fd_info};
+use crate::engine::descriptors::{Descriptor, DescriptorKind, query_fd_info};
 use crate::engine::poll::is_ready;
 use crate::engine::tasks::{ExitAction, Wait, WatchedFd};
 
@@ -26,17 +26,15 @@ struct CopyArgs {
 
 impl Engine {
     pub(crate) fn handle_copy(&mut self, call: &Call) -> Result<Action, CallError> {
-        let [first, second, third, fourth, fifth, _] = call.args;
+        let [arg0, arg1, arg2, arg3, arg4, _] = call.args;
         let copy_args = match call.number {
-            S::sendfile => {
-                CopyArgs { fd_in: second as i32, off_in: third, fd_out: first as i32, off_out: 0, len: fourth }
-            }
-            S::tee => CopyArgs { fd_in: first as i32, off_in: 0, fd_out: second as i32, off_out: 0, len: third },
-            _ => CopyArgs { fd_in: first as i32, off_in: second, fd_out: third as i32, off_out: fourth, len: fifth },
+            S::sendfile => CopyArgs { fd_in: arg1 as i32, off_in: arg2, fd_out: arg0 as i32, off_out: 0, len: arg3 },
+            S::tee => CopyArgs { fd_in: arg0 as i32, off_in: 0, fd_out: arg1 as i32, off_out: 0, len: arg2 },
+            _ => CopyArgs { fd_in: arg0 as i32, off_in: arg1, fd_out: arg2 as i32, off_out: arg3, len: arg4 },
         };
         let source = self.descriptor(call, copy_args.fd_in)?;
         let target = self.descriptor(call, copy_args.fd_out)?;
-        if source.kind == Kind::Random {
+        if source.kind == DescriptorKind::Random {
             // The data would come from the host's random number generator.
             return Err(Errno::EINVAL.into());
         }
@@ -44,28 +42,30 @@ impl Engine {
         if matches!(call.number, S::splice | S::tee) {
             let flags_index = if call.number == S::splice { 5 } else { 3 };
             let is_blocking = call.args[flags_index] & u64::from(libc::SPLICE_F_NONBLOCK) == 0;
-            if is_blocking && source.kind != Kind::File && !source.nonblocking {
-                let watched =
-                    vec![WatchedFd { copy: self.copy_descriptor(&call, copy_args.fd_in)?, events: PollFlags::POLLIN }];
-                if !is_ready(&watched) {
-                    return Ok(Action::Wait(Wait::Ready(Rc::new(watched)), None));
+            if is_blocking && source.kind != DescriptorKind::File && !source.nonblocking {
+                let watched_fds = vec![WatchedFd {
+                    fd_copy: self.copy_descriptor(&call, copy_args.fd_in)?,
+                    events: PollFlags::POLLIN,
+                }];
+                if !is_ready(&watched_fds) {
+                    return Ok(Action::Wait(Wait::FdReady(Rc::new(watched_fds)), None));
                 }
             }
-            call.entry = call.with_args(|args| args[flags_index] |= u64::from(libc::SPLICE_F_NONBLOCK));
+            call.entry_registers = call.with_args(|args| args[flags_index] |= u64::from(libc::SPLICE_F_NONBLOCK));
             if !is_blocking {
-                return Ok(Action::Kernel);
+                return Ok(Action::PassToKernel);
             }
         }
         match target.kind {
-            Kind::File => {
-                let count = copy_args.len.min(max_available_bytes(&call, &copy_args, &source)?);
+            DescriptorKind::File => {
+                let max_bytes = copy_args.len.min(max_available_bytes(&call, &copy_args, &source)?);
                 let offset =
                     if copy_args.off_out == 0 { None } else { Some(call.memory().read_u64(copy_args.off_out)?) };
-                self.prepare_write(&call, copy_args.fd_out, target.inode, offset, count, 0)?;
-                Ok(Action::Kernel)
+                self.prepare_write(&call, copy_args.fd_out, target.inode, offset, max_bytes, 0)?;
+                Ok(Action::PassToKernel)
             }
-            Kind::Output => self.write_when_ready_to(&call, copy_args.fd_out),
-            _ if target.nonblocking => Ok(Action::Kernel),
+            DescriptorKind::StdoutPipe => self.write_when_ready_to(&call, copy_args.fd_out),
+            _ if target.nonblocking => Ok(Action::PassToKernel),
             _ => self.write_when_ready_to(&call, copy_args.fd_out),
         }
     }
@@ -74,19 +74,19 @@ impl Engine {
 impl Engine {
     /// Handles `vmsplice` as `writev` or `readv`. A program cannot tell whether the pages were moved or copied.
     pub(crate) fn handle_vmsplice(&mut self, call: &Call) -> Result<Action, CallError> {
-        if !matches!(self.descriptor(call, call.int_arg(0))?.kind, Kind::Pipe | Kind::Output) {
+        if !matches!(self.descriptor(call, call.int_arg(0))?.kind, DescriptorKind::Pipe | DescriptorKind::StdoutPipe) {
             return Err(Errno::EBADF.into());
         }
         let is_write = query_fd_info(call, call.int_arg(0), None)?.flags & libc::O_ACCMODE == libc::O_WRONLY;
         let (number, events) = if is_write { (S::writev, PollFlags::POLLOUT) } else { (S::readv, PollFlags::POLLIN) };
         if call.args[3] & u64::from(libc::SPLICE_F_NONBLOCK) != 0
-            && !is_ready(&[WatchedFd { copy: self.copy_descriptor(call, call.int_arg(0))?, events }])
+            && !is_ready(&[WatchedFd { fd_copy: self.copy_descriptor(call, call.int_arg(0))?, events }])
         {
             return Err(Errno::EAGAIN.into());
         }
-        let vectored_call = Call { number, entry: call.replace_with(number, |_| ()), ..*call };
+        let vectored_call = Call { number, entry_registers: call.replace_with(number, |_| ()), ..*call };
         Ok(match self.handle_transfer(&vectored_call)? {
-            Action::Kernel => Action::KernelThen(vectored_call.entry, ExitAction::Restore),
+            Action::PassToKernel => Action::PassToKernelThen(vectored_call.entry_registers, ExitAction::Restore),
             action => action,
         })
     }
@@ -94,14 +94,14 @@ impl Engine {
 
 /// Returns an upper bound on the number of bytes that the source can supply.
 fn max_available_bytes(call: &Call, copy_args: &CopyArgs, source: &Descriptor) -> Result<u64, CallError> {
-    if source.kind != Kind::File {
+    if source.kind != DescriptorKind::File {
         // This is the largest capacity that a pipe can be given.
         return Ok(1 << 20);
     }
     let path = format!("/proc/{}/fd/{}", call.tid, copy_args.fd_in);
     let length = fs::metadata(path).map_err(|_| Errno::EBADF)?.len();
     let offset = match copy_args.off_in {
-        0 => query_fd_info(call, copy_args.fd_in, source.copy.as_deref())?.position,
+        0 => query_fd_info(call, copy_args.fd_in, source.engine_copy.as_deref())?.position,
         address => call.memory().read_u64(address)?,
     };
     Ok(length.saturating_sub(offset))

@@ -14,18 +14,18 @@ pub(crate) const HARMLESS_DEVICES: [&str; 6] =
     ["/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom", "/dev/ptmx"];
 
 /// The directory of pseudoterminals, which also contains the user's terminal.
-pub(crate) const TERMINALS: &str = "/dev/pts";
+pub(crate) const PTS_DIR: &str = "/dev/pts";
 
 impl Engine {
     /// Refuses to open a device that could affect the host, such as a disk or the user's terminal.
     pub(super) fn check_device(&self, call: &Call, file: &ResolvedPath) -> Result<(), Errno> {
         let is_device = file.file_type().is_some_and(|kind| kind.is_char_device() || kind.is_block_device());
-        if !is_device || self.nodes[call.node.0].files.mount_kind(&file.logical) == MountKind::Shared {
+        if !is_device || self.nodes[call.node.0].files.mount_kind(&file.logical_path) == MountKind::Shared {
             return Ok(());
         }
-        let path = file.logical.to_str().unwrap_or_default();
-        match path.strip_prefix(TERMINALS).and_then(|rest| rest.strip_prefix('/')) {
-            Some(index) if index == "ptmx" || self.has_terminal(call, index) => Ok(()),
+        let path = file.logical_path.to_str().unwrap_or_default();
+        match path.strip_prefix(PTS_DIR).and_then(|rest| rest.strip_prefix('/')) {
+            Some(index) if index == "ptmx" || self.node_owns_pty(call, index) => Ok(()),
             None if HARMLESS_DEVICES.contains(&path) => Ok(()),
             // A node has no controlling terminal.
             None if path == "/dev/tty" => Err(Errno::ENXIO),
@@ -34,11 +34,11 @@ impl Engine {
     }
 
     /// Returns whether a process of the caller's node holds the master side of this pseudoterminal.
-    fn has_terminal(&self, call: &Call, index: &str) -> bool {
-        let line = format!("tty-index:\t{index}");
+    fn node_owns_pty(&self, call: &Call, pty_index: &str) -> bool {
+        let expected_line = format!("tty-index:\t{pty_index}");
         let processes = self.tasks.processes.values().filter(|process| process.node == call.node);
-        let directories = processes.filter_map(|process| fs::read_dir(format!("/proc/{}/fdinfo", process.pid)).ok());
-        let mut descriptions = directories.flatten().flatten().filter_map(|file| fs::read_to_string(file.path()).ok());
-        descriptions.any(|description| description.lines().any(|other| other == line))
+        let fdinfo_dirs = processes.filter_map(|process| fs::read_dir(format!("/proc/{}/fdinfo", process.pid)).ok());
+        let mut fdinfo_texts = fdinfo_dirs.flatten().flatten().filter_map(|file| fs::read_to_string(file.path()).ok());
+        fdinfo_texts.any(|fdinfo| fdinfo.lines().any(|line| line == expected_line))
     }
 }

@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use nix::libc;
 
 use crate::engine::Engine;
+use crate::engine::arch::Registers;
 use crate::engine::calls::{Action, Call};
-use crate::engine::processor::Registers;
 use crate::engine::tasks::{ExitAction, ThreadId, Wait};
 use crate::program::NodeId;
 
@@ -36,17 +36,17 @@ struct PendingOpen {
 impl Engine {
     /// Handles the `open` of a FIFO. Returns `None` if the file is not a FIFO or the call does not block.
     pub(super) fn open_fifo(&mut self, call: &Call, registers: Registers, path: PathBuf, flags: i32) -> Option<Action> {
-        let access = flags & libc::O_ACCMODE;
+        let access_mode = flags & libc::O_ACCMODE;
         let is_fifo = |metadata: &fs::Metadata| metadata.file_type().is_fifo();
         let metadata = path.metadata().ok().filter(is_fifo)?;
-        if access == libc::O_RDWR || flags & libc::O_NONBLOCK != 0 {
+        if access_mode == libc::O_RDWR || flags & libc::O_NONBLOCK != 0 {
             return None;
         }
-        let (inode, is_writer) = (metadata.ino(), access == libc::O_WRONLY);
+        let (inode, is_writer) = (metadata.ino(), access_mode == libc::O_WRONLY);
         let pending_open = PendingOpen { path, inode, is_writer };
         if !self.has_other_end(call.node, &pending_open) {
             self.node(call).disk.fifos.pending_opens.insert(call.thread, pending_open);
-            return Some(Action::Wait(Wait::Until(can_open_fifo), None));
+            return Some(Action::Wait(Wait::Condition(can_open_fifo), None));
         }
         let fifos = &mut self.node(call).disk.fifos;
         fifos.pending_opens.remove(&call.thread);
@@ -58,7 +58,7 @@ impl Engine {
             engine.finish_fifo_open(call, result as i32);
             Ok(result)
         });
-        Some(Action::KernelThen(registers, on_exit))
+        Some(Action::PassToKernelThen(registers, on_exit))
     }
 
     /// Finishes the `open` of a FIFO. If no program has the write end open yet, the engine holds it until one does.
@@ -77,11 +77,11 @@ impl Engine {
         if pending_open.is_writer {
             return open_nonblocking(&pending_open.path, false, true).is_ok();
         }
-        let others = &self.nodes[node.0].disk.fifos.pending_opens;
-        let is_pending_writer = |(thread, other): (&ThreadId, &PendingOpen)| {
-            other.is_writer && other.inode == pending_open.inode && self.tasks.threads.contains_key(thread)
+        let pending_opens = &self.nodes[node.0].disk.fifos.pending_opens;
+        let is_pending_writer = |(thread, other_open): (&ThreadId, &PendingOpen)| {
+            other_open.is_writer && other_open.inode == pending_open.inode && self.tasks.threads.contains_key(thread)
         };
-        others.iter().any(is_pending_writer) || self.has_fifo_writer(node, pending_open.inode)
+        pending_opens.iter().any(is_pending_writer) || self.has_fifo_writer(node, pending_open.inode)
     }
 
     /// Returns whether a process on the node has this FIFO open for writing.

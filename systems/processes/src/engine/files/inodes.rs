@@ -8,10 +8,11 @@ use std::time::Duration;
 pub(crate) struct Inodes {
     /// The virtual inode number for each real device and inode.
     virtual_numbers: BTreeMap<(u64, u64), u64>,
+    /// The number of virtual inode numbers that have been assigned.
     assigned_count: u64,
     times: BTreeMap<u64, Times>,
     /// The inode of the host's file for each private copy, by the copy's device and inode.
-    originals: BTreeMap<(u64, u64), u64>,
+    original_inodes: BTreeMap<(u64, u64), u64>,
     /// The wall-clock time at the start of the run.
     pub(crate) start_date: Duration,
 }
@@ -19,12 +20,14 @@ pub(crate) struct Inodes {
 /// A file's timestamps, according to its node's wall clock.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Times {
+    /// The creation time.
     pub(crate) created: Duration,
+    /// The time of the last change to the file's contents.
     pub(crate) modified: Duration,
     /// The access time. Reads do not update it, as on most servers' disks.
     pub(crate) accessed: Duration,
     /// The status change time, which also covers changes to links, ownership and other metadata.
-    pub(crate) changed: Duration,
+    pub(crate) status_changed: Duration,
 }
 
 impl Inodes {
@@ -41,26 +44,26 @@ impl Inodes {
     /// Records a new file. Its real inode may be reused from a deleted file, so any old state is cleared.
     pub(crate) fn record_created(&mut self, device: u64, inode: u64, now: Duration) {
         self.virtual_numbers.remove(&(device, inode));
-        self.originals.remove(&(device, inode));
-        self.times.insert(inode, Times { created: now, modified: now, accessed: now, changed: now });
+        self.original_inodes.remove(&(device, inode));
+        self.times.insert(inode, Times { created: now, modified: now, accessed: now, status_changed: now });
     }
 
     /// Records that a new file is the private copy of a host file, so that it keeps the same inode number. Each
     /// argument is a device and inode pair.
-    pub(crate) fn add_copy(&mut self, original: (u64, u64), copy: (u64, u64)) {
-        self.virtual_numbers.remove(&copy);
-        self.originals.remove(&copy);
-        self.times.remove(&copy.1);
+    pub(crate) fn add_copy(&mut self, original_id: (u64, u64), copy_id: (u64, u64)) {
+        self.virtual_numbers.remove(&copy_id);
+        self.original_inodes.remove(&copy_id);
+        self.times.remove(&copy_id.1);
         // A host file has a virtual inode number only if it changed after the run began.
-        match self.virtual_numbers.get(&original) {
-            Some(&number) => self.virtual_numbers.insert(copy, number),
-            None => self.originals.insert(copy, original.1),
+        match self.virtual_numbers.get(&original_id) {
+            Some(&number) => self.virtual_numbers.insert(copy_id, number),
+            None => self.original_inodes.insert(copy_id, original_id.1),
         };
     }
 
     /// Returns the inode of the host's file if this file is a private copy.
-    pub(crate) fn original(&self, device: u64, inode: u64) -> Option<u64> {
-        self.originals.get(&(device, inode)).copied()
+    pub(crate) fn original_inode(&self, device: u64, inode: u64) -> Option<u64> {
+        self.original_inodes.get(&(device, inode)).copied()
     }
 
     /// Records a change to a file's contents.
@@ -72,9 +75,10 @@ impl Inodes {
     /// Updates a file's status change time. For an untracked file, the other timestamps default to the start of the
     /// run.
     pub(crate) fn record_status_change(&mut self, inode: u64, now: Duration) {
-        let date = self.start_date;
-        let default_times = Times { created: date, modified: date, accessed: date, changed: now };
-        self.times.entry(inode).or_insert(default_times).changed = now;
+        let start_date = self.start_date;
+        let default_times =
+            Times { created: start_date, modified: start_date, accessed: start_date, status_changed: now };
+        self.times.entry(inode).or_insert(default_times).status_changed = now;
     }
 
     /// Records the access and modification times that a program has set explicitly.

@@ -7,19 +7,19 @@ use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 
 /// The size of `struct inotify_event` without its name: `wd`, `mask`, `cookie` and `len`.
-const EVENT_BYTES: usize = 16;
+const EVENT_HEADER_BYTES: usize = 16;
 
 impl Engine {
     /// Handles `inotify_add_watch`, and records that the file is watched.
     pub(super) fn handle_inotify_add_watch(&mut self, call: &Call) -> Result<Action, CallError> {
-        let translated = self.translate_paths(call)?;
-        if let [Some(file), _] = &translated.files
+        let translated_call = self.translate_paths(call)?;
+        if let [Some(file), _] = &translated_call.files
             && let Ok(metadata) = file.path().symlink_metadata()
             && !metadata.is_dir()
         {
-            self.node(call).disk.watched.insert(metadata.ino());
+            self.node(call).disk.watched_inodes.insert(metadata.ino());
         }
-        Ok(translated.action())
+        Ok(translated_call.action())
     }
 }
 
@@ -32,18 +32,18 @@ pub(crate) fn is_inotify_fd(call: &Call, fd: i32) -> bool {
 /// Rewrites the cookies in the events that a program has read. The kernel's cookie, which pairs the two events of a
 /// rename, counts renames on the whole host.
 pub(crate) fn rewrite_inotify_cookies(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
-    let Ok(count) = usize::try_from(result) else { return Ok(result) };
-    let mut events = call.memory().read_bytes(call.args[1], count)?;
+    let Ok(bytes_read) = usize::try_from(result) else { return Ok(result) };
+    let mut events = call.memory().read_bytes(call.args[1], bytes_read)?;
     let mut offset = 0;
-    while let Some(event) = events.get_mut(offset..offset + EVENT_BYTES) {
+    while let Some(event) = events.get_mut(offset..offset + EVENT_HEADER_BYTES) {
         let read_u32 = |field_offset: usize| {
             u32::from_le_bytes(event[field_offset..field_offset + 4].try_into().expect("4 bytes"))
         };
         let (cookie, name_length) = (read_u32(8), read_u32(12));
         if cookie != 0 {
-            event[8..12].copy_from_slice(&engine.node(call).disk.renames.virtual_cookie(cookie).to_le_bytes());
+            event[8..12].copy_from_slice(&engine.node(call).disk.rename_cookies.virtual_cookie(cookie).to_le_bytes());
         }
-        offset += EVENT_BYTES + name_length as usize;
+        offset += EVENT_HEADER_BYTES + name_length as usize;
     }
     call.memory().write(call.args[1], &events)?;
     Ok(result)
@@ -52,17 +52,17 @@ pub(crate) fn rewrite_inotify_cookies(engine: &mut Engine, call: &Call, result: 
 /// Maps the kernel's rename cookies to deterministic values.
 #[derive(Debug, Default)]
 pub(crate) struct RenameCookies {
-    last_cookie: u32,
-    host_cookie: u32,
+    last_virtual_cookie: u32,
+    last_host_cookie: u32,
 }
 
 impl RenameCookies {
     /// Returns the virtual cookie. The two events of a rename are adjacent, so only the last cookie needs to be
     /// remembered.
     fn virtual_cookie(&mut self, host_cookie: u32) -> u32 {
-        if self.host_cookie != host_cookie {
-            (self.last_cookie, self.host_cookie) = (self.last_cookie + 1, host_cookie);
+        if self.last_host_cookie != host_cookie {
+            (self.last_virtual_cookie, self.last_host_cookie) = (self.last_virtual_cookie + 1, host_cookie);
         }
-        self.last_cookie
+        self.last_virtual_cookie
     }
 }

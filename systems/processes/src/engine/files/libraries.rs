@@ -31,44 +31,45 @@ impl Engine {
         if !path.file_name()?.to_str()?.starts_with(LIBSTDCXX_PREFIX) {
             return None;
         }
-        let copy =
-            self.host_files.patched_library(path, |index| copy_library(path, &self.dir, index).ok().flatten())?;
-        let (metadata, wall_time) = (fs::metadata(&copy).ok()?, self.wall_time(call));
+        let patched_path = self
+            .host_files
+            .patched_library(path, |index| write_patched_library(path, &self.dir, index).ok().flatten())?;
+        let (metadata, wall_time) = (fs::metadata(&patched_path).ok()?, self.wall_time(call));
         self.node(call).disk.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);
-        Some(copy)
+        Some(patched_path)
     }
 }
 
 /// Writes a patched copy of the library at `path` below the cluster's `directory`, and returns the path of the copy.
 ///
 /// `index` makes the file name unique. Returns `None` if the library needs no patch or the copy could not be executed.
-fn copy_library(path: &Path, directory: &Path, index: usize) -> io::Result<Option<PathBuf>> {
+fn write_patched_library(path: &Path, directory: &Path, index: usize) -> io::Result<Option<PathBuf>> {
     let mut library = fs::read(path)?;
     // Code cannot be executed from a `noexec` mount.
     let is_noexec = statvfs(directory).is_ok_and(|fs_stat| fs_stat.flags().contains(FsFlags::ST_NOEXEC));
     if !disable_hardware_rng(&mut library) || is_noexec {
         return Ok(None);
     }
-    let copy = directory.join(".system").join(format!("library-{index}"));
-    fs::write(&copy, library)?;
-    Ok(Some(copy))
+    let patched_path = directory.join(".system").join(format!("library-{index}"));
+    fs::write(&patched_path, library)?;
+    Ok(Some(patched_path))
 }
 
 /// Patches out the `cpuid` checks near hardware RNG instructions. Returns whether anything was patched.
 fn disable_hardware_rng(library: &mut [u8]) -> bool {
     // Matches `rdrand` and `rdseed` with a register operand.
     let is_rng_instruction = |code: &[u8]| matches!(code, [0x0f, 0xc7, 0xf0..=0xff]);
-    let rng_offsets: Vec<i64> = (0_i64..)
+    let rng_offset: Vec<i64> = (0_i64..)
         .zip(library.windows(3))
         .filter(|(_, code)| is_rng_instruction(code))
         .map(|(offset, _)| offset)
         .collect();
     let cpuid_offsets: Vec<usize> =
         library.windows(2).enumerate().filter(|(_, code)| *code == CPUID).map(|(offset, _)| offset).collect();
-    let is_near = |offset: &usize| {
-        rng_offsets.iter().any(|rng_offsets| CPUID_SEARCH_RANGE.contains(&(*offset as i64 - rng_offsets)))
+    let is_near_rng_instruction = |offset: &usize| {
+        rng_offset.iter().any(|rng_offset| CPUID_SEARCH_RANGE.contains(&(*offset as i64 - rng_offset)))
     };
-    let cpuid_offsets: Vec<usize> = cpuid_offsets.into_iter().filter(is_near).collect();
+    let cpuid_offsets: Vec<usize> = cpuid_offsets.into_iter().filter(is_near_rng_instruction).collect();
     for offset in &cpuid_offsets {
         library[*offset..*offset + 2].copy_from_slice(&XOR_EAX_EAX);
     }

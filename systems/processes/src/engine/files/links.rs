@@ -10,21 +10,21 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::output::{OUTPUT, VISIBLE_LOG};
+use crate::engine::output::{OUTPUT_FILE_NAME, VISIBLE_LOG_PATH};
 use crate::engine::tasks::ExitAction;
 use crate::program::NodeId;
 
 impl Engine {
     pub(super) fn handle_readlink(&mut self, call: &Call) -> Result<Action, CallError> {
-        Ok(Action::KernelThen(self.translated_registers(call)?, ExitAction::Callback(translate_target)))
+        Ok(Action::PassToKernelThen(self.translated_registers(call)?, ExitAction::Callback(translate_target)))
     }
 
     /// Returns the target that programs see for a link in `/proc`.
     fn visible_target(&mut self, call: &Call, link: &Path) -> Option<PathBuf> {
-        let (process, thread) = (self.process(call).virtual_pid, self.tasks.threads[&call.thread].virtual_tid);
+        let (virtual_pid, virtual_tid) = (self.process(call).virtual_pid, self.tasks.threads[&call.thread].virtual_tid);
         match link.to_str()? {
-            "/proc/self" => return Some(process.to_string().into()),
-            "/proc/thread-self" => return Some(format!("{process}/task/{thread}").into()),
+            "/proc/self" => return Some(virtual_pid.to_string().into()),
+            "/proc/thread-self" => return Some(format!("{virtual_pid}/task/{virtual_tid}").into()),
             _ => {}
         }
         let target = fs::read_link(link).ok()?;
@@ -44,31 +44,32 @@ impl Engine {
             return directory;
         }
         let (files, system_dir) = (&self.nodes[node.0].files, self.nodes[node.0].system_dir());
-        let (logical, _) = files.logical_path(real_path);
-        match logical.strip_prefix(system_dir).map(Path::to_string_lossy) {
-            Ok(name) if name == OUTPUT => VISIBLE_LOG.into(),
+        let (logical_path, _) = files.logical_path(real_path);
+        match logical_path.strip_prefix(system_dir).map(Path::to_string_lossy) {
+            Ok(name) if name == OUTPUT_FILE_NAME => VISIBLE_LOG_PATH.into(),
             // A generated file, such as `_proc_meminfo`.
             Ok(name) if name.starts_with('_') => name.replace('_', "/").into(),
-            _ if logical.starts_with("/proc") => self.with_visible_ids(&logical),
-            _ => match logical.strip_prefix(&self.dir) {
+            _ if logical_path.starts_with("/proc") => self.with_visible_ids(&logical_path),
+            _ => match logical_path.strip_prefix(&self.dir) {
                 Ok(relative_path) => Path::new("/").join(relative_path),
-                Err(_) => files.visible_path(logical),
+                Err(_) => files.visible_path(logical_path),
             },
         }
     }
 
     /// Replaces the real process and thread ids in a path below `/proc`.
     fn with_visible_ids(&self, real_path: &Path) -> PathBuf {
-        let mut visible = PathBuf::new();
-        for name in real_path {
-            let is_id = visible.as_os_str() == "/proc" || visible.ends_with("task");
-            let tid = name.to_str().filter(|_| is_id).and_then(|name| name.parse().ok()).map(Pid::from_raw);
+        let mut visible_path = PathBuf::new();
+        for component in real_path {
+            let is_id = visible_path.as_os_str() == "/proc" || visible_path.ends_with("task");
+            let tid =
+                component.to_str().filter(|_| is_id).and_then(|component| component.parse().ok()).map(Pid::from_raw);
             match tid.and_then(|tid| self.tasks.thread_by_tid(tid)) {
-                Some(thread) => visible.push(thread.virtual_tid.to_string()),
-                None => visible.push(name),
+                Some(thread) => visible_path.push(thread.virtual_tid.to_string()),
+                None => visible_path.push(component),
             }
         }
-        visible
+        visible_path
     }
 }
 

@@ -14,24 +14,24 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::Kind;
+use crate::engine::descriptors::DescriptorKind;
 use crate::engine::files::stat::is_pseudo_fs;
 use crate::engine::sys::{CHANNEL_FD, NODE_DIR_FD};
 use crate::engine::vfs::Layer;
 
 /// A directory entry: its offset, inode, type and name.
-type Entry = (u64, u64, u8, Vec<u8>);
+type DirEntry = (u64, u64, u8, Vec<u8>);
 
 impl Engine {
     pub(super) fn handle_getdents(&mut self, call: &Call) -> Result<Action, CallError> {
-        if self.descriptor(call, call.int_arg(0))?.kind != Kind::File {
+        if self.descriptor(call, call.int_arg(0))?.kind != DescriptorKind::File {
             return Err(Errno::ENOTDIR.into());
         }
-        let copy = self.copy_descriptor(call, call.int_arg(0))?;
-        let start = lseek(&copy, 0, Whence::SeekCur)? as u64;
+        let dir_fd = self.copy_descriptor(call, call.int_arg(0))?;
+        let start_offset = lseek(&dir_fd, 0, Whence::SeekCur)? as u64;
         let mut entries = self.directory_entries(call)?;
-        entries.retain(|entry| entry.0 > start);
-        let (mut bytes, mut last_offset) = (Vec::new(), start);
+        entries.retain(|entry| entry.0 > start_offset);
+        let (mut bytes, mut last_offset) = (Vec::new(), start_offset);
         // Entries with the same offset must be returned together, because the next call starts after that offset.
         for group in entries.chunk_by(|left, right| left.0 == right.0) {
             let records: Vec<u8> =
@@ -45,28 +45,28 @@ impl Engine {
         if bytes.is_empty() && !entries.is_empty() {
             return Err(Errno::EINVAL.into());
         }
-        lseek(&copy, last_offset as i64, Whence::SeekSet)?;
+        lseek(&dir_fd, last_offset as i64, Whence::SeekSet)?;
         call.memory().write(call.args[1], &bytes)?;
         Ok(Action::Return(bytes.len() as i64))
     }
 
     /// Returns the sorted entries that the program sees in the directory that it has open.
-    fn directory_entries(&mut self, call: &Call) -> Result<Vec<Entry>, Errno> {
+    fn directory_entries(&mut self, call: &Call) -> Result<Vec<DirEntry>, Errno> {
         let to_errno = |error: std::io::Error| error.raw_os_error().map_or(Errno::EIO, Errno::from_raw);
-        let path = PathBuf::from(format!("/proc/{}/fd/{}", call.tid, call.int_arg(0)));
-        let device = path.metadata().map_err(to_errno)?.dev();
-        let real_path = fs::read_link(&path).map_err(to_errno)?;
+        let fd_path = PathBuf::from(format!("/proc/{}/fd/{}", call.tid, call.int_arg(0)));
+        let device = fd_path.metadata().map_err(to_errno)?.dev();
+        let real_path = fs::read_link(&fd_path).map_err(to_errno)?;
         let node = &self.nodes[call.node.0];
         // Directories of the cluster that are in no private layer are generated, so their real inodes differ from run
         // to run.
         let is_in_cluster = real_path.starts_with(&self.dir);
         let mut entries = Vec::new();
         for (offset, name) in (1..).zip([".", ".."]) {
-            let inode = path.join(name).metadata().map_err(to_errno)?.ino();
+            let inode = fd_path.join(name).metadata().map_err(to_errno)?.ino();
             entries.push(((offset, inode, libc::DT_DIR, name.as_bytes().to_vec()), is_in_cluster));
         }
         let is_generated = self.proc_path_for_listing(call.node, &real_path).is_some();
-        for (name, child) in node.files.list(&path, &real_path).map_err(to_errno)? {
+        for (name, child) in node.files.list_directory(&fd_path, &real_path).map_err(to_errno)? {
             let is_private = child.layer == Layer::Private || is_generated;
             if is_private && child.inode == node.log_inode {
                 continue;
@@ -79,15 +79,17 @@ impl Engine {
         });
         let private_device = self.dir.metadata().map_err(to_errno)?.dev();
         let inodes = &mut self.node(call).disk.inodes;
-        let with_visible_inode = |((offset, inode, kind, name), is_private): (Entry, bool)| {
+        let with_visible_inode = |((offset, inode, d_type, name), is_private): (DirEntry, bool)| {
             let inode = if is_private {
-                inodes.original(private_device, inode).unwrap_or_else(|| inodes.virtual_inode(private_device, inode))
+                inodes
+                    .original_inode(private_device, inode)
+                    .unwrap_or_else(|| inodes.virtual_inode(private_device, inode))
             } else if is_pseudo_fs(device) {
                 offset
             } else {
                 inode
             };
-            (offset, inode, kind, name)
+            (offset, inode, d_type, name)
         };
         Ok(entries.into_iter().map(with_visible_inode).collect())
     }
@@ -109,30 +111,30 @@ impl Engine {
 }
 
 /// Encodes an entry as a `linux_dirent64`, or as the older `linux_dirent`, which has the type at the end.
-fn encode_dirent((offset, inode, kind, name): &Entry, is_legacy: bool) -> Vec<u8> {
+fn encode_dirent((offset, inode, d_type, name): &DirEntry, is_legacy: bool) -> Vec<u8> {
     let length = (20 + name.len()).next_multiple_of(8);
     let mut record = [inode.to_le_bytes(), offset.to_le_bytes()].concat();
     record.extend((length as u16).to_le_bytes());
     if !is_legacy {
-        record.push(*kind);
+        record.push(*d_type);
     }
     record.extend(name);
     record.resize(length, 0);
     if is_legacy {
-        record[length - 1] = *kind;
+        record[length - 1] = *d_type;
     }
     record
 }
 
-fn dirent_type(kind: FileType) -> u8 {
-    match kind {
-        kind if kind.is_file() => libc::DT_REG,
-        kind if kind.is_dir() => libc::DT_DIR,
-        kind if kind.is_symlink() => libc::DT_LNK,
-        kind if kind.is_fifo() => libc::DT_FIFO,
-        kind if kind.is_socket() => libc::DT_SOCK,
-        kind if kind.is_char_device() => libc::DT_CHR,
-        kind if kind.is_block_device() => libc::DT_BLK,
+fn dirent_type(file_type: FileType) -> u8 {
+    match file_type {
+        file_type if file_type.is_file() => libc::DT_REG,
+        file_type if file_type.is_dir() => libc::DT_DIR,
+        file_type if file_type.is_symlink() => libc::DT_LNK,
+        file_type if file_type.is_fifo() => libc::DT_FIFO,
+        file_type if file_type.is_socket() => libc::DT_SOCK,
+        file_type if file_type.is_char_device() => libc::DT_CHR,
+        file_type if file_type.is_block_device() => libc::DT_BLK,
         _ => libc::DT_UNKNOWN,
     }
 }

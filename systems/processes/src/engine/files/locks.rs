@@ -42,14 +42,16 @@ impl Engine {
             self.reopen_for_lock(call)?;
         }
         match command {
-            Some(libc::F_GETLK) => Ok(Action::KernelThen(call.entry, ExitAction::Callback(translate_lock_owner))),
-            _ => self.handle_descriptor(call),
+            Some(libc::F_GETLK) => {
+                Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(translate_lock_owner)))
+            }
+            _ => self.handle_fd_table_call(call),
         }
     }
 
     /// Returns the time at which a thread that failed to get a lock should retry.
     pub(crate) fn next_lock_attempt(&mut self, call: &Call) -> Duration {
-        let now = self.nodes[call.node.0].clock.since_start();
+        let now = self.nodes[call.node.0].clock.time_since_run_start();
         let waiters = &mut self.node(call).disk.lock_waiters;
         // A stale entry means that the thread has since acquired the lock or given up, so restart the backoff.
         let current_wait =

@@ -3,7 +3,7 @@
 //! | Topic | Modules |
 //! |---|---|
 //! | Opening files and FIFOs | `open`, `fifos` |
-//! | Changing lengths, timestamps and permissions | `changes` |
+//! | Changing lengths, timestamps and permissions | `attributes` |
 //! | In-kernel copies | `copies` |
 //! | `stat` results | `stat`, `inodes` |
 //! | Directory listings | `listing` |
@@ -13,10 +13,10 @@
 //! | Allowed devices | `devices` |
 //! | Moving descriptors to a private copy | `reopen` |
 //! | File change notifications | `inotify` |
-//! | Free space | `space` |
-//! | Recording the host files that are read | `sources` |
+//! | Free space | `statfs` |
+//! | Recording the host files that are read | `read_tracking` |
 
-mod changes;
+mod attributes;
 mod copies;
 pub(crate) mod devices;
 pub(crate) mod fifos;
@@ -27,10 +27,10 @@ mod links;
 mod listing;
 pub(crate) mod locks;
 pub(crate) mod open;
+mod read_tracking;
 mod reopen;
-mod sources;
-mod space;
 mod stat;
+mod statfs;
 
 use std::fs;
 
@@ -73,15 +73,16 @@ impl Engine {
     }
 
     /// Counts the bytes that a program writes, and ends the run if the node exceeds its write limit.
-    pub(crate) fn count_written(&mut self, call: &Call, bytes: u64) -> Result<(), CallError> {
-        Ok(self.count_bytes(call.process, call.node, bytes)?)
+    pub(crate) fn count_written_by_call(&mut self, call: &Call, bytes: u64) -> Result<(), CallError> {
+        Ok(self.count_written_bytes(call.process, call.node, bytes)?)
     }
 
-    pub(crate) fn count_bytes(&mut self, process: ProcessId, node: NodeId, bytes: u64) -> Result<(), Error> {
-        let limit_bytes = self.bounds.written_bytes;
-        let written = &mut self.nodes[node.0].written_bytes;
-        *written = written.saturating_add(bytes);
-        if *written > limit_bytes {
+    /// Adds `bytes` to a node's write total. Returns an error that names `process` if the node exceeds its write limit.
+    pub(crate) fn count_written_bytes(&mut self, process: ProcessId, node: NodeId, bytes: u64) -> Result<(), Error> {
+        let limit_bytes = self.limits.written_bytes;
+        let total_written = &mut self.nodes[node.0].written_bytes;
+        *total_written = total_written.saturating_add(bytes);
+        if *total_written > limit_bytes {
             return Err(self.limit_error(process, format!("wrote more than {} MiB", limit_bytes >> 20)));
         }
         Ok(())

@@ -12,8 +12,8 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::files::space::mount_table;
-use crate::engine::paths::{Translated, open_flags, path_arguments};
+use crate::engine::files::statfs::mount_table;
+use crate::engine::paths::{TranslatedCall, open_flags, path_arguments};
 use crate::engine::tasks::ExitAction;
 use crate::engine::vfs::Access;
 
@@ -21,24 +21,24 @@ use crate::engine::vfs::Access;
 const SYSTEM_DIRECTORIES: [&str; 3] = ["/proc", "/sys", "/etc"];
 
 /// The offset of the `resolve` flags in the `open_how` argument of `openat2`.
-const RESOLVE_FLAGS: u64 = 16;
+const RESOLVE_FLAGS_OFFSET: u64 = 16;
 
 impl Engine {
     pub(super) fn handle_open(&mut self, call: &Call) -> Result<Action, CallError> {
-        let arguments = path_arguments(call)?;
-        let argument = arguments[0].expect("every call that opens a file has a path");
-        let path = call.memory().read_c_string(call.args[argument.index])?;
+        let path_args = path_arguments(call)?;
+        let path_arg = path_args[0].expect("every call that opens a file has a path");
+        let path = call.memory().read_c_string(call.args[path_arg.index])?;
         // Most generated files are opened by their plain name, which need not exist on the host.
-        if let Some(action) = self.open_generated(call, argument.index, &path)? {
+        if let Some(action) = self.open_generated(call, path_arg.index, &path)? {
             return Ok(action);
         }
-        let file = self.resolve_argument(call, argument, &path)?;
-        if file.logical.as_os_str().as_bytes() != path
-            && SYSTEM_DIRECTORIES.iter().any(|dir| file.logical.starts_with(dir))
+        let file = self.resolve_argument(call, path_arg, &path)?;
+        if file.logical_path.as_os_str().as_bytes() != path
+            && SYSTEM_DIRECTORIES.iter().any(|dir| file.logical_path.starts_with(dir))
         {
-            let visible = self.visible_path(call.node, &file.logical);
+            let visible_path = self.visible_path(call.node, &file.logical_path);
             if file.file_type().is_some()
-                && let Some(action) = self.open_generated(call, argument.index, visible.as_os_str().as_bytes())?
+                && let Some(action) = self.open_generated(call, path_arg.index, visible_path.as_os_str().as_bytes())?
             {
                 return Ok(action);
             }
@@ -47,51 +47,52 @@ impl Engine {
         if flags & libc::O_PATH == 0 {
             self.check_device(call, &file)?;
         }
-        self.record_source(&file);
-        if argument.access == Access::Read
+        self.record_host_file_read(&file);
+        if path_arg.access == Access::Read
             && file.is_regular_file()
-            && let Some(copy) = self.patched_library_path(call, &file.path())
+            && let Some(patched_path) = self.patched_library_path(call, &file.path())
         {
-            return self.open_instead(call, argument.index, &copy, ExitAction::Restore);
+            return self.redirect_open(call, path_arg.index, &patched_path, ExitAction::Restore);
         }
-        let file = self.prepare_access(call, file, argument.access)?;
+        let file = self.prepare_access(call, file, path_arg.access)?;
         if call.number == S::openat2
             && file.needs_rewrite()
-            && call.memory().read_u64(call.args[2] + RESOLVE_FLAGS)? != 0
+            && call.memory().read_u64(call.args[2] + RESOLVE_FLAGS_OFFSET)? != 0
         {
             // The restrictions would apply to the wrong path. Callers fall back to `openat`, as on kernels before 5.6.
             return Err(Errno::ENOSYS.into());
         }
         let real_path = file.path();
-        let creates = flags & libc::O_CREAT != 0 && file.file_type().is_none();
-        let translated = self.rewrite_paths(call, arguments, [Some(file), None])?;
-        self.open_file(call, &translated, &real_path, flags, creates)
+        let creates_file = flags & libc::O_CREAT != 0 && file.file_type().is_none();
+        let translated_call = self.rewrite_paths(call, path_args, [Some(file), None])?;
+        self.open_file(call, &translated_call, &real_path, flags, creates_file)
     }
 
     /// Opens the generated version of a system file or directory. Returns `None` if the path has no generated version.
-    fn open_generated(&mut self, call: &Call, argument: usize, path: &[u8]) -> Result<Option<Action>, CallError> {
+    fn open_generated(&mut self, call: &Call, path_arg_index: usize, path: &[u8]) -> Result<Option<Action>, CallError> {
         let name = String::from_utf8_lossy(path);
         if let Some(directory) = self.create_proc_listing(call, &name) {
-            return self.open_instead(call, argument, &directory, ExitAction::Restore).map(Some);
+            return self.redirect_open(call, path_arg_index, &directory, ExitAction::Restore).map(Some);
         }
         let Some(content) = mount_table(path).or_else(|| self.simulated_file_contents(call, &name)) else {
             return Ok(None);
         };
-        let file = self.node(call).system_dir().join(name.replace('/', "_"));
-        let inode = self.write_generated_file(call, &file, content).map_err(|_| Errno::EIO)?;
-        self.open_instead(call, argument, &file, ExitAction::OpenGenerated { inode }).map(Some)
+        let generated_path = self.node(call).system_dir().join(name.replace('/', "_"));
+        let inode = self.write_generated_file(call, &generated_path, content).map_err(|_| Errno::EIO)?;
+        self.redirect_open(call, path_arg_index, &generated_path, ExitAction::OpenGenerated { inode }).map(Some)
     }
 
-    fn open_instead(
+    /// Makes the kernel open `real_path` instead of the path that the program passed.
+    fn redirect_open(
         &mut self,
         call: &Call,
-        argument: usize,
+        path_arg_index: usize,
         real_path: &Path,
-        after: ExitAction,
+        on_exit: ExitAction,
     ) -> Result<Action, CallError> {
         let path_address =
             self.node(call).clock.try_write_scratch(&[real_path.as_os_str().as_bytes(), &[0]].concat())?;
-        Ok(Action::KernelThen(call.with_args(|args| args[argument] = path_address), after))
+        Ok(Action::PassToKernelThen(call.with_args(|args| args[path_arg_index] = path_address), on_exit))
     }
 
     /// Writes a generated file that programs open instead of the host's file, and returns its inode.
@@ -107,22 +108,22 @@ impl Engine {
     fn open_file(
         &mut self,
         call: &Call,
-        translated: &Translated,
+        translated_call: &TranslatedCall,
         real_path: &Path,
         flags: i32,
-        creates: bool,
+        creates_file: bool,
     ) -> Result<Action, CallError> {
-        let registers = translated.registers.unwrap_or(call.entry);
+        let registers = translated_call.registers.unwrap_or(call.entry_registers);
         if self.node(call).disk.fifos.any_created
             && let Some(action) = self.open_fifo(call, registers, real_path.to_owned(), flags)
         {
             return Ok(action);
         }
-        let creates = self.will_create(call, creates.then_some(real_path));
-        if !creates && flags & libc::O_TRUNC == 0 && flags & libc::O_TMPFILE != libc::O_TMPFILE {
-            return Ok(translated.action());
+        let creates_file = self.prepare_file_creation(call, creates_file.then_some(real_path));
+        if !creates_file && flags & libc::O_TRUNC == 0 && flags & libc::O_TMPFILE != libc::O_TMPFILE {
+            return Ok(translated_call.action());
         }
-        if !creates && flags & libc::O_TRUNC != 0 {
+        if !creates_file && flags & libc::O_TRUNC != 0 {
             let now = self.time.now();
             self.node(call).disk.before_resize(real_path, 0, now)?;
         }
@@ -130,7 +131,7 @@ impl Engine {
             engine.finish_open(call, result);
             Ok(result)
         });
-        Ok(Action::KernelThen(registers, on_exit))
+        Ok(Action::PassToKernelThen(registers, on_exit))
     }
 
     /// Records that an `open` call has created or truncated a file.

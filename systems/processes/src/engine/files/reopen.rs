@@ -18,13 +18,13 @@ use crate::engine::vfs::{Access, Layer, MountKind};
 impl Engine {
     /// Handles the calls that set or remove an extended attribute of an open file.
     pub(crate) fn handle_descriptor_attribute(&mut self, call: &Call) -> Result<Action, CallError> {
-        self.reopen_privately(call, call.int_arg(0))?;
-        Ok(Action::Kernel)
+        self.reopen_as_private_copy(call, call.int_arg(0))?;
+        Ok(Action::PassToKernel)
     }
 
     /// Prepares a descriptor for a lock. Files that cannot be copied, such as devices, are locked in place.
     pub(crate) fn reopen_for_lock(&mut self, call: &Call) -> Result<(), CallError> {
-        match self.reopen_privately(call, call.int_arg(0)) {
+        match self.reopen_as_private_copy(call, call.int_arg(0)) {
             Err(CallError::Errno(_)) => Ok(()),
             result => result,
         }
@@ -32,24 +32,25 @@ impl Engine {
 
     /// Makes a descriptor refer to the private copy of its file. Other descriptors for the same file keep reading the
     /// host's version.
-    pub(crate) fn reopen_privately(&mut self, call: &Call, fd: i32) -> Result<(), CallError> {
+    pub(crate) fn reopen_as_private_copy(&mut self, call: &Call, fd: i32) -> Result<(), CallError> {
         let real_path = fs::read_link(format!("/proc/{}/fd/{fd}", call.tid)).map_err(|_| Errno::EBADF)?;
         let files = &self.nodes[call.node.0].files;
-        let (logical, layer) = files.logical_path(&real_path);
+        let (logical_path, layer) = files.logical_path(&real_path);
         let has_host_path = real_path.is_absolute()
             && !real_path.as_os_str().as_bytes().ends_with(b" (deleted)")
             && !real_path.starts_with(self.nodes[call.node.0].system_dir());
-        if layer == Layer::Private || !has_host_path || files.mount_kind(&logical) == MountKind::Shared {
+        if layer == Layer::Private || !has_host_path || files.mount_kind(&logical_path) == MountKind::Shared {
             return Ok(());
         }
-        let file = files.resolve_logical(logical);
-        let copy = self.prepare_access(call, file, Access::Modify)?;
-        if copy.layer() == Layer::Host {
+        let file = files.resolve_logical(logical_path);
+        let private_copy = self.prepare_access(call, file, Access::Modify)?;
+        if private_copy.layer() == Layer::Host {
             return Ok(());
         }
         let FdInfo { flags, position, .. } = query_fd_info(call, fd, None)?;
-        let path = self.node(call).clock.try_write_scratch(&[copy.path().as_os_str().as_bytes(), &[0]].concat())?;
-        let new_fd = self.run_syscall(call, S::open, [path, flags as u64, 0])?;
+        let path_address =
+            self.node(call).clock.try_write_scratch(&[private_copy.path().as_os_str().as_bytes(), &[0]].concat())?;
+        let new_fd = self.run_syscall(call, S::open, [path_address, flags as u64, 0])?;
         if position > 0 {
             self.run_syscall(call, S::lseek, [new_fd, position, libc::SEEK_SET as u64])?;
         }
@@ -59,8 +60,8 @@ impl Engine {
         Ok(())
     }
 
-    fn run_syscall(&mut self, call: &Call, number: S, [first, second, third]: [u64; 3]) -> Result<u64, CallError> {
-        let result = self.inject_syscall(call, number.id() as u64, [first, second, third, 0, 0, 0])?;
+    fn run_syscall(&mut self, call: &Call, number: S, [arg0, arg1, arg2]: [u64; 3]) -> Result<u64, CallError> {
+        let result = self.inject_syscall(call, number.id() as u64, [arg0, arg1, arg2, 0, 0, 0])?;
         u64::try_from(result).map_err(|_| Errno::from_raw(-result as i32).into())
     }
 }

@@ -25,58 +25,58 @@ use crate::engine::sys::{CHANNEL_FD, NODE_DIR_FD};
 use crate::engine::tasks::ExitAction;
 
 /// The byte offsets of the fields in `struct stat` or `struct statx`. A pair holds an offset and a width.
-struct Layout {
-    size_bytes: usize,
+struct StatLayout {
+    struct_size: usize,
     inode: usize,
-    links: (usize, usize),
+    link_count: (usize, usize),
     mode: usize,
-    owners: [usize; 2],
-    size: usize,
+    uid_and_gid: [usize; 2],
+    file_size: usize,
     block_size: (usize, usize),
-    blocks: usize,
-    accessed: usize,
-    modified: usize,
-    changed: usize,
-    created: Option<usize>,
+    block_count: usize,
+    atime: usize,
+    mtime: usize,
+    ctime: usize,
+    btime: Option<usize>,
 }
 
-const STAT: Layout = Layout {
-    size_bytes: 144,
+const STAT_LAYOUT: StatLayout = StatLayout {
+    struct_size: 144,
     inode: 8,
-    links: (16, 8),
+    link_count: (16, 8),
     mode: 24,
-    owners: [28, 32],
-    size: 48,
+    uid_and_gid: [28, 32],
+    file_size: 48,
     block_size: (56, 8),
-    blocks: 64,
-    accessed: 72,
-    modified: 88,
-    changed: 104,
-    created: None,
+    block_count: 64,
+    atime: 72,
+    mtime: 88,
+    ctime: 104,
+    btime: None,
 };
 
-const STATX: Layout = Layout {
-    size_bytes: 256,
+const STATX_LAYOUT: StatLayout = StatLayout {
+    struct_size: 256,
     inode: 32,
-    links: (16, 4),
+    link_count: (16, 4),
     mode: 28,
-    owners: [20, 24],
-    size: 40,
+    uid_and_gid: [20, 24],
+    file_size: 40,
     block_size: (4, 4),
-    blocks: 48,
-    accessed: 64,
-    modified: 112,
-    changed: 96,
-    created: Some(80),
+    block_count: 48,
+    atime: 64,
+    mtime: 112,
+    ctime: 96,
+    btime: Some(80),
 };
 
 /// The offsets of the device number and the mount ID in `struct statx`.
-const STATX_DEVICE: usize = 136;
-const STATX_MOUNT: usize = 144;
+const STATX_DEVICE_OFFSET: usize = 136;
+const STATX_MOUNT_ID_OFFSET: usize = 144;
 
 /// The device numbers that programs see for the node's disk and the system disk. Both are partitions of the first disk.
-const NODE_DISK: u64 = 0x801;
-const SYSTEM_DISK: u64 = 0x802;
+const NODE_DISK_DEVICE: u64 = 0x801;
+const SYSTEM_DISK_DEVICE: u64 = 0x802;
 
 /// The inode of `/proc`.
 const PROC_ROOT_INODE: u64 = 1;
@@ -110,7 +110,7 @@ impl Engine {
             _ => call.args[1],
         };
         let registers = self.translated_registers(call)?;
-        Ok(Action::KernelThen(registers, ExitAction::Stat { address: statbuf }))
+        Ok(Action::PassToKernelThen(registers, ExitAction::Stat { address: statbuf }))
     }
 
     /// Emulates `fstat`. The engine makes the call itself, so that the program stops only once.
@@ -120,23 +120,23 @@ impl Engine {
             // Programs that check for leaked descriptors must not find the engine's.
             return Err(Errno::EBADF.into());
         }
-        let cached = self.process(call).descriptors.get(&fd).and_then(|cached| cached.copy.clone());
-        let file_stat = match cached {
+        let cached_fd = self.process(call).descriptors.get(&fd).and_then(|cached_fd| cached_fd.engine_copy.clone());
+        let file_stat = match cached_fd {
             Some(copy) => fstat(copy)?,
             None if fd == libc::AT_FDCWD => stat(&*PathBuf::from(format!("/proc/{}/cwd", call.tid)))?,
             None => stat(&*PathBuf::from(format!("/proc/{}/fd/{fd}", call.tid))).map_err(|_| Errno::EBADF)?,
         };
         let mut bytes = serialize_stat(&file_stat);
-        self.virtualize_stat(call, &STAT, &mut bytes);
+        self.virtualize_stat(call, &STAT_LAYOUT, &mut bytes);
         call.memory().write(statbuf, &bytes)?;
         Ok(Action::Return(0))
     }
 
     /// Rewrites the result of a `stat` call that the kernel executed.
-    pub(crate) fn after_stat(&mut self, call: &Call, statbuf: u64, result: i64) -> Result<i64, CallError> {
+    pub(crate) fn finish_stat(&mut self, call: &Call, statbuf: u64, result: i64) -> Result<i64, CallError> {
         if result == 0 {
-            let layout = if call.number == S::statx { &STATX } else { &STAT };
-            let mut bytes = call.memory().read_bytes(statbuf, layout.size_bytes)?;
+            let layout = if call.number == S::statx { &STATX_LAYOUT } else { &STAT_LAYOUT };
+            let mut bytes = call.memory().read_bytes(statbuf, layout.struct_size)?;
             self.virtualize_stat(call, layout, &mut bytes);
             call.memory().write(statbuf, &bytes)?;
         }
@@ -150,9 +150,9 @@ impl Engine {
     }
 
     /// Replaces the fields of a `stat` result that would vary between runs.
-    fn virtualize_stat(&mut self, call: &Call, layout: &Layout, bytes: &mut [u8]) {
+    fn virtualize_stat(&mut self, call: &Call, layout: &StatLayout, bytes: &mut [u8]) {
         for (owner_offset, host_id) in
-            layout.owners.into_iter().zip([Uid::effective().as_raw(), Gid::effective().as_raw()])
+            layout.uid_and_gid.into_iter().zip([Uid::effective().as_raw(), Gid::effective().as_raw()])
         {
             if read_field(bytes, (owner_offset, 4)) == u64::from(host_id) {
                 write_field(bytes, (owner_offset, 4), u64::from(VIRTUAL_UID));
@@ -162,51 +162,54 @@ impl Engine {
         if let Some(&virtual_device) = PSEUDO_FS_DEVICES.get(&device) {
             if inode == PROC_ROOT_INODE {
                 // The link count of `/proc` depends on the number of processes on the host.
-                write_field(bytes, layout.links, 2);
+                write_field(bytes, layout.link_count, 2);
             }
             write_field(bytes, (layout.inode, 8), self.pseudo_file_inode(call));
-            layout.put_device(bytes, virtual_device);
-            return layout.put_times(bytes, (Duration::ZERO, self.time.date()), None);
+            layout.write_device(bytes, virtual_device);
+            return layout.write_times(bytes, (Duration::ZERO, self.time.start_date()), None);
         }
         let times = self.node(call).disk.inodes.times(inode);
-        let kind = read_field(bytes, (layout.mode, 2)) as u32 & libc::S_IFMT;
-        layout.put_size(bytes, kind);
-        if let Some(original) = self.node(call).disk.inodes.original(device, inode) {
+        let file_type = read_field(bytes, (layout.mode, 2)) as u32 & libc::S_IFMT;
+        layout.write_size(bytes, file_type);
+        if let Some(original_inode) = self.node(call).disk.inodes.original_inode(device, inode) {
             // A private copy keeps the identity of the host's file. A link count of 1 means "unknown" for a directory,
             // as on overlayfs.
             let hidden_links = self.node(call).disk.journal.hidden_link_count(inode);
-            let links =
-                if kind == libc::S_IFDIR { 1 } else { read_field(bytes, layout.links).saturating_sub(hidden_links) };
-            write_field(bytes, layout.links, links);
-            write_field(bytes, (layout.inode, 8), original);
-            layout.put_device(bytes, SYSTEM_DISK);
-            return layout.put_times(bytes, (self.time.host_start(), self.time.date()), times);
+            let link_count = if file_type == libc::S_IFDIR {
+                1
+            } else {
+                read_field(bytes, layout.link_count).saturating_sub(hidden_links)
+            };
+            write_field(bytes, layout.link_count, link_count);
+            write_field(bytes, (layout.inode, 8), original_inode);
+            layout.write_device(bytes, SYSTEM_DISK_DEVICE);
+            return layout.write_times(bytes, (self.time.host_start_time(), self.time.start_date()), times);
         }
         // A file that existed before the run has the same inode in every run.
-        if is_before(time_at(bytes, layout.changed), self.time.host_start())
+        if predates_run(read_timestamp(bytes, layout.ctime), self.time.host_start_time())
             && (times.is_none() || !self.is_cluster_device(device))
         {
-            layout.put_device(bytes, SYSTEM_DISK);
-            return layout.put_times(bytes, (self.time.host_start(), self.time.date()), None);
+            layout.write_device(bytes, SYSTEM_DISK_DEVICE);
+            return layout.write_times(bytes, (self.time.host_start_time(), self.time.start_date()), None);
         }
         let disk = &mut self.node(call).disk;
-        let links = read_field(bytes, layout.links).saturating_sub(disk.journal.hidden_link_count(inode));
-        write_field(bytes, layout.links, links);
+        let link_count = read_field(bytes, layout.link_count).saturating_sub(disk.journal.hidden_link_count(inode));
+        write_field(bytes, layout.link_count, link_count);
         write_field(bytes, (layout.inode, 8), disk.inodes.virtual_inode(device, inode));
-        let virtual_device = match kind {
+        let virtual_device = match file_type {
             // Anonymous pipes and sockets are not on a disk.
             libc::S_IFIFO | libc::S_IFSOCK if times.is_none() => 12,
             0 => 13,
-            _ => NODE_DISK,
+            _ => NODE_DISK_DEVICE,
         };
-        layout.put_device(bytes, virtual_device);
-        layout.put_times(bytes, (self.time.host_start(), self.time.date()), times);
+        layout.write_device(bytes, virtual_device);
+        layout.write_times(bytes, (self.time.host_start_time(), self.time.start_date()), times);
     }
 
     /// Returns whether the cluster's directory is on this device. The same inode number on another device is a
     /// different file.
     fn is_cluster_device(&self, device: u64) -> bool {
-        fs::metadata(&self.dir).is_ok_and(|file_stat| file_stat.dev() == device)
+        fs::metadata(&self.dir).is_ok_and(|metadata| metadata.dev() == device)
     }
 
     /// Derives a stable inode number from the path of a pseudo file. The kernel assigns a new number each time it
@@ -231,65 +234,73 @@ impl Engine {
     }
 }
 
-impl Layout {
+impl StatLayout {
     fn is_statx(&self) -> bool {
-        self.created.is_some()
+        self.btime.is_some()
     }
 
     fn device(&self, bytes: &[u8]) -> u64 {
         if self.is_statx() {
-            libc::makedev(read_field(bytes, (STATX_DEVICE, 4)) as u32, read_field(bytes, (STATX_DEVICE + 4, 4)) as u32)
+            libc::makedev(
+                read_field(bytes, (STATX_DEVICE_OFFSET, 4)) as u32,
+                read_field(bytes, (STATX_DEVICE_OFFSET + 4, 4)) as u32,
+            )
         } else {
             read_field(bytes, (0, 8))
         }
     }
 
-    fn put_device(&self, bytes: &mut [u8], device: u64) {
+    fn write_device(&self, bytes: &mut [u8], device: u64) {
         if self.is_statx() {
-            write_field(bytes, (STATX_DEVICE, 4), u64::from(libc::major(device)));
-            write_field(bytes, (STATX_DEVICE + 4, 4), u64::from(libc::minor(device)));
-            write_field(bytes, (STATX_MOUNT, 8), 1);
+            write_field(bytes, (STATX_DEVICE_OFFSET, 4), u64::from(libc::major(device)));
+            write_field(bytes, (STATX_DEVICE_OFFSET + 4, 4), u64::from(libc::minor(device)));
+            write_field(bytes, (STATX_MOUNT_ID_OFFSET, 8), 1);
         } else {
             write_field(bytes, (0, 8), device);
         }
     }
 
     /// Writes a size and block count that do not depend on the host's file system.
-    fn put_size(&self, bytes: &mut [u8], kind: u32) {
-        let size = match kind {
-            libc::S_IFREG => read_field(bytes, (self.size, 8)),
+    fn write_size(&self, bytes: &mut [u8], file_type: u32) {
+        let size = match file_type {
+            libc::S_IFREG => read_field(bytes, (self.file_size, 8)),
             libc::S_IFDIR => BLOCK_SIZE,
             _ => return,
         };
         // A sparse file occupies less space than its length.
-        let host_blocks = read_field(bytes, (self.blocks, 8));
-        let blocks = if kind == libc::S_IFREG && host_blocks * 512 < size {
+        let host_blocks = read_field(bytes, (self.block_count, 8));
+        let blocks = if file_type == libc::S_IFREG && host_blocks * 512 < size {
             host_blocks
         } else {
             size.div_ceil(BLOCK_SIZE) * (BLOCK_SIZE / 512)
         };
-        write_field(bytes, (self.size, 8), size);
-        write_field(bytes, (self.blocks, 8), blocks);
+        write_field(bytes, (self.file_size, 8), size);
+        write_field(bytes, (self.block_count, 8), blocks);
         write_field(bytes, self.block_size, BLOCK_SIZE);
     }
 
-    /// Replaces each timestamp set after the real start of the run (`host_start`) with the node's time, or with `date`
-    /// if that is unknown. Reading a file does not change its access time.
-    fn put_times(&self, bytes: &mut [u8], (host_start, date): (Duration, Duration), tracked: Option<Times>) {
-        let visible_time = |bytes: &[u8], offset, tracked: Option<Duration>| match time_at(bytes, offset) {
-            host_time if is_before(host_time, host_start) => host_time,
+    /// Replaces each timestamp that was set after the real start of the run (`host_start`) with the tracked node time,
+    /// or with `start_date` if the file is not tracked. Reading a file does not change its access time.
+    fn write_times(
+        &self,
+        bytes: &mut [u8],
+        (host_start, start_date): (Duration, Duration),
+        tracked_times: Option<Times>,
+    ) {
+        let visible_time = |bytes: &[u8], offset, tracked_time: Option<Duration>| match read_timestamp(bytes, offset) {
+            host_time if predates_run(host_time, host_start) => host_time,
             _ => {
-                let node_time = tracked.unwrap_or(date);
+                let node_time = tracked_time.unwrap_or(start_date);
                 (node_time.as_secs(), u64::from(node_time.subsec_nanos()))
             }
         };
-        let modified = visible_time(bytes, self.modified, tracked.map(|times| times.modified));
-        let changed = visible_time(bytes, self.changed, tracked.map(|times| times.changed));
-        let accessed = tracked.map_or(modified, |times| visible_time(bytes, self.accessed, Some(times.accessed)));
-        let created =
-            self.created.map(|offset| (offset, visible_time(bytes, offset, tracked.map(|times| times.created))));
-        let timestamps = [(self.modified, modified), (self.changed, changed), (self.accessed, accessed)];
-        for (offset, (seconds, nanoseconds)) in timestamps.into_iter().chain(created) {
+        let mtime = visible_time(bytes, self.mtime, tracked_times.map(|times| times.modified));
+        let ctime = visible_time(bytes, self.ctime, tracked_times.map(|times| times.status_changed));
+        let atime = tracked_times.map_or(mtime, |times| visible_time(bytes, self.atime, Some(times.accessed)));
+        let btime =
+            self.btime.map(|offset| (offset, visible_time(bytes, offset, tracked_times.map(|times| times.created))));
+        let timestamps = [(self.mtime, mtime), (self.ctime, ctime), (self.atime, atime)];
+        for (offset, (seconds, nanoseconds)) in timestamps.into_iter().chain(btime) {
             write_field(bytes, (offset, 8), seconds);
             write_field(bytes, (offset + 8, 4), nanoseconds);
         }
@@ -297,12 +308,12 @@ impl Layout {
 }
 
 /// Reads the seconds and nanoseconds of the timestamp at the given offset.
-fn time_at(bytes: &[u8], offset: usize) -> (u64, u64) {
+fn read_timestamp(bytes: &[u8], offset: usize) -> (u64, u64) {
     (read_field(bytes, (offset, 8)), read_field(bytes, (offset + 8, 4)))
 }
 
 /// Returns whether a host timestamp predates the run. The kernel's clock for file timestamps can lag by up to one tick.
-fn is_before((seconds, nanoseconds): (u64, u64), host_start: Duration) -> bool {
+fn predates_run((seconds, nanoseconds): (u64, u64), host_start: Duration) -> bool {
     const TICK: Duration = Duration::from_millis(10);
     let host_start = host_start.saturating_sub(TICK);
     (seconds as i64, nanoseconds) < (host_start.as_secs() as i64, u64::from(host_start.subsec_nanos()))
@@ -321,7 +332,7 @@ fn write_field(bytes: &mut [u8], (offset, width): (usize, usize), value: u64) {
 
 /// Serializes a `struct stat` in the kernel's layout.
 fn serialize_stat(file_stat: &FileStat) -> Vec<u8> {
-    let mut bytes = vec![0; STAT.size_bytes];
+    let mut bytes = vec![0; STAT_LAYOUT.struct_size];
     for (offset, value) in [
         (0, file_stat.st_dev),
         (8, file_stat.st_ino),

@@ -1,8 +1,8 @@
 //! System V semaphores, message queues and shared memory, which outlive the processes that use them. See sysvipc(7).
 
-mod queues;
-mod segments;
+mod message_queues;
 mod semaphores;
+mod shared_memory;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,42 +12,42 @@ use nix::libc;
 
 use crate::engine::calls::Call;
 use crate::engine::identity::VIRTUAL_UID;
-use crate::engine::ipc::queues::Queue;
-use crate::engine::ipc::segments::Segment;
+use crate::engine::ipc::message_queues::MessageQueue;
 use crate::engine::ipc::semaphores::SemaphoreSet;
+use crate::engine::ipc::shared_memory::Segment;
 use crate::engine::tasks::ThreadId;
 
 /// A node's System V IPC objects. They last until the node loses power.
 #[derive(Debug, Default)]
 pub(crate) struct Ipc {
-    semaphore_sets: Table<SemaphoreSet>,
-    queues: Table<Queue>,
-    segments: Table<Segment>,
+    semaphore_sets: IpcTable<SemaphoreSet>,
+    queues: IpcTable<MessageQueue>,
+    segments: IpcTable<Segment>,
     /// The ID of the object that each blocked thread waits on. If that object is removed, the thread gets `EIDRM`.
     waiters: BTreeMap<ThreadId, i32>,
 }
 
 #[derive(Debug)]
-struct Table<T> {
-    objects: BTreeMap<i32, Object<T>>,
+struct IpcTable<T> {
+    objects: BTreeMap<i32, IpcObject<T>>,
     last_id: i32,
 }
 
-impl<T> Default for Table<T> {
-    fn default() -> Table<T> {
-        Table { objects: BTreeMap::new(), last_id: -1 }
+impl<T> Default for IpcTable<T> {
+    fn default() -> IpcTable<T> {
+        IpcTable { objects: BTreeMap::new(), last_id: -1 }
     }
 }
 
 #[derive(Debug)]
-struct Object<T> {
+struct IpcObject<T> {
     key: i32,
     mode: u32,
     ctime: Duration,
     inner: T,
 }
 
-impl<T> Table<T> {
+impl<T> IpcTable<T> {
     fn contains_key(&self, key: i32) -> bool {
         key != libc::IPC_PRIVATE && self.objects.values().any(|object| object.key == key)
     }
@@ -63,24 +63,24 @@ impl<T> Table<T> {
     ) -> Result<i32, Errno> {
         let existing = self.objects.iter().find(|(_, object)| key != libc::IPC_PRIVATE && object.key == key);
         if let Some((&id, _)) = existing {
-            let exclusive = libc::IPC_CREAT | libc::IPC_EXCL;
-            return if flags & exclusive == exclusive { Err(Errno::EEXIST) } else { Ok(id) };
+            let exclusive_flags = libc::IPC_CREAT | libc::IPC_EXCL;
+            return if flags & exclusive_flags == exclusive_flags { Err(Errno::EEXIST) } else { Ok(id) };
         }
         if key != libc::IPC_PRIVATE && flags & libc::IPC_CREAT == 0 {
             return Err(Errno::ENOENT);
         }
-        let object = Object { key, mode: flags as u32 & 0o777, ctime: wall_time, inner: create()? };
+        let object = IpcObject { key, mode: flags as u32 & 0o777, ctime: wall_time, inner: create()? };
         self.last_id += 1;
         self.objects.insert(self.last_id, object);
         Ok(self.last_id)
     }
 
-    fn find(&mut self, id: i32) -> Result<&mut Object<T>, Errno> {
+    fn find(&mut self, id: i32) -> Result<&mut IpcObject<T>, Errno> {
         self.objects.get_mut(&id).ok_or(Errno::EINVAL)
     }
 }
 
-impl<T> Object<T> {
+impl<T> IpcObject<T> {
     /// Returns the `ipc_perm` structure that every `IPC_STAT` result begins with.
     fn permissions(&self) -> [u64; 6] {
         let (key, user) = (u64::from(self.key as u32), u64::from(VIRTUAL_UID));

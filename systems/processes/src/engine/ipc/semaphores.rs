@@ -10,8 +10,8 @@ use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::tasks::{ProcessId, ThreadId, Wait};
 
-/// The maximum value of a semaphore. The next two constants limit the semaphores per set and the operations per call.
-const MAX_VALUE: i32 = 32767;
+/// The maximum value of a semaphore.
+const MAX_SEMAPHORE_VALUE: i32 = 32767;
 const MAX_SEMAPHORES_PER_SET: u64 = 32000;
 const MAX_OPS_PER_CALL: u64 = 500;
 
@@ -35,7 +35,7 @@ struct Semaphore {
     /// The PID of the last process to change the semaphore.
     last_pid: i32,
     /// The adjustments to apply when each process exits (`SEM_UNDO`).
-    undo: Vec<(ProcessId, i32)>,
+    undo_adjustments: Vec<(ProcessId, i32)>,
 }
 
 /// One operation of a `semop` call (`struct sembuf`).
@@ -57,7 +57,7 @@ impl SemaphoreSet {
                 return Ok(Err(*op));
             }
             *value += op.delta;
-            if *value > MAX_VALUE {
+            if *value > MAX_SEMAPHORE_VALUE {
                 return Err(Errno::ERANGE);
             }
         }
@@ -66,21 +66,21 @@ impl SemaphoreSet {
 }
 
 impl Engine {
-    pub(crate) fn handle_semaphores(&mut self, call: &Call) -> Result<Action, CallError> {
-        self.undo_semaphores(call);
+    pub(crate) fn handle_semaphore_call(&mut self, call: &Call) -> Result<Action, CallError> {
+        self.apply_semaphore_undo(call);
         let wall_time = self.wall_time(call);
         match call.number {
             S::semget => {
                 let nsems = call.args[1];
                 let sets = &mut self.node(call).ipc.semaphore_sets;
-                let create = || match nsems {
+                let create_set = || match nsems {
                     1..=MAX_SEMAPHORES_PER_SET => Ok(SemaphoreSet {
                         semaphores: vec![Semaphore::default(); nsems as usize],
                         last_op_time: Duration::ZERO,
                     }),
                     _ => Err(Errno::EINVAL),
                 };
-                let id = sets.get_or_create(call.int_arg(0), call.int_arg(2), wall_time, create)?;
+                let id = sets.get_or_create(call.int_arg(0), call.int_arg(2), wall_time, create_set)?;
                 if nsems > sets.find(id)?.inner.semaphores.len() as u64 {
                     return Err(Errno::EINVAL.into());
                 }
@@ -92,16 +92,17 @@ impl Engine {
     }
 
     /// Applies the `SEM_UNDO` adjustments of processes that have exited.
-    fn undo_semaphores(&mut self, call: &Call) {
+    fn apply_semaphore_undo(&mut self, call: &Call) {
         let processes = &self.tasks.processes;
         for set in self.nodes[call.node.0].ipc.semaphore_sets.objects.values_mut() {
             for semaphore in &mut set.inner.semaphores {
-                let (remaining, to_undo) =
-                    std::mem::take(&mut semaphore.undo).into_iter().partition(|(id, _)| processes.contains_key(id));
-                semaphore.undo = remaining;
-                let to_undo: Vec<(ProcessId, i32)> = to_undo;
-                for (_, adjustment) in to_undo {
-                    semaphore.value = (semaphore.value + adjustment).clamp(0, MAX_VALUE);
+                let (live_adjustments, due_adjustments) = std::mem::take(&mut semaphore.undo_adjustments)
+                    .into_iter()
+                    .partition(|(id, _)| processes.contains_key(id));
+                semaphore.undo_adjustments = live_adjustments;
+                let due_adjustments: Vec<(ProcessId, i32)> = due_adjustments;
+                for (_, adjustment) in due_adjustments {
+                    semaphore.value = (semaphore.value + adjustment).clamp(0, MAX_SEMAPHORE_VALUE);
                 }
             }
         }
@@ -125,11 +126,11 @@ impl Engine {
                     let semaphore = &mut set.semaphores[op.sem_num];
                     semaphore.last_pid = pid;
                     if op.flags & libc::SEM_UNDO != 0 {
-                        semaphore.undo.push((process, -op.delta));
+                        semaphore.undo_adjustments.push((process, -op.delta));
                     }
                 }
                 set.last_op_time = wall_time;
-                self.node(call).may_be_ready = true;
+                self.node(call).needs_readiness_check = true;
                 Ok(Action::Return(0))
             }
             Err(op) if op.flags & libc::IPC_NOWAIT != 0 => Err(Errno::EAGAIN.into()),
@@ -138,9 +139,9 @@ impl Engine {
                 let timeout_address = if call.number == S::semtimedop { call.args[3] } else { 0 };
                 let deadline = match timeout_address {
                     0 => None,
-                    address => Some(self.deadline(call, call.memory().read_timespec(address)?)),
+                    address => Some(self.deadline_after(call, call.memory().read_timespec(address)?)),
                 };
-                Ok(Action::Wait(Wait::Until(can_resume), deadline))
+                Ok(Action::Wait(Wait::Condition(can_resume), deadline))
             }
         }
     }
@@ -160,14 +161,14 @@ impl Engine {
         let result = match command {
             libc::IPC_RMID => {
                 node.ipc.semaphore_sets.objects.remove(&id);
-                node.may_be_ready = true;
+                node.needs_readiness_check = true;
                 0
             }
             libc::IPC_SET => object.set_permissions(call, argument, wall_time).map(|()| 0)?,
             libc::IPC_STAT => {
                 let times = [object.inner.last_op_time.as_secs(), 0, object.ctime.as_secs(), 0];
-                let count = [object.inner.semaphores.len() as u64, 0, 0];
-                memory.write_words(argument, &[&object.permissions()[..], &times, &count].concat())?;
+                let remaining_fields = [object.inner.semaphores.len() as u64, 0, 0];
+                memory.write_words(argument, &[&object.permissions()[..], &times, &remaining_fields].concat())?;
                 0
             }
             GETPID => object.inner.semaphores[semnum as usize].last_pid,
@@ -179,26 +180,26 @@ impl Engine {
                 0
             }
             SETVAL | SETALL => {
-                let count = object.inner.semaphores.len();
+                let remaining_fields = object.inner.semaphores.len();
                 let values: Vec<(usize, i32)> = if command == SETVAL {
                     vec![(semnum as usize, argument as i32)]
                 } else {
-                    let bytes = memory.read_bytes(argument, count * 2)?;
+                    let bytes = memory.read_bytes(argument, remaining_fields * 2)?;
                     bytes
                         .chunks_exact(2)
                         .map(|pair| i32::from(u16::from_le_bytes([pair[0], pair[1]])))
                         .enumerate()
                         .collect()
                 };
-                if values.iter().any(|(_, value)| !(0..=MAX_VALUE).contains(value)) {
+                if values.iter().any(|(_, value)| !(0..=MAX_SEMAPHORE_VALUE).contains(value)) {
                     return Err(Errno::ERANGE.into());
                 }
                 for (semnum, value) in values {
                     // Setting a value clears its pending undo adjustments.
-                    object.inner.semaphores[semnum] = Semaphore { value, last_pid: pid, undo: Vec::new() };
+                    object.inner.semaphores[semnum] = Semaphore { value, last_pid: pid, undo_adjustments: Vec::new() };
                 }
                 object.ctime = wall_time;
-                node.may_be_ready = true;
+                node.needs_readiness_check = true;
                 0
             }
             _ => return Err(Errno::EINVAL.into()),
@@ -228,7 +229,7 @@ impl Engine {
     /// Returns the operation that blocks a thread, or `None` if the thread can continue.
     fn blocking_semaphore_op(&self, thread: ThreadId, set: &SemaphoreSet) -> Option<SemOp> {
         let thread = self.tasks.threads.get(&thread)?;
-        let (_, args) = crate::engine::processor::decode_syscall(&thread.entry_registers);
+        let (_, args) = crate::engine::arch::decode_syscall(&thread.entry_registers);
         let ops = read_ops(crate::engine::memory::Memory(thread.tid), args[1], args[2]).ok()?;
         set.try_apply(&ops).ok()?.err()
     }
@@ -239,8 +240,8 @@ impl Engine {
 fn can_resume(engine: &Engine, id: ThreadId) -> bool {
     let ipc = &engine.nodes[engine.tasks.threads[&id].node.0].ipc;
     let Some(set) = ipc.waiters.get(&id).and_then(|set| ipc.semaphore_sets.objects.get(set)) else { return true };
-    let mut undo = set.inner.semaphores.iter().flat_map(|semaphore| &semaphore.undo);
-    undo.any(|(process, _)| !engine.tasks.processes.contains_key(process))
+    let mut undo_adjustments = set.inner.semaphores.iter().flat_map(|semaphore| &semaphore.undo_adjustments);
+    undo_adjustments.any(|(process, _)| !engine.tasks.processes.contains_key(process))
         || engine.blocking_semaphore_op(id, &set.inner).is_none()
 }
 

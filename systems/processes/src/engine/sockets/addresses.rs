@@ -10,24 +10,24 @@ use crate::engine::memory::Memory;
 
 /// The address family of a socket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Family {
+pub(crate) enum IpFamily {
     V4,
     V6,
 }
 
-impl Family {
+impl IpFamily {
     pub(crate) fn as_raw(self) -> i32 {
         match self {
-            Family::V4 => libc::AF_INET,
-            Family::V6 => libc::AF_INET6,
+            IpFamily::V4 => libc::AF_INET,
+            IpFamily::V6 => libc::AF_INET6,
         }
     }
 
     /// Returns the wildcard address with port 0.
-    pub(crate) fn unspecified(self) -> SocketAddr {
+    pub(crate) fn unspecified_address(self) -> SocketAddr {
         let wildcard: IpAddr = match self {
-            Family::V4 => Ipv4Addr::UNSPECIFIED.into(),
-            Family::V6 => Ipv6Addr::UNSPECIFIED.into(),
+            IpFamily::V4 => Ipv4Addr::UNSPECIFIED.into(),
+            IpFamily::V6 => Ipv6Addr::UNSPECIFIED.into(),
         };
         SocketAddr::new(wildcard, 0)
     }
@@ -37,9 +37,9 @@ impl Family {
         let mut bytes = (self.as_raw() as u16).to_le_bytes().to_vec();
         bytes.extend(address.port().to_be_bytes());
         match (self, address.ip()) {
-            (Family::V4, IpAddr::V4(ip)) => bytes.extend(ip.octets().into_iter().chain([0; 8])),
-            (Family::V4, IpAddr::V6(_)) => bytes.extend([0; 12]),
-            (Family::V6, ip) => {
+            (IpFamily::V4, IpAddr::V4(ip)) => bytes.extend(ip.octets().into_iter().chain([0; 8])),
+            (IpFamily::V4, IpAddr::V6(_)) => bytes.extend([0; 12]),
+            (IpFamily::V6, ip) => {
                 let ip = match ip {
                     IpAddr::V4(ip) => ip.to_ipv6_mapped(),
                     IpAddr::V6(ip) => ip,
@@ -57,7 +57,7 @@ pub(crate) fn read_address(
     memory: Memory,
     address: u64,
     length: u64,
-    family: Family,
+    family: IpFamily,
 ) -> Result<Option<SocketAddr>, Errno> {
     if length < 2 {
         return Err(Errno::EINVAL);
@@ -66,10 +66,10 @@ pub(crate) fn read_address(
     match sa_family {
         libc::AF_UNSPEC => Ok(None),
         libc::AF_INET if length >= 8 => {
-            let [_, _, high, low, a, b, c, d] = memory.read::<8>(address)?;
-            Ok(Some(SocketAddr::new(Ipv4Addr::new(a, b, c, d).into(), u16::from_be_bytes([high, low]))))
+            let [_, _, port_high, port_low, a, b, c, d] = memory.read::<8>(address)?;
+            Ok(Some(SocketAddr::new(Ipv4Addr::new(a, b, c, d).into(), u16::from_be_bytes([port_high, port_low]))))
         }
-        libc::AF_INET6 if length >= 24 && family == Family::V6 => {
+        libc::AF_INET6 if length >= 24 && family == IpFamily::V6 => {
             let bytes = memory.read::<24>(address)?;
             let ip: [u8; 16] = bytes[8..].try_into().expect("16 of 24 bytes");
             let ip = Ipv6Addr::from(ip);

@@ -10,50 +10,57 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::connections::State;
+use crate::engine::connections::ConnectionState;
 use crate::engine::descriptors::query_fd_info;
-use crate::engine::sockets::ports::Role;
+use crate::engine::sockets::ports::SocketState;
 use crate::engine::tasks::Wait;
 use crate::event::{End, Event};
 
 /// A descriptor's registration in an epoll instance, as shown in `/proc`.
 #[derive(Debug)]
 struct EpollRegistration {
-    epoll: i32,
+    epoll_fd: i32,
     events: u32,
     data: u64,
 }
 
 impl Engine {
-    pub(crate) fn connect(&mut self, call: &Call, inode: u64, to: Option<SocketAddr>) -> Result<Action, CallError> {
+    pub(crate) fn connect(
+        &mut self,
+        call: &Call,
+        inode: u64,
+        remote_address: Option<SocketAddr>,
+    ) -> Result<Action, CallError> {
         let socket = self.sockets.by_inode.get(&inode).ok_or(Errno::EBADF)?;
-        let (family, only_v6) = (socket.family, socket.options.is_on(libc::IPPROTO_IPV6, libc::IPV6_V6ONLY));
-        let bound_address = match socket.role {
-            Role::Datagrams(_) => return self.connect_udp(call, inode, to),
-            Role::End(end) => return self.connect_again(call, end, to),
-            Role::Bound(address) => Some(address),
+        let (family, only_v6) = (socket.family, socket.options.is_enabled(libc::IPPROTO_IPV6, libc::IPV6_V6ONLY));
+        let bound_address = match socket.state {
+            SocketState::Udp(_) => return self.connect_udp(call, inode, remote_address),
+            SocketState::Connection(end) => return self.handle_repeated_connect(call, end, remote_address),
+            SocketState::Bound(address) => Some(address),
             _ => None,
         };
-        let mut to = to.ok_or(Errno::EAFNOSUPPORT)?;
-        let source = self.source_ip(call.node, to.ip())?;
-        if to.ip().is_unspecified() {
-            to.set_ip(source);
+        let mut remote_address = remote_address.ok_or(Errno::EAFNOSUPPORT)?;
+        let source_ip = self.source_ip(call.node, remote_address.ip())?;
+        if remote_address.ip().is_unspecified() {
+            remote_address.set_ip(source_ip);
         }
-        if only_v6 && to.is_ipv4() {
+        if only_v6 && remote_address.is_ipv4() {
             return Err(Errno::ENETUNREACH.into());
         }
         let port = match bound_address {
             Some(address) => address.port(),
-            None => self.allocate_free_port(call, inode, family.unspecified().ip()),
+            None => self.allocate_free_port(call, inode, family.unspecified_address().ip()),
         };
-        let local_ip = bound_address.map(|address| address.ip()).filter(|ip| !ip.is_unspecified()).unwrap_or(source);
-        let from = SocketAddr::new(local_ip, port);
+        let local_ip = bound_address.map(|address| address.ip()).filter(|ip| !ip.is_unspecified()).unwrap_or(source_ip);
+        let local_address = SocketAddr::new(local_ip, port);
         let socket_copy = self.copy_descriptor(call, call.int_arg(0))?;
-        let end = self.sockets.start_connect(&socket_copy, call.node, inode, from, to)?;
-        match (from, to) {
-            _ if self.is_local_ip(call.node, to.ip()) => self.sockets.loopback.open(self.time.now(), call.node, end),
-            (SocketAddr::V4(from), SocketAddr::V4(to)) => {
-                self.events.push(Event::Dials { end, node: call.node, from, to });
+        let end = self.sockets.start_connect(&socket_copy, call.node, inode, local_address, remote_address)?;
+        match (local_address, remote_address) {
+            _ if self.is_local_ip(call.node, remote_address.ip()) => {
+                self.sockets.loopback.start_connect(self.time.now(), call.node, end)
+            }
+            (SocketAddr::V4(local_address), SocketAddr::V4(remote_address)) => {
+                self.events.push(Event::Dials { end, node: call.node, from: local_address, to: remote_address });
             }
             _ => return Err(Errno::ENETUNREACH.into()),
         }
@@ -70,25 +77,30 @@ impl Engine {
 
     /// Handles `connect` on a socket that has already tried to connect. As on Linux, the first call after an attempt
     /// completes returns the result of that attempt.
-    fn connect_again(&mut self, call: &Call, end: End, to: Option<SocketAddr>) -> Result<Action, CallError> {
+    fn handle_repeated_connect(
+        &mut self,
+        call: &Call,
+        end: End,
+        remote_address: Option<SocketAddr>,
+    ) -> Result<Action, CallError> {
         let nonblocking = self.descriptor(call, call.int_arg(0))?.nonblocking;
-        let connection = self.sockets.ends.get_mut(&end).ok_or(Errno::EISCONN)?;
+        let connection = self.sockets.connections.get_mut(&end).ok_or(Errno::EISCONN)?;
         let already_reported = std::mem::replace(&mut connection.connect_reported, true);
         match connection.state {
-            State::Connecting(_) => {
+            ConnectionState::Connecting(_) => {
                 connection.connect_reported = false;
                 if nonblocking { Err(Errno::EALREADY.into()) } else { self.await_connection(call, end) }
             }
-            State::Open if already_reported => Err(Errno::EISCONN.into()),
-            State::Open => Ok(Action::Return(0)),
-            State::Refused(error) if !already_reported => {
+            ConnectionState::Open if already_reported => Err(Errno::EISCONN.into()),
+            ConnectionState::Open => Ok(Action::Return(0)),
+            ConnectionState::Refused(error) if !already_reported => {
                 connection.error = None;
                 let pending_error = getsockopt(&self.copy_descriptor(call, call.int_arg(0))?, SocketError)?;
                 Err(if pending_error == 0 { Errno::ECONNABORTED } else { error }.into())
             }
-            State::Refused(_) => {
+            ConnectionState::Refused(_) => {
                 let inode = self.replace_socket(call, end)?;
-                self.connect(call, inode, to)
+                self.connect(call, inode, remote_address)
             }
         }
     }
@@ -106,7 +118,7 @@ impl Engine {
         self.inject_checked_syscall(call, S::close, [new_fd, 0, 0, 0])?;
         self.process(call).descriptors.remove(&fd);
         self.process(call).descriptors.remove(&(new_fd as i32));
-        for EpollRegistration { epoll, events, data } in registrations {
+        for EpollRegistration { epoll_fd: epoll, events, data } in registrations {
             let event = [&events.to_le_bytes()[..], &data.to_le_bytes()].concat();
             let event = self.node(call).clock.write_scratch(&event);
             self.inject_checked_syscall(
@@ -117,8 +129,8 @@ impl Engine {
         }
         let inode = self.descriptor(call, fd)?.inode;
         let mut socket = self.sockets.by_inode.remove(&old_inode).ok_or(Errno::EBADF)?;
-        socket.role = Role::Unbound;
-        self.sockets.forget(end);
+        socket.state = SocketState::Unbound;
+        self.sockets.remove_connection(end);
         self.sockets.receive_timeouts.extend(socket.options.receive_timeout().map(|timeout| (inode, timeout)));
         self.sockets.by_inode.insert(inode, socket);
         Ok(inode)
@@ -129,9 +141,9 @@ impl Engine {
         &mut self,
         call: &Call,
         number: S,
-        [first, second, third, fourth]: [u64; 4],
+        [arg0, arg1, arg2, arg3]: [u64; 4],
     ) -> Result<u64, CallError> {
-        let result = self.inject_syscall(call, number.id() as u64, [first, second, third, fourth, 0, 0])?;
+        let result = self.inject_syscall(call, number.id() as u64, [arg0, arg1, arg2, arg3, 0, 0])?;
         if result < 0 { Err(Errno::from_raw(-result as i32).into()) } else { Ok(result as u64) }
     }
 }
@@ -142,18 +154,18 @@ fn epoll_registrations(call: &Call, fd: i32) -> Vec<EpollRegistration> {
     let is_epoll = |entry: &fs::DirEntry| {
         fs::read_link(entry.path()).is_ok_and(|target| target.as_os_str() == "anon_inode:[eventpoll]")
     };
-    let epolls = fd_entries.filter(is_epoll).filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    let mut epolls: Vec<i32> = epolls.collect();
-    epolls.sort_unstable();
+    let epoll_fds = fd_entries.filter(is_epoll).filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+    let mut epoll_fds: Vec<i32> = epoll_fds.collect();
+    epoll_fds.sort_unstable();
     let find_registration = |epoll: i32| {
-        let text = fs::read_to_string(format!("/proc/{}/fdinfo/{epoll}", call.tid)).ok()?;
-        text.lines().find_map(|line| {
+        let fdinfo = fs::read_to_string(format!("/proc/{}/fdinfo/{epoll}", call.tid)).ok()?;
+        fdinfo.lines().find_map(|line| {
             // tfd: 5 events: 19 data: ffffffffffffffff …
-            let words: Vec<&str> = line.split_whitespace().collect();
-            let ["tfd:", watched_fd, "events:", events, "data:", data, ..] = words[..] else { return None };
+            let fields: Vec<&str> = line.split_whitespace().collect();
+            let ["tfd:", watched_fd, "events:", events, "data:", data, ..] = fields[..] else { return None };
             let (events, data) = (u32::from_str_radix(events, 16).ok()?, u64::from_str_radix(data, 16).ok()?);
-            (watched_fd.parse() == Ok(fd)).then_some(EpollRegistration { epoll, events, data })
+            (watched_fd.parse() == Ok(fd)).then_some(EpollRegistration { epoll_fd: epoll, events, data })
         })
     };
-    epolls.into_iter().filter_map(find_registration).collect()
+    epoll_fds.into_iter().filter_map(find_registration).collect()
 }

@@ -14,8 +14,9 @@ use nix::sys::socket::{MsgFlags, recv};
 
 use crate::engine::sockets::control::IpHeader;
 
-/// The size of Linux's receive buffer, followed by the overhead that Linux charges for each message.
+/// The size of Linux's receive buffer.
 const RECEIVE_BUFFER_BYTES: usize = 212_992;
+/// The buffer space that Linux charges for each message in addition to its payload.
 const MESSAGE_OVERHEAD_BYTES: usize = 768;
 
 /// The queued messages and the pending error of one socket.
@@ -30,9 +31,9 @@ pub(crate) struct Inbox {
 #[derive(Clone, Debug)]
 pub(crate) struct Message {
     /// The `sockaddr` of the sender.
-    pub(crate) from: Vec<u8>,
+    pub(crate) source_sockaddr: Vec<u8>,
     /// The destination address of the message. This is `None` for netlink responses.
-    pub(crate) to: Option<SocketAddr>,
+    pub(crate) destination: Option<SocketAddr>,
     pub(crate) header: IpHeader,
     pub(crate) bytes: Vec<u8>,
 }
@@ -44,8 +45,8 @@ impl Inbox {
 
     /// Queues a message, or drops it if the buffer is full. Returns `false` if the program has closed its socket.
     pub(crate) fn push(&mut self, message: Message) -> bool {
-        let size = |message: &Message| message.bytes.len() + MESSAGE_OVERHEAD_BYTES;
-        if self.messages.iter().map(size).sum::<usize>() + size(&message) > RECEIVE_BUFFER_BYTES {
+        let charged_bytes = |message: &Message| message.bytes.len() + MESSAGE_OVERHEAD_BYTES;
+        if self.messages.iter().map(charged_bytes).sum::<usize>() + charged_bytes(&message) > RECEIVE_BUFFER_BYTES {
             return true;
         }
         match self.engine_socket.write(&[0]) {

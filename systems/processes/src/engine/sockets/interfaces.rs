@@ -8,12 +8,13 @@ use nix::libc;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::Kind;
-use crate::engine::sockets::addresses::Family;
-use crate::engine::sockets::netlink::{BROADCAST, INTERFACES, Interface, PREFIX_LENGTH};
+use crate::engine::descriptors::DescriptorKind;
+use crate::engine::sockets::addresses::IpFamily;
+use crate::engine::sockets::netlink::{BROADCAST_ADDRESS, INTERFACES, Interface, PREFIX_LENGTH};
 
-/// The size of the interface name at the start of an `ifreq`, followed by the size of the whole structure.
+/// The size of the interface name at the start of an `ifreq`.
 const IFNAME_BYTES: usize = 16;
+/// The size of an `ifreq`.
 const IFREQ_BYTES: usize = 40;
 
 impl Engine {
@@ -24,7 +25,7 @@ impl Engine {
             return Ok(None);
         }
         // Any socket will do: `if_nametoindex` uses a Unix socket.
-        if self.descriptor(call, call.int_arg(0))?.kind != Kind::Socket {
+        if self.descriptor(call, call.int_arg(0))?.kind != DescriptorKind::Socket {
             return Ok(None);
         }
         let node_ip = self.node(call).machine.address;
@@ -55,7 +56,9 @@ impl Engine {
             libc::SIOCGIFNAME => ifreq[IFNAME_BYTES..].to_vec(),
             libc::SIOCGIFFLAGS => (interface.flags as u16).to_le_bytes().to_vec(),
             libc::SIOCGIFADDR => encode_ipv4_sockaddr(interface.address(node_ip)),
-            libc::SIOCGIFBRDADDR => encode_ipv4_sockaddr(if is_loopback { Ipv4Addr::UNSPECIFIED } else { BROADCAST }),
+            libc::SIOCGIFBRDADDR => {
+                encode_ipv4_sockaddr(if is_loopback { Ipv4Addr::UNSPECIFIED } else { BROADCAST_ADDRESS })
+            }
             libc::SIOCGIFNETMASK => encode_ipv4_sockaddr(Ipv4Addr::from(u32::MAX << (32 - u32::from(PREFIX_LENGTH)))),
             libc::SIOCGIFMTU => interface.mtu.to_le_bytes().to_vec(),
             libc::SIOCGIFINDEX => interface.index.to_le_bytes().to_vec(),
@@ -77,7 +80,7 @@ impl Interface {
 }
 
 fn encode_ipv4_sockaddr(ip: Ipv4Addr) -> Vec<u8> {
-    Family::V4.encode_sockaddr((ip, 0).into())
+    IpFamily::V4.encode_sockaddr((ip, 0).into())
 }
 
 fn encode_ifreq(interface: &Interface, payload: &[u8]) -> Vec<u8> {

@@ -7,15 +7,15 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::Call;
-use crate::engine::connections::State;
-use crate::engine::descriptors::Kind;
-use crate::engine::direct::{OTHER_TRANSFER_CALLS, POLL_CALLS, READ_CALLS};
+use crate::engine::connections::ConnectionState;
+use crate::engine::descriptors::DescriptorKind;
+use crate::engine::direct_calls::{OTHER_TRANSFER_CALLS, POLL_CALLS, READ_CALLS};
 use crate::error::Error;
 use crate::event::{End, Event, Refusal};
 use crate::program::NodeId;
 
-/// The delay of a segment unless a program polls for it. Without a delay, two programs that exchange messages forever
-/// would keep simulated time from advancing.
+/// The delivery delay of a segment, unless a program polls for the segment. Without a delay, two programs that exchange
+/// messages forever would keep simulated time from advancing.
 const LATENCY: Duration = Duration::from_micros(20);
 
 /// The number of times that Linux retries a connection while the listener's backlog is full. The delay doubles with
@@ -27,7 +27,7 @@ const MAX_CONNECT_RETRIES: u32 = 7;
 pub(crate) enum Segment {
     Bytes(Vec<u8>),
     /// The sender has closed its side of the connection (FIN).
-    Finish,
+    Fin,
     Reset,
 }
 
@@ -37,7 +37,7 @@ pub(crate) struct Loopback {
     in_flight: BTreeMap<(Duration, u64), Packet>,
     last_sequence_number: u64,
     /// The nodes whose programs have opened a loopback connection.
-    nodes: BTreeSet<NodeId>,
+    active_nodes: BTreeSet<NodeId>,
     /// The nodes whose programs may have sent loopback data since the last collection.
     dirty_nodes: BTreeSet<NodeId>,
 }
@@ -60,8 +60,8 @@ impl Loopback {
     }
 
     /// Starts a connection from a program to its own node.
-    pub(crate) fn open(&mut self, now: Duration, node: NodeId, end: End) {
-        self.nodes.insert(node);
+    pub(crate) fn start_connect(&mut self, now: Duration, node: NodeId, end: End) {
+        self.active_nodes.insert(node);
         self.schedule(now + LATENCY, Packet::Connect(end, 0));
     }
 
@@ -71,8 +71,8 @@ impl Loopback {
     }
 
     /// Returns whether data may be in flight between programs on this node.
-    pub(crate) fn is_busy(&self, node: NodeId) -> bool {
-        self.nodes.contains(&node) && (self.dirty_nodes.contains(&node) || !self.in_flight.is_empty())
+    pub(crate) fn may_have_data_in_flight(&self, node: NodeId) -> bool {
+        self.active_nodes.contains(&node) && (self.dirty_nodes.contains(&node) || !self.in_flight.is_empty())
     }
 
     /// Records that all data sent so far has been collected.
@@ -82,7 +82,7 @@ impl Loopback {
 
     /// Records that a node has lost all of its connections.
     pub(crate) fn remove_node(&mut self, node: NodeId) {
-        self.nodes.remove(&node);
+        self.active_nodes.remove(&node);
     }
 }
 
@@ -94,7 +94,7 @@ impl Engine {
 
     /// Marks the caller's node if this system call may send loopback data to another program on the node.
     pub(crate) fn track_loopback_activity(&mut self, call: &Call) {
-        if !self.sockets.loopback.nodes.contains(&call.node) {
+        if !self.sockets.loopback.active_nodes.contains(&call.node) {
             return;
         }
         let may_send = match call.number {
@@ -114,7 +114,7 @@ impl Engine {
     fn fd_may_affect_loopback(&self, call: &Call) -> bool {
         let descriptor = self.tasks.processes[&call.process].descriptors.get(&call.int_arg(0));
         descriptor.is_none_or(|descriptor| {
-            descriptor.kind == Kind::Socket
+            descriptor.kind == DescriptorKind::Socket
                 && (call.number == S::close || self.is_loopback_connection(descriptor.inode))
         })
     }
@@ -130,7 +130,7 @@ impl Engine {
         }
         self.events.push(match segment {
             Segment::Bytes(bytes) => Event::Sent { end, bytes },
-            Segment::Finish => Event::Finished { end },
+            Segment::Fin => Event::Finished { end },
             Segment::Reset => Event::Reset { end },
         });
     }
@@ -138,22 +138,22 @@ impl Engine {
     /// Delivers loopback data immediately before a nonblocking call, because on Linux data that was already sent would
     /// be visible. Returns whether any data may have been in flight.
     pub(crate) fn flush_loopback(&mut self, call: &Call) -> Result<bool, Error> {
-        if !self.sockets.loopback.is_busy(call.node) {
+        if !self.sockets.loopback.may_have_data_in_flight(call.node) {
             return Ok(false);
         }
-        self.sockets.caller = Some(*call);
-        self.collect_sent()?;
+        self.sockets.current_call = Some(*call);
+        self.collect_sent_data()?;
         while self.deliver_loopback_until(self.time.now() + LATENCY)? {
-            self.collect_sent()?;
+            self.collect_sent_data()?;
         }
-        self.sockets.caller = None;
+        self.sockets.current_call = None;
         Ok(true)
     }
 
-    /// Delivers the loopback packets that are due by `until`. Returns whether there were any.
-    pub(crate) fn deliver_loopback_until(&mut self, until: Duration) -> Result<bool, Error> {
+    /// Delivers the loopback packets that are due by `deadline`. Returns whether there were any.
+    pub(crate) fn deliver_loopback_until(&mut self, deadline: Duration) -> Result<bool, Error> {
         let mut delivered_any = false;
-        while self.sockets.loopback.next_arrival().is_some_and(|next| next <= until) {
+        while self.sockets.loopback.next_arrival().is_some_and(|arrival_time| arrival_time <= deadline) {
             delivered_any = true;
             match self.sockets.loopback.in_flight.pop_first().expect("the queue is not empty").1 {
                 Packet::Connect(end, retries) => self.connect_loopback(end, retries)?,
@@ -162,7 +162,7 @@ impl Engine {
                         self.reset(from)?;
                     }
                 }
-                Packet::Segment { to, segment: Segment::Finish, .. } => self.finish(to),
+                Packet::Segment { to, segment: Segment::Fin, .. } => self.finish(to),
                 Packet::Segment { to, segment: Segment::Reset, .. } => self.reset(to)?,
             }
         }
@@ -170,14 +170,14 @@ impl Engine {
     }
 
     fn connect_loopback(&mut self, end: End, retries: u32) -> Result<(), Error> {
-        let Some(connection) = self.sockets.ends.get(&end) else { return Ok(()) };
-        if !matches!(connection.state, State::Connecting(_)) {
+        let Some(connection) = self.sockets.connections.get(&end) else { return Ok(()) };
+        if !matches!(connection.state, ConnectionState::Connecting(_)) {
             return Ok(());
         }
-        match self.dial_at(connection.node, connection.remote, connection.local) {
+        match self.dial_at(connection.node, connection.remote_address, connection.local_address) {
             Ok(peer) => {
                 for (endpoint, peer_end) in [(end, peer), (peer, end)] {
-                    let endpoint = self.sockets.ends.entry(endpoint);
+                    let endpoint = self.sockets.connections.entry(endpoint);
                     endpoint.and_modify(|endpoint| (endpoint.peer, endpoint.is_loopback) = (Some(peer_end), true));
                 }
                 self.connected(end)

@@ -12,11 +12,11 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::{Descriptor, Kind};
-use crate::engine::partial::Partial;
+use crate::engine::descriptors::{Descriptor, DescriptorKind};
+use crate::engine::partial_transfer::PartialTransfer;
 use crate::engine::poll::is_ready;
-use crate::engine::sockets::buffers::{MessageBuffers, MsgHdr};
-use crate::engine::sockets::ports::{Role, Socket};
+use crate::engine::sockets::buffers::{MessageBuffers, MsgHdrLayout};
+use crate::engine::sockets::ports::{Socket, SocketState};
 use crate::engine::sockets::unix;
 use crate::engine::tasks::{ExitAction, Wait, WatchedFd};
 
@@ -33,7 +33,7 @@ const LARGE_WRITE_BYTES: usize = 256 << 10;
 const LOOPBACK_SEND_BYTES: usize = 2560 << 10;
 
 impl Engine {
-    pub(crate) fn handle_message(&mut self, call: &Call) -> Result<Action, CallError> {
+    pub(crate) fn handle_send_or_recv(&mut self, call: &Call) -> Result<Action, CallError> {
         if let Some(action) = self.resume_transfer(call)? {
             return Ok(action);
         }
@@ -43,8 +43,8 @@ impl Engine {
         };
         let is_write = matches!(call.number, S::sendto | S::sendmsg | S::sendmmsg);
         let Descriptor { kind, inode, nonblocking, .. } = self.descriptor(call, call.int_arg(0))?;
-        if kind != Kind::Socket {
-            return Ok(Action::Kernel);
+        if kind != DescriptorKind::Socket {
+            return Ok(Action::PassToKernel);
         }
         // Linux never waits for the error queue or for urgent data.
         let nonblocking_flags = if is_write { 0 } else { libc::MSG_ERRQUEUE | libc::MSG_OOB };
@@ -62,11 +62,11 @@ impl Engine {
                 self.copy_descriptor(call, call.int_arg(0))?;
             }
             if let Some(entry) = self.translate_unix_destination(call)? {
-                let rewritten_call = Call { entry, ..*call };
+                let rewritten_call = Call { entry_registers: entry, ..*call };
                 return if is_blocking {
                     self.write_when_ready(&rewritten_call)
                 } else {
-                    Ok(Action::KernelThen(entry, ExitAction::Restore))
+                    Ok(Action::PassToKernelThen(entry, ExitAction::Restore))
                 };
             }
         }
@@ -84,17 +84,18 @@ impl Engine {
         } else if call.number == S::recvmmsg {
             // The kernel would block until every buffer has a message.
             Ok(match self.wait_for_input(call)? {
-                Action::Kernel => {
-                    Action::KernelThen(call.with_args(|args| args[3] |= libc::MSG_DONTWAIT as u64), ExitAction::Restore)
-                }
-                wait => wait,
+                Action::PassToKernel => Action::PassToKernelThen(
+                    call.with_args(|args| args[3] |= libc::MSG_DONTWAIT as u64),
+                    ExitAction::Restore,
+                ),
+                wait_action => wait_action,
             })
         } else if flags & libc::MSG_WAITALL != 0 && flags & libc::MSG_PEEK == 0 && self.is_stream(call)? {
             self.receive_all(call, 0)
         } else {
             match self.wait_for_input(call)? {
-                Action::Kernel => self.pass_to_kernel(call, inode),
-                wait => Ok(wait),
+                Action::PassToKernel => self.pass_to_kernel(call, inode),
+                wait_action => Ok(wait_action),
             }
         }
     }
@@ -106,7 +107,7 @@ impl Engine {
             return Ok(None);
         }
         let Descriptor { kind, inode, nonblocking, .. } = self.descriptor(call, call.int_arg(0))?;
-        if kind != Kind::Socket {
+        if kind != DescriptorKind::Socket {
             return Ok(None);
         }
         let Some(socket) = self.sockets.by_inode.get(&inode) else { return Ok(None) };
@@ -127,13 +128,13 @@ impl Engine {
     fn pass_to_kernel(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
         if self.is_loopback_connection(inode) {
             self.flush_loopback(call)?;
-            if let sent @ 1.. = self.send_large_locally(call, inode)? {
-                return Ok(Action::Return(sent as i64));
+            if let bytes_sent @ 1.. = self.send_large_loopback_write(call, inode)? {
+                return Ok(Action::Return(bytes_sent as i64));
             }
         }
         if matches!(call.number, S::recvfrom | S::recvmsg)
             && !self.sockets.by_inode.contains_key(&inode)
-            && unix::address_destination(call)?.0 != 0
+            && unix::address_output_pointers(call)?.0 != 0
         {
             return self.receive_unix_address(call);
         }
@@ -146,12 +147,12 @@ impl Engine {
             }
             call.with_args(|args| (args[4], args[5]) = (0, 0))
         } else {
-            call.entry
+            call.entry_registers
         };
         if strips_address || self.has_connection_error(inode) {
-            return Ok(Action::KernelThen(registers, ExitAction::Callback(Engine::substitute_connection_error)));
+            return Ok(Action::PassToKernelThen(registers, ExitAction::Callback(Engine::substitute_connection_error)));
         }
-        Ok(Action::Kernel)
+        Ok(Action::PassToKernel)
     }
 
     /// Sends the start of a large buffer on a loopback connection without blocking, and returns the number of bytes
@@ -159,23 +160,26 @@ impl Engine {
     ///
     /// Linux fills the whole send buffer in one call. The Unix socket behind the connection holds much less, so a
     /// sender would need many calls to notice that the peer is not reading.
-    fn send_large_locally(&mut self, call: &Call, inode: u64) -> Result<usize, CallError> {
+    fn send_large_loopback_write(&mut self, call: &Call, inode: u64) -> Result<usize, CallError> {
         let is_write = matches!(call.number, S::write | S::writev | S::sendto | S::sendmsg);
         if !is_write || self.sockets.by_inode[&inode].options.is_set(libc::SOL_SOCKET, libc::SO_SNDBUF) {
             return Ok(0);
         }
-        let Some(buffers) = MessageBuffers::from_call(call).ok().filter(|buffers| buffers.length() > LARGE_WRITE_BYTES)
+        let Some(buffers) =
+            MessageBuffers::from_call(call).ok().filter(|buffers| buffers.total_length() > LARGE_WRITE_BYTES)
         else {
             return Ok(0);
         };
-        let (socket_copy, total) =
-            (self.copy_descriptor(call, call.int_arg(0))?, buffers.length().min(LOOPBACK_SEND_BYTES));
+        let (socket_copy, total_bytes) =
+            (self.copy_descriptor(call, call.int_arg(0))?, buffers.total_length().min(LOOPBACK_SEND_BYTES));
         let (mut bytes_done, mut bytes_at_last_flush) = (0, 0);
-        while bytes_done < total {
-            let Ok(bytes) = buffers.read(call.memory(), bytes_done, CHUNK_BYTES.min(total - bytes_done)) else { break };
+        while bytes_done < total_bytes {
+            let Ok(bytes) = buffers.read(call.memory(), bytes_done, CHUNK_BYTES.min(total_bytes - bytes_done)) else {
+                break;
+            };
             self.track_loopback_activity(call);
             match send(socket_copy.as_raw_fd(), &bytes, MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL) {
-                Ok(sent) => bytes_done += sent,
+                Ok(bytes_sent) => bytes_done += bytes_sent,
                 Err(Errno::EAGAIN) if bytes_done > bytes_at_last_flush => {
                     self.flush_loopback(call)?;
                     bytes_at_last_flush = bytes_done;
@@ -208,17 +212,21 @@ impl Engine {
     /// Sends the program's entire buffer, blocking as often as needed for the peer to read it.
     fn send_all(&mut self, call: &Call, mut bytes_done: usize) -> Result<Action, CallError> {
         let buffers = MessageBuffers::from_call(call)?;
-        let (socket_copy, total) = (self.copy_descriptor(call, call.int_arg(0))?, buffers.length());
-        let watched = vec![WatchedFd { copy: socket_copy.clone(), events: PollFlags::POLLOUT }];
-        if bytes_done == 0 && !has_address(call) && fits_in_send_buffer(&socket_copy, total) && is_ready(&watched) {
-            return Ok(self.approve_ready(call, watched));
+        let (socket_copy, total_bytes) = (self.copy_descriptor(call, call.int_arg(0))?, buffers.total_length());
+        let watched_fds = vec![WatchedFd { fd_copy: socket_copy.clone(), events: PollFlags::POLLOUT }];
+        if bytes_done == 0
+            && !has_address(call)
+            && fits_in_send_buffer(&socket_copy, total_bytes)
+            && is_ready(&watched_fds)
+        {
+            return Ok(self.approve_ready(call, watched_fds));
         }
         let flags = MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL;
-        while bytes_done < total {
+        while bytes_done < total_bytes {
             let bytes = buffers.read(call.memory(), bytes_done, CHUNK_BYTES)?;
             match send(socket_copy.as_raw_fd(), &bytes, flags) {
-                Ok(sent) => bytes_done += sent,
-                Err(Errno::EAGAIN) => return Ok(self.wait_to_resume_transfer(call, watched, bytes_done, true)),
+                Ok(bytes_sent) => bytes_done += bytes_sent,
+                Err(Errno::EAGAIN) => return Ok(self.wait_to_resume_transfer(call, watched_fds, bytes_done, true)),
                 Err(_) if bytes_done > 0 => break,
                 // Let the kernel fail the call, so that it also raises SIGPIPE.
                 Err(_) => {
@@ -233,18 +241,18 @@ impl Engine {
     /// Handles `MSG_WAITALL` by blocking until the buffer is full or the stream ends.
     fn receive_all(&mut self, call: &Call, mut bytes_done: usize) -> Result<Action, CallError> {
         let buffers = MessageBuffers::from_call(call)?;
-        let (socket_copy, total) = (self.copy_descriptor(call, call.int_arg(0))?, buffers.length());
-        while bytes_done < total {
-            let mut bytes = vec![0; CHUNK_BYTES.min(total - bytes_done)];
+        let (socket_copy, total_bytes) = (self.copy_descriptor(call, call.int_arg(0))?, buffers.total_length());
+        while bytes_done < total_bytes {
+            let mut bytes = vec![0; CHUNK_BYTES.min(total_bytes - bytes_done)];
             match recv(socket_copy.as_raw_fd(), &mut bytes, MsgFlags::MSG_DONTWAIT) {
                 Ok(0) => break,
-                Ok(count) => {
-                    buffers.write(call.memory(), bytes_done, &bytes[..count])?;
-                    bytes_done += count;
+                Ok(bytes_received) => {
+                    buffers.write(call.memory(), bytes_done, &bytes[..bytes_received])?;
+                    bytes_done += bytes_received;
                 }
                 Err(Errno::EAGAIN) => {
-                    let watched = vec![WatchedFd { copy: socket_copy, events: PollFlags::POLLIN }];
-                    return Ok(self.wait_to_resume_transfer(call, watched, bytes_done, false));
+                    let watched_fds = vec![WatchedFd { fd_copy: socket_copy, events: PollFlags::POLLIN }];
+                    return Ok(self.wait_to_resume_transfer(call, watched_fds, bytes_done, false));
                 }
                 Err(_) if bytes_done > 0 => break,
                 Err(error) => {
@@ -262,28 +270,31 @@ impl Engine {
     fn wait_to_resume_transfer(
         &mut self,
         call: &Call,
-        watched: Vec<WatchedFd>,
+        watched_fds: Vec<WatchedFd>,
         bytes_done: usize,
         is_write: bool,
     ) -> Action {
         if bytes_done > 0 {
             let resume = if is_write { Engine::send_all } else { Engine::receive_all };
-            self.thread(call.thread).partial_transfer = Some(Partial { done: bytes_done, resume });
+            self.thread(call.thread).partial_transfer = Some(PartialTransfer { bytes_transferred: bytes_done, resume });
         }
         let deadline = self.socket_deadline(call, is_write);
-        Action::Wait(Wait::Ready(Rc::new(watched)), deadline)
+        Action::Wait(Wait::FdReady(Rc::new(watched_fds)), deadline)
     }
 
     /// Returns the deadline for a call on a socket, if the program has set a send or receive timeout.
     pub(crate) fn socket_deadline(&mut self, call: &Call, is_write: bool) -> Option<std::time::Duration> {
-        let inode =
-            self.descriptor(call, call.int_arg(0)).ok().filter(|descriptor| descriptor.kind == Kind::Socket)?.inode;
+        let inode = self
+            .descriptor(call, call.int_arg(0))
+            .ok()
+            .filter(|descriptor| descriptor.kind == DescriptorKind::Socket)?
+            .inode;
         let timeout = match self.sockets.by_inode.get(&inode) {
             Some(socket) if is_write => socket.options.send_timeout(),
             None if is_write => self.sockets.send_timeouts.get(&inode).copied(),
             _ => self.sockets.receive_timeouts.get(&inode).copied(),
         };
-        timeout.map(|timeout| self.deadline(call, timeout))
+        timeout.map(|timeout| self.deadline_after(call, timeout))
     }
 
     /// Handles send and receive calls on message-oriented sockets.
@@ -305,18 +316,19 @@ impl Engine {
         if !is_blocking {
             return Err(Errno::EAGAIN.into());
         }
-        let watched = vec![WatchedFd { copy: self.copy_descriptor(call, call.int_arg(0))?, events: PollFlags::POLLIN }];
+        let watched_fds =
+            vec![WatchedFd { fd_copy: self.copy_descriptor(call, call.int_arg(0))?, events: PollFlags::POLLIN }];
         let deadline = self.socket_deadline(call, false);
-        Ok(Action::Wait(Wait::Ready(Rc::new(watched)), deadline))
+        Ok(Action::Wait(Wait::FdReady(Rc::new(watched_fds)), deadline))
     }
 
     /// Handles `sendmmsg` and `recvmmsg`. Transfers as many messages as possible without blocking, and waits only for
     /// the first message.
     fn handle_mmsg(&mut self, call: &Call, inode: u64, flags: i32, is_blocking: bool) -> Result<Action, CallError> {
         let [_, msgvec, vlen, ..] = call.args;
-        let mut count = 0;
-        while count < vlen.min(1024) {
-            let header = msgvec + count * MsgHdr::MMSGHDR_BYTES;
+        let mut message_count = 0;
+        while message_count < vlen.min(1024) {
+            let header = msgvec + message_count * MsgHdrLayout::MMSGHDR_BYTES;
             let buffers = MessageBuffers::from_msghdr(call.memory(), header)?;
             let result = if call.number == S::sendmmsg {
                 self.send_message(call, inode, &buffers).map(Some)
@@ -324,24 +336,26 @@ impl Engine {
                 self.receive_message(call, inode, flags, &buffers)
             };
             match result {
-                Ok(Some(length)) => call.memory().write(header + MsgHdr::BYTES, &(length as u32).to_le_bytes())?,
-                Ok(None) | Err(CallError::Errno(_)) if count > 0 => break,
+                Ok(Some(length)) => {
+                    call.memory().write(header + MsgHdrLayout::BYTES, &(length as u32).to_le_bytes())?
+                }
+                Ok(None) | Err(CallError::Errno(_)) if message_count > 0 => break,
                 Ok(None) => return self.wait_for_message(call, is_blocking),
-                Err(fault) => return Err(fault),
+                Err(error) => return Err(error),
             }
-            count += 1;
+            message_count += 1;
         }
-        Ok(Action::Return(count as i64))
+        Ok(Action::Return(message_count as i64))
     }
 
     fn send_message(&mut self, call: &Call, inode: u64, buffers: &MessageBuffers) -> Result<usize, CallError> {
-        let bytes = buffers.read(call.memory(), 0, buffers.length().min(1 << 20))?;
+        let bytes = buffers.read(call.memory(), 0, buffers.total_length().min(1 << 20))?;
         let family = self.sockets.by_inode[&inode].family;
-        if let Role::Netlink(_) = self.sockets.by_inode[&inode].role {
+        if let SocketState::Netlink(_) = self.sockets.by_inode[&inode].state {
             return self.handle_netlink_request(call, inode, &bytes);
         }
-        let to = buffers.peer(call.memory(), family)?;
-        self.send_datagram(call, inode, to, &bytes, &buffers.control(call.memory())?)
+        let destination = buffers.read_destination(call.memory(), family)?;
+        self.send_datagram(call, inode, destination, &bytes, &buffers.read_control_messages(call.memory())?)
     }
 
     /// Copies the oldest queued message to the program and returns its length. Returns `None` if the queue is empty.
@@ -360,7 +374,7 @@ impl Engine {
         let inbox = socket.inbox().ok_or(Errno::EBADF)?;
         let message = if flags & libc::MSG_PEEK != 0 { inbox.peek().cloned() } else { inbox.pop(&socket_copy) };
         let Some(message) = message else { return Ok(None) };
-        let copied_len = message.bytes.len().min(buffers.length());
+        let copied_len = message.bytes.len().min(buffers.total_length());
         buffers.write(call.memory(), 0, &message.bytes[..copied_len])?;
         buffers.write_metadata(call.memory(), &message, &socket.options)?;
         let wants_full_length = flags & libc::MSG_TRUNC != 0;
@@ -374,7 +388,7 @@ fn fits_in_send_buffer(socket: &OwnedFd, bytes: usize) -> bool {
     const FITS_SMALLEST_BUFFER_BYTES: usize = 2048;
     bytes <= FITS_SMALLEST_BUFFER_BYTES
         || bytes <= MAX_DIRECT_WRITE_BYTES
-            && getsockopt(socket, sockopt::SndBuf).is_ok_and(|buffer| bytes <= buffer / 4)
+            && getsockopt(socket, sockopt::SndBuf).is_ok_and(|buffer_size| bytes <= buffer_size / 4)
 }
 
 fn has_address(call: &Call) -> bool {

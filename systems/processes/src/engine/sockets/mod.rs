@@ -3,7 +3,7 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `addresses`, `options`, `supported` | Socket addresses and options |
+//! | `addresses`, `options`, `option_validation` | Socket addresses and options |
 //! | `ports` | Port bindings |
 //! | `connect` | Opening connections |
 //! | `loopback` | Connections within a node |
@@ -21,9 +21,9 @@ mod interfaces;
 pub(crate) mod loopback;
 mod messages;
 mod netlink;
+mod option_validation;
 mod options;
 pub(crate) mod ports;
-mod supported;
 mod udp;
 pub(crate) mod unix;
 
@@ -38,11 +38,11 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::descriptors::Kind;
-use crate::engine::sockets::addresses::{Family, read_address, write_address};
+use crate::engine::descriptors::DescriptorKind;
+use crate::engine::sockets::addresses::{IpFamily, read_address, write_address};
 use crate::engine::sockets::inbox::Inbox;
-use crate::engine::sockets::options::Options;
-use crate::engine::sockets::ports::{Role, Socket};
+use crate::engine::sockets::options::SocketOptions;
+use crate::engine::sockets::ports::{Socket, SocketState};
 use crate::engine::sockets::udp::UdpSocket;
 use crate::engine::tasks::ExitAction;
 use crate::event::Event;
@@ -56,21 +56,21 @@ impl Engine {
         let descriptor = self.descriptor(call, call.int_arg(0))?;
         let inode = descriptor.inode;
         let Some(socket) = self.sockets.by_inode.get(&inode) else {
-            let is_blocking_accept = descriptor.kind == Kind::Socket
+            let is_blocking_accept = descriptor.kind == DescriptorKind::Socket
                 && !descriptor.nonblocking
                 && matches!(call.number, S::accept | S::accept4);
             return match call.number {
                 _ if is_blocking_accept => match self.wait_for_input(call)? {
-                    Action::Kernel => self.receive_unix_address(call),
-                    wait => Ok(wait),
+                    Action::PassToKernel => self.receive_unix_address(call),
+                    wait_action => Ok(wait_action),
                 },
                 S::bind | S::connect => self.handle_unix_address(call),
                 S::setsockopt | S::getsockopt => Ok(options::handle_unix_option(call)),
                 S::getsockname | S::getpeername | S::accept | S::accept4 => self.receive_unix_address(call),
-                _ => Ok(Action::Kernel),
+                _ => Ok(Action::PassToKernel),
             };
         };
-        let (family, is_netlink) = (socket.family, matches!(socket.role, Role::Netlink(_)));
+        let (family, is_netlink) = (socket.family, matches!(socket.state, SocketState::Netlink(_)));
         let (address, addrlen) = (call.args[1], call.args[2]);
         match call.number {
             S::bind | S::connect if is_netlink => Ok(Action::Return(0)),
@@ -80,8 +80,8 @@ impl Engine {
             }
             S::listen => self.listen(call, inode),
             S::connect => {
-                let to = read_address(call.memory(), address, addrlen, family)?;
-                self.connect(call, inode, to)
+                let remote_address = read_address(call.memory(), address, addrlen, family)?;
+                self.connect(call, inode, remote_address)
             }
             S::accept | S::accept4 => self.accept(call, inode, descriptor.nonblocking),
             S::getsockname | S::getpeername => {
@@ -99,23 +99,24 @@ impl Engine {
     }
 
     fn create_socket(&mut self, call: &Call) -> Result<Action, CallError> {
-        let [domain, type_and_flags, protocol, ..] = call.args;
+        let [domain, expected_type, protocol, ..] = call.args;
         let (stream_type, datagram_type) = (libc::SOCK_STREAM, libc::SOCK_DGRAM);
-        let (socket_type, flags) = (type_and_flags as i32 & 0xf, type_and_flags & !0xf);
-        let matches_protocol =
-            |type_and_flags, number| socket_type == type_and_flags && [0, number].contains(&(protocol as i32));
+        let (socket_type, flags) = (expected_type as i32 & 0xf, expected_type & !0xf);
+        let matches_protocol = |expected_type, expected_protocol| {
+            socket_type == expected_type && [0, expected_protocol].contains(&(protocol as i32))
+        };
         let address_family = match domain as i32 {
-            libc::AF_UNIX => return Ok(Action::Kernel),
-            libc::AF_INET => Family::V4,
-            libc::AF_INET6 => Family::V6,
-            libc::AF_NETLINK if protocol as i32 == libc::NETLINK_ROUTE => Family::V4,
+            libc::AF_UNIX => return Ok(Action::PassToKernel),
+            libc::AF_INET => IpFamily::V4,
+            libc::AF_INET6 => IpFamily::V6,
+            libc::AF_NETLINK if protocol as i32 == libc::NETLINK_ROUTE => IpFamily::V4,
             _ => {
                 self.report_unsupported_feature(call.node, "a non-IP address family");
                 return Err(Errno::EAFNOSUPPORT.into());
             }
         };
-        self.sockets.powered_off.remove(&call.node);
-        self.sockets.sweep();
+        self.sockets.powered_off_nodes.remove(&call.node);
+        self.sockets.remove_closed_if_over_threshold();
         let is_netlink = domain as i32 == libc::AF_NETLINK;
         if !is_netlink
             && !matches_protocol(stream_type, libc::IPPROTO_TCP)
@@ -125,39 +126,45 @@ impl Engine {
             return Err(if socket_type == libc::SOCK_RAW { Errno::EPERM } else { Errno::EPROTONOSUPPORT }.into());
         }
         let arguments = [libc::AF_UNIX as u64, flags | stream_type as u64, 0, 0, 0, 0];
-        let number = self.inject_syscall(call, S::socket.id() as u64, arguments)?;
-        if number < 0 {
-            return Ok(Action::Return(number));
+        let fd = self.inject_syscall(call, S::socket.id() as u64, arguments)?;
+        if fd < 0 {
+            return Ok(Action::Return(fd));
         }
-        let inode = self.descriptor(call, number as i32)?.inode;
+        let inode = self.descriptor(call, fd as i32)?.inode;
         let role = if is_netlink {
-            Role::Netlink(self.create_inbox(call, number as i32, inode)?)
+            SocketState::Netlink(self.create_inbox(call, fd as i32, inode)?)
         } else if socket_type == datagram_type {
-            let inbox = self.create_inbox(call, number as i32, inode)?;
-            Role::Datagrams(UdpSocket { local: None, bound: None, remote: None, inbox })
+            let inbox = self.create_inbox(call, fd as i32, inode)?;
+            SocketState::Udp(UdpSocket { local_address: None, explicit_bind_address: None, peer_address: None, inbox })
         } else {
-            Role::Unbound
+            SocketState::Unbound
         };
-        let (socket_id, options) = (self.sockets.next_end(), Options::default());
-        let socket =
-            Socket { number: socket_id, node: call.node, family: address_family, options, role, is_listening: false };
+        let (socket_id, options) = (self.sockets.allocate_end(), SocketOptions::default());
+        let socket = Socket {
+            sequence_number: socket_id,
+            node: call.node,
+            family: address_family,
+            options,
+            state: role,
+            is_listening: false,
+        };
         self.sockets.by_inode.insert(inode, socket);
-        Ok(Action::Return(number))
+        Ok(Action::Return(fd))
     }
 
     /// Creates the receive queue for a new socket, and watches the socket so that the engine notices when it is closed.
     fn create_inbox(&mut self, call: &Call, fd: i32, inode: u64) -> Result<Inbox, CallError> {
         let socket_copy = self.copy_descriptor(call, fd)?;
         let engine_socket = self.sockets.connect_to_hub(&socket_copy)?;
-        let end = self.sockets.next_end();
+        let end = self.sockets.allocate_end();
         self.sockets.epoll.add(&engine_socket, EpollEvent::new(EpollFlags::empty(), end.0))?;
-        self.sockets.inboxes.insert(end, inode);
+        self.sockets.message_socket_inodes.insert(end, inode);
         Ok(Inbox::new(engine_socket))
     }
 
     /// Reports that a program requested an unsupported feature. Each feature is reported once per node.
     pub(crate) fn report_unsupported_feature(&mut self, node: NodeId, feature: &'static str) {
-        let reported_features = &mut self.nodes[node.0].lacks;
+        let reported_features = &mut self.nodes[node.0].unsupported_features;
         if !reported_features.contains(&feature) {
             reported_features.push(feature);
             self.events.push(Event::Lacks { node, what: feature });
@@ -183,11 +190,12 @@ impl Engine {
         let socket_copy = self.copy_descriptor(call, call.int_arg(0))?;
         // This fails if the socket is already bound, because it already has a name.
         bind(socket_copy.as_raw_fd(), &self.sockets.abstract_address(inode)?)?;
-        match self.sockets.by_inode.get_mut(&inode).map(|socket| &mut socket.role) {
-            Some(Role::Datagrams(datagrams)) => {
-                (datagrams.local, datagrams.bound) = (Some(local_address), Some(local_address));
+        match self.sockets.by_inode.get_mut(&inode).map(|socket| &mut socket.state) {
+            Some(SocketState::Udp(udp_socket)) => {
+                (udp_socket.local_address, udp_socket.explicit_bind_address) =
+                    (Some(local_address), Some(local_address));
             }
-            Some(role) => *role = Role::Bound(local_address),
+            Some(role) => *role = SocketState::Bound(local_address),
             None => {}
         }
         Ok(Action::Return(0))
@@ -196,7 +204,7 @@ impl Engine {
     /// Returns an ephemeral port that is not in use on `ip`.
     fn allocate_free_port(&mut self, call: &Call, inode: u64, ip: IpAddr) -> u16 {
         loop {
-            let port = self.node(call).take_port();
+            let port = self.node(call).allocate_port();
             if !self.sockets.is_address_in_use(inode, SocketAddr::new(ip, port), false) {
                 return port;
             }
@@ -205,15 +213,15 @@ impl Engine {
 
     fn listen(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
         let (role, family) =
-            self.sockets.by_inode.get(&inode).map(|socket| (&socket.role, socket.family)).ok_or(Errno::EBADF)?;
+            self.sockets.by_inode.get(&inode).map(|socket| (&socket.state, socket.family)).ok_or(Errno::EBADF)?;
         let local_address = match role {
-            Role::Bound(local_address) => *local_address,
-            Role::Unbound => {
-                self.bind(call, inode, family.unspecified())?;
+            SocketState::Bound(local_address) => *local_address,
+            SocketState::Unbound => {
+                self.bind(call, inode, family.unspecified_address())?;
                 return self.listen(call, inode);
             }
-            Role::End(_) => return Err(Errno::EINVAL.into()),
-            Role::Datagrams(_) | Role::Netlink(_) => return Err(Errno::EOPNOTSUPP.into()),
+            SocketState::Connection(_) => return Err(Errno::EINVAL.into()),
+            SocketState::Udp(_) | SocketState::Netlink(_) => return Err(Errno::EOPNOTSUPP.into()),
         };
         if self.sockets.is_address_in_use(inode, local_address, true) {
             return Err(Errno::EADDRINUSE.into());
@@ -222,17 +230,20 @@ impl Engine {
         if !std::mem::replace(&mut socket.is_listening, true) {
             self.events.push(Event::Listens { node: call.node, port: local_address.port() });
         }
-        Ok(Action::Kernel)
+        Ok(Action::PassToKernel)
     }
 
-    fn accept(&mut self, call: &Call, listener: u64, nonblocking: bool) -> Result<Action, CallError> {
+    fn accept(&mut self, call: &Call, listener_inode: u64, nonblocking: bool) -> Result<Action, CallError> {
         if nonblocking {
             self.flush_loopback(call)?;
-        } else if let wait @ Action::Wait(..) = self.wait_for_input(call)? {
-            return Ok(wait);
+        } else if let wait_action @ Action::Wait(..) = self.wait_for_input(call)? {
+            return Ok(wait_action);
         }
         let addr_capacity = if call.args[2] == 0 { 0 } else { call.memory().read_u32(call.args[2])? };
-        Ok(Action::KernelThen(call.entry, ExitAction::Accept { listener, addrlen: addr_capacity }))
+        Ok(Action::PassToKernelThen(
+            call.entry_registers,
+            ExitAction::Accept { listener_inode, addrlen: addr_capacity },
+        ))
     }
 
     /// Completes an `accept` after the kernel has accepted the oldest pending connection, and writes the peer's
@@ -240,7 +251,7 @@ impl Engine {
     pub(crate) fn finish_accept(
         &mut self,
         call: &Call,
-        listener: u64,
+        listener_inode: u64,
         addr_capacity: u32,
         result: i64,
     ) -> Result<i64, CallError> {
@@ -248,8 +259,8 @@ impl Engine {
             return Ok(result);
         }
         let inode = self.descriptor(call, result as i32)?.inode;
-        if let Some(peer) = self.sockets.record_accept(listener, inode) {
-            let family = self.sockets.by_inode.get(&inode).map_or(Family::V4, |socket| socket.family);
+        if let Some(peer) = self.sockets.record_accept(listener_inode, inode) {
+            let family = self.sockets.by_inode.get(&inode).map_or(IpFamily::V4, |socket| socket.family);
             write_address(call.memory(), call.args[1], call.args[2], addr_capacity, &family.encode_sockaddr(peer))?;
         }
         Ok(result)

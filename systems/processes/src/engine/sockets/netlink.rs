@@ -30,10 +30,10 @@ pub(super) const INTERFACES: [Interface; 2] = [
 
 /// All nodes and clients are in 10.0.0.0/8.
 pub(super) const PREFIX_LENGTH: u8 = 8;
-pub(super) const BROADCAST: Ipv4Addr = Ipv4Addr::new(10, 255, 255, 255);
+pub(super) const BROADCAST_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 255, 255, 255);
 
 /// The size of the `nlmsghdr` that starts every message. This is also the minimum size of a request.
-const HEADER_BYTES: usize = 16;
+const NLMSGHDR_BYTES: usize = 16;
 
 impl Engine {
     /// Handles a netlink request and queues the response. Returns the length of the request.
@@ -43,22 +43,22 @@ impl Engine {
         inode: u64,
         request: &[u8],
     ) -> Result<usize, CallError> {
-        let Some((header, body)) = request.split_first_chunk::<HEADER_BYTES>() else {
+        let Some((header, body)) = request.split_first_chunk::<NLMSGHDR_BYTES>() else {
             return Err(Errno::EINVAL.into());
         };
-        let kind = u16::from_le_bytes([header[4], header[5]]);
+        let message_type = u16::from_le_bytes([header[4], header[5]]);
         let sequence = [header[8], header[9], header[10], header[11]];
         let port_id = self.process(call).virtual_pid;
         let node_ip = self.node(call).machine.address;
         let family = body.first().copied().map_or(0, i32::from);
-        let encode_message = |kind: u16, flags: i32, body: &[u8]| {
-            let length = (HEADER_BYTES + body.len()) as u32;
+        let encode_message = |message_type: u16, flags: i32, body: &[u8]| {
+            let length = (NLMSGHDR_BYTES + body.len()) as u32;
             let mut bytes = length.to_le_bytes().to_vec();
-            bytes.extend(kind.to_le_bytes().into_iter().chain((flags as u16).to_le_bytes()));
+            bytes.extend(message_type.to_le_bytes().into_iter().chain((flags as u16).to_le_bytes()));
             bytes.extend(sequence.into_iter().chain(port_id.to_le_bytes()).chain(body.iter().copied()));
             bytes
         };
-        let entries: Vec<Vec<u8>> = match kind {
+        let entries: Vec<Vec<u8>> = match message_type {
             libc::RTM_GETLINK => INTERFACES
                 .iter()
                 .map(|interface| {
@@ -82,7 +82,7 @@ impl Engine {
         let bytes = entries.into_iter().chain([done_message]).flatten().collect();
         let kernel_address = [&(libc::AF_NETLINK as u16).to_le_bytes()[..], &[0; 10]].concat();
         let inbox = self.sockets.by_inode.get_mut(&inode).and_then(Socket::inbox).ok_or(Errno::EBADF)?;
-        inbox.push(Message { from: kernel_address, to: None, header: IpHeader::default(), bytes });
+        inbox.push(Message { source_sockaddr: kernel_address, destination: None, header: IpHeader::default(), bytes });
         Ok(request.len())
     }
 
@@ -98,20 +98,21 @@ fn family_of(ip: IpAddr) -> i32 {
 }
 
 /// Encodes an attribute with its length and type, padded to a multiple of four bytes.
-fn encode_attribute(kind: u16, value: &[u8]) -> Vec<u8> {
+fn encode_attribute(attribute_type: u16, value: &[u8]) -> Vec<u8> {
     let length = 4 + value.len();
-    let mut bytes = [&(length as u16).to_le_bytes()[..], &kind.to_le_bytes(), value].concat();
+    let mut bytes = [&(length as u16).to_le_bytes()[..], &attribute_type.to_le_bytes(), value].concat();
     bytes.resize(length.next_multiple_of(4), 0);
     bytes
 }
 
 /// Encodes an `ifinfomsg` with its attributes.
 fn encode_link_message(interface: &Interface, node_ip: Ipv4Addr) -> Vec<u8> {
-    let Interface { index: number, name, hardware_type: kind, flags, mtu } = interface;
+    let Interface { index: ifindex, name, hardware_type: link_type, flags, mtu } = interface;
     let [a, b, c, d] = node_ip.octets();
-    let mac_address = if *number == 1 { [0; 6] } else { [2, 0, a, b, c, d] };
-    let broadcast_mac = if *number == 1 { [0; 6] } else { [0xff; 6] };
-    let mut bytes = [&[0; 2][..], &kind.to_le_bytes(), &number.to_le_bytes(), &flags.to_le_bytes(), &[0; 4]].concat();
+    let mac_address = if *ifindex == 1 { [0; 6] } else { [2, 0, a, b, c, d] };
+    let broadcast_mac = if *ifindex == 1 { [0; 6] } else { [0xff; 6] };
+    let mut bytes =
+        [&[0; 2][..], &link_type.to_le_bytes(), &ifindex.to_le_bytes(), &flags.to_le_bytes(), &[0; 4]].concat();
     bytes.extend(encode_attribute(libc::IFLA_IFNAME, name));
     bytes.extend(encode_attribute(libc::IFLA_MTU, &mtu.to_le_bytes()));
     bytes.extend(encode_attribute(libc::IFLA_ADDRESS, &mac_address));
@@ -125,9 +126,9 @@ fn encode_address_message(ifindex: u32, ip: IpAddr) -> Vec<u8> {
         IpAddr::V4(ip) => ip.octets().to_vec(),
         IpAddr::V6(ip) => ip.octets().to_vec(),
     };
-    let prefix = if ip.is_ipv4() { PREFIX_LENGTH } else { 128 };
+    let prefix_length = if ip.is_ipv4() { PREFIX_LENGTH } else { 128 };
     let scope = if ip.is_loopback() { libc::RT_SCOPE_HOST } else { libc::RT_SCOPE_UNIVERSE };
-    let mut bytes = vec![family_of(ip) as u8, prefix, libc::IFA_F_PERMANENT as u8, scope];
+    let mut bytes = vec![family_of(ip) as u8, prefix_length, libc::IFA_F_PERMANENT as u8, scope];
     bytes.extend(ifindex.to_le_bytes());
     bytes.extend(encode_attribute(libc::IFA_ADDRESS, &octets));
     if ip.is_ipv4() {
@@ -137,7 +138,7 @@ fn encode_address_message(ifindex: u32, ip: IpAddr) -> Vec<u8> {
         bytes.extend(encode_attribute(libc::IFA_LABEL, name));
     }
     if ifindex == 2 {
-        bytes.extend(encode_attribute(libc::IFA_BROADCAST, &BROADCAST.octets()));
+        bytes.extend(encode_attribute(libc::IFA_BROADCAST, &BROADCAST_ADDRESS.octets()));
     }
     bytes
 }

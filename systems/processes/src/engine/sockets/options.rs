@@ -11,17 +11,17 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
-use crate::engine::connections::State;
+use crate::engine::connections::ConnectionState;
 use crate::engine::identity::VIRTUAL_UID;
-use crate::engine::sockets::ports::{Role, Socket};
-use crate::engine::sockets::supported::{validate_get, validate_set};
+use crate::engine::sockets::option_validation::{validate_getsockopt, validate_setsockopt};
+use crate::engine::sockets::ports::{Socket, SocketState};
 use crate::engine::tasks::ExitAction;
 use crate::event::Timeouts;
 
 /// The option values that a program has set, keyed by `(level, optname)`. An accepted connection inherits the options
 /// of its listener.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Options(BTreeMap<(i32, i32), Vec<u8>>);
+pub(crate) struct SocketOptions(BTreeMap<(i32, i32), Vec<u8>>);
 
 /// The maximum size of a stored option value. Longer values are truncated.
 const MAX_OPTION_BYTES: usize = 256;
@@ -46,7 +46,7 @@ const MULTICAST_JOIN_OPTIONS: [(i32, i32); 4] = [
 const MCAST_JOIN_GROUP: i32 = 42;
 
 /// The Linux default values. See `tcp(7)`, `ip(7)` and `socket(7)`.
-const DEFAULTS: [((i32, i32), i32); 9] = [
+const DEFAULT_OPTION_VALUES: [((i32, i32), i32); 9] = [
     ((libc::SOL_SOCKET, libc::SO_RCVBUF), 131_072),
     ((libc::SOL_SOCKET, libc::SO_SNDBUF), 16384),
     ((libc::SOL_SOCKET, libc::SO_RCVLOWAT), 1),
@@ -58,14 +58,15 @@ const DEFAULTS: [((i32, i32), i32); 9] = [
     ((libc::IPPROTO_IPV6, libc::IPV6_UNICAST_HOPS), 64),
 ];
 
-impl Options {
-    /// Returns the first four bytes of an option's value as an `int_arg`, or the default if the option is not set.
+impl SocketOptions {
+    /// Returns the first four bytes of an option's value as an `i32`, or the default if the option is not set.
     pub(crate) fn int_value(&self, level: i32, name: i32) -> i32 {
-        let default = || DEFAULTS.iter().find(|(key, _)| *key == (level, name)).map_or(0, |&(_, value)| value);
+        let default_value =
+            || DEFAULT_OPTION_VALUES.iter().find(|(key, _)| *key == (level, name)).map_or(0, |&(_, value)| value);
         self.0
             .get(&(level, name))
             .and_then(|value| value.first_chunk())
-            .map_or_else(default, |&bytes| i32::from_le_bytes(bytes))
+            .map_or_else(default_value, |&bytes| i32::from_le_bytes(bytes))
     }
 
     /// Returns whether the program has set an option to any value.
@@ -73,7 +74,7 @@ impl Options {
         self.0.contains_key(&(level, name))
     }
 
-    pub(crate) fn is_on(&self, level: i32, name: i32) -> bool {
+    pub(crate) fn is_enabled(&self, level: i32, name: i32) -> bool {
         self.int_value(level, name) != 0
     }
 
@@ -84,13 +85,13 @@ impl Options {
         linger.is_some_and(|linger| linger.len() >= 8 && linger[..4] != [0; 4] && linger[4..8] == [0; 4])
     }
 
-    /// Returns the value of a `read_timeval` socket option, or `None` if the option is unset or zero.
+    /// Returns the value of a `struct timeval` socket option, or `None` if the option is unset or zero.
     fn timeval_option(&self, name: i32) -> Option<Duration> {
         let (seconds, rest) = self.0.get(&(libc::SOL_SOCKET, name))?.split_first_chunk::<8>()?;
         let (microseconds, _) = rest.split_first_chunk::<8>()?;
-        let time = Duration::from_secs(u64::from_le_bytes(*seconds))
+        let timeout = Duration::from_secs(u64::from_le_bytes(*seconds))
             + Duration::from_micros(u64::from_le_bytes(*microseconds));
-        Some(time).filter(|time| !time.is_zero())
+        Some(timeout).filter(|timeout| !timeout.is_zero())
     }
 
     /// Returns `SO_SNDTIMEO`, the maximum time that a send blocks on a full buffer.
@@ -106,14 +107,13 @@ impl Options {
     /// Returns the `TCP_USER_TIMEOUT` and keepalive timeouts, which end a connection whose peer does not respond.
     pub(crate) fn timeouts(&self) -> Timeouts {
         let tcp_option = |name| u64::try_from(self.int_value(libc::IPPROTO_TCP, name)).unwrap_or_default();
-        let unacknowledged =
-            Some(tcp_option(libc::TCP_USER_TIMEOUT)).filter(|&time| time > 0).map(Duration::from_millis);
-        let keepalive = self.is_on(libc::SOL_SOCKET, libc::SO_KEEPALIVE);
-        let idle = keepalive.then(|| {
+        let user_timeout = Some(tcp_option(libc::TCP_USER_TIMEOUT)).filter(|&time| time > 0).map(Duration::from_millis);
+        let has_keepalive = self.is_enabled(libc::SOL_SOCKET, libc::SO_KEEPALIVE);
+        let keepalive_timeouts = has_keepalive.then(|| {
             let probe_seconds = tcp_option(libc::TCP_KEEPINTVL) * tcp_option(libc::TCP_KEEPCNT);
             (Duration::from_secs(tcp_option(libc::TCP_KEEPIDLE)), Duration::from_secs(probe_seconds))
         });
-        Timeouts { unacknowledged, idle }
+        Timeouts { unacknowledged: user_timeout, idle: keepalive_timeouts }
     }
 }
 
@@ -123,7 +123,7 @@ impl Engine {
         let [_, level, optname, optval, optlen, _] = call.args;
         let (level, optname) = (level as i32, optname as i32);
         let mut bytes = call.memory().read_bytes(optval, (optlen as u32 as usize).min(MAX_OPTION_BYTES))?;
-        validate_set(self.sockets.by_inode.get(&inode).ok_or(Errno::EBADF)?, level, optname, &bytes)?;
+        validate_setsockopt(self.sockets.by_inode.get(&inode).ok_or(Errno::EBADF)?, level, optname, &bytes)?;
         let int_value = bytes.first_chunk().map_or(0, |&bytes| i32::from_le_bytes(bytes));
         if BOOLEAN_OPTIONS.contains(&(level, optname)) {
             bytes = i32::from(int_value != 0).to_le_bytes().to_vec();
@@ -138,7 +138,8 @@ impl Engine {
             self.report_unsupported_feature(call.node, "multicast");
         }
         let socket = self.sockets.by_inode.get_mut(&inode).ok_or(Errno::EBADF)?;
-        if (level, optname) == (libc::IPPROTO_IPV6, libc::IPV6_V6ONLY) && !matches!(socket.role, Role::Unbound) {
+        if (level, optname) == (libc::IPPROTO_IPV6, libc::IPV6_V6ONLY) && !matches!(socket.state, SocketState::Unbound)
+        {
             return Err(Errno::EINVAL.into());
         }
         socket.options.0.insert((level, optname), bytes);
@@ -150,19 +151,21 @@ impl Engine {
 
     /// Applies a small `SO_SNDBUF` to the Unix socket behind a TCP socket, so that large writes are short. Larger
     /// values leave or restore the default size.
-    fn resize_send_buffer(&mut self, call: &Call, inode: u64, bytes: usize) -> Result<(), CallError> {
-        const SMALL_BYTES: usize = 8 << 10;
+    fn resize_send_buffer(&mut self, call: &Call, inode: u64, buffer_size: usize) -> Result<(), CallError> {
+        const SMALL_BUFFER_BYTES: usize = 8 << 10;
         // The kernel doubles this value, which gives its default.
-        const DEFAULT_BYTES: usize = 106_496;
+        const DEFAULT_BUFFER_BYTES: usize = 106_496;
         let options = &self.sockets.by_inode[&inode].options;
         let was_small = options.is_set(libc::SOL_SOCKET, libc::SO_SNDBUF)
-            && options.int_value(libc::SOL_SOCKET, libc::SO_SNDBUF) as usize <= 2 * SMALL_BYTES;
+            && options.int_value(libc::SOL_SOCKET, libc::SO_SNDBUF) as usize <= 2 * SMALL_BUFFER_BYTES;
         // The send buffer must stay full while the socket is connecting.
-        let is_connecting =
-            self.sockets.connection(inode).is_some_and(|connection| matches!(connection.state, State::Connecting(_)));
-        if bytes <= SMALL_BYTES || was_small && !is_connecting {
-            let bytes = if bytes <= SMALL_BYTES { bytes } else { DEFAULT_BYTES };
-            setsockopt(&self.copy_descriptor(call, call.int_arg(0))?, sockopt::SndBuf, &bytes)?;
+        let is_connecting = self
+            .sockets
+            .connection(inode)
+            .is_some_and(|connection| matches!(connection.state, ConnectionState::Connecting(_)));
+        if buffer_size <= SMALL_BUFFER_BYTES || was_small && !is_connecting {
+            let buffer_size = if buffer_size <= SMALL_BUFFER_BYTES { buffer_size } else { DEFAULT_BUFFER_BYTES };
+            setsockopt(&self.copy_descriptor(call, call.int_arg(0))?, sockopt::SndBuf, &buffer_size)?;
         }
         Ok(())
     }
@@ -172,7 +175,7 @@ impl Engine {
         let [_, level, name, optval, optlen, _] = call.args;
         let key = (level as i32, name as i32);
         let socket = self.sockets.by_inode.get(&inode).ok_or(Errno::EBADF)?;
-        validate_get(socket, key.0, key.1)?;
+        validate_getsockopt(socket, key.0, key.1)?;
         let is_datagram = !socket.is_tcp();
         let int_value = match key {
             (libc::SOL_SOCKET, libc::SO_ERROR) if is_datagram => {
@@ -180,9 +183,12 @@ impl Engine {
             }
             // The kernel tracks and clears the pending error, but reports every error as `ECONNRESET`.
             (libc::SOL_SOCKET, libc::SO_ERROR) => {
-                return Ok(Action::KernelThen(call.entry, ExitAction::Callback(Engine::translate_socket_error)));
+                return Ok(Action::PassToKernelThen(
+                    call.entry_registers,
+                    ExitAction::Callback(Engine::translate_socket_error),
+                ));
             }
-            (libc::SOL_SOCKET, libc::SO_ACCEPTCONN) => return Ok(Action::Kernel),
+            (libc::SOL_SOCKET, libc::SO_ACCEPTCONN) => return Ok(Action::PassToKernel),
             (libc::SOL_SOCKET, libc::SO_DOMAIN) => socket.family.as_raw(),
             (libc::SOL_SOCKET, libc::SO_TYPE) => {
                 if is_datagram {
@@ -239,12 +245,12 @@ impl Engine {
 pub(super) fn handle_unix_option(call: &Call) -> Action {
     match (call.number, call.int_arg(1), call.int_arg(2)) {
         (S::setsockopt, libc::SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO) => {
-            Action::KernelThen(call.entry, ExitAction::Callback(record_unix_timeout))
+            Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(record_unix_timeout))
         }
         (S::getsockopt, libc::SOL_SOCKET, libc::SO_PEERCRED) => {
-            Action::KernelThen(call.entry, ExitAction::Callback(translate_peer))
+            Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(translate_peer_credentials))
         }
-        _ => Action::Kernel,
+        _ => Action::PassToKernel,
     }
 }
 
@@ -265,7 +271,7 @@ fn record_unix_timeout(engine: &mut Engine, call: &Call, result: i64) -> Result<
 }
 
 /// Replaces the real ids in a `ucred`. The pid is 0 if the socket has no peer.
-fn translate_peer(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn translate_peer_credentials(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     let [_, _, _, optval, optlen, _] = call.args;
     let length = if result == 0 { call.memory().read_u32(optlen)? as usize } else { 0 };
     if length >= 4
@@ -281,9 +287,9 @@ fn translate_peer(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, 
 
 /// Returns a `tcp_info` in which only `tcpi_state` is set: 1 for established, 7 for closed, or 10 for listening.
 fn tcp_info(socket: &Socket) -> Vec<u8> {
-    let state = match socket.role {
-        Role::End(_) => 1,
-        Role::Bound(_) if socket.is_listening => 10,
+    let state = match socket.state {
+        SocketState::Connection(_) => 1,
+        SocketState::Bound(_) if socket.is_listening => 10,
         _ => 7,
     };
     let mut bytes = vec![0; 232];

@@ -10,19 +10,20 @@ use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::sockets::control::{IpHeader, SendSettings};
 use crate::engine::sockets::inbox::{Inbox, Message};
-use crate::engine::sockets::ports::{Role, Socket};
+use crate::engine::sockets::ports::{Socket, SocketState};
 use crate::event::Event;
 use crate::program::NodeId;
 
 /// The state of a UDP socket.
 #[derive(Debug)]
 pub(crate) struct UdpSocket {
-    pub(crate) local: Option<SocketAddr>,
+    /// The current local address, or `None` if the socket is not bound yet.
+    pub(crate) local_address: Option<SocketAddr>,
     /// The address that the program passed to `bind`. The local address reverts to this address when the socket is
     /// disconnected.
-    pub(crate) bound: Option<SocketAddr>,
+    pub(crate) explicit_bind_address: Option<SocketAddr>,
     /// The peer of a connected socket. A connected socket accepts datagrams only from this address.
-    pub(crate) remote: Option<SocketAddr>,
+    pub(crate) peer_address: Option<SocketAddr>,
     pub(crate) inbox: Inbox,
 }
 
@@ -35,21 +36,27 @@ const MAX_SEGMENTS: usize = 64;
 impl Engine {
     fn udp_socket_mut(&mut self, inode: u64) -> Result<&mut UdpSocket, Errno> {
         match self.sockets.by_inode.get_mut(&inode) {
-            Some(Socket { role: Role::Datagrams(datagrams), .. }) => Ok(datagrams),
+            Some(Socket { state: SocketState::Udp(udp_socket), .. }) => Ok(udp_socket),
             _ => Err(Errno::EBADF),
         }
     }
 
-    /// Handles `connect` on a UDP socket. Sets the peer to `to`, or disconnects the socket if `to` is `None`.
-    pub(crate) fn connect_udp(&mut self, call: &Call, inode: u64, to: Option<SocketAddr>) -> Result<Action, CallError> {
-        if let Some(to) = to {
-            let from = self.source_ip(call.node, to.ip())?;
-            self.autobind_udp(call, inode, from)?;
+    /// Handles `connect` on a UDP socket. Sets the peer to `peer_address`, or disconnects the socket if `peer_address`
+    /// is `None`.
+    pub(crate) fn connect_udp(
+        &mut self,
+        call: &Call,
+        inode: u64,
+        peer_address: Option<SocketAddr>,
+    ) -> Result<Action, CallError> {
+        if let Some(peer_address) = peer_address {
+            let source_ip = self.source_ip(call.node, peer_address.ip())?;
+            self.autobind_udp(call, inode, source_ip)?;
         }
         let socket = self.udp_socket_mut(inode)?;
-        socket.remote = to;
-        if to.is_none() {
-            socket.local = socket.bound;
+        socket.peer_address = peer_address;
+        if peer_address.is_none() {
+            socket.local_address = socket.explicit_bind_address;
         }
         Ok(Action::Return(0))
     }
@@ -57,22 +64,26 @@ impl Engine {
     /// Binds the socket to `ip` unless it already has a specific IP address, and allocates a port if it has none.
     /// Returns the local address.
     fn autobind_udp(&mut self, call: &Call, inode: u64, ip: IpAddr) -> Result<SocketAddr, CallError> {
-        let port = match self.udp_socket_mut(inode)?.local {
-            Some(local) if !local.ip().is_unspecified() => return Ok(local),
-            Some(local) => local.port(),
+        let port = match self.udp_socket_mut(inode)?.local_address {
+            Some(local_address) if !local_address.ip().is_unspecified() => return Ok(local_address),
+            Some(local_address) => local_address.port(),
             None => self.allocate_free_port(call, inode, ip),
         };
-        let local = SocketAddr::new(ip, port);
-        self.udp_socket_mut(inode)?.local = Some(local);
-        Ok(local)
+        let local_address = SocketAddr::new(ip, port);
+        self.udp_socket_mut(inode)?.local_address = Some(local_address);
+        Ok(local_address)
     }
 
-    /// Returns the source IP address that a node uses to reach `to`.
-    pub(crate) fn source_ip(&self, node: NodeId, to: IpAddr) -> Result<IpAddr, Errno> {
-        match to {
-            IpAddr::V4(to) if to.is_loopback() || to.is_unspecified() => Ok(Ipv4Addr::LOCALHOST.into()),
+    /// Returns the source IP address that a node uses to reach `destination_ip`.
+    pub(crate) fn source_ip(&self, node: NodeId, destination_ip: IpAddr) -> Result<IpAddr, Errno> {
+        match destination_ip {
+            IpAddr::V4(destination_ip) if destination_ip.is_loopback() || destination_ip.is_unspecified() => {
+                Ok(Ipv4Addr::LOCALHOST.into())
+            }
             IpAddr::V4(_) => Ok(self.nodes[node.0].machine.address.into()),
-            IpAddr::V6(to) if to.is_loopback() || to.is_unspecified() => Ok(Ipv6Addr::LOCALHOST.into()),
+            IpAddr::V6(destination_ip) if destination_ip.is_loopback() || destination_ip.is_unspecified() => {
+                Ok(Ipv6Addr::LOCALHOST.into())
+            }
             IpAddr::V6(_) => Err(Errno::ENETUNREACH),
         }
     }
@@ -86,23 +97,23 @@ impl Engine {
         &mut self,
         call: &Call,
         inode: u64,
-        to: Option<SocketAddr>,
+        destination: Option<SocketAddr>,
         bytes: &[u8],
         control: &[u8],
     ) -> Result<usize, CallError> {
         if let Some(error) = self.take_datagram_error(call, inode)? {
             return Err(error.into());
         }
-        let UdpSocket { local, remote, .. } = self.udp_socket_mut(inode)?;
+        let UdpSocket { local_address: local, peer_address: remote, .. } = self.udp_socket_mut(inode)?;
         let (local, remote) = (*local, *remote);
-        let mut to = to.or(remote).ok_or(Errno::EDESTADDRREQ)?;
-        if to.port() == 0 {
+        let mut destination = destination.or(remote).ok_or(Errno::EDESTADDRREQ)?;
+        if destination.port() == 0 {
             return Err(Errno::EINVAL.into());
         }
         if bytes.len() > MAX_DATAGRAM_BYTES {
             return Err(Errno::EMSGSIZE.into());
         }
-        let settings = SendSettings::new(&self.sockets.by_inode[&inode].options, to.is_ipv6(), control)?;
+        let settings = SendSettings::new(&self.sockets.by_inode[&inode].options, destination.is_ipv6(), control)?;
         let datagrams: Vec<&[u8]> = match settings.segment_bytes {
             size @ 1.. if bytes.len() > size => bytes.chunks(size).collect(),
             _ => vec![bytes],
@@ -110,31 +121,32 @@ impl Engine {
         if datagrams.len() > MAX_SEGMENTS {
             return Err(Errno::EINVAL.into());
         }
-        let source = self.source_ip(call.node, to.ip())?;
-        if to.ip().is_unspecified() {
-            to.set_ip(source);
+        let source_ip = self.source_ip(call.node, destination.ip())?;
+        if destination.ip().is_unspecified() {
+            destination.set_ip(source_ip);
         }
-        let from = match local {
+        let source_address = match local {
             Some(local) if !local.ip().is_unspecified() => local,
-            Some(local) => SocketAddr::new(source, local.port()),
+            Some(local) => SocketAddr::new(source_ip, local.port()),
             None => {
-                let wildcard_ip = self.sockets.by_inode[&inode].family.unspecified().ip();
-                SocketAddr::new(source, self.autobind_udp(call, inode, wildcard_ip)?.port())
+                let wildcard_ip = self.sockets.by_inode[&inode].family.unspecified_address().ip();
+                SocketAddr::new(source_ip, self.autobind_udp(call, inode, wildcard_ip)?.port())
             }
         };
-        let count = bytes.len();
-        self.count_written(call, count as u64)?;
+        let byte_count = bytes.len();
+        self.count_written_by_call(call, byte_count as u64)?;
         for datagram in datagrams {
-            if self.is_local_ip(call.node, to.ip()) {
-                if !self.enqueue_datagram(call.node, from, to, settings.header, datagram) {
-                    self.report_datagram_refused(call.node, from, to);
+            if self.is_local_ip(call.node, destination.ip()) {
+                if !self.enqueue_datagram(call.node, source_address, destination, settings.header, datagram) {
+                    self.report_datagram_refused(call.node, source_address, destination);
                 }
-            } else if let (SocketAddr::V4(from), SocketAddr::V4(to)) = (from, to) {
-                self.count_burst(call, datagram.len() as u64)?;
-                self.send_remote_datagram(call, inode, from, to, datagram.to_vec())?;
+            } else if let (SocketAddr::V4(source_address), SocketAddr::V4(destination)) = (source_address, destination)
+            {
+                self.count_burst_bytes(call, datagram.len() as u64)?;
+                self.send_remote_datagram(call, inode, source_address, destination, datagram.to_vec())?;
             }
         }
-        Ok(count)
+        Ok(byte_count)
     }
 
     fn send_remote_datagram(
@@ -145,7 +157,7 @@ impl Engine {
         to: SocketAddrV4,
         bytes: Vec<u8>,
     ) -> Result<(), Errno> {
-        let may_broadcast = self.sockets.by_inode[&inode].options.is_on(libc::SOL_SOCKET, libc::SO_BROADCAST);
+        let may_broadcast = self.sockets.by_inode[&inode].options.is_enabled(libc::SOL_SOCKET, libc::SO_BROADCAST);
         if to.ip().is_broadcast() && !may_broadcast {
             return Err(Errno::EACCES);
         }
@@ -173,20 +185,24 @@ impl Engine {
         header: IpHeader,
         bytes: &[u8],
     ) -> bool {
-        let has_peer = |peer: Option<SocketAddr>| move |socket: &Socket| matches!(&socket.role, Role::Datagrams(datagrams) if datagrams.remote == peer);
+        let has_peer = |peer: Option<SocketAddr>| move |socket: &Socket| matches!(&socket.state, SocketState::Udp(datagrams) if datagrams.peer_address == peer);
         let (route, seed) = ((from, to), self.seed);
         loop {
-            let connected = self.sockets.find_receiver(node, route, seed, has_peer(Some(from)));
-            let receiver = connected.or_else(|| self.sockets.find_receiver(node, route, seed, has_peer(None)));
+            let connected_socket = self.sockets.find_receiver(node, route, seed, has_peer(Some(from)));
+            let receiver = connected_socket.or_else(|| self.sockets.find_receiver(node, route, seed, has_peer(None)));
             let Some((inode, socket)) =
                 receiver.and_then(|inode| Some((inode, self.sockets.by_inode.get_mut(&inode)?)))
             else {
                 return false;
             };
-            let message =
-                Message { from: socket.family.encode_sockaddr(from), to: Some(to), header, bytes: bytes.to_vec() };
+            let message = Message {
+                source_sockaddr: socket.family.encode_sockaddr(from),
+                destination: Some(to),
+                header,
+                bytes: bytes.to_vec(),
+            };
             if socket.inbox().is_some_and(|inbox| inbox.push(message)) {
-                self.nodes[node.0].may_be_ready = true;
+                self.nodes[node.0].needs_readiness_check = true;
                 return true;
             }
             // The socket has just been closed. Remove it and look for another receiver.
@@ -203,11 +219,11 @@ impl Engine {
     fn report_datagram_refused(&mut self, node: NodeId, from: SocketAddr, to: SocketAddr) {
         let is_sender = |socket: &&mut Socket| {
             socket.node == node
-                && matches!(&socket.role, Role::Datagrams(udp) if udp.remote == Some(to) && udp.local == Some(from))
+                && matches!(&socket.state, SocketState::Udp(udp) if udp.peer_address == Some(to) && udp.local_address == Some(from))
         };
         if let Some(inbox) = self.sockets.by_inode.values_mut().find(is_sender).and_then(Socket::inbox) {
             inbox.set_error(Errno::ECONNREFUSED);
-            self.nodes[node.0].may_be_ready = true;
+            self.nodes[node.0].needs_readiness_check = true;
         }
     }
 
@@ -217,8 +233,8 @@ impl Engine {
         if !inbox.is_some_and(|inbox| inbox.has_error()) {
             return Ok(None);
         }
-        let program_fd = self.copy_descriptor(call, call.int_arg(0))?;
+        let program_socket = self.copy_descriptor(call, call.int_arg(0))?;
         let inbox = self.sockets.by_inode.get_mut(&inode).and_then(Socket::inbox);
-        Ok(inbox.and_then(|inbox| inbox.take_error(&program_fd)))
+        Ok(inbox.and_then(|inbox| inbox.take_error(&program_socket)))
     }
 }

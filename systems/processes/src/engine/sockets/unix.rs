@@ -15,17 +15,17 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
+use crate::engine::arch::Registers;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::node::Node;
-use crate::engine::processor::Registers;
 use crate::engine::sockets::addresses::write_address;
-use crate::engine::sockets::buffers::MsgHdr;
+use crate::engine::sockets::buffers::MsgHdrLayout;
 use crate::engine::tasks::ExitAction;
-use crate::engine::vfs::{Access, FinalLink, errno};
+use crate::engine::vfs::{Access, FinalLink, to_errno};
 
 /// The size of a `sockaddr_un`: the address family, and a `sun_path` of 108 bytes.
-const ADDRESS_BYTES: usize = 110;
-const FAMILY: [u8; 2] = (libc::AF_UNIX as u16).to_le_bytes();
+const SOCKADDR_UN_BYTES: usize = 110;
+const AF_UNIX_BYTES: [u8; 2] = (libc::AF_UNIX as u16).to_le_bytes();
 
 /// The offsets of `msg_namelen` and `msg_controllen` in a `msghdr`, which starts with `msg_name` and ends with
 /// `msg_flags`.
@@ -44,7 +44,7 @@ pub(crate) struct UnixNames {
     /// The name that programs see for each name that the kernel uses.
     visible_names: BTreeMap<Vec<u8>, Vec<u8>>,
     /// The number of the symbolic link to each real directory that contains sockets.
-    directories: BTreeMap<PathBuf, usize>,
+    link_index_by_dir: BTreeMap<PathBuf, usize>,
 }
 
 impl UnixNames {
@@ -77,18 +77,18 @@ impl Node {
         let (Some(directory), Some(file_name)) = (real_path.parent(), real_path.file_name()) else {
             return Err(Errno::ENOENT.into());
         };
-        let count = self.unix_names.directories.len();
-        let number = self.unix_names.directories.get(directory).copied().unwrap_or(count);
-        if number == count {
-            let links = self.system_dir().join(LINKS_DIR);
-            fs::create_dir_all(&links)?;
-            let link = links.join(number.to_string());
+        let link_count = self.unix_names.link_index_by_dir.len();
+        let link_index = self.unix_names.link_index_by_dir.get(directory).copied().unwrap_or(link_count);
+        if link_index == link_count {
+            let links_dir = self.system_dir().join(LINKS_DIR);
+            fs::create_dir_all(&links_dir)?;
+            let link = links_dir.join(link_index.to_string());
             // A cluster directory that is used again still has the links of the previous run.
             fs::remove_file(&link).or_else(|error| if link.is_symlink() { Err(error) } else { Ok(()) })?;
             symlink(directory, link)?;
-            self.unix_names.directories.insert(directory.to_owned(), number);
+            self.unix_names.link_index_by_dir.insert(directory.to_owned(), link_index);
         }
-        let path = self.short_system_path().join(LINKS_DIR).join(number.to_string()).join(file_name);
+        let path = self.short_system_path().join(LINKS_DIR).join(link_index.to_string()).join(file_name);
         Ok(path.into_os_string().into_encoded_bytes())
     }
 }
@@ -97,10 +97,10 @@ impl Engine {
     /// Handles `bind` and `connect` on a Unix socket.
     pub(crate) fn handle_unix_address(&mut self, call: &Call) -> Result<Action, CallError> {
         let [_, addr, addrlen, ..] = call.args;
-        let Some(address) = self.kernel_address(call, addr, addrlen)? else { return Ok(Action::Kernel) };
-        let scratch_addr = self.node(call).clock.try_write_scratch(&address)?;
-        Ok(Action::KernelThen(
-            call.with_args(|args| (args[1], args[2]) = (scratch_addr, address.len() as u64)),
+        let Some(kernel_sockaddr) = self.kernel_address(call, addr, addrlen)? else { return Ok(Action::PassToKernel) };
+        let scratch_addr = self.node(call).clock.try_write_scratch(&kernel_sockaddr)?;
+        Ok(Action::PassToKernelThen(
+            call.with_args(|args| (args[1], args[2]) = (scratch_addr, kernel_sockaddr.len() as u64)),
             ExitAction::Restore,
         ))
     }
@@ -118,15 +118,15 @@ impl Engine {
         if addr == 0 {
             return Ok(None);
         }
-        let Some(address) = self.kernel_address(call, addr, addrlen)? else { return Ok(None) };
+        let Some(kernel_sockaddr) = self.kernel_address(call, addr, addrlen)? else { return Ok(None) };
         let clock = &self.node(call).clock;
         if call.number == S::sendto {
-            let scratch_addr = clock.try_write_scratch(&address)?;
-            return Ok(Some(call.with_args(|args| (args[4], args[5]) = (scratch_addr, address.len() as u64))));
+            let scratch_addr = clock.try_write_scratch(&kernel_sockaddr)?;
+            return Ok(Some(call.with_args(|args| (args[4], args[5]) = (scratch_addr, kernel_sockaddr.len() as u64))));
         }
-        let header = memory.read_bytes(call.args[1], MsgHdr::BYTES as usize)?;
+        let header = memory.read_bytes(call.args[1], MsgHdrLayout::BYTES as usize)?;
         let scratch_addr = clock.write_scratch(&[]);
-        clock.try_write_scratch(&msghdr_with_name(header, scratch_addr, &address))?;
+        clock.try_write_scratch(&msghdr_with_name(header, scratch_addr, &kernel_sockaddr))?;
         Ok(Some(call.with_args(|args| args[1] = scratch_addr)))
     }
 
@@ -134,7 +134,7 @@ impl Engine {
     fn reject_sendmmsg_addresses(&mut self, call: &Call) -> Result<(), CallError> {
         let [_, msgvec, vlen, ..] = call.args;
         for index in 0..vlen.min(libc::UIO_MAXIOV as u64) {
-            if call.memory().read_u64(msgvec + index * MsgHdr::MMSGHDR_BYTES)? != 0 {
+            if call.memory().read_u64(msgvec + index * MsgHdrLayout::MMSGHDR_BYTES)? != 0 {
                 self.report_unsupported_feature(call.node, "sendmmsg with Unix socket addresses");
                 return Err(Errno::EOPNOTSUPP.into());
             }
@@ -145,14 +145,16 @@ impl Engine {
     /// Returns the address to give to the kernel, or `None` if the program's address needs no translation.
     fn kernel_address(&mut self, call: &Call, addr: u64, addrlen: u64) -> Result<Option<Vec<u8>>, CallError> {
         let length = addrlen as u32 as usize;
-        if !(FAMILY.len()..=ADDRESS_BYTES).contains(&length) {
+        if !(AF_UNIX_BYTES.len()..=SOCKADDR_UN_BYTES).contains(&length) {
             return Ok(None);
         }
-        let address = call.memory().read_bytes(addr, length)?;
-        let Some(name) = parse_name(&address) else { return Ok(None) };
+        let sockaddr = call.memory().read_bytes(addr, length)?;
+        let Some(name) = parse_socket_name(&sockaddr) else { return Ok(None) };
         if name.starts_with(&[0]) {
-            let unique_prefix = format!("{}/unix/{}", self.sockets.prefix, call.node.0);
-            return Ok(Some(format_address(&self.node(call).unix_names.kernel_abstract_name(name, &unique_prefix))));
+            let unique_prefix = format!("{}/unix/{}", self.sockets.name_prefix, call.node.0);
+            return Ok(Some(encode_sockaddr_un(
+                &self.node(call).unix_names.kernel_abstract_name(name, &unique_prefix),
+            )));
         }
         let is_bind = call.number == S::bind;
         let file =
@@ -165,64 +167,64 @@ impl Engine {
             return Ok(None);
         }
         let node = self.node(call);
-        let kernel_name = node.short_socket_path(&file.path()).map_err(|error| errno(&error))?;
-        if FAMILY.len() + kernel_name.len() >= ADDRESS_BYTES {
+        let kernel_name = node.short_socket_path(&file.path()).map_err(|error| to_errno(&error))?;
+        if AF_UNIX_BYTES.len() + kernel_name.len() >= SOCKADDR_UN_BYTES {
             return Err(Errno::ENAMETOOLONG.into());
         }
         if is_bind {
             node.unix_names.visible_names.insert(kernel_name.clone(), name.to_vec());
         }
-        Ok(Some(format_address(&kernel_name)))
+        Ok(Some(encode_sockaddr_un(&kernel_name)))
     }
 
     /// Runs a call that returns the address of a Unix socket. The kernel writes the address to the engine's scratch
     /// buffer, which is large enough to avoid truncation.
     pub(super) fn receive_unix_address(&mut self, call: &Call) -> Result<Action, CallError> {
-        let (addr, _) = address_destination(call)?;
+        let (addr, _) = address_output_pointers(call)?;
         if addr == 0 {
-            return Ok(Action::KernelThen(call.entry, ExitAction::Restore));
+            return Ok(Action::PassToKernelThen(call.entry_registers, ExitAction::Restore));
         }
         let header = match call.number {
-            S::recvmsg => call.memory().read_bytes(call.args[1], MsgHdr::BYTES as usize)?,
-            _ => vec![0; MsgHdr::BYTES as usize],
+            S::recvmsg => call.memory().read_bytes(call.args[1], MsgHdrLayout::BYTES as usize)?,
+            _ => vec![0; MsgHdrLayout::BYTES as usize],
         };
         let clock = &self.node(call).clock;
         let scratch_addr = clock.write_scratch(&[]);
-        clock.write_scratch(&msghdr_with_name(header, scratch_addr, &[0; ADDRESS_BYTES]));
-        let destination = (scratch_addr + MsgHdr::BYTES, scratch_addr + NAME_LENGTH_OFFSET);
+        clock.write_scratch(&msghdr_with_name(header, scratch_addr, &[0; SOCKADDR_UN_BYTES]));
+        let destination = (scratch_addr + MsgHdrLayout::BYTES, scratch_addr + NAME_LENGTH_OFFSET);
         let registers = call.with_args(|args| match call.number {
             S::recvmsg => args[1] = scratch_addr,
             S::recvfrom => (args[4], args[5]) = destination,
             _ => (args[1], args[2]) = destination,
         });
-        Ok(Action::KernelThen(registers, ExitAction::Callback(return_address)))
+        Ok(Action::PassToKernelThen(registers, ExitAction::Callback(copy_address_to_program)))
     }
 }
 
 /// Translates the address that the kernel returned, and copies it to the program's buffer.
-fn return_address(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+fn copy_address_to_program(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result < 0 {
         return Ok(result);
     }
     let memory = call.memory();
     let scratch_addr = engine.node(call).clock.write_scratch(&[]);
-    let length = (memory.read_u32(scratch_addr + NAME_LENGTH_OFFSET)? as usize).min(ADDRESS_BYTES);
-    let mut address = memory.read_bytes(scratch_addr + MsgHdr::BYTES, length)?;
-    if let Some(name) = parse_name(&address) {
-        address = format_address(&engine.node(call).unix_names.visible_name(name));
+    let length = (memory.read_u32(scratch_addr + NAME_LENGTH_OFFSET)? as usize).min(SOCKADDR_UN_BYTES);
+    let mut sockaddr = memory.read_bytes(scratch_addr + MsgHdrLayout::BYTES, length)?;
+    if let Some(name) = parse_socket_name(&sockaddr) {
+        sockaddr = encode_sockaddr_un(&engine.node(call).unix_names.visible_name(name));
     }
     if call.number == S::recvmsg {
-        let outputs = memory
-            .read_bytes(scratch_addr + CONTROL_LENGTH_OFFSET, (MsgHdr::BYTES - CONTROL_LENGTH_OFFSET) as usize)?;
-        memory.write(call.args[1] + CONTROL_LENGTH_OFFSET, &outputs)?;
+        let output_fields = memory
+            .read_bytes(scratch_addr + CONTROL_LENGTH_OFFSET, (MsgHdrLayout::BYTES - CONTROL_LENGTH_OFFSET) as usize)?;
+        memory.write(call.args[1] + CONTROL_LENGTH_OFFSET, &output_fields)?;
     }
-    let (addr, addrlen) = address_destination(call)?;
-    write_address(memory, addr, addrlen, memory.read_u32(addrlen)?, &address)?;
+    let (addr, addrlen) = address_output_pointers(call)?;
+    write_address(memory, addr, addrlen, memory.read_u32(addrlen)?, &sockaddr)?;
     Ok(result)
 }
 
 /// Returns the pointers to the address and to its length, for a call that returns an address.
-pub(super) fn address_destination(call: &Call) -> Result<(u64, u64), Errno> {
+pub(super) fn address_output_pointers(call: &Call) -> Result<(u64, u64), Errno> {
     Ok(match call.number {
         S::recvmsg => (call.memory().read_u64(call.args[1])?, call.args[1] + NAME_LENGTH_OFFSET),
         S::recvfrom => (call.args[4], call.args[5]),
@@ -230,24 +232,24 @@ pub(super) fn address_destination(call: &Call) -> Result<(u64, u64), Errno> {
     })
 }
 
-/// Returns a `msghdr` for the memory at `start`, followed by the address that it points to.
-fn msghdr_with_name(mut header: Vec<u8>, start: u64, address: &[u8]) -> Vec<u8> {
-    header[..8].copy_from_slice(&(start + MsgHdr::BYTES).to_le_bytes());
+/// Returns a `msghdr` for the memory at `base_address`, followed by the address that it points to.
+fn msghdr_with_name(mut header: Vec<u8>, base_address: u64, address: &[u8]) -> Vec<u8> {
+    header[..8].copy_from_slice(&(base_address + MsgHdrLayout::BYTES).to_le_bytes());
     header[8..12].copy_from_slice(&(address.len() as u32).to_le_bytes());
     header.extend(address);
     header
 }
 
 /// Returns the name in a `sockaddr_un`, or `None` for an unnamed socket and for other address families.
-fn parse_name(address: &[u8]) -> Option<&[u8]> {
-    match address.strip_prefix(&FAMILY)? {
+fn parse_socket_name(address: &[u8]) -> Option<&[u8]> {
+    match address.strip_prefix(&AF_UNIX_BYTES)? {
         [] => None,
         name @ [0, ..] => Some(name),
         path => path.split(|&byte| byte == 0).next(),
     }
 }
 
-fn format_address(name: &[u8]) -> Vec<u8> {
+fn encode_sockaddr_un(name: &[u8]) -> Vec<u8> {
     let terminator: &[u8] = if name.starts_with(&[0]) { &[] } else { &[0] };
-    [&FAMILY, name, terminator].concat()
+    [&AF_UNIX_BYTES, name, terminator].concat()
 }

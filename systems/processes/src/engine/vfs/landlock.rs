@@ -8,7 +8,7 @@ use landlock::{
 };
 
 use super::{FileSystem, MountKind, SYSTEM_DIR};
-use crate::engine::files::devices::{HARMLESS_DEVICES, TERMINALS};
+use crate::engine::files::devices::{HARMLESS_DEVICES, PTS_DIR};
 
 impl FileSystem {
     /// Returns the ruleset for a program of this node, or `None` if the kernel has no usable Landlock.
@@ -17,19 +17,21 @@ impl FileSystem {
     }
 
     fn create_ruleset(&self) -> Result<Option<OwnedFd>, RulesetError> {
-        let writes = AccessFs::from_write(ABI::V3);
-        let node_dirs = [self.cluster.join(&self.node_name), self.cluster.join(SYSTEM_DIR).join(&self.node_name)];
-        let shared_dirs = self.mounts.iter().filter(|mount| mount.kind == MountKind::Shared).map(|mount| &mount.point);
+        let write_access = AccessFs::from_write(ABI::V3);
+        let node_dirs =
+            [self.cluster_dir.join(&self.node_name), self.cluster_dir.join(SYSTEM_DIR).join(&self.node_name)];
+        let shared_dirs =
+            self.mounts.iter().filter(|mount| mount.kind == MountKind::Shared).map(|mount| &mount.mount_point);
         // The rule for `/proc` cannot be narrower, because the directories of the node's processes do not exist yet.
-        let special_paths = HARMLESS_DEVICES.into_iter().chain([TERMINALS, "/proc"]).map(PathBuf::from);
+        let special_paths = HARMLESS_DEVICES.into_iter().chain([PTS_DIR, "/proc"]).map(PathBuf::from);
         let ruleset = Ruleset::default()
             // The first version of Landlock (Linux 5.13 to 5.18) forbids every rename from one directory to another.
             .set_compatibility(CompatLevel::HardRequirement)
             .handle_access(AccessFs::Refer)?
             .set_compatibility(CompatLevel::BestEffort)
-            .handle_access(writes)?
+            .handle_access(write_access)?
             .create()?
-            .add_rules(path_beneath_rules(node_dirs.iter().chain(shared_dirs), writes))?
+            .add_rules(path_beneath_rules(node_dirs.iter().chain(shared_dirs), write_access))?
             .add_rules(path_beneath_rules(special_paths, AccessFs::WriteFile | AccessFs::Truncate))?;
         Ok(ruleset.into())
     }

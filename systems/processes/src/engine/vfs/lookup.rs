@@ -11,7 +11,7 @@ use super::{FileSystem, Layer, Mount, MountKind, NODE_DIR, SYSTEM_DIR, path_cont
 
 /// The result of looking up a logical path.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Entry {
+pub(crate) struct LookupEntry {
     /// `None` if the file does not exist.
     pub(super) file_type: Option<FileType>,
     /// For a missing file, this is a layer in which the kernel's lookup also fails.
@@ -20,7 +20,7 @@ pub(crate) struct Entry {
     pub(super) is_merged: bool,
 }
 
-impl Entry {
+impl LookupEntry {
     pub(super) fn is_directory(self) -> bool {
         self.file_type.is_some_and(|file_type| file_type.is_dir())
     }
@@ -48,47 +48,50 @@ enum HostLookup {
 
 impl FileSystem {
     /// Looks up a logical path. The entry of its parent directory is optional, and saves a system call.
-    pub(super) fn lookup(&self, logical: &Path, parent: Option<Entry>) -> Entry {
-        let mount = self.containing_mount(logical);
-        let entry = |file_type, layer| Entry { file_type, layer, is_merged: false };
+    pub(super) fn lookup(&self, logical_path: &Path, parent: Option<LookupEntry>) -> LookupEntry {
+        let mount = self.containing_mount(logical_path);
+        let new_entry = |file_type, layer| LookupEntry { file_type, layer, is_merged: false };
         let parent_is_on_host = parent.is_some_and(|parent| parent.layer == Layer::Host);
-        if mount.private.is_some() && (!parent_is_on_host || mount.point.as_os_str() == logical) {
-            match self.real_path(logical, Layer::Private).symlink_metadata() {
+        if mount.private_dir.is_some() && (!parent_is_on_host || mount.mount_point.as_os_str() == logical_path) {
+            match self.real_path(logical_path, Layer::Private).symlink_metadata() {
                 Ok(metadata) => {
                     let is_merged = metadata.is_dir()
-                        && matches!(self.lookup_on_host(logical, mount), HostLookup::Found(file_type) if file_type.is_dir());
-                    return Entry { file_type: Some(metadata.file_type()), layer: Layer::Private, is_merged };
+                        && matches!(self.lookup_on_host(logical_path, mount), HostLookup::Found(file_type) if file_type.is_dir());
+                    return LookupEntry { file_type: Some(metadata.file_type()), layer: Layer::Private, is_merged };
                 }
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                 // The kernel reports the same error to the program.
-                Err(_) => return entry(None, Layer::Private),
+                Err(_) => return new_entry(None, Layer::Private),
             }
         }
-        match self.lookup_on_host(logical, mount) {
-            HostLookup::Found(file_type) => entry(Some(file_type), Layer::Host),
-            HostLookup::Missing if mount.private.is_none() || mount.kind == MountKind::Root => entry(None, Layer::Host),
-            HostLookup::Missing | HostLookup::Hidden => entry(None, Layer::Private),
+        match self.lookup_on_host(logical_path, mount) {
+            HostLookup::Found(file_type) => new_entry(Some(file_type), Layer::Host),
+            HostLookup::Missing if mount.private_dir.is_none() || mount.kind == MountKind::Root => {
+                new_entry(None, Layer::Host)
+            }
+            HostLookup::Missing | HostLookup::Hidden => new_entry(None, Layer::Private),
         }
     }
 
-    fn lookup_on_host(&self, logical: &Path, mount: &Mount) -> HostLookup {
-        if mount.private.is_none() {
-            return logical
+    fn lookup_on_host(&self, logical_path: &Path, mount: &Mount) -> HostLookup {
+        if mount.private_dir.is_none() {
+            return logical_path
                 .symlink_metadata()
                 .map_or(HostLookup::Missing, |metadata| HostLookup::Found(metadata.file_type()));
         }
-        let is_detached = !self.detached.is_empty() && logical.ancestors().any(|path| self.detached.contains(path));
+        let is_detached =
+            !self.detached_paths.is_empty() && logical_path.ancestors().any(|path| self.detached_paths.contains(path));
         if mount.kind == MountKind::Node || is_detached {
             return HostLookup::Hidden;
         }
-        if let Some(&file_type) = self.host_types.borrow().get(logical.as_os_str()) {
+        if let Some(&file_type) = self.host_file_types.borrow().get(logical_path.as_os_str()) {
             return HostLookup::Found(file_type);
         }
-        match logical.symlink_metadata().map(|metadata| metadata.file_type()) {
-            Ok(file_type) if self.is_hidden(logical, file_type, mount) => HostLookup::Hidden,
+        match logical_path.symlink_metadata().map(|metadata| metadata.file_type()) {
+            Ok(file_type) if self.is_hidden(logical_path, file_type, mount) => HostLookup::Hidden,
             Ok(file_type) => {
                 if file_type.is_dir() || file_type.is_symlink() {
-                    self.host_types.borrow_mut().insert(logical.into(), file_type);
+                    self.host_file_types.borrow_mut().insert(logical_path.into(), file_type);
                 }
                 HostLookup::Found(file_type)
             }
@@ -99,58 +102,69 @@ impl FileSystem {
     }
 
     /// Returns whether a host file could connect the node to a host process or to another node.
-    fn is_hidden(&self, logical: &Path, file_type: FileType, mount: &Mount) -> bool {
+    fn is_hidden(&self, logical_path: &Path, file_type: FileType, mount: &Mount) -> bool {
         let is_shared_memory =
-            mount.kind == MountKind::Memory && !file_type.is_dir() && logical.parent() == Some(&mount.point);
+            mount.kind == MountKind::Memory && !file_type.is_dir() && logical_path.parent() == Some(&mount.mount_point);
         file_type.is_socket()
             || file_type.is_fifo()
             || is_shared_memory
-            || file_type.is_file() && is_lock_file(logical)
-            || self.belongs_to_other_node(logical)
+            || file_type.is_file() && is_lock_file(logical_path)
+            || self.belongs_to_other_node(logical_path)
     }
 
-    fn belongs_to_other_node(&self, logical: &Path) -> bool {
+    fn belongs_to_other_node(&self, logical_path: &Path) -> bool {
         let (true, Some(parent), Some(name)) =
-            (path_contains(&self.cluster, logical), logical.parent(), logical.file_name())
+            (path_contains(&self.cluster_dir, logical_path), logical_path.parent(), logical_path.file_name())
         else {
             return false;
         };
-        let system = self.cluster.join(SYSTEM_DIR);
-        (parent == self.cluster || parent == system) && name != self.node_name && system.join(name).is_dir()
+        let system_dir = self.cluster_dir.join(SYSTEM_DIR);
+        (parent == self.cluster_dir || parent == system_dir) && name != self.node_name && system_dir.join(name).is_dir()
     }
 
-    /// Lists the directory that a program has open. `handle` is a path that reaches the directory even if it was
-    /// deleted, and `real` is its real path.
-    pub(crate) fn list(&self, handle: &Path, real: &Path) -> io::Result<BTreeMap<OsString, ListingEntry>> {
-        let (logical, layer) = self.logical_path(real);
-        let entry = self.lookup(&logical, None);
-        if self.containing_mount(&logical).private.is_none() || !entry.exists_in(Layer::Host) {
-            return read_directory(handle, layer);
+    /// Lists the directory that a program has open. `handle_path` is a path that reaches the directory even if it was
+    /// deleted, and `real_path` is its real path.
+    pub(crate) fn list_directory(
+        &self,
+        handle_path: &Path,
+        real_path: &Path,
+    ) -> io::Result<BTreeMap<OsString, ListingEntry>> {
+        let (logical_path, layer) = self.logical_path(real_path);
+        let entry = self.lookup(&logical_path, None);
+        if self.containing_mount(&logical_path).private_dir.is_none() || !entry.exists_in(Layer::Host) {
+            return read_directory(handle_path, layer);
         }
-        self.list_merged(&logical, entry)
+        self.list_merged(&logical_path, entry)
     }
 
-    pub(super) fn list_merged(&self, logical: &Path, entry: Entry) -> io::Result<BTreeMap<OsString, ListingEntry>> {
-        let mount = self.containing_mount(logical);
-        let is_mount_point = mount.point == logical;
-        let starts_empty = is_mount_point && mount.kind != MountKind::Root && self.project.as_deref() != Some(logical);
+    pub(super) fn list_merged(
+        &self,
+        logical_path: &Path,
+        entry: LookupEntry,
+    ) -> io::Result<BTreeMap<OsString, ListingEntry>> {
+        let mount = self.containing_mount(logical_path);
+        let is_mount_point = mount.mount_point == logical_path;
+        let starts_empty =
+            is_mount_point && mount.kind != MountKind::Root && self.project_dir.as_deref() != Some(logical_path);
         let mut entries = BTreeMap::new();
         if entry.exists_in(Layer::Host) && !starts_empty {
-            entries = match read_directory(logical, Layer::Host) {
+            entries = match read_directory(logical_path, Layer::Host) {
                 Err(error) if error.kind() == io::ErrorKind::PermissionDenied => BTreeMap::new(),
                 listing => listing?,
             };
             entries.retain(|name, listing_entry| {
-                let child = logical.join(name);
-                !self.detached.contains(&child) && !self.is_hidden(&child, listing_entry.file_type, mount)
+                let child = logical_path.join(name);
+                !self.detached_paths.contains(&child) && !self.is_hidden(&child, listing_entry.file_type, mount)
             });
         }
         if entry.layer == Layer::Private {
-            entries.extend(read_directory(&self.real_path(logical, Layer::Private), Layer::Private)?);
+            entries.extend(read_directory(&self.real_path(logical_path, Layer::Private), Layer::Private)?);
         }
         if is_mount_point && mount.kind == MountKind::Root {
-            let mut directories = read_directory(&self.cluster, Layer::Private)?;
-            entries.extend(directories.remove(&self.node_name).map(|node| (NODE_DIR[1..].into(), node)));
+            let mut directories = read_directory(&self.cluster_dir, Layer::Private)?;
+            entries.extend(
+                directories.remove(&self.node_name).map(|node_dir_entry| (NODE_DIR[1..].into(), node_dir_entry)),
+            );
         }
         Ok(entries)
     }
@@ -158,10 +172,10 @@ impl FileSystem {
 
 /// Returns whether a file marks a running server of the host, such as `/run/postgresql/.s.PGSQL.5432.lock`. The same
 /// server on a node would refuse to start.
-fn is_lock_file(logical: &Path) -> bool {
+fn is_lock_file(logical_path: &Path) -> bool {
     let has_ancestor =
-        |levels_up: usize, directory: &str| logical.ancestors().nth(levels_up) == Some(Path::new(directory));
-    logical.extension().is_some_and(|extension| extension == "lock" || extension == "pid")
+        |levels_up: usize, directory: &str| logical_path.ancestors().nth(levels_up) == Some(Path::new(directory));
+    logical_path.extension().is_some_and(|extension| extension == "lock" || extension == "pid")
         && (has_ancestor(1, "/tmp") || has_ancestor(1, "/run") || has_ancestor(2, "/run"))
 }
 

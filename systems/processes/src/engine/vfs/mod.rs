@@ -35,7 +35,7 @@ use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
 
-pub(crate) use self::copy_up::{Access, Copies};
+pub(crate) use self::copy_up::{Access, CopiedFiles};
 pub(crate) use self::resolve::{Caller, FinalLink, ResolvedPath};
 use crate::program::{PROJECT_DIRECTORY, Program};
 
@@ -81,48 +81,49 @@ pub(crate) enum MountKind {
 #[derive(Debug)]
 struct Mount {
     /// The logical path of the mount point.
-    point: PathBuf,
+    mount_point: PathBuf,
     kind: MountKind,
     /// The real path of the private layer.
-    private: Option<PathBuf>,
+    private_dir: Option<PathBuf>,
 }
 
 #[derive(Debug)]
 pub(crate) struct FileSystem {
-    cluster: PathBuf,
+    cluster_dir: PathBuf,
     node_name: OsString,
     /// Sorted so that every mount comes before the mounts that contain it.
     mounts: Vec<Mount>,
     /// The host directory that programs see at [`PROJECT_DIRECTORY`].
-    project: Option<PathBuf>,
+    project_dir: Option<PathBuf>,
     /// Logical paths that were copied up completely. The host layer is ignored at and below them, so deleting or
     /// renaming the private copy needs no whiteout, and a power loss can undo it like any other change.
-    detached: BTreeSet<PathBuf>,
+    detached_paths: BTreeSet<PathBuf>,
     /// The host's directories and symbolic links that were looked up. They are assumed not to change during a run.
-    host_types: RefCell<BTreeMap<OsString, FileType>>,
+    host_file_types: RefCell<BTreeMap<OsString, FileType>>,
 }
 
 impl FileSystem {
     /// Creates the directories of a node inside the cluster directory, whose path must be canonical.
     pub(crate) fn new(cluster: &Path, node_name: &str) -> io::Result<FileSystem> {
-        let system = cluster.join(SYSTEM_DIR).join(node_name);
-        let layered_mounts = LAYERED_MOUNTS.map(|(point, kind, name)| (point, kind, Some(system.join(name))));
+        let system_dir = cluster.join(SYSTEM_DIR).join(node_name);
+        let layered_mounts =
+            LAYERED_MOUNTS.map(|(mount_point, kind, name)| (mount_point, kind, Some(system_dir.join(name))));
         let other_mounts = [
             (NODE_DIR, MountKind::Node, Some(cluster.join(node_name))),
             ("/proc", MountKind::Kernel, None),
             ("/sys", MountKind::Kernel, None),
         ];
         let mut files = FileSystem {
-            cluster: cluster.to_owned(),
+            cluster_dir: cluster.to_owned(),
             node_name: node_name.into(),
             mounts: Vec::new(),
-            project: None,
-            detached: BTreeSet::new(),
-            host_types: RefCell::default(),
+            project_dir: None,
+            detached_paths: BTreeSet::new(),
+            host_file_types: RefCell::default(),
         };
-        for (point, kind, private) in layered_mounts.into_iter().chain(other_mounts) {
-            private.iter().try_for_each(fs::create_dir_all)?;
-            files.add_mount(Mount { point: point.into(), kind, private });
+        for (mount_point, kind, private_dir) in layered_mounts.into_iter().chain(other_mounts) {
+            private_dir.iter().try_for_each(fs::create_dir_all)?;
+            files.add_mount(Mount { mount_point: mount_point.into(), kind, private_dir });
         }
         Ok(files)
     }
@@ -130,71 +131,75 @@ impl FileSystem {
     /// Adds the project directory and the shared directories of a program that is about to start.
     pub(crate) fn mount_directories_of(&mut self, program: &Program) -> io::Result<()> {
         if let Some(project) = &program.project {
-            self.project = Some(canonical_directory(project)?);
+            self.project_dir = Some(canonical_directory(project)?);
         }
         for directory in &program.shared_directories {
-            let point = canonical_directory(directory)?;
-            self.mounts.retain(|mount| mount.point != point || mount.kind != MountKind::Shared);
-            self.add_mount(Mount { point, kind: MountKind::Shared, private: None });
+            let mount_point = canonical_directory(directory)?;
+            self.mounts.retain(|mount| mount.mount_point != mount_point || mount.kind != MountKind::Shared);
+            self.add_mount(Mount { mount_point, kind: MountKind::Shared, private_dir: None });
         }
         Ok(())
     }
 
-    /// A new mount takes precedence over an older one at the same mount point.
+    /// Adds a mount. A new mount takes precedence over an older mount at the same mount point.
     fn add_mount(&mut self, mount: Mount) {
         self.mounts.insert(0, mount);
-        self.mounts.sort_by_key(|mount| std::cmp::Reverse(mount.point.as_os_str().len()));
+        self.mounts.sort_by_key(|mount| std::cmp::Reverse(mount.mount_point.as_os_str().len()));
     }
 
-    fn containing_mount(&self, logical: &Path) -> &Mount {
-        self.mounts.iter().find(|mount| path_contains(&mount.point, logical)).expect("the root contains every path")
+    fn containing_mount(&self, logical_path: &Path) -> &Mount {
+        self.mounts
+            .iter()
+            .find(|mount| path_contains(&mount.mount_point, logical_path))
+            .expect("the root contains every path")
     }
 
-    pub(crate) fn mount_kind(&self, logical: &Path) -> MountKind {
-        self.containing_mount(logical).kind
+    pub(crate) fn mount_kind(&self, logical_path: &Path) -> MountKind {
+        self.containing_mount(logical_path).kind
     }
 
     /// Returns the real paths of the private layers of this kind.
     pub(crate) fn private_layers(&self, kind: MountKind) -> impl Iterator<Item = &Path> {
-        self.mounts.iter().filter(move |mount| mount.kind == kind).filter_map(|mount| mount.private.as_deref())
+        self.mounts.iter().filter(move |mount| mount.kind == kind).filter_map(|mount| mount.private_dir.as_deref())
     }
 
     /// Returns the real path of the private layer that receives the changes to a logical path.
-    pub(crate) fn private_layer_of(&self, logical: &Path) -> Option<&Path> {
-        self.containing_mount(logical).private.as_deref()
+    pub(crate) fn private_layer_of(&self, logical_path: &Path) -> Option<&Path> {
+        self.containing_mount(logical_path).private_dir.as_deref()
     }
 
     /// Makes the host's files visible again after the private layers of this kind were emptied.
-    pub(crate) fn reattach(&mut self, kind: MountKind) {
-        let mut detached = std::mem::take(&mut self.detached);
-        detached.retain(|logical| self.mount_kind(logical) != kind);
-        self.detached = detached;
+    pub(crate) fn reattach_host_files(&mut self, kind: MountKind) {
+        let mut detached_paths = std::mem::take(&mut self.detached_paths);
+        detached_paths.retain(|logical_path| self.mount_kind(logical_path) != kind);
+        self.detached_paths = detached_paths;
     }
 
-    fn real_path(&self, logical: &Path, layer: Layer) -> PathBuf {
-        let mount = self.containing_mount(logical);
-        match (layer, &mount.private) {
-            (Layer::Private, Some(private)) => rebase(logical, &mount.point, private),
-            _ => logical.to_owned(),
+    fn real_path(&self, logical_path: &Path, layer: Layer) -> PathBuf {
+        let mount = self.containing_mount(logical_path);
+        match (layer, &mount.private_dir) {
+            (Layer::Private, Some(private_dir)) => rebase(logical_path, &mount.mount_point, private_dir),
+            _ => logical_path.to_owned(),
         }
     }
 
     /// Returns the logical path and the layer of a real path.
-    pub(crate) fn logical_path(&self, real: &Path) -> (PathBuf, Layer) {
+    pub(crate) fn logical_path(&self, real_path: &Path) -> (PathBuf, Layer) {
         let in_private_layer = |mount: &Mount| {
-            let private = mount.private.as_deref().filter(|private| path_contains(private, real))?;
-            Some((rebase(real, private, &mount.point), Layer::Private))
+            let private_dir =
+                mount.private_dir.as_deref().filter(|private_dir| path_contains(private_dir, real_path))?;
+            Some((rebase(real_path, private_dir, &mount.mount_point), Layer::Private))
         };
-        self.mounts.iter().find_map(in_private_layer).unwrap_or_else(|| (real.to_owned(), Layer::Host))
+        self.mounts.iter().find_map(in_private_layer).unwrap_or_else(|| (real_path.to_owned(), Layer::Host))
     }
 
     /// Returns the visible path for a logical path. The two differ only inside the project directory.
-    pub(crate) fn visible_path(&self, logical: PathBuf) -> PathBuf {
-        match &self.project {
-            Some(project) if project.parent().is_some() && path_contains(project, &logical) => {
-                rebase(&logical, project, Path::new(PROJECT_DIRECTORY))
+    pub(crate) fn visible_path(&self, logical_path: PathBuf) -> PathBuf {
+        match &self.project_dir {
+            Some(project) if project.parent().is_some() && path_contains(project, &logical_path) => {
+                rebase(&logical_path, project, Path::new(PROJECT_DIRECTORY))
             }
-            _ => logical,
+            _ => logical_path,
         }
     }
 }
@@ -207,23 +212,23 @@ fn path_contains(directory: &Path, path: &Path) -> bool {
     rest.is_some_and(|rest| rest.is_empty() || rest[0] == b'/' || directory == b"/")
 }
 
-/// Replaces the leading directory `from` of a path with `to`.
-fn rebase(path: &Path, from: &Path, to: &Path) -> PathBuf {
-    let rest = &path.as_os_str().as_bytes()[from.as_os_str().len()..];
+/// Replaces the leading directory `old_prefix` of a path with `new_prefix`.
+fn rebase(path: &Path, old_prefix: &Path, new_prefix: &Path) -> PathBuf {
+    let rest = &path.as_os_str().as_bytes()[old_prefix.as_os_str().len()..];
     match rest.strip_prefix(b"/").unwrap_or(rest) {
-        b"" => to.to_owned(),
-        rest => to.join(std::ffi::OsStr::from_bytes(rest)),
+        b"" => new_prefix.to_owned(),
+        rest => new_prefix.join(std::ffi::OsStr::from_bytes(rest)),
     }
 }
 
 fn canonical_directory(path: &Path) -> io::Result<PathBuf> {
-    let canonical = path.canonicalize().and_then(|canonical| {
-        if canonical.is_dir() { Ok(canonical) } else { Err(io::ErrorKind::NotADirectory.into()) }
+    let canonical_path = path.canonicalize().and_then(|canonical_path| {
+        if canonical_path.is_dir() { Ok(canonical_path) } else { Err(io::ErrorKind::NotADirectory.into()) }
     });
-    canonical.map_err(|error| io::Error::new(error.kind(), format!("cannot mount {}: {error}", path.display())))
+    canonical_path.map_err(|error| io::Error::new(error.kind(), format!("cannot mount {}: {error}", path.display())))
 }
 
 /// Converts an error of the standard library to the error number that a program receives.
-pub(crate) fn errno(error: &io::Error) -> Errno {
+pub(crate) fn to_errno(error: &io::Error) -> Errno {
     error.raw_os_error().map_or(Errno::EIO, Errno::from_raw)
 }

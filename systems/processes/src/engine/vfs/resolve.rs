@@ -8,12 +8,12 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 use nix::unistd::Pid;
 
-use super::lookup::Entry;
+use super::lookup::LookupEntry;
 use super::{FileSystem, Layer, MountKind, path_contains};
 use crate::program::PROJECT_DIRECTORY;
 
 /// The maximum number of symbolic links in one path, as in Linux.
-const MAX_LINKS: u32 = 40;
+const MAX_SYMLINKS: u32 = 40;
 
 /// The thread that resolves a path. The contents of `/proc` depend on this thread.
 #[derive(Clone, Copy)]
@@ -21,7 +21,7 @@ pub(crate) struct Caller<'a> {
     pub(crate) pid: Pid,
     pub(crate) tid: Pid,
     /// Maps a virtual thread ID on this node to the thread's ID on the host.
-    pub(crate) host_id: &'a dyn Fn(i32) -> Option<Pid>,
+    pub(crate) to_host_tid: &'a dyn Fn(i32) -> Option<Pid>,
 }
 
 /// Whether a symbolic link in the last component of a path is followed.
@@ -37,13 +37,13 @@ pub(crate) enum FinalLink {
 /// The file that a path refers to.
 #[derive(Clone, Debug)]
 pub(crate) struct ResolvedPath {
-    pub(crate) logical: PathBuf,
-    pub(super) entry: Entry,
-    pub(super) real: PathBuf,
+    pub(crate) logical_path: PathBuf,
+    pub(super) entry: LookupEntry,
+    pub(super) real_path: PathBuf,
     /// The end of the path that the walk did not consume. The kernel needs it to report the right error.
     pub(super) suffix: Vec<u8>,
-    /// Whether the walk stopped early, because `logical` is missing or is not a directory.
-    pub(super) is_blocked: bool,
+    /// Whether the walk stopped early, because `logical_path` is missing or is not a directory.
+    pub(super) is_incomplete: bool,
     /// The layer in which the kernel ends up if it is given the original path. `None` if the kernel would take another
     /// route.
     pub(super) kernel_layer: Option<Layer>,
@@ -52,7 +52,7 @@ pub(crate) struct ResolvedPath {
 impl ResolvedPath {
     /// Returns the real path, which is valid both in the engine and in the program.
     pub(crate) fn path(&self) -> PathBuf {
-        let mut path = self.real.clone().into_os_string();
+        let mut path = self.real_path.clone().into_os_string();
         path.push(OsStr::from_bytes(&self.suffix));
         path.into()
     }
@@ -63,13 +63,13 @@ impl ResolvedPath {
     }
 
     /// Marks the original path as one that the kernel must not be given.
-    pub(crate) fn always_rewritten(self) -> ResolvedPath {
+    pub(crate) fn with_forced_rewrite(self) -> ResolvedPath {
         ResolvedPath { kernel_layer: None, ..self }
     }
 
     /// Returns `None` if the file does not exist.
     pub(crate) fn file_type(&self) -> Option<FileType> {
-        self.entry.file_type.filter(|_| !self.is_blocked)
+        self.entry.file_type.filter(|_| !self.is_incomplete)
     }
 
     pub(crate) fn is_regular_file(&self) -> bool {
@@ -82,44 +82,45 @@ impl ResolvedPath {
 }
 
 /// The state of a path resolution in progress.
-struct Walk<'a> {
+struct PathWalker<'a> {
     files: &'a FileSystem,
     caller: Caller<'a>,
-    logical: PathBuf,
-    /// The entry of `logical`, if it was looked up.
-    entry: Option<Entry>,
+    logical_path: PathBuf,
+    /// The entry of `logical_path`, if it was looked up.
+    entry: Option<LookupEntry>,
     kernel_layer: Option<Layer>,
     /// The remaining components, last component first.
-    pending: Vec<OsString>,
+    pending_components: Vec<OsString>,
     /// Whether the last component must be a directory.
     has_trailing_slash: bool,
     links_followed: u32,
 }
 
 impl FileSystem {
-    /// Resolves a path that is not empty. `start` is the real path of the directory in which a relative path starts.
+    /// Resolves a path that is not empty. `start_dir` is the real path of the directory in which a relative path
+    /// starts.
     pub(crate) fn resolve(
         &self,
         caller: Caller<'_>,
-        start: &Path,
+        start_dir: &Path,
         path: &[u8],
         final_link: FinalLink,
     ) -> Result<ResolvedPath, Errno> {
-        let (logical, layer) = self.logical_path(start);
-        let mut walk = Walk {
+        let (logical_path, layer) = self.logical_path(start_dir);
+        let mut walk = PathWalker {
             files: self,
             caller,
-            logical,
+            logical_path,
             entry: None,
             kernel_layer: Some(layer),
-            pending: Vec::new(),
+            pending_components: Vec::new(),
             has_trailing_slash: false,
             links_followed: 0,
         };
         walk.push_path(path);
         // `rmdir("a/.")` and `rename("a/..", "b")` must fail, although these paths name directories.
-        let last = path.rsplit(|&byte| byte == b'/').find(|name| !name.is_empty());
-        let ends_with_dots = matches!(last, Some(b"." | b".."));
+        let last_component = path.rsplit(|&byte| byte == b'/').find(|name| !name.is_empty());
+        let ends_with_dots = matches!(last_component, Some(b"." | b".."));
         let follow_final_link = match final_link {
             FinalLink::Follow => true,
             FinalLink::NoFollow => walk.has_trailing_slash || ends_with_dots,
@@ -130,33 +131,33 @@ impl FileSystem {
     }
 
     /// Looks up a logical path without following any symbolic link.
-    pub(crate) fn resolve_logical(&self, logical: PathBuf) -> ResolvedPath {
-        let entry = self.lookup(&logical, None);
-        let real = self.real_path(&logical, entry.layer);
-        ResolvedPath { logical, entry, real, suffix: Vec::new(), is_blocked: false, kernel_layer: None }
+    pub(crate) fn resolve_logical(&self, logical_path: PathBuf) -> ResolvedPath {
+        let entry = self.lookup(&logical_path, None);
+        let real_path = self.real_path(&logical_path, entry.layer);
+        ResolvedPath { logical_path, entry, real_path, suffix: Vec::new(), is_incomplete: false, kernel_layer: None }
     }
 }
 
-impl Walk<'_> {
-    /// Consumes components until none is left or the walk is blocked.
+impl PathWalker<'_> {
+    /// Consumes components until none is left, or until a component is missing or is not a directory.
     fn run(&mut self, follows_final_link: bool) -> Result<(), Errno> {
-        while let Some(name) = self.pending.pop() {
+        while let Some(name) = self.pending_components.pop() {
             if name == ".." {
                 self.leave_directory();
                 continue;
             }
-            let follow_link = follows_final_link || !self.pending.is_empty();
+            let follow_link = follows_final_link || !self.pending_components.is_empty();
             if self.enter_project(&name) || follow_link && self.enter_proc_self(&name) {
                 continue;
             }
-            let entry = self.enter(name);
+            let entry = self.enter_component(name);
             if follow_link && entry.file_type.is_some_and(|file_type| file_type.is_symlink()) {
                 if !self.follow_link(entry)? {
                     break;
                 }
             } else if !entry.is_directory() {
                 break;
-            } else if !self.pending.is_empty() {
+            } else if !self.pending_components.is_empty() {
                 self.kernel_layer = self.kernel_layer.filter(|&layer| entry.exists_in(layer));
             }
         }
@@ -164,7 +165,15 @@ impl Walk<'_> {
     }
 
     fn finish(self, ends_with_dots: bool) -> ResolvedPath {
-        let Walk { files, logical, entry, kernel_layer, pending, has_trailing_slash, .. } = self;
+        let PathWalker {
+            files,
+            logical_path: logical,
+            entry,
+            kernel_layer,
+            pending_components: pending,
+            has_trailing_slash,
+            ..
+        } = self;
         let mut entry = entry.unwrap_or_else(|| files.lookup(&logical, None));
         if logical.parent().is_none() {
             // The private root always exists, but programs should see the owner and the permissions of the host's root.
@@ -177,28 +186,29 @@ impl Walk<'_> {
             suffix.push(b'/');
         }
         let is_blocked = !pending.is_empty() || ends_with_dots && !entry.is_directory();
-        let real = files.real_path(&logical, entry.layer);
-        ResolvedPath { logical, entry, real, suffix, is_blocked, kernel_layer }
+        let real_path = files.real_path(&logical, entry.layer);
+        ResolvedPath { logical_path: logical, entry, real_path, suffix, is_incomplete: is_blocked, kernel_layer }
     }
 
     /// Puts the components of a path in front of the remaining components.
     fn push_path(&mut self, path: &[u8]) {
         if path.starts_with(b"/") {
-            self.jump("/".into(), self.kernel_layer.map(|_| Layer::Host));
+            self.jump_to("/".into(), self.kernel_layer.map(|_| Layer::Host));
         }
-        self.has_trailing_slash |= self.pending.is_empty() && path.ends_with(b"/");
+        self.has_trailing_slash |= self.pending_components.is_empty() && path.ends_with(b"/");
         let names = path.rsplit(|&byte| byte == b'/').filter(|name| !matches!(*name, b"" | b"."));
-        self.pending.extend(names.map(|name| OsStr::from_bytes(name).to_owned()));
+        self.pending_components.extend(names.map(|name| OsStr::from_bytes(name).to_owned()));
     }
 
-    fn jump(&mut self, logical: PathBuf, kernel_layer: Option<Layer>) {
-        (self.logical, self.entry, self.kernel_layer) = (logical, None, kernel_layer);
+    fn jump_to(&mut self, logical_path: PathBuf, kernel_layer: Option<Layer>) {
+        (self.logical_path, self.entry, self.kernel_layer) = (logical_path, None, kernel_layer);
     }
 
-    /// The private layers of different mounts are not nested on the host, so the kernel cannot walk from one to
-    /// another.
+    /// Handles a step across a mount point. The private layers of different mounts are not nested on the host, so the
+    /// kernel cannot walk from one layer to another.
     fn cross_mount_point(&mut self) {
-        if self.kernel_layer == Some(Layer::Private) && self.files.containing_mount(&self.logical).point == self.logical
+        if self.kernel_layer == Some(Layer::Private)
+            && self.files.containing_mount(&self.logical_path).mount_point == self.logical_path
         {
             self.kernel_layer = None;
         }
@@ -206,21 +216,21 @@ impl Walk<'_> {
 
     fn leave_directory(&mut self) {
         self.cross_mount_point();
-        self.logical.pop();
+        self.logical_path.pop();
         self.entry = None;
     }
 
-    fn enter(&mut self, name: OsString) -> Entry {
+    fn enter_component(&mut self, name: OsString) -> LookupEntry {
         let name = self.translate_proc_id(name);
-        self.logical.push(name);
-        if path_contains(&self.files.cluster, &self.logical)
-            && let (logical, Layer::Private) = self.files.logical_path(&self.logical)
+        self.logical_path.push(name);
+        if path_contains(&self.files.cluster_dir, &self.logical_path)
+            && let (logical_path, Layer::Private) = self.files.logical_path(&self.logical_path)
         {
             // Programs learn the real paths of their private files from `/proc/self/maps`.
-            self.jump(logical, None);
+            self.jump_to(logical_path, None);
         }
         self.cross_mount_point();
-        let entry = self.files.lookup(&self.logical, self.entry);
+        let entry = self.files.lookup(&self.logical_path, self.entry);
         self.entry = Some(entry);
         entry
     }
@@ -229,58 +239,58 @@ impl Walk<'_> {
     /// of the project directory, so `../lib` resolves even in programs that remove `..` from a path lexically.
     fn enter_project(&mut self, name: &OsStr) -> bool {
         let mut components = PROJECT_DIRECTORY[1..].split('/').peekable();
-        let Some(project) = &self.files.project else { return false };
-        if self.logical.as_os_str() != "/" || components.next_if(|first| name == *first).is_none() {
+        let Some(project) = &self.files.project_dir else { return false };
+        if self.logical_path.as_os_str() != "/" || components.next_if(|first| name == *first).is_none() {
             return false;
         }
-        while components.next_if(|next| self.pending.last().is_some_and(|name| name == *next)).is_some() {
-            self.pending.pop();
+        while components.next_if(|next| self.pending_components.last().is_some_and(|name| name == *next)).is_some() {
+            self.pending_components.pop();
         }
         let directory = project.ancestors().nth(components.count()).unwrap_or(Path::new("/"));
-        self.jump(directory.to_owned(), None);
+        self.jump_to(directory.to_owned(), None);
         true
     }
 
     /// Handles `/proc/self` and `/proc/thread-self`, which would refer to the engine if it followed these links itself.
     fn enter_proc_self(&mut self, name: &OsStr) -> bool {
-        if self.logical.as_os_str() != "/proc" {
+        if self.logical_path.as_os_str() != "/proc" {
             return false;
         }
         let Caller { pid, tid, .. } = self.caller;
-        let logical = match name.as_bytes() {
+        let logical_path = match name.as_bytes() {
             b"self" => format!("/proc/{pid}"),
             b"thread-self" => format!("/proc/{pid}/task/{tid}"),
             _ => return false,
         };
-        self.jump(logical.into(), self.kernel_layer);
+        self.jump_to(logical_path.into(), self.kernel_layer);
         true
     }
 
     /// Translates a virtual process or thread ID in `/proc` to the host's ID. Processes of the host and of other nodes
     /// appear not to exist.
     fn translate_proc_id(&mut self, name: OsString) -> OsString {
-        let lists_ids = self.logical.as_os_str() == "/proc"
-            || path_contains(Path::new("/proc"), &self.logical) && self.logical.ends_with("task");
-        let Some(virtual_id) = name.to_str().filter(|_| lists_ids).and_then(|name| name.parse().ok()) else {
+        let is_pid_directory = self.logical_path.as_os_str() == "/proc"
+            || path_contains(Path::new("/proc"), &self.logical_path) && self.logical_path.ends_with("task");
+        let Some(virtual_id) = name.to_str().filter(|_| is_pid_directory).and_then(|name| name.parse().ok()) else {
             return name;
         };
         self.kernel_layer = None;
-        (self.caller.host_id)(virtual_id).map_or(0, Pid::as_raw).to_string().into()
+        (self.caller.to_host_tid)(virtual_id).map_or(0, Pid::as_raw).to_string().into()
     }
 
     /// Continues at the target of the current symbolic link. Returns `false` if only the kernel can follow the link.
-    fn follow_link(&mut self, link: Entry) -> Result<bool, Errno> {
+    fn follow_link(&mut self, link: LookupEntry) -> Result<bool, Errno> {
         self.links_followed += 1;
-        if self.links_followed > MAX_LINKS {
+        if self.links_followed > MAX_SYMLINKS {
             return Err(Errno::ELOOP);
         }
-        let target = fs::read_link(self.files.real_path(&self.logical, link.layer));
-        let target = target.map_err(|error| super::errno(&error))?;
+        let target = fs::read_link(self.files.real_path(&self.logical_path, link.layer));
+        let target = target.map_err(|error| super::to_errno(&error))?;
         self.kernel_layer = self.kernel_layer.filter(|&layer| layer == link.layer);
-        if self.files.is_process_file(&self.logical) {
+        if self.files.is_process_file(&self.logical_path) {
             return self.follow_magic_link(&target);
         }
-        self.logical.pop();
+        self.logical_path.pop();
         self.entry = None;
         self.push_path(target.as_os_str().as_bytes());
         Ok(true)
@@ -288,15 +298,15 @@ impl Walk<'_> {
 
     /// Follows a link such as `/proc/1/fd/3` or `/proc/1/cwd`, whose target is a real path.
     fn follow_magic_link(&mut self, target: &Path) -> Result<bool, Errno> {
-        let (logical, layer) = self.files.logical_path(target);
+        let (logical_path, layer) = self.files.logical_path(target);
         // Pipes, sockets, deleted files and the engine's own files, such as the captured output, have no logical path.
         let has_path = target.is_absolute()
             && !target.as_os_str().as_bytes().ends_with(b" (deleted)")
             && (layer == Layer::Private || !self.files.is_engine_file(target));
         if has_path {
-            self.jump(logical, self.kernel_layer.map(|_| layer));
-        } else if !self.pending.is_empty() {
-            return Err(if self.logical.is_dir() { Errno::ENOENT } else { Errno::ENOTDIR });
+            self.jump_to(logical_path, self.kernel_layer.map(|_| layer));
+        } else if !self.pending_components.is_empty() {
+            return Err(if self.logical_path.is_dir() { Errno::ENOENT } else { Errno::ENOTDIR });
         }
         Ok(has_path)
     }
@@ -304,13 +314,13 @@ impl Walk<'_> {
 
 impl FileSystem {
     /// Returns whether a logical path is below `/proc/PID`. The walk only enters the processes of this node.
-    pub(super) fn is_process_file(&self, logical: &Path) -> bool {
-        let below_proc = logical.as_os_str().as_bytes().strip_prefix(b"/proc/");
-        self.mount_kind(logical) == MountKind::Kernel
-            && below_proc.is_some_and(|rest| rest.first().is_some_and(u8::is_ascii_digit) && rest.contains(&b'/'))
+    pub(super) fn is_process_file(&self, logical_path: &Path) -> bool {
+        let proc_subpath = logical_path.as_os_str().as_bytes().strip_prefix(b"/proc/");
+        self.mount_kind(logical_path) == MountKind::Kernel
+            && proc_subpath.is_some_and(|rest| rest.first().is_some_and(u8::is_ascii_digit) && rest.contains(&b'/'))
     }
 
-    fn is_engine_file(&self, real: &Path) -> bool {
-        path_contains(&self.cluster.join(super::SYSTEM_DIR).join(&self.node_name), real)
+    fn is_engine_file(&self, real_path: &Path) -> bool {
+        path_contains(&self.cluster_dir.join(super::SYSTEM_DIR).join(&self.node_name), real_path)
     }
 }

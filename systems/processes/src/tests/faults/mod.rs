@@ -14,9 +14,9 @@ fn run_until(engine: &mut Engine, until: Duration) -> Vec<Event> {
     let mut events = Vec::new();
     loop {
         events.extend(engine.run().unwrap());
-        let next = engine.next_timer().filter(|&next| next <= until);
-        engine.advance_to(next.unwrap_or(until));
-        if next.is_none() {
+        let next_timer = engine.next_timer().filter(|&next_timer| next_timer <= until);
+        engine.advance_to(next_timer.unwrap_or(until));
+        if next_timer.is_none() {
             return events;
         }
     }
@@ -47,12 +47,12 @@ time.sleep(1000)";
 fn power_loss_keeps_only_synced_data() {
     let (_dir, mut engine, node) = start_script(WRITE_SCRIPT);
     run_until(&mut engine, Duration::from_secs(1));
-    let read = |engine: &Engine, name| fs::read_to_string(engine.node_dir(node).join(name)).unwrap();
-    assert_eq!((read(&engine, "f"), read(&engine, "never")), ("FIrst second".into(), "synced".into()));
+    let read_file = |engine: &Engine, name| fs::read_to_string(engine.node_dir(node).join(name)).unwrap();
+    assert_eq!((read_file(&engine, "f"), read_file(&engine, "never")), ("FIrst second".into(), "synced".into()));
     assert_eq!(engine.lose_power(node, 0).unwrap(), 13);
-    assert_eq!(read(&engine, "f"), "first");
+    assert_eq!(read_file(&engine, "f"), "first");
     assert!(!engine.node_dir(node).join("never").exists());
-    assert_eq!(read(&engine, "log"), "done\n");
+    assert_eq!(read_file(&engine, "log"), "done\n");
 }
 
 #[test]
@@ -62,8 +62,8 @@ fn flip_bit_changes_one_bit_and_replace_disk_keeps_only_the_log() {
     engine.kill(node).unwrap();
     // The first file has 12 bytes and the second file has 6.
     assert!(engine.flip_bit(node, 999, 0).unwrap());
-    let read = |name| fs::read_to_string(engine.node_dir(node).join(name)).unwrap();
-    assert_eq!((read("f"), read("never")), ("FIrst second".into(), "syncee".into()));
+    let read_file = |name| fs::read_to_string(engine.node_dir(node).join(name)).unwrap();
+    assert_eq!((read_file("f"), read_file("never")), ("FIrst second".into(), "syncee".into()));
     assert_eq!(engine.replace_disk(node).unwrap(), 18);
     let remaining_files: Vec<_> =
         fs::read_dir(engine.node_dir(node)).unwrap().flatten().map(|entry| entry.file_name()).collect();

@@ -33,18 +33,18 @@ def sync(name='.'): os.fsync(os.open(name, os.O_RDONLY))
 def read(name): return open(name, 'rb').read().rstrip(b'\\0').decode() if os.path.exists(name) else None
 ";
     let (_dir, mut engine, node) = start_script(&format!("{PRELUDE}{write_script}\ntime.sleep(1000)"));
-    for &(until, fault) in faults {
+    for &(until_secs, fault) in faults {
         engine.set_disk_fault(node, fault);
-        run_until(&mut engine, Duration::from_secs(until));
+        run_until(&mut engine, Duration::from_secs(until_secs));
     }
-    let log = engine.node_dir(node).join("log");
-    assert_eq!(fs::read_to_string(&log).unwrap(), "", "the script that writes failed");
+    let log_path = engine.node_dir(node).join("log");
+    assert_eq!(fs::read_to_string(&log_path).unwrap(), "", "the script that writes failed");
     engine.lose_power(node, torn_permille).unwrap();
     engine.set_disk_fault(node, DiskFault::default());
     let read_script = Program::new("/usr/bin/python3").args(["-u", "-c", &format!("{PRELUDE}{read_script}")]);
     engine.start(node, &read_script).unwrap();
     run_until(&mut engine, Duration::from_secs(100));
-    fs::read_to_string(log).unwrap()
+    fs::read_to_string(log_path).unwrap()
 }
 
 fn assert_after_power_loss(torn_permille: u16, write_script: &str, read_script: &str, expected: &str) {
@@ -244,20 +244,21 @@ while True:
 
 /// Runs the store through 16 power losses. Returns the number of cases in which it lost an acknowledged value or left a
 /// partial file.
-fn count_data_losses(store: &str) -> usize {
+fn count_data_losses(store_script: &str) -> usize {
     let prelude = "import os, time\ndef sync(): os.fsync(os.open('.', os.O_RDONLY))\n";
     let mut loss_count = 0;
-    for case in 0..16_u64 {
-        let (_dir, mut engine, node) = start_script(&format!("{prelude}{store}"));
+    for case_index in 0..16_u64 {
+        let (_dir, mut engine, node) = start_script(&format!("{prelude}{store_script}"));
         engine.set_disk_fault(node, DiskFault { sync_takes: Duration::from_micros(700), ..DiskFault::default() });
-        run_until(&mut engine, Duration::from_micros(5000 + 211 * case));
-        engine.lose_power(node, (case * 64 % 1000) as u16).unwrap();
-        let read = |name| fs::read_to_string(engine.node_dir(node).join(name)).unwrap_or_default();
-        let (log, stored_text) = (read("log"), read("store"));
-        let acknowledged: u64 = log.lines().last().and_then(|line| line.parse().ok()).unwrap_or_default();
+        run_until(&mut engine, Duration::from_micros(5000 + 211 * case_index));
+        engine.lose_power(node, (case_index * 64 % 1000) as u16).unwrap();
+        let read_file = |name| fs::read_to_string(engine.node_dir(node).join(name)).unwrap_or_default();
+        let (log, stored_text) = (read_file("log"), read_file("store"));
+        let last_acknowledged: u64 = log.lines().last().and_then(|line| line.parse().ok()).unwrap_or_default();
         let mut numbers = stored_text.split_whitespace().map(|number| number.parse().unwrap_or_default());
-        let is_intact = numbers.clone().count() == 1000 && numbers.clone().all(|number: u64| number >= acknowledged);
-        assert!(acknowledged > 0);
+        let is_intact =
+            numbers.clone().count() == 1000 && numbers.clone().all(|number: u64| number >= last_acknowledged);
+        assert!(last_acknowledged > 0);
         loss_count += usize::from(!is_intact || numbers.next().is_none());
     }
     loss_count
@@ -292,28 +293,32 @@ else:
 
 #[test]
 fn sqlite_commits_survive_power_loss() {
-    for (mode, case) in
-        ["DELETE", "TRUNCATE", "WAL"].into_iter().flat_map(|mode| (0..5_u64).map(move |case| (mode, case)))
+    for (journal_mode, case_index) in ["DELETE", "TRUNCATE", "WAL"]
+        .into_iter()
+        .flat_map(|journal_mode| (0..5_u64).map(move |case_index| (journal_mode, case_index)))
     {
-        let script = SQLITE_SCRIPT.replace("MODE", mode);
+        let script = SQLITE_SCRIPT.replace("MODE", journal_mode);
         let (_dir, mut engine, node) = start_script(&script);
         engine.set_disk_fault(node, DiskFault { sync_takes: Duration::from_micros(700), ..DiskFault::default() });
-        run_until(&mut engine, Duration::from_micros(40_000 + 1537 * case));
-        engine.lose_power(node, (case * 240) as u16).unwrap();
+        run_until(&mut engine, Duration::from_micros(40_000 + 1537 * case_index));
+        engine.lose_power(node, (case_index * 240) as u16).unwrap();
         engine.start(node, &Program::new("/usr/bin/python3").args(["-u", "-c", &script])).unwrap();
         run_until(&mut engine, Duration::from_secs(1));
         let log = fs::read_to_string(engine.node_dir(node).join("log")).unwrap();
         let mut lines = log.lines().rev();
         let recovered_max = lines.next().and_then(|line| line.strip_prefix("ok ")?.parse::<u64>().ok());
-        let acknowledged = lines.next().and_then(|line| line.parse().ok()).unwrap_or(u64::MAX);
-        assert!(recovered_max.is_some_and(|recovered_max| recovered_max >= acknowledged), "{mode}, case {case}: {log}");
+        let last_acknowledged = lines.next().and_then(|line| line.parse().ok()).unwrap_or(u64::MAX);
+        assert!(
+            recovered_max.is_some_and(|recovered_max| recovered_max >= last_acknowledged),
+            "{journal_mode}, case {case_index}: {log}"
+        );
     }
 }
 
 #[test]
 fn postgres_commits_survive_power_loss() {
-    let postgres = find_program("postgres").canonicalize().unwrap();
-    let bin_dir = postgres.parent().unwrap().display();
+    let postgres_path = find_program("postgres").canonicalize().unwrap();
+    let bin_dir = postgres_path.parent().unwrap().display();
     let script = format!(
         "[ -d data ] || {bin_dir}/initdb -D data -U user --no-locale > /dev/null
         {bin_dir}/postgres -D data -c listen_addresses='' -c unix_socket_directories=/tmp 2>> messages &
@@ -326,25 +331,25 @@ fn postgres_commits_survive_power_loss() {
     );
     let (_dir, mut engine, node) = single_node_engine(1);
     engine.set_disk_fault(node, DiskFault { sync_takes: Duration::from_micros(900), ..DiskFault::default() });
-    let mut acknowledged = 0;
-    for (case, torn_permille) in (0..).zip([0, 400, 0, 900]) {
+    let mut last_acknowledged = 0;
+    for (case_index, torn_permille) in (0..).zip([0, 400, 0, 900]) {
         engine.start(node, &Program::new("/bin/sh").args(["-c", &script])).unwrap();
         let log = loop {
-            let next = engine.now() + Duration::from_micros(1700 + case * 100);
-            run_until(&mut engine, next);
+            let deadline = engine.now() + Duration::from_micros(1700 + case_index * 100);
+            run_until(&mut engine, deadline);
             let log = fs::read_to_string(engine.node_dir(node).join("log")).unwrap();
             assert!(engine.now() < Duration::from_mins(1), "{log}");
-            let new_output = log.split("found ").nth(case as usize + 1).unwrap_or_default();
+            let new_output = log.split("found ").nth(case_index as usize + 1).unwrap_or_default();
             if new_output.lines().count() > 30 {
                 break log;
             }
         };
         let recovered_max = log.lines().filter_map(|line| line.strip_prefix("found ")?.parse().ok()).next_back();
         assert!(
-            recovered_max.is_some_and(|recovered_max: u64| recovered_max >= acknowledged),
-            "{acknowledged} had been told: {log}"
+            recovered_max.is_some_and(|recovered_max: u64| recovered_max >= last_acknowledged),
+            "{last_acknowledged} had been told: {log}"
         );
-        acknowledged = log.lines().last().and_then(|line| line.parse().ok()).expect("it adds more");
+        last_acknowledged = log.lines().last().and_then(|line| line.parse().ok()).expect("it adds more");
         engine.lose_power(node, torn_permille).unwrap();
     }
 }

@@ -29,28 +29,33 @@ fn run_interleaved_with_setup(setup: impl FnOnce(&Engine), program: &Program, se
                 _ => {}
             }
         }
-        let Some(next) = engine.next_timer() else { return "waits for ever".to_owned() };
-        engine.advance_to(next);
+        let Some(next_timer) = engine.next_timer() else { return "waits for ever".to_owned() };
+        engine.advance_to(next_timer);
     }
 }
 
 /// Compiles a program and checks its two variants. The racy variant must print "right" in the default order and fail in
 /// some other order. The fixed variant must print "right" in every order.
-fn assert_race_is_found(source: &str) {
+fn assert_race_is_found(source_file: &str) {
     let dir = tempfile::tempdir().unwrap();
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/interleave").join(source);
-    let program = build_command_line(&source, dir.path());
-    let program = |variant: &str| Program::new(&program[0]).args([variant]).piped_stdio();
-    assert_eq!(run_interleaved(&program("race"), None).trim(), "right", "the default order must not trigger the race");
-    let failing_seed = (0..MAX_SEEDS).find(|&seed| run_interleaved(&program("race"), Some(seed)).trim() != "right");
+    let source_file = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/interleave").join(source_file);
+    let command_line = build_command_line(&source_file, dir.path());
+    let variant_program = |variant: &str| Program::new(&command_line[0]).args([variant]).piped_stdio();
+    assert_eq!(
+        run_interleaved(&variant_program("race"), None).trim(),
+        "right",
+        "the default order must not trigger the race"
+    );
+    let failing_seed =
+        (0..MAX_SEEDS).find(|&seed| run_interleaved(&variant_program("race"), Some(seed)).trim() != "right");
     let seed = failing_seed.unwrap_or_else(|| panic!("none of {MAX_SEEDS} interleavings triggered the race"));
     assert_eq!(
-        run_interleaved(&program("race"), Some(seed)),
-        run_interleaved(&program("race"), Some(seed)),
+        run_interleaved(&variant_program("race"), Some(seed)),
+        run_interleaved(&variant_program("race"), Some(seed)),
         "interleaving {seed} is deterministic"
     );
     for seed in 0..MAX_SEEDS {
-        assert_eq!(run_interleaved(&program("mended"), Some(seed)).trim(), "right", "interleaving {seed}");
+        assert_eq!(run_interleaved(&variant_program("mended"), Some(seed)).trim(), "right", "interleaving {seed}");
     }
 }
 
@@ -83,22 +88,22 @@ fn breakpoints_do_not_change_program_results() {
 fn the_watchdog_does_not_change_the_interleaving() {
     let dir = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/interleave/slow_calls.c");
-    let program = build_command_line(&source, dir.path());
-    let program = Program::new(&program[0]).piped_stdio();
+    let command_line = build_command_line(&source, dir.path());
+    let slow_calls_program = Program::new(&command_line[0]).piped_stdio();
     for seed in 0..4 {
         let interrupted_output =
-            run_interleaved_with_setup(|engine| engine.watchdog.inject_interrupts(), &program, Some(seed));
-        assert_eq!(interrupted_output, run_interleaved(&program, Some(seed)), "interleaving {seed}");
+            run_interleaved_with_setup(|engine| engine.watchdog.inject_interrupts(), &slow_calls_program, Some(seed));
+        assert_eq!(interrupted_output, run_interleaved(&slow_calls_program, Some(seed)), "interleaving {seed}");
     }
 }
 
-fn assert_correct_in_every_interleaving(source: &str) {
+fn assert_correct_in_every_interleaving(source_file: &str) {
     let dir = tempfile::tempdir().unwrap();
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/interleave").join(source);
-    let program = build_command_line(&source, dir.path());
+    let source_file = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/interleave").join(source_file);
+    let command_line = build_command_line(&source_file, dir.path());
     for seed in 0..MAX_SEEDS {
         assert_eq!(
-            run_interleaved(&Program::new(&program[0]).piped_stdio(), Some(seed)).trim(),
+            run_interleaved(&Program::new(&command_line[0]).piped_stdio(), Some(seed)).trim(),
             "right",
             "interleaving {seed}"
         );

@@ -52,8 +52,9 @@ fn a_data_directory_outside_the_nodes_directory_is_on_its_disk() {
 fn copying_a_host_file_counts_toward_the_limit_on_writes() {
     let fixture = Fixture::new();
     fixture.create_on_host("large", &"x".repeat(2 << 20));
-    let cluster = tempfile::tempdir().unwrap();
-    let mut engine = Engine::new(1, cluster.path(), Bounds { written_bytes: 1 << 20, ..Bounds::default() }).unwrap();
+    let cluster_dir = tempfile::tempdir().unwrap();
+    let mut engine =
+        Engine::new(1, cluster_dir.path(), Bounds { written_bytes: 1 << 20, ..Bounds::default() }).unwrap();
     let node = engine.add_node(Machine { name: "n1".into(), address: [10, 0, 0, 1].into() }).unwrap();
     engine.start(node, &fixture.program("open(host + '/large', 'a')")).unwrap();
     let error = loop {

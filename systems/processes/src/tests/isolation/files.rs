@@ -19,22 +19,25 @@ fn random_operations_behave_as_on_linux_and_leave_the_host_unchanged() {
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         String::from_utf8(output.stdout).unwrap()
     };
-    let host = fixture.host.path();
-    run_natively(host, "populate");
-    let before = snapshot(host);
+    let host_dir = fixture.host_dir.path();
+    run_natively(host_dir, "populate");
+    let snapshot_before = snapshot(host_dir);
     for seed in ["1", "2", "3"] {
-        let oracle = tempfile::tempdir().unwrap();
-        run_natively(oracle.path(), "populate");
-        let expected = run_natively(oracle.path(), seed);
+        let reference_dir = tempfile::tempdir().unwrap();
+        run_natively(reference_dir.path(), "populate");
+        let expected = run_natively(reference_dir.path(), seed);
         let outcome = run_to_exit(
             1,
-            &Program::new(&fixture.python).args(["-IS", script]).args([host]).args([seed]).piped_stdio(),
+            &Program::new(&fixture.python).args(["-IS", script]).args([host_dir]).args([seed]).piped_stdio(),
         );
-        let difference =
-            expected.lines().zip(outcome.stdout.lines()).enumerate().find(|(_, (linux, engine))| linux != engine);
+        let difference = expected
+            .lines()
+            .zip(outcome.stdout.lines())
+            .enumerate()
+            .find(|(_, (linux_line, engine_line))| linux_line != engine_line);
         assert_eq!((difference, &*outcome.log), (None, ""), "seed {seed}");
         assert_eq!(outcome.stdout.len(), expected.len(), "seed {seed}");
-        assert!(snapshot(host) == before, "seed {seed} modified the host");
+        assert!(snapshot(host_dir) == snapshot_before, "seed {seed} modified the host");
     }
 }
 
@@ -57,7 +60,7 @@ fn nodes_do_not_see_each_others_files() {
 fn read_only_descriptors_do_not_reach_the_host() {
     let mut fixture = Fixture::new();
     fixture.create_on_host("file", "content");
-    let before = snapshot(fixture.host.path());
+    let snapshot_before = snapshot(fixture.host_dir.path());
     let script = "
 def opened(): return os.open(host + '/file', os.O_RDONLY)
 fd = opened(); os.read(fd, 3); inode = os.fstat(fd).st_ino
@@ -70,7 +73,7 @@ except OSError: pass
 info = os.stat(host + '/file')
 print(oct(info.st_mode), info.st_mtime, info.st_ino == inode, os.read(fd, 9), os.get_inheritable(fd))";
     assert_eq!(fixture.run(0, script), "0o100700 2.0 True b'tent' False\n");
-    assert_eq!(snapshot(fixture.host.path()), before);
+    assert_eq!(snapshot(fixture.host_dir.path()), snapshot_before);
 }
 
 #[test]
@@ -80,7 +83,7 @@ fn a_lock_on_a_host_directory_only_excludes_processes_of_the_same_node() {
 for _ in range(2): attempt(fcntl.flock, os.open(host, os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
 time.sleep(100)";
     assert_eq!([fixture.run(0, script), fixture.run(1, script)], ["None\nEAGAIN\n", "None\nEAGAIN\n"]);
-    fs::File::open(fixture.host.path()).unwrap().try_lock().unwrap();
+    fs::File::open(fixture.host_dir.path()).unwrap().try_lock().unwrap();
 }
 
 /// The script only opens these files, or requests changes that would have no effect.
@@ -94,8 +97,8 @@ attempt(os.fchown, os.open('/dev/null', os.O_RDONLY), -1, -1)
 attempt(os.mknod, 'null', 0o20666, os.makedev(1, 3))
 attempt(write, '/dev/null', 'text')
 attempt(write, '/proc/self/oom_score_adj', '1000')";
-    let kmsg = if Path::new("/dev/kmsg").exists() { "EACCES" } else { "ENOENT" };
-    assert_eq!(fixture.run(0, script), format!("EACCES\n{kmsg}\nEPERM\nEPERM\nNone\nNone\n"));
+    let expected_kmsg_error = if Path::new("/dev/kmsg").exists() { "EACCES" } else { "ENOENT" };
+    assert_eq!(fixture.run(0, script), format!("EACCES\n{expected_kmsg_error}\nEPERM\nEPERM\nNone\nNone\n"));
 }
 
 /// The engine cannot determine the origin of a deleted file, so only Landlock protects the file's other hard links.
@@ -111,7 +114,7 @@ fn landlock_refuses_a_write_that_the_engine_lets_through() {
     fixture
         .run(0, "fd = os.open(host + '/deleted', os.O_RDONLY); time.sleep(1.5); attempt(write, f'/dev/fd/{fd}', 'x')");
     fs::remove_file(fixture.host_path("deleted")).unwrap();
-    assert_eq!(fixture.resume(0), "EACCES\n");
+    assert_eq!(fixture.run_for_one_second(0), "EACCES\n");
     assert_eq!(fs::read_to_string(fixture.host_path("other")).unwrap(), "original");
 }
 
@@ -127,8 +130,8 @@ fn writes_to_a_shared_directory_reach_the_host() {
     assert_eq!(fs::read_to_string(fixture.host_path("shared/file")).unwrap(), "host n1 n2");
     assert!(!fixture.host_path("private").exists());
 
-    let missing = fixture.program("").share(fixture.host_path("missing"));
-    let error = fixture.engine.start(fixture.nodes[0], &missing).unwrap_err().to_string();
+    let program_with_missing_share = fixture.program("").share(fixture.host_path("missing"));
+    let error = fixture.engine.start(fixture.nodes[0], &program_with_missing_share).unwrap_err().to_string();
     assert!(error.contains("cannot mount") && error.contains("missing"), "{error}");
 }
 

@@ -16,25 +16,31 @@ use tempfile::TempDir;
 use super::{find_program, single_node_engine};
 use crate::{Engine, Machine, NodeId, Program};
 
-/// A cluster of two nodes, and a host directory that scripts access through the variable `host`.
+/// A cluster of two nodes, and a host directory that scripts access through the variable `host_dir`.
 struct Fixture {
     engine: Engine,
     nodes: [NodeId; 2],
     python: PathBuf,
-    host: TempDir,
-    _cluster: TempDir,
+    host_dir: TempDir,
+    _cluster_dir: TempDir,
 }
 
 impl Fixture {
     fn new() -> Fixture {
         let python = find_program("python3");
-        let (cluster, mut engine, first) = single_node_engine(1);
-        let second = engine.add_node(Machine { name: "n2".into(), address: [10, 0, 0, 2].into() }).unwrap();
-        Fixture { engine, nodes: [first, second], python, host: tempfile::tempdir().unwrap(), _cluster: cluster }
+        let (cluster_dir, mut engine, first_node) = single_node_engine(1);
+        let second_node = engine.add_node(Machine { name: "n2".into(), address: [10, 0, 0, 2].into() }).unwrap();
+        Fixture {
+            engine,
+            nodes: [first_node, second_node],
+            python,
+            host_dir: tempfile::tempdir().unwrap(),
+            _cluster_dir: cluster_dir,
+        }
     }
 
     fn host_path(&self, name: &str) -> PathBuf {
-        self.host.path().join(name)
+        self.host_dir.path().join(name)
     }
 
     fn create_on_host(&self, name: &str, content: &str) {
@@ -55,28 +61,29 @@ def write(path, text, mode='w'):
 def read(path):
     with open(path) as file: return file.read()
 ";
-        Program::new(&self.python).args(["-ISuc", &format!("{prelude}{script}")]).args([self.host.path()])
+        Program::new(&self.python).args(["-ISuc", &format!("{prelude}{script}")]).args([self.host_dir.path()])
     }
 
     /// Runs a script on a node for one simulated second, and returns its output.
-    fn run(&mut self, node: usize, script: &str) -> String {
-        self.run_program(node, &self.program(script))
+    fn run(&mut self, node_index: usize, script: &str) -> String {
+        self.run_program(node_index, &self.program(script))
     }
 
-    fn run_program(&mut self, node: usize, program: &Program) -> String {
-        self.engine.start(self.nodes[node], program).unwrap();
-        self.resume(node)
+    fn run_program(&mut self, node_index: usize, program: &Program) -> String {
+        self.engine.start(self.nodes[node_index], program).unwrap();
+        self.run_for_one_second(node_index)
     }
 
     /// Lets one simulated second pass, and returns the node's output during that time.
-    fn resume(&mut self, node: usize) -> String {
-        let output = self.engine.output(self.nodes[node]);
-        let (start, end) = (fs::read(&output).unwrap().len(), self.engine.now() + Duration::from_secs(1));
-        while self.engine.now() < end {
+    fn run_for_one_second(&mut self, node_index: usize) -> String {
+        let output_path = self.engine.output(self.nodes[node_index]);
+        let (start_offset, deadline) =
+            (fs::read(&output_path).unwrap().len(), self.engine.now() + Duration::from_secs(1));
+        while self.engine.now() < deadline {
             self.engine.run().unwrap();
-            self.engine.advance_to(self.engine.next_timer().map_or(end, |next| next.min(end)));
+            self.engine.advance_to(self.engine.next_timer().map_or(deadline, |next| next.min(deadline)));
         }
-        fs::read_to_string(output).unwrap().split_off(start)
+        fs::read_to_string(output_path).unwrap().split_off(start_offset)
     }
 }
 

@@ -11,9 +11,9 @@ use super::Fixture;
 #[test]
 fn host_sockets_and_pipes_are_hidden() {
     let mut fixture = Fixture::new();
-    let abstract_name = SocketAddr::from_abstract_name(fixture.host.path().as_os_str().as_encoded_bytes()).unwrap();
+    let abstract_name = SocketAddr::from_abstract_name(fixture.host_dir.path().as_os_str().as_encoded_bytes()).unwrap();
     let listeners = [UnixListener::bind(fixture.host_path("stream")), UnixListener::bind_addr(&abstract_name)];
-    let datagrams = UnixDatagram::bind(fixture.host_path("datagram")).unwrap();
+    let datagram_socket = UnixDatagram::bind(fixture.host_path("datagram")).unwrap();
     nix::unistd::mkfifo(&fixture.host_path("fifo"), Mode::S_IRWXU).unwrap();
     let script = "
 os.symlink(host + '/stream', 'link')
@@ -28,14 +28,14 @@ print(os.listdir(host))";
         listener.set_nonblocking(true).unwrap();
         assert_eq!(listener.accept().unwrap_err().kind(), ErrorKind::WouldBlock);
     }
-    datagrams.set_nonblocking(true).unwrap();
-    assert_eq!(datagrams.recv(&mut [0]).unwrap_err().kind(), ErrorKind::WouldBlock);
+    datagram_socket.set_nonblocking(true).unwrap();
+    assert_eq!(datagram_socket.recv(&mut [0]).unwrap_err().kind(), ErrorKind::WouldBlock);
 }
 
 #[test]
 fn every_node_can_bind_an_address_that_the_host_uses() {
     let mut fixture = Fixture::new();
-    let _host = UnixListener::bind(fixture.host_path("socket")).unwrap();
+    let _host_listener = UnixListener::bind(fixture.host_path("socket")).unwrap();
     let script = "
 deep = host + '/' + 'd' * (100 - len(host)); os.mkdir(deep)
 listeners = []
@@ -47,15 +47,15 @@ for address in host + '/socket', deep + '/s', '\\0name', '\\0' + 'x' * 107:
 time.sleep(100)";
     let expected = "True EADDRINUSE\n".repeat(4);
     assert_eq!([fixture.run(0, script), fixture.run(1, script)], [&*expected, &*expected]);
-    assert_eq!(std::fs::read_dir(fixture.host.path()).unwrap().count(), 1);
+    assert_eq!(std::fs::read_dir(fixture.host_dir.path()).unwrap().count(), 1);
 }
 
 #[test]
 fn host_lock_files_are_hidden() {
     let mut fixture = Fixture::new();
-    let lock = tempfile::Builder::new().suffix(".lock").tempfile_in("/tmp").unwrap();
-    assert_eq!(fixture.run(0, &format!("attempt(write, '{}', '1', 'x')", lock.path().display())), "None\n");
-    assert_eq!(lock.as_file().metadata().unwrap().len(), 0);
+    let lock_file = tempfile::Builder::new().suffix(".lock").tempfile_in("/tmp").unwrap();
+    assert_eq!(fixture.run(0, &format!("attempt(write, '{}', '1', 'x')", lock_file.path().display())), "None\n");
+    assert_eq!(lock_file.as_file().metadata().unwrap().len(), 0);
 }
 
 #[test]
@@ -74,13 +74,13 @@ print(request, sender, sender == client.getsockname(), client.recvfrom(9))";
 #[test]
 fn host_processes_and_shared_memory_are_hidden() {
     let mut fixture = Fixture::new();
-    let memory = tempfile::NamedTempFile::new_in("/dev/shm").unwrap();
+    let shared_memory_file = tempfile::NamedTempFile::new_in("/dev/shm").unwrap();
     // Signal 0 only tests whether the process exists. The node's own process may have the same PID by chance.
     let script = format!(
         "pid = {0} if os.getpid() != {0} else 1
 attempt(os.kill, pid, 0); attempt(os.stat, f'/proc/{{pid}}'); attempt(read, '{1}')",
         std::process::id(),
-        memory.path().display()
+        shared_memory_file.path().display()
     );
     assert_eq!(fixture.run(0, &script), "ESRCH\nENOENT\nENOENT\n");
 }

@@ -21,11 +21,11 @@ fn run_command(command: &mut Command) -> Output {
     Engine::between_runs(|| command.spawn()).unwrap().wait_with_output().unwrap()
 }
 
-fn run_natively(program: &[PathBuf], dir: &Path) -> ProgramResult {
-    let mut command = Command::new(&program[0]);
-    command.args(&program[1..]).current_dir(dir).env_clear().env("PATH", "/usr/local/bin:/usr/bin:/bin");
-    let result = run_command(command.env("LANG", "C.UTF-8").env("TZ", "UTC").env("HOME", dir));
-    (String::from_utf8(result.stdout).unwrap(), result.status.code().unwrap_or(-1))
+fn run_natively(command_line: &[PathBuf], dir: &Path) -> ProgramResult {
+    let mut command = Command::new(&command_line[0]);
+    command.args(&command_line[1..]).current_dir(dir).env_clear().env("PATH", "/usr/local/bin:/usr/bin:/bin");
+    let output = run_command(command.env("LANG", "C.UTF-8").env("TZ", "UTC").env("HOME", dir));
+    (String::from_utf8(output.stdout).unwrap(), output.status.code().unwrap_or(-1))
 }
 
 fn run_under_engine(program: &[PathBuf]) -> ProgramResult {
@@ -40,39 +40,47 @@ pub(super) fn build_command_line(source: &Path, dir: &Path) -> Vec<PathBuf> {
     if source.extension().is_some_and(|extension| extension == "py") {
         return vec![find_program("python3"), source.into()];
     }
-    let program = dir.join("program");
+    let executable = dir.join("program");
     let mut gcc = Command::new(find_program("gcc"));
-    let compiler_output = run_command(gcc.args(["-O1", "-w", "-pthread", "-o"]).arg(&program).arg(source));
+    let compiler_output = run_command(gcc.args(["-O1", "-w", "-pthread", "-o"]).arg(&executable).arg(source));
     assert!(
         compiler_output.status.success(),
         "{}: {}",
         source.display(),
         String::from_utf8_lossy(&compiler_output.stderr)
     );
-    vec![program]
+    vec![executable]
 }
 
 /// Returns the first line that differs between the two results, or both outputs in full if they differ in another way.
 /// Returns `None` if the results are equal.
-fn first_difference(linux: &ProgramResult, engine: &ProgramResult) -> Option<String> {
-    let mut lines = linux.0.lines().zip(engine.0.lines()).filter(|(linux, engine)| linux != engine);
-    let full_outputs = || Some((linux.0.as_str(), engine.0.as_str())).filter(|_| linux != engine);
-    lines.next().or_else(full_outputs).map(|(linux, engine)| format!("Linux: {linux}\nengine: {engine}"))
+fn first_difference(linux_output: &ProgramResult, engine_output: &ProgramResult) -> Option<String> {
+    let mut differing_lines = linux_output
+        .0
+        .lines()
+        .zip(engine_output.0.lines())
+        .filter(|(linux_output, engine_output)| linux_output != engine_output);
+    let full_outputs =
+        || Some((linux_output.0.as_str(), engine_output.0.as_str())).filter(|_| linux_output != engine_output);
+    differing_lines
+        .next()
+        .or_else(full_outputs)
+        .map(|(linux_output, engine_output)| format!("Linux: {linux_output}\nengine: {engine_output}"))
 }
 
 /// The number of native attempts. On a busy host, a native run occasionally gives a different result.
-const MAX_ATTEMPTS: usize = 3;
+const MAX_NATIVE_ATTEMPTS: usize = 3;
 
 /// The number of programs to compare in parallel. More would overload the host.
 const PARALLELISM: usize = 4;
 
-fn compare(source: &Path) -> Option<String> {
+fn compare_with_linux(source: &Path) -> Option<String> {
     let dir = tempfile::tempdir().unwrap();
-    let program = build_command_line(source, dir.path());
-    let engine = run_under_engine(&program);
+    let command_line = build_command_line(source, dir.path());
+    let engine_result = run_under_engine(&command_line);
     let mut mismatch = None;
-    for _ in 0..MAX_ATTEMPTS {
-        mismatch = first_difference(&run_natively(&program, tempfile::tempdir().unwrap().path()), &engine);
+    for _ in 0..MAX_NATIVE_ATTEMPTS {
+        mismatch = first_difference(&run_natively(&command_line, tempfile::tempdir().unwrap().path()), &engine_result);
         if mismatch.is_none() {
             break;
         }
@@ -84,15 +92,17 @@ fn compare(source: &Path) -> Option<String> {
 fn programs_behave_as_on_plain_linux() {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/linux");
     let sources = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
-    let mut sources: Vec<PathBuf> = sources.filter(|path| path.extension().is_some_and(|kind| kind != "rs")).collect();
+    let mut sources: Vec<PathBuf> =
+        sources.filter(|path| path.extension().is_some_and(|extension| extension != "rs")).collect();
     sources.sort();
     assert!(!sources.is_empty());
     let mut mismatches = Vec::new();
     for batch in sources.chunks(PARALLELISM) {
         thread::scope(|scope| {
-            let handles = batch.iter().map(|source| (source, scope.spawn(|| compare(source)))).collect::<Vec<_>>();
-            for (source, thread) in handles {
-                let difference = thread.join().unwrap_or_else(|_| Some("it panicked".to_owned()));
+            let handles =
+                batch.iter().map(|source| (source, scope.spawn(|| compare_with_linux(source)))).collect::<Vec<_>>();
+            for (source, handle) in handles {
+                let difference = handle.join().unwrap_or_else(|_| Some("it panicked".to_owned()));
                 mismatches.extend(difference.map(|difference| format!("{}\n{difference}", source.display())));
             }
         });

@@ -53,7 +53,7 @@ pub async fn create_dir_all(_path: impl AsRef<Path>) -> io::Result<()> {
 pub struct File {
     disk: Disk,
     name: String,
-    read_bytes: usize,
+    read_offset: usize,
 }
 
 impl File {
@@ -91,10 +91,10 @@ impl File {
 impl AsyncRead for File {
     fn poll_read(mut self: Pin<&mut Self>, _cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let bytes = self.disk.read(&self.name).map_err(to_io_error)?;
-        let unread = bytes.get(self.read_bytes..).unwrap_or_default();
-        let copy_len = unread.len().min(buffer.remaining());
-        buffer.put_slice(&unread[..copy_len]);
-        self.read_bytes += copy_len;
+        let unread_bytes = bytes.get(self.read_offset..).unwrap_or_default();
+        let copy_len = unread_bytes.len().min(buffer.remaining());
+        buffer.put_slice(&unread_bytes[..copy_len]);
+        self.read_offset += copy_len;
         Poll::Ready(Ok(()))
     }
 }
@@ -160,7 +160,7 @@ impl OpenOptions {
 
     /// Opens the file. Fails with `Unsupported` if writes would overwrite existing data instead of appending.
     pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
-        let file = File { disk: current_disk()?, name: file_name(path), read_bytes: 0 };
+        let file = File { disk: current_disk()?, name: file_name(path), read_offset: 0 };
         if self.truncate {
             file.set_len(0).await?;
         }

@@ -23,10 +23,10 @@ pub trait ToSocketAddrs {
     fn text(&self) -> String;
 }
 
-macro_rules! addresses {
+macro_rules! impl_to_socket_addrs {
     ($($kind:ty),*) => { $(impl ToSocketAddrs for $kind { fn text(&self) -> String { self.to_string() } })* };
 }
-addresses!(str, String, SocketAddr);
+impl_to_socket_addrs!(str, String, SocketAddr);
 
 impl<T: ToSocketAddrs + ?Sized> ToSocketAddrs for &T {
     fn text(&self) -> String {
@@ -79,7 +79,7 @@ impl TcpListener {
         let stream = self.listener.accept().await?;
         let (port, peer) = (stream.port(), stream.peer().clone());
         let peer = SocketAddr::new(turmoil::lookup(&*peer), port);
-        Ok((TcpStream { stream, local: self.address, peer }, peer))
+        Ok((TcpStream { stream, local_address: self.address, peer_address: peer }, peer))
     }
 
     /// Returns the address that the listener is bound to.
@@ -92,8 +92,8 @@ impl TcpListener {
 #[derive(Debug)]
 pub struct TcpStream {
     stream: Stream,
-    local: SocketAddr,
-    peer: SocketAddr,
+    local_address: SocketAddr,
+    peer_address: SocketAddr,
 }
 
 impl TcpStream {
@@ -106,8 +106,8 @@ impl TcpStream {
         };
         let to_refused_error = |error| io::Error::new(io::ErrorKind::ConnectionRefused, error);
         let stream = net.connect(&host, port, CONNECT_TIMEOUT).await.map_err(to_refused_error)?;
-        let local = SocketAddr::new(turmoil::lookup(&**net.host()), stream.port());
-        Ok(TcpStream { stream, local, peer: (turmoil::lookup(&*host), port).into() })
+        let local_address = SocketAddr::new(turmoil::lookup(&**net.host()), stream.port());
+        Ok(TcpStream { stream, local_address, peer_address: (turmoil::lookup(&*host), port).into() })
     }
 
     /// Does nothing, because the simulated network never delays small segments.
@@ -117,12 +117,12 @@ impl TcpStream {
 
     /// Returns the local address of the connection.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
-        Ok(self.local)
+        Ok(self.local_address)
     }
 
     /// Returns the remote address of the connection.
     pub fn peer_addr(&self) -> io::Result<SocketAddr> {
-        Ok(self.peer)
+        Ok(self.peer_address)
     }
 
     /// Splits the stream into a read half and a write half that separate tasks can own.

@@ -27,7 +27,7 @@ pub(super) type Outbox = mpsc::UnboundedSender<Frame>;
 #[derive(Clone, Debug)]
 pub(super) struct Connection {
     outbox: Outbox,
-    pending: Arc<PendingRequests>,
+    pending_requests: Arc<PendingRequests>,
 }
 
 /// The requests that are waiting for a reply, keyed by request ID.
@@ -39,27 +39,28 @@ struct PendingRequests {
 }
 
 impl Connection {
-    /// Takes ownership of a newly opened stream and sends the `hello` frame.
-    pub(super) fn open(stream: Stream, hello: Frame) -> Connection {
+    /// Takes ownership of a newly opened stream and sends the `hello_frame` frame.
+    pub(super) fn open(stream: Stream, hello_frame: Frame) -> Connection {
         let (mut reader, outbox) = split_stream(stream);
-        let pending = Arc::new(PendingRequests {
+        let pending_requests = Arc::new(PendingRequests {
             is_closed: AtomicBool::new(false),
             last_request_id: AtomicU64::new(0),
             reply_senders: Mutex::default(),
         });
-        let connection = Connection { outbox, pending: pending.clone() };
-        connection.send(hello);
+        let connection = Connection { outbox, pending_requests: pending_requests.clone() };
+        connection.send(hello_frame);
         spawn(async move {
-            while let Some(Frame::Reply(request_id, reply)) = reader.next().await {
-                let reply_sender = pending.reply_senders.lock().expect("the mutex is not poisoned").remove(&request_id);
+            while let Some(Frame::Reply(request_id, reply)) = reader.next_frame().await {
+                let reply_sender =
+                    pending_requests.reply_senders.lock().expect("the mutex is not poisoned").remove(&request_id);
                 if let Some(reply_sender) = reply_sender {
                     // The requester may have timed out, so a send error is ignored.
                     let _send_result = reply_sender.send(reply);
                 }
             }
             // No more replies can arrive. Dropping the reply senders fails all pending requests immediately.
-            pending.is_closed.store(true, Ordering::Relaxed);
-            pending.reply_senders.lock().expect("the mutex is not poisoned").clear();
+            pending_requests.is_closed.store(true, Ordering::Relaxed);
+            pending_requests.reply_senders.lock().expect("the mutex is not poisoned").clear();
         });
         connection
     }
@@ -69,11 +70,11 @@ impl Connection {
         if !self.is_open() {
             return None;
         }
-        let request_id = self.pending.last_request_id.fetch_add(1, Ordering::Relaxed) + 1;
-        let (sender, reply) = oneshot::channel();
-        self.pending.reply_senders.lock().expect("the mutex is not poisoned").insert(request_id, sender);
+        let request_id = self.pending_requests.last_request_id.fetch_add(1, Ordering::Relaxed) + 1;
+        let (reply_sender, reply_receiver) = oneshot::channel();
+        self.pending_requests.reply_senders.lock().expect("the mutex is not poisoned").insert(request_id, reply_sender);
         self.send(Frame::Ask(request_id, request));
-        reply.await.ok()
+        reply_receiver.await.ok()
     }
 
     /// Sends a one-way message.
@@ -83,12 +84,12 @@ impl Connection {
 
     /// Returns `true` if the connection is not known to be closed.
     pub(super) fn is_open(&self) -> bool {
-        !self.pending.is_closed.load(Ordering::Relaxed) && !self.outbox.is_closed()
+        !self.pending_requests.is_closed.load(Ordering::Relaxed) && !self.outbox.is_closed()
     }
 
     /// Returns `true` if both handles refer to the same connection.
     pub(super) fn ptr_eq(&self, other: &Connection) -> bool {
-        Arc::ptr_eq(&self.pending, &other.pending)
+        Arc::ptr_eq(&self.pending_requests, &other.pending_requests)
     }
 
     fn send(&self, frame: Frame) {
@@ -98,21 +99,21 @@ impl Connection {
 }
 
 /// Splits a stream into a frame reader and an outbox, and spawns the task that writes the outbox's frames.
-pub(super) fn split_stream(stream: Stream) -> (Reader, Outbox) {
+pub(super) fn split_stream(stream: Stream) -> (FrameReader, Outbox) {
     let sample_outcome = stream.outcome_sampler();
-    let (incoming, outgoing) = tokio::io::split(stream.into_framed());
+    let (read_half, write_half) = tokio::io::split(stream.into_framed());
     let (sender, frames) = mpsc::unbounded_channel();
-    spawn(write_frames(outgoing, frames, sample_outcome));
-    (Reader { incoming, received: BytesMut::new() }, sender)
+    spawn(write_frames(write_half, frames, sample_outcome));
+    (FrameReader { read_half, read_buffer: BytesMut::new() }, sender)
 }
 
 /// Frames that a link fault is holding back.
 #[derive(Default)]
-struct InFlightFrames {
+struct HeldFrames {
     /// A frame that is held until the next frame overtakes it.
-    reordered: Option<Vec<u8>>,
+    reordered_frame: Option<Vec<u8>>,
     /// Delayed frames and their arrival times, sorted so that the earliest is last.
-    delayed: Vec<(Instant, Vec<u8>)>,
+    delayed_frames: Vec<(Instant, Vec<u8>)>,
 }
 
 /// The next event for the writer task.
@@ -123,31 +124,31 @@ enum WriterEvent<F> {
     Closed,
 }
 
-impl InFlightFrames {
+impl HeldFrames {
     fn delay(&mut self, bytes: Vec<u8>, delay: Duration) {
-        self.delayed.push((Instant::now() + delay, bytes));
-        self.delayed.sort_by_key(|(due, _)| std::cmp::Reverse(*due));
+        self.delayed_frames.push((Instant::now() + delay, bytes));
+        self.delayed_frames.sort_by_key(|(due_time, _)| std::cmp::Reverse(*due_time));
     }
 
-    async fn next<F>(&mut self, frames: &mut mpsc::UnboundedReceiver<F>) -> WriterEvent<F> {
-        let due = self.delayed.last().map(|(due, _)| *due);
-        let reorder_deadline = self.reordered.is_some().then(|| Instant::now() + MAX_REORDER_WAIT);
-        let frame = match [due, reorder_deadline].into_iter().flatten().min() {
+    async fn next_event<F>(&mut self, frames: &mut mpsc::UnboundedReceiver<F>) -> WriterEvent<F> {
+        let due_time = self.delayed_frames.last().map(|(due_time, _)| *due_time);
+        let reorder_deadline = self.reordered_frame.is_some().then(|| Instant::now() + MAX_REORDER_WAIT);
+        let receive_result = match [due_time, reorder_deadline].into_iter().flatten().min() {
             None => Ok(frames.recv().await),
             Some(deadline) => tokio::time::timeout_at(deadline, frames.recv()).await,
         };
-        match (frame, due) {
-            (Ok(Some(frame)), _) => WriterEvent::Frame(frame),
+        match (receive_result, due_time) {
+            (Ok(Some(receive_result)), _) => WriterEvent::Frame(receive_result),
             (Ok(None), None) => WriterEvent::Closed,
-            (Ok(None), Some(due)) => {
+            (Ok(None), Some(due_time)) => {
                 // The sender has dropped the connection, but frames that are in flight still arrive.
-                tokio::time::sleep_until(due).await;
-                WriterEvent::HeldFrameDue(self.delayed.pop().map(|(_, bytes)| bytes).unwrap_or_default())
+                tokio::time::sleep_until(due_time).await;
+                WriterEvent::HeldFrameDue(self.delayed_frames.pop().map(|(_, bytes)| bytes).unwrap_or_default())
             }
-            (Err(_), Some(due)) if due <= Instant::now() => {
-                WriterEvent::HeldFrameDue(self.delayed.pop().map(|(_, bytes)| bytes).unwrap_or_default())
+            (Err(_), Some(due_time)) if due_time <= Instant::now() => {
+                WriterEvent::HeldFrameDue(self.delayed_frames.pop().map(|(_, bytes)| bytes).unwrap_or_default())
             }
-            (Err(_), _) => WriterEvent::HeldFrameDue(self.reordered.take().unwrap_or_default()),
+            (Err(_), _) => WriterEvent::HeldFrameDue(self.reordered_frame.take().unwrap_or_default()),
         }
     }
 }
@@ -155,13 +156,13 @@ impl InFlightFrames {
 /// Writes frames until the connection fails or the outbox is dropped. A link fault is sampled for each frame except
 /// `Hello`.
 async fn write_frames(
-    mut outgoing: WriteHalf<Stream>,
+    mut write_half: WriteHalf<Stream>,
     mut frames: mpsc::UnboundedReceiver<Frame>,
     sample_outcome: impl Fn(&[u8]) -> DeliveryOutcome,
 ) {
-    let mut in_flight = InFlightFrames::default();
+    let mut held_frames = HeldFrames::default();
     loop {
-        let bytes = match in_flight.next(&mut frames).await {
+        let bytes = match held_frames.next_event(&mut frames).await {
             WriterEvent::Closed => break,
             WriterEvent::HeldFrameDue(bytes) => bytes,
             WriterEvent::Frame(frame) => {
@@ -169,29 +170,29 @@ async fn write_frames(
                 let bytes = encode(&frame);
                 match if is_hello { DeliveryOutcome::Delivered } else { sample_outcome(&bytes) } {
                     DeliveryOutcome::Lost => continue,
-                    DeliveryOutcome::Reordered if in_flight.reordered.is_none() => {
-                        in_flight.reordered = Some(bytes);
+                    DeliveryOutcome::Reordered if held_frames.reordered_frame.is_none() => {
+                        held_frames.reordered_frame = Some(bytes);
                         continue;
                     }
                     DeliveryOutcome::Delayed(delay) => {
-                        in_flight.delay(bytes, delay);
+                        held_frames.delay(bytes, delay);
                         continue;
                     }
                     outcome => {
                         if let DeliveryOutcome::Echoed(delay) = outcome {
-                            in_flight.delay(bytes.clone(), delay);
+                            held_frames.delay(bytes.clone(), delay);
                         }
-                        [apply_outcome(bytes, outcome), in_flight.reordered.take().unwrap_or_default()].concat()
+                        [apply_outcome(bytes, outcome), held_frames.reordered_frame.take().unwrap_or_default()].concat()
                     }
                 }
             }
         };
-        if outgoing.write_all(&bytes).await.is_err() {
+        if write_half.write_all(&bytes).await.is_err() {
             return;
         }
     }
     // Notify the peer of the shutdown. This can fail if the peer is unreachable.
-    let _shutdown_result = outgoing.shutdown().await;
+    let _shutdown_result = write_half.shutdown().await;
 }
 
 /// Returns the bytes that the receiver gets after the frame is duplicated or corrupted.
@@ -202,8 +203,8 @@ fn apply_outcome(mut bytes: Vec<u8>, outcome: DeliveryOutcome) -> Vec<u8> {
             // Corrupt only the body. A corrupted length would hide the next frame's start and break the whole
             // connection.
             let body = &mut bytes[HEADER_BYTES..];
-            let bit = bit_selector as usize % (body.len() * 8);
-            body[bit / 8] ^= 1 << (bit % 8);
+            let bit_index = bit_selector as usize % (body.len() * 8);
+            body[bit_index / 8] ^= 1 << (bit_index % 8);
             bytes
         }
         DeliveryOutcome::Delivered
@@ -215,24 +216,24 @@ fn apply_outcome(mut bytes: Vec<u8>, outcome: DeliveryOutcome) -> Vec<u8> {
 }
 
 /// Reads frames from a connection.
-pub(super) struct Reader {
-    incoming: ReadHalf<Stream>,
-    received: BytesMut,
+pub(super) struct FrameReader {
+    read_half: ReadHalf<Stream>,
+    read_buffer: BytesMut,
 }
 
-impl Reader {
+impl FrameReader {
     /// Returns the next intact frame, skipping corrupted frames. Returns `None` when the connection has closed.
-    pub(super) async fn next(&mut self) -> Option<Frame> {
+    pub(super) async fn next_frame(&mut self) -> Option<Frame> {
         loop {
-            match decode_first(&self.received) {
+            match decode_first(&self.read_buffer) {
                 DecodeResult::Frame(frame, length_bytes) => {
-                    self.received.advance(length_bytes);
+                    self.read_buffer.advance(length_bytes);
                     return Some(frame);
                 }
-                DecodeResult::CorruptBody(length_bytes) => self.received.advance(length_bytes),
+                DecodeResult::CorruptBody(length_bytes) => self.read_buffer.advance(length_bytes),
                 DecodeResult::CorruptHeader => return None,
                 DecodeResult::Incomplete => {
-                    if self.incoming.read_buf(&mut self.received).await.ok()? == 0 {
+                    if self.read_half.read_buf(&mut self.read_buffer).await.ok()? == 0 {
                         return None;
                     }
                 }

@@ -108,12 +108,12 @@ impl<Q: Message, R: Message> Peers<Q, R> {
 
 impl Links {
     async fn request(&self, peer: &Arc<str>, request: Body, timeout: Duration) -> Result<Body, CallError> {
-        let started = tokio::time::Instant::now();
+        let start_time = tokio::time::Instant::now();
         let connect_result = tokio::time::timeout(timeout, self.get_or_connect(peer, timeout)).await;
         let connection =
             connect_result.map_err(|_| CallError::NotSent(format!("no link to {peer} within {timeout:?}")))??;
-        let remaining = timeout.saturating_sub(started.elapsed());
-        let reply_result = tokio::time::timeout(remaining, connection.request(request)).await;
+        let remaining_time = timeout.saturating_sub(start_time.elapsed());
+        let reply_result = tokio::time::timeout(remaining_time, connection.request(request)).await;
         match reply_result {
             Ok(Some(reply)) => Ok(reply),
             Ok(None) => Err(CallError::Lost(format!("the link to {peer} broke"))),
@@ -198,13 +198,13 @@ where
 type RawHandler = Box<dyn Fn(Arc<str>, Body) -> Option<LocalBoxFuture<'static, Body>>>;
 
 async fn serve_connection(stream: Stream, cookie: Arc<str>, handler: RawHandler) {
-    let (mut reader, replies) = split_stream(stream);
-    let from = match reader.next().await {
+    let (mut reader, reply_outbox) = split_stream(stream);
+    let from = match reader.next_frame().await {
         Some(Frame::Hello { from, cookie: peer_cookie }) if peer_cookie == cookie => from,
         Some(Frame::Hello { from, .. }) => return tracing::warn!("rejects {from} because its cookie does not match"),
         _ => return,
     };
-    while let Some(frame) = reader.next().await {
+    while let Some(frame) = reader.next_frame().await {
         let (request_id, request) = match frame {
             Frame::Ask(request_id, request) => (Some(request_id), request),
             Frame::Tell(message) => (None, message),
@@ -213,12 +213,12 @@ async fn serve_connection(stream: Stream, cookie: Arc<str>, handler: RawHandler)
             }
         };
         let Some(reply) = handler(from.clone(), request) else { continue };
-        let reply_to = request_id.map(|request_id| (request_id, replies.clone()));
+        let reply_to = request_id.map(|request_id| (request_id, reply_outbox.clone()));
         spawn(async move {
             let reply = reply.await;
-            if let Some((request_id, replies)) = reply_to {
+            if let Some((request_id, reply_outbox)) = reply_to {
                 // The requester may have disconnected, so a send error is ignored.
-                let _send_result = replies.send(Frame::Reply(request_id, reply));
+                let _send_result = reply_outbox.send(Frame::Reply(request_id, reply));
             }
         });
     }

@@ -48,20 +48,20 @@ async fn request_doubles(net: Net, count: u64) -> Vec<String> {
 
 #[test]
 fn peer_replies_to_a_request() {
-    let mut cluster = Cluster::start(2, |node| start_doubling_node(node, None));
+    let mut cluster = Cluster::start_node(2, |node| start_doubling_node(node, None));
     assert_eq!(cluster.run_client(|net| request_doubles(net, 3)), ["Ok(2)", "Ok(4)", "Ok(6)"]);
 }
 
 #[test]
 fn rejects_a_peer_with_a_different_cookie() {
-    let mut cluster = Cluster::start(2, |node| start_doubling_node(node, Some("another")));
+    let mut cluster = Cluster::start_node(2, |node| start_doubling_node(node, Some("another")));
     let responses = cluster.run_client(|net| request_doubles(net, 1));
     assert_eq!(responses, [format!("{:?}", Err::<u64, _>(CallError::Lost("the link to n2 broke".into())))]);
 }
 
 #[test]
 fn lost_frame_times_out_and_the_next_request_reconnects() {
-    let mut cluster = Cluster::start(2, |node| start_doubling_node(node, None));
+    let mut cluster = Cluster::start_node(2, |node| start_doubling_node(node, None));
     cluster.links.set("n1", "n2", Conditions { loss_permille: 300, ..Conditions::default() });
     let responses = cluster.run_client(|net| request_doubles(net, 40));
     let lost_count = responses.iter().filter(|response| response.contains("did not reply")).count();
@@ -73,7 +73,7 @@ fn lost_frame_times_out_and_the_next_request_reconnects() {
 
 #[test]
 fn corruption_duplication_and_reordering_never_cause_a_wrong_reply() {
-    let mut cluster = Cluster::start(2, |node| start_doubling_node(node, None));
+    let mut cluster = Cluster::start_node(2, |node| start_doubling_node(node, None));
     let faulty_conditions = Conditions {
         duplication_permille: 300,
         reordering_permille: 200,
@@ -92,16 +92,16 @@ fn corruption_duplication_and_reordering_never_cause_a_wrong_reply() {
 
 #[test]
 fn paused_process_responds_after_it_resumes() {
-    let mut cluster = Cluster::start(2, |node| start_doubling_node(node, None));
+    let mut cluster = Cluster::start_node(2, |node| start_doubling_node(node, None));
     let timed_request = |net: Net| async move {
         tokio::time::sleep(Duration::from_millis(200)).await;
-        let started = tokio::time::Instant::now();
+        let start_time = tokio::time::Instant::now();
         let responses = request_doubles(net, 1).await;
-        (responses, started.elapsed())
+        (responses, start_time.elapsed())
     };
     let (responses, elapsed) = cluster.run_client_with_hook(timed_request, |cluster, now_ms| match now_ms {
-        100 => cluster.gates["n1"].pause(),
-        2000 => cluster.gates["n1"].resume(),
+        100 => cluster.pause_gates["n1"].pause(),
+        2000 => cluster.pause_gates["n1"].resume(),
         _ => {}
     });
     assert_eq!(responses, ["Ok(2)"]);

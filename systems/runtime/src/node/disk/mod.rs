@@ -34,7 +34,7 @@ pub enum DiskError {
 
 /// The storage backend of a [`Disk`]: either a simulated disk or a directory on a real disk.
 #[doc(hidden)]
-pub trait Medium: Send + Sync + std::fmt::Debug {
+pub trait StorageBackend: Send + Sync + std::fmt::Debug {
     /// Appends to a file, which is created if it does not exist.
     fn append(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError>;
     /// Makes all data that was appended to the file before this call durable.
@@ -51,13 +51,13 @@ pub trait Medium: Send + Sync + std::fmt::Debug {
 
 /// The disk of one host. Clones refer to the same disk.
 #[derive(Clone, Debug)]
-pub struct Disk(Arc<dyn Medium>);
+pub struct Disk(Arc<dyn StorageBackend>);
 
 impl Disk {
-    /// Creates a disk backed by `medium`.
+    /// Creates a disk that stores its files in `backend`.
     #[doc(hidden)]
-    pub fn new(medium: Arc<dyn Medium>) -> Disk {
-        Disk(medium)
+    pub fn new(backend: Arc<dyn StorageBackend>) -> Disk {
+        Disk(backend)
     }
 
     /// Appends to a file, creating it if it does not exist. The data is not durable until [`Disk::sync`] completes.

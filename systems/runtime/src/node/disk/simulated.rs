@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
-use super::{Disk, DiskError, Medium};
+use super::{Disk, DiskError, StorageBackend};
 
 /// The faults that are active on a disk. Any combination is allowed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -41,7 +41,7 @@ struct DiskState {
     /// The number of syncs in progress.
     active_syncs: u32,
     /// The number of operations that a fault has affected.
-    faulted_ops: u64,
+    faulted_op_count: u64,
 }
 
 #[derive(Debug, Default)]
@@ -106,20 +106,20 @@ impl SimulatedDisk {
 
     /// Returns the number of writes and syncs that a fault has affected since the last call.
     pub fn take_faulted_op_count(&self) -> u64 {
-        std::mem::take(&mut self.lock_state().faulted_ops)
+        std::mem::take(&mut self.lock_state().faulted_op_count)
     }
 
     /// Mirrors the state of a real program's files. Adds `faulted_ops` to the count of faulted operations, and sets
     /// whether a sync is in progress.
     pub fn mirror_real_disk(&self, faulted_ops: u64, is_syncing: bool) {
         let mut state = self.lock_state();
-        state.faulted_ops += faulted_ops;
+        state.faulted_op_count += faulted_ops;
         state.active_syncs = u32::from(is_syncing);
     }
 
     /// Replaces the disk's active faults.
-    pub fn set_fault(&self, trouble: DiskFault) {
-        self.lock_state().fault = trouble;
+    pub fn set_fault(&self, fault: DiskFault) {
+        self.lock_state().fault = fault;
     }
 
     /// Returns the disk's active faults.
@@ -141,13 +141,13 @@ impl DiskState {
         if file.synced_bytes == appended_bytes {
             return (Duration::ZERO, appended_bytes);
         }
-        self.faulted_ops += u64::from(!self.fault.sync_delay.is_zero());
+        self.faulted_op_count += u64::from(!self.fault.sync_delay.is_zero());
         (self.sync_latency + self.fault.sync_delay, appended_bytes)
     }
 
     fn end_sync(&mut self, name: &str, appended_bytes: usize) -> Result<(), DiskError> {
         let DiskFault { sync_fails, sync_lies, .. } = self.fault;
-        self.faulted_ops += u64::from(sync_fails || sync_lies);
+        self.faulted_op_count += u64::from(sync_fails || sync_lies);
         if sync_fails {
             return Err(DiskError::SyncFailed);
         }
@@ -178,11 +178,11 @@ impl Drop for SyncGuard<'_> {
     }
 }
 
-impl Medium for SimulatedDisk {
+impl StorageBackend for SimulatedDisk {
     fn append(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
         let mut state = self.lock_state();
         if state.fault.full {
-            state.faulted_ops += 1;
+            state.faulted_op_count += 1;
             return Err(DiskError::Full);
         }
         state.files.entry(name.to_owned()).or_default().bytes.extend_from_slice(bytes);
@@ -217,7 +217,7 @@ impl Medium for SimulatedDisk {
     fn replace(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
         let mut state = self.lock_state();
         let DiskFault { full, sync_fails, .. } = state.fault;
-        state.faulted_ops += u64::from(full || sync_fails);
+        state.faulted_op_count += u64::from(full || sync_fails);
         if full {
             return Err(DiskError::Full);
         }
@@ -236,7 +236,7 @@ mod tests {
     use futures::FutureExt;
 
     use super::{DiskFault, SimulatedDisk};
-    use crate::node::disk::{DiskError, Medium};
+    use crate::node::disk::{DiskError, StorageBackend};
 
     fn sync_now(disk: &SimulatedDisk) -> Result<(), DiskError> {
         disk.sync("log").now_or_never().expect("the sync completes immediately")
@@ -257,12 +257,12 @@ mod tests {
     async fn sync_has_latency_and_covers_only_earlier_appends() {
         let disk = SimulatedDisk::with_sync_latency(Duration::from_millis(2));
         disk.append("log", b"kept ").unwrap();
-        let mut sync = disk.sync("log");
-        assert!(sync.as_mut().now_or_never().is_none());
+        let mut sync_future = disk.sync("log");
+        assert!(sync_future.as_mut().now_or_never().is_none());
         assert!(disk.is_syncing());
         disk.append("log", b"lost").unwrap();
         let start_time = tokio::time::Instant::now();
-        sync.await.unwrap();
+        sync_future.await.unwrap();
         assert_eq!(start_time.elapsed(), Duration::from_millis(2));
         assert_eq!(disk.lose_unsynced(), 4);
         assert!(!disk.is_syncing());

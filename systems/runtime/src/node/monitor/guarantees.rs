@@ -18,22 +18,24 @@ impl InvariantMonitor {
     /// Records the value that `node` reports for an item on which all nodes must agree. `kind` is the item's kind, and
     /// `key` is its key.
     pub fn check_agreement(&self, node: &Arc<str>, kind: &'static str, key: String, value: &str) {
-        let mut state = self.state();
+        let mut state = self.lock_state();
         let invariant = Invariant::Agreed(kind, key);
-        let observation = || Observation { said: value.to_owned(), ..Observation::new(node, 0) };
+        let new_observation = || Observation { said: value.to_owned(), ..Observation::new(node, 0) };
         match state.first_observations.get(&invariant).cloned() {
-            Some(first) if first.said != value => state.record_violation(invariant, first, observation()),
+            Some(first_observation) if first_observation.said != value => {
+                state.record_violation(invariant, first_observation, new_observation())
+            }
             Some(_) => {}
-            None => _ = state.first_observations.insert(invariant, observation()),
+            None => _ = state.first_observations.insert(invariant, new_observation()),
         }
     }
 
     /// Records that `node` acknowledged to another node that an item is durable at version `version` or higher.
     pub fn record_acknowledged(&self, node: &Arc<str>, kind: &'static str, key: &str, version: (u64, u64)) {
-        let mut state = self.state();
-        let acknowledged = state.acknowledged.0.entry((node.clone(), kind)).or_default();
-        if acknowledged.get(key).is_none_or(|(known_version, _)| *known_version < version) {
-            acknowledged.insert(key.to_owned(), (version, Observation::new(node, 0)));
+        let mut state = self.lock_state();
+        let acknowledged_items = state.acknowledged_state.0.entry((node.clone(), kind)).or_default();
+        if acknowledged_items.get(key).is_none_or(|(known_version, _)| *known_version < version) {
+            acknowledged_items.insert(key.to_owned(), (version, Observation::new(node, 0)));
         }
     }
 
@@ -45,11 +47,15 @@ impl InvariantMonitor {
         kind: &'static str,
         recovered_version: impl Fn(&str) -> Option<(u64, u64)>,
     ) {
-        let mut state = self.state();
-        let Some(acknowledged) = state.acknowledged.0.get(&(node.clone(), kind)) else { return };
-        let lost_item = acknowledged.iter().find(|(key, (version, _))| recovered_version(key) < Some(*version));
-        if let Some((key, (_, first))) = lost_item.map(|(key, entry)| (key.clone(), entry.clone())) {
-            state.record_violation(Invariant::Kept(node.clone(), kind, key), first, Observation::new(node, 0));
+        let mut state = self.lock_state();
+        let Some(acknowledged_items) = state.acknowledged_state.0.get(&(node.clone(), kind)) else { return };
+        let lost_item = acknowledged_items.iter().find(|(key, (version, _))| recovered_version(key) < Some(*version));
+        if let Some((key, (_, first_observation))) = lost_item.map(|(key, entry)| (key.clone(), entry.clone())) {
+            state.record_violation(
+                Invariant::Kept(node.clone(), kind, key),
+                first_observation,
+                Observation::new(node, 0),
+            );
         }
     }
 }
@@ -64,24 +70,24 @@ mod tests {
 
     #[test]
     fn detects_nodes_that_disagree_on_a_value() {
-        let (monitor, [a, b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
-        monitor.check_agreement(&a, "transaction", "1".into(), "commit");
-        monitor.check_agreement(&b, "transaction", "1".into(), "commit");
-        monitor.check_agreement(&b, "transaction", "2".into(), "abort");
+        let (monitor, [node_a, node_b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
+        monitor.check_agreement(&node_a, "transaction", "1".into(), "commit");
+        monitor.check_agreement(&node_b, "transaction", "1".into(), "commit");
+        monitor.check_agreement(&node_b, "transaction", "2".into(), "abort");
         assert_eq!(violated_invariants(&monitor), []);
-        monitor.check_agreement(&a, "transaction", "2".into(), "commit");
+        monitor.check_agreement(&node_a, "transaction", "2".into(), "commit");
         assert_eq!(violated_invariants(&monitor), [Invariant::Agreed("transaction", "2".into())]);
     }
 
     #[test]
     fn detects_acknowledged_state_lost_in_a_restart() {
         let violations_after_recovery = |version: Option<(u64, u64)>| {
-            let (monitor, [a, b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
-            monitor.record_acknowledged(&a, "link", "x", (1, 7));
-            monitor.record_acknowledged(&a, "link", "x", (1, 5));
-            monitor.check_recovered(&b, "link", |_| None);
-            monitor.check_recovered(&a, "vote", |_| None);
-            monitor.check_recovered(&a, "link", |_| version);
+            let (monitor, [node_a, node_b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
+            monitor.record_acknowledged(&node_a, "link", "x", (1, 7));
+            monitor.record_acknowledged(&node_a, "link", "x", (1, 5));
+            monitor.check_recovered(&node_b, "link", |_| None);
+            monitor.check_recovered(&node_a, "vote", |_| None);
+            monitor.check_recovered(&node_a, "link", |_| version);
             violated_invariants(&monitor)
         };
         assert_eq!(violations_after_recovery(Some((1, 7))), []);

@@ -22,44 +22,52 @@ impl InvariantMonitor {
     /// Records that `node`, whose current term is `current_term`, committed an entry from `term` at `index`.
     pub fn record_commit_in_term(&self, node: &Arc<str>, index: u64, term: u64, current_term: u64) {
         self.record_commit(node, index, term);
-        self.state().log.commit_terms.entry(index).or_insert(current_term);
+        self.lock_state().committed_entries.commit_terms.entry(index).or_insert(current_term);
     }
 
-    /// Checks that the durable log of `node` has not lost a committed entry, even across restarts. `now` is the node's
-    /// current term, `last_index` is its last log index, and `term_at` returns the term of the entry at an index.
-    pub fn check_log(&self, node: &Arc<str>, now: u64, last_index: u64, term_at: impl Fn(u64) -> Option<u64>) {
-        let mut state = self.state();
-        let highest_committed = state.log.commit_terms.last_key_value().map_or(0, |(index, _)| *index);
-        let stored_index = state.log.stored_index_by_node.get(node).copied().unwrap_or(0);
+    /// Checks that the durable log of `node` has not lost a committed entry, even across restarts. `current_term` is
+    /// the node's current term, `last_index` is its last log index, and `term_at` returns the term of the entry at an
+    /// index.
+    pub fn check_log(&self, node: &Arc<str>, current_term: u64, last_index: u64, term_at: impl Fn(u64) -> Option<u64>) {
+        let mut state = self.lock_state();
+        let highest_committed_index =
+            state.committed_entries.commit_terms.last_key_value().map_or(0, |(index, _)| *index);
+        let stored_index = state.committed_entries.stored_index_by_node.get(node).copied().unwrap_or(0);
         let first_commit_at = |index: u64| state.first_observations.get(&Invariant::Committed(index)).cloned();
-        if let Some(first) = first_commit_at(stored_index)
-            && term_at(stored_index) != Some(first.term)
+        if let Some(first_commit) = first_commit_at(stored_index)
+            && term_at(stored_index) != Some(first_commit.term)
         {
-            let now = Observation::new(node, term_at(stored_index).unwrap_or(0));
-            state.record_violation(Invariant::Removed(node.clone(), stored_index), first, now);
+            let observation = Observation::new(node, term_at(stored_index).unwrap_or(0));
+            state.record_violation(Invariant::Removed(node.clone(), stored_index), first_commit, observation);
             return;
         }
-        let common_index = highest_committed.min(last_index);
+        let common_index = highest_committed_index.min(last_index);
         // A leader whose term is earlier than the commit term may still overwrite the entry.
-        let is_permanent = state.log.commit_terms.get(&common_index).is_some_and(|commit_term| now >= *commit_term);
+        let is_permanent = state
+            .committed_entries
+            .commit_terms
+            .get(&common_index)
+            .is_some_and(|commit_term| current_term >= *commit_term);
         if common_index > stored_index
             && is_permanent
-            && first_commit_at(common_index).is_some_and(|first| term_at(common_index) == Some(first.term))
+            && first_commit_at(common_index)
+                .is_some_and(|first_commit| term_at(common_index) == Some(first_commit.term))
         {
-            state.log.stored_index_by_node.insert(node.clone(), common_index);
+            state.committed_entries.stored_index_by_node.insert(node.clone(), common_index);
         }
     }
 
     /// Checks that `node`, the leader of `term`, has the last entry that was committed in an earlier term.
     pub fn check_leader_log(&self, node: &Arc<str>, term: u64, term_at: impl Fn(u64) -> Option<u64>) {
-        let mut state = self.state();
-        let Some((&index, _)) = state.log.commit_terms.iter().rev().find(|(_, commit_term)| **commit_term < term)
+        let mut state = self.lock_state();
+        let Some((&index, _)) =
+            state.committed_entries.commit_terms.iter().rev().find(|(_, commit_term)| **commit_term < term)
         else {
             return;
         };
-        let first = state.first_observations[&Invariant::Committed(index)].clone();
-        if term_at(index) != Some(first.term) {
-            state.record_violation(Invariant::Complete(index), first, Observation::new(node, term));
+        let first_commit = state.first_observations[&Invariant::Committed(index)].clone();
+        if term_at(index) != Some(first_commit.term) {
+            state.record_violation(Invariant::Complete(index), first_commit, Observation::new(node, term));
         }
     }
 }
@@ -72,14 +80,14 @@ mod tests {
         move |index| terms.get(usize::try_from(index).ok()?.checked_sub(1)?).copied()
     }
 
-    /// Commits entries from terms 1, 1 and 2 on node `a`, the last in term 3. Then calls `action` with node `b` and
-    /// returns the violated invariants.
+    /// Commits entries from terms 1, 1 and 2 on node `node_a`, the last in term 3. Then calls `action` with node
+    /// `node_b` and returns the violated invariants.
     fn violations_after(action: impl Fn(&InvariantMonitor, &Arc<str>)) -> Vec<Invariant> {
-        let (monitor, [a, b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
+        let (monitor, [node_a, node_b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
         for (index, term, current_term) in [(1, 1, 1), (2, 1, 1), (3, 2, 3)] {
-            monitor.record_commit_in_term(&a, index, term, current_term);
+            monitor.record_commit_in_term(&node_a, index, term, current_term);
         }
-        action(&monitor, &b);
+        action(&monitor, &node_b);
         monitor.violations().into_iter().map(|violation| violation.invariant).collect()
     }
 
@@ -94,10 +102,10 @@ mod tests {
         };
         let logs = |logs: &[&'static [u64]]| check_logs_in_term(3, logs);
         assert_eq!(logs(&[&[1], &[1, 1, 1], &[1, 1], &[1, 1, 2], &[1, 1, 2, 3]]), []);
-        let removed = |index| vec![Invariant::Removed("b".into(), index)];
-        assert_eq!(logs(&[&[1, 1, 2], &[1, 1]]), removed(3));
-        assert_eq!(logs(&[&[1, 1, 2], &[1, 1, 3]]), removed(3));
-        assert_eq!(logs(&[&[1, 1], &[]]), removed(2));
+        let removed_violation = |index| vec![Invariant::Removed("b".into(), index)];
+        assert_eq!(logs(&[&[1, 1, 2], &[1, 1]]), removed_violation(3));
+        assert_eq!(logs(&[&[1, 1, 2], &[1, 1, 3]]), removed_violation(3));
+        assert_eq!(logs(&[&[1, 1], &[]]), removed_violation(2));
         assert_eq!(
             check_logs_in_term(2, &[&[1, 1, 2], &[1, 1]]),
             [],

@@ -47,37 +47,37 @@ impl InvariantMonitor {
     /// The simulated clock may be unavailable to the caller, so the change uses the time of the last recorded state.
     pub fn record_process_reset(&self, node: &Arc<str>) {
         self.record_follower(node);
-        let states = &mut self.state().states;
-        let at = states.last().map_or(Duration::ZERO, |last| last.at);
-        states.push(NodeState { at, node: node.clone(), says: StateChange::Nothing });
+        let states = &mut self.lock_state().state_changes;
+        let time = states.last().map_or(Duration::ZERO, |last_state| last_state.at);
+        states.push(NodeState { at: time, node: node.clone(), says: StateChange::Nothing });
     }
 
     /// Removes and returns all recorded state changes, in order.
     #[doc(hidden)]
     pub fn take_states(&self) -> Vec<NodeState> {
-        std::mem::take(&mut self.state().states)
+        std::mem::take(&mut self.lock_state().state_changes)
     }
 
     /// Removes and returns the annotations of the states.
     #[doc(hidden)]
     pub fn take_annotations(&self) -> Annotations {
-        std::mem::take(&mut self.state().annotations)
+        std::mem::take(&mut self.lock_state().annotations)
     }
 
     /// Reports the role of `node` both as text and as an annotation.
     #[doc(hidden)]
     pub fn report_role(&self, node: &Arc<str>, role: Role) {
         let text = match role.term {
-            Some((word, number)) => format!("{}, {word} {number}", role.name),
+            Some((term_name, term_number)) => format!("{}, {term_name} {term_number}", role.name),
             None => role.name.clone(),
         };
-        self.state().annotations.roles.insert(text.clone(), role);
+        self.lock_state().annotations.roles.insert(text.clone(), role);
         self.record_role(node, text);
     }
 
-    fn record_change(&self, node: &Arc<str>, says: StateChange) {
-        let at = message_log::now();
-        self.state().states.push(NodeState { at, node: node.clone(), says });
+    fn record_change(&self, node: &Arc<str>, change: StateChange) {
+        let time = message_log::now();
+        self.lock_state().state_changes.push(NodeState { at: time, node: node.clone(), says: change });
     }
 }
 
@@ -103,8 +103,8 @@ impl StateLog {
     /// Reports a stored value together with its version number, if it has a version.
     pub fn record_versioned_value(&self, key: &str, value: String, version: Option<u64>) {
         if let Some(version) = version {
-            let state = &mut *self.monitor.state();
-            state.annotations.versions.insert(state.states.len(), version);
+            let state = &mut *self.monitor.lock_state();
+            state.annotations.versions.insert(state.state_changes.len(), version);
         }
         self.record_value(key, Some(value));
     }

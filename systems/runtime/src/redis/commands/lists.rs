@@ -30,10 +30,10 @@ pub(super) fn rpop(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     pop(keyspace, args, "rpop", List::pop_back)
 }
 
-type Pop = fn(&mut List) -> Option<Bytes>;
+type PopFn = fn(&mut List) -> Option<Bytes>;
 
 /// Implements `LPOP` and `RPOP`. With a count argument, the reply is an array, or the null array if the key is missing.
-fn pop(keyspace: &mut Keyspace, args: &[Bytes], command_name: &str, pop: Pop) -> CommandResult {
+fn pop(keyspace: &mut Keyspace, args: &[Bytes], command_name: &str, pop: PopFn) -> CommandResult {
     let count = match args {
         [_] => None,
         [_, count] => {
@@ -56,16 +56,16 @@ fn pop(keyspace: &mut Keyspace, args: &[Bytes], command_name: &str, pop: Pop) ->
 
 /// Returns the elements from the first index to the last index, inclusive. A negative index counts from the end.
 pub(super) fn lrange(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
-    let first = parse_integer(&args[1]).ok_or(CommandError::NOT_AN_INTEGER)?;
-    let last = parse_integer(&args[2]).ok_or(CommandError::NOT_AN_INTEGER)?;
+    let first_index = parse_integer(&args[1]).ok_or(CommandError::NOT_AN_INTEGER)?;
+    let last_index = parse_integer(&args[2]).ok_or(CommandError::NOT_AN_INTEGER)?;
     let Some(members) = keyspace.read::<List>(&args[0])? else {
         return Ok(Reply::Array(Vec::new()));
     };
     let length = i64::try_from(members.len()).expect("no list in memory has 2^63 members");
     let resolve_index = |index: i64| if index < 0 { index.saturating_add(length) } else { index };
-    let first = usize::try_from(resolve_index(first)).unwrap_or(0);
-    let end = usize::try_from(resolve_index(last).saturating_add(1)).unwrap_or(0);
-    Ok(Reply::bulk_array(members.iter().take(end).skip(first).cloned()))
+    let first_index = usize::try_from(resolve_index(first_index)).unwrap_or(0);
+    let end_index = usize::try_from(resolve_index(last_index).saturating_add(1)).unwrap_or(0);
+    Ok(Reply::bulk_array(members.iter().take(end_index).skip(first_index).cloned()))
 }
 
 pub(super) fn llen(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {

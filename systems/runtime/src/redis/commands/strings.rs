@@ -47,15 +47,15 @@ impl SetOptions {
                 _ => return Err(CommandError::SYNTAX),
             }
         }
-        if has_expiry { Err(CommandError::NO_EXPIRY) } else { Ok(options) }
+        if has_expiry { Err(CommandError::EXPIRY_UNSUPPORTED) } else { Ok(options) }
     }
 }
 
 pub(super) fn set(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     let options = SetOptions::parse(&args[2..])?;
     let old_value = options.return_old_value.then(|| get(keyspace, args)).transpose()?;
-    let exists = keyspace.contains(&args[0]);
-    if (options.only_if_missing && exists) || (options.only_if_present && !exists) {
+    let key_exists = keyspace.contains(&args[0]);
+    if (options.only_if_missing && key_exists) || (options.only_if_present && !key_exists) {
         return Ok(old_value.unwrap_or(Reply::Null));
     }
     keyspace.put(&args[0], Value::Text(args[1].clone()));

@@ -22,8 +22,8 @@ use crate::cluster::request_config::Login;
 /// Runs a test once for each seed, and prints the seed of a failure.
 fn for_each_seed(test: impl Fn(&mut ChaCha8Rng)) {
     for seed in 0..2000 {
-        let run = std::panic::AssertUnwindSafe(|| test(&mut ChaCha8Rng::seed_from_u64(seed)));
-        assert!(std::panic::catch_unwind(run).is_ok(), "seed {seed}");
+        let seeded_test = std::panic::AssertUnwindSafe(|| test(&mut ChaCha8Rng::seed_from_u64(seed)));
+        assert!(std::panic::catch_unwind(seeded_test).is_ok(), "seed {seed}");
     }
 }
 
@@ -73,28 +73,28 @@ fn to_json(frame: OwnedFrame) -> Json {
 fn resp_agrees_with_the_redis_protocol_crate_and_survives_mutation() {
     for_each_seed(|rng| {
         let reply = random_resp(rng, 0).into_bytes();
-        let read = |bytes: &[u8], segment_bytes| {
-            poll_once(read_reply(&mut scripted_wire(bytes, segment_bytes))).map_err(|error| error.to_string())
+        let parse_reply = |bytes: &[u8], segment_size| {
+            poll_once(read_reply(&mut scripted_connection(bytes, segment_size))).map_err(|error| error.to_string())
         };
-        assert_eq!(read(&reply, rng.random_range(1..9)), Ok(Ok(to_json(decode(&reply).unwrap().unwrap().0))));
-        assert!(read(&reply[..rng.random_range(0..reply.len())], 5).is_err(), "a prefix is not a reply");
-        let mutated = mutate_bytes(rng, reply);
-        assert_eq!(read(&mutated, 1), read(&mutated, usize::MAX));
+        assert_eq!(parse_reply(&reply, rng.random_range(1..9)), Ok(Ok(to_json(decode(&reply).unwrap().unwrap().0))));
+        assert!(parse_reply(&reply[..rng.random_range(0..reply.len())], 5).is_err(), "a prefix is not a reply");
+        let mutated_reply = mutate_bytes(rng, reply);
+        assert_eq!(parse_reply(&mutated_reply, 1), parse_reply(&mutated_reply, usize::MAX));
     });
 }
 
 fn fuzz_query(dialect: Dialect, parts: &[Vec<u8>], terminator: &[u8]) {
     for_each_seed(|rng| {
         let valid_response = [&concat_random_parts(rng, parts), terminator].concat();
-        let read = |bytes: &[u8], segment_bytes| {
-            run_scripted_query(dialect, "CALL p(); UPDATE t", bytes, segment_bytes).map_err(|error| error.to_string())
+        let parse_response = |bytes: &[u8], segment_size| {
+            run_scripted_query(dialect, "CALL p(); UPDATE t", bytes, segment_size).map_err(|error| error.to_string())
         };
         assert!(
-            read(&valid_response[..rng.random_range(0..valid_response.len())], 5).is_err(),
+            parse_response(&valid_response[..rng.random_range(0..valid_response.len())], 5).is_err(),
             "a prefix is not a result"
         );
-        let mutated = mutate_bytes(rng, valid_response);
-        assert_eq!(read(&mutated, 1), read(&mutated, usize::MAX));
+        let mutated_response = mutate_bytes(rng, valid_response);
+        assert_eq!(parse_response(&mutated_response, 1), parse_response(&mutated_response, usize::MAX));
     });
 }
 
@@ -122,28 +122,32 @@ fn mysql_results_survive_mutation() {
 #[test]
 fn logins_survive_mutation() {
     let login = Login { password: Some("secret".into()), ..Login::default() };
-    let scram = [&b"\0\0\0\x0aSCRAM-SHA-256\0\0"[..], b"\0\0\0\x0br=a,s=YQ==,i=2", b"\0\0\0\x0cv=", b"\0\0\0\0"];
+    let scram_messages =
+        [&b"\0\0\0\x0aSCRAM-SHA-256\0\0"[..], b"\0\0\0\x0br=a,s=YQ==,i=2", b"\0\0\0\x0cv=", b"\0\0\0\0"];
     let greeting = [&b"\x0a8.0\0"[..], &[7; 43], b"\0mysql_native_password\0"].concat();
     let auth_switch = [&b"\xfemysql_native_password\0"[..], &[7; 20], b"\0"].concat();
     for (dialect, valid_handshake) in [
-        (Dialect::Postgres, [scram.map(|body| pg_message(b'R', body)).concat(), pg_message(b'Z', b"I")].concat()),
+        (
+            Dialect::Postgres,
+            [scram_messages.map(|body| pg_message(b'R', body)).concat(), pg_message(b'Z', b"I")].concat(),
+        ),
         (
             Dialect::Mysql,
             [mysql_packet(&greeting), mysql_packet(&auth_switch), mysql_ok(0, 0), mysql_ok(0, 2)].concat(),
         ),
     ] {
-        let try_login = |bytes: &[u8], segment_bytes| {
-            let wire = &mut scripted_wire(bytes, segment_bytes);
+        let try_login = |bytes: &[u8], segment_size| {
+            let connection = &mut scripted_connection(bytes, segment_size);
             let result = match dialect {
-                Dialect::Postgres => poll_once(postgres::log_in(wire, &login)),
-                Dialect::Mysql => poll_once(mysql::log_in(wire, &login)),
+                Dialect::Postgres => poll_once(postgres::log_in(connection, &login)),
+                Dialect::Mysql => poll_once(mysql::log_in(connection, &login)),
             };
             result.map_err(|error| error.to_string())
         };
         assert_eq!(try_login(&valid_handshake, 3), Ok(()));
         for_each_seed(|rng| {
-            let mutated = mutate_bytes(rng, valid_handshake.clone());
-            assert_eq!(try_login(&mutated, 1), try_login(&mutated, usize::MAX));
+            let mutated_handshake = mutate_bytes(rng, valid_handshake.clone());
+            assert_eq!(try_login(&mutated_handshake, 1), try_login(&mutated_handshake, usize::MAX));
         });
     }
 }
@@ -152,9 +156,12 @@ fn logins_survive_mutation() {
 fn compressed_bodies_survive_mutation() {
     let bodies = super::http::encoded_bodies();
     for_each_seed(|rng| {
-        let (coding, body) = bodies.choose(rng).unwrap();
-        let decoded = super::http::decode(coding, mutate_bytes(rng, body.clone()));
-        assert!(decoded.is_err() || decoded.is_ok_and(|body| body.len() <= super::super::wire::MAX_RESPONSE_BYTES));
+        let (encoding, body) = bodies.choose(rng).unwrap();
+        let decode_result = super::http::decode_with_encoding(encoding, mutate_bytes(rng, body.clone()));
+        assert!(
+            decode_result.is_err()
+                || decode_result.is_ok_and(|body| body.len() <= super::super::framing::MAX_RESPONSE_BYTES)
+        );
     });
 }
 
@@ -168,7 +175,7 @@ fn interprets_arbitrary_text_without_panicking() {
             String::from_utf8([concat_random_parts(rng, &parts), concat_random_parts(rng, &parts)].concat()).unwrap();
         assert!(leading_keywords(&text).len() <= 1 + text.matches(';').count());
         let config = format!("redis = 'X'\n{}", selectors.choose(rng).unwrap());
-        for intent in [Intent::Write, Intent::Cas, Intent::Read, Intent::ReadList] {
+        for intent in [RequestPurpose::Write, RequestPurpose::Cas, RequestPurpose::Read, RequestPurpose::ReadList] {
             assert_ne!(
                 summarize_outcome(&config, intent, |interpreter| interpreter.interpret_value(text.clone().into())),
                 "next node"

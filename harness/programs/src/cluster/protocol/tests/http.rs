@@ -8,8 +8,8 @@ use flate2::Compression;
 use flate2::read::{DeflateEncoder, GzEncoder, ZlibEncoder};
 
 use super::super::compression::decode_body;
+use super::super::framing::{MAX_RESPONSE_BYTES, WireError};
 use super::super::http::{build_request, interpret};
-use super::super::wire::{MAX_RESPONSE_BYTES, WireError};
 use super::*;
 use crate::cluster::requester::RequestArgs;
 
@@ -19,7 +19,7 @@ fn response(status: u16, body: &str) -> Response<Bytes> {
 
 /// Checks the outcome of each case, given as `(extra config, status, body, expected outcome)`.
 #[track_caller]
-fn assert_outcomes(intent: Intent, cases: &[(&str, u16, &str, &str)]) {
+fn assert_outcomes(intent: RequestPurpose, cases: &[(&str, u16, &str, &str)]) {
     for (extra_config, status, body, expected) in cases {
         let actual = summarize_outcome(&format!("post = '/'\n{extra_config}"), intent, |interpreter| {
             interpret(interpreter, &response(*status, body))
@@ -38,7 +38,7 @@ fn classifies_status_codes_according_to_the_http_spec() {
         (&[421], "next node"),
     ] {
         for status in statuses {
-            assert_outcomes(Intent::Write, &[("", *status, "", expected)]);
+            assert_outcomes(RequestPurpose::Write, &[("", *status, "", expected)]);
         }
     }
 }
@@ -46,7 +46,7 @@ fn classifies_status_codes_according_to_the_http_spec() {
 #[test]
 fn config_overrides_the_outcome_by_status_or_body() {
     assert_outcomes(
-        Intent::Write,
+        RequestPurpose::Write,
         &[
             ("ok = [202]", 202, "queued", "ok"),
             ("ok = [302]", 302, "", "ok"),
@@ -69,13 +69,13 @@ fn config_overrides_the_outcome_by_status_or_body() {
 #[test]
 fn an_error_in_a_successful_response_is_not_an_acknowledgment() {
     for body in [r#"{"error":"no leader"}"#, r#"{"ok":false}"#, r#"{"status":"queued"}"#, "ERROR: busy", "false"] {
-        assert_outcomes(Intent::Write, &[("", 200, body, "info")]);
+        assert_outcomes(RequestPurpose::Write, &[("", 200, body, "info")]);
     }
     for body in ["null", "{}", "[]", "17", "Saved", r#"{"error":null,"created":false}"#, r#"{"errors":[]}"#] {
-        assert_outcomes(Intent::Write, &[("", 200, body, "ok")]);
+        assert_outcomes(RequestPurpose::Write, &[("", 200, body, "ok")]);
     }
     assert_outcomes(
-        Intent::Write,
+        RequestPurpose::Write,
         &[("value = '/ok'", 200, r#"{"ok":false}"#, "fail"), ("value = '/ok'", 200, "{}", "info")],
     );
 }
@@ -83,7 +83,7 @@ fn an_error_in_a_successful_response_is_not_an_acknowledgment() {
 #[test]
 fn a_compare_and_set_is_definite_only_with_a_clear_result() {
     assert_outcomes(
-        Intent::Cas,
+        RequestPurpose::Cas,
         &[
             ("", 200, "", "ok"),
             ("", 200, "true", "ok"),
@@ -108,7 +108,7 @@ fn a_compare_and_set_is_definite_only_with_a_clear_result() {
 #[test]
 fn a_read_distinguishes_a_missing_key_from_an_error() {
     assert_outcomes(
-        Intent::Read,
+        RequestPurpose::Read,
         &[
             ("", 200, "17\n", "17"),
             ("", 404, "", "nil"),
@@ -134,12 +134,12 @@ fn a_read_distinguishes_a_missing_key_from_an_error() {
 }
 
 #[test]
-fn a_format_4_plan_keeps_its_outcomes() {
+fn plan_format_4_keeps_the_legacy_status_classification() {
     for (status, expected) in [(202, "ok"), (429, "next node")] {
-        let interpret_as_format_4 = |interpreter: &Interpreter<'_>| {
-            interpret(&Interpreter { version: ClientVersion::Format4, ..*interpreter }, &response(status, "0"))
+        let interpret_as_format_4 = |interpreter: &ResponseInterpreter<'_>| {
+            interpret(&ResponseInterpreter { version: ClientVersion::Format4, ..*interpreter }, &response(status, "0"))
         };
-        assert_eq!(summarize_outcome("put = '/'", Intent::Write, interpret_as_format_4), expected);
+        assert_eq!(summarize_outcome("put = '/'", RequestPurpose::Write, interpret_as_format_4), expected);
     }
 }
 
@@ -149,7 +149,8 @@ fn request_has_one_host_header_and_a_content_length_for_an_empty_body() {
         [("GET", "{}", "n1", 0), ("POST", "{}", "n1", 1), ("PUT", "{ Host = 'a', Content-Length = '0' }", "a", 1)]
     {
         let request = &toml::from_str(&format!("get = '/'\nheaders = {headers}")).unwrap();
-        let interpreter = Interpreter { request, intent: Intent::Write, key: "", version: ClientVersion::Current };
+        let interpreter =
+            ResponseInterpreter { request, purpose: RequestPurpose::Write, key: "", version: ClientVersion::Current };
         let http_request = build_request(&interpreter, "n1", (method, "/"), RequestArgs::default()).unwrap();
         assert_eq!(Vec::from_iter(http_request.headers().get_all("host")), [host]);
         assert_eq!(http_request.headers().get_all("content-length").iter().count(), content_length_count);
@@ -166,8 +167,8 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
     read_all(GzEncoder::new(bytes, Compression::fast()))
 }
 
-pub(super) fn decode(coding: &str, body: Vec<u8>) -> Result<Bytes, WireError> {
-    decode_body(&HeaderMap::from_iter([("content-encoding".parse().unwrap(), coding.parse().unwrap())]), body.into())
+pub(super) fn decode_with_encoding(encoding: &str, body: Vec<u8>) -> Result<Bytes, WireError> {
+    decode_body(&HeaderMap::from_iter([("content-encoding".parse().unwrap(), encoding.parse().unwrap())]), body.into())
 }
 
 /// Returns the text `17` compressed with each supported content encoding, as `(encoding, body)` pairs.
@@ -185,14 +186,14 @@ pub(super) fn encoded_bodies() -> Vec<(&'static str, Vec<u8>)> {
 
 #[test]
 fn compressed_bodies_are_decoded() {
-    for (coding, body) in encoded_bodies() {
-        assert_eq!(decode(coding, body).unwrap(), "17", "{coding}");
+    for (encoding, body) in encoded_bodies() {
+        assert_eq!(decode_with_encoding(encoding, body).unwrap(), "17", "{encoding}");
     }
-    assert!(decode("compress", vec![1]).unwrap_err().to_string().contains("`compress` is not supported"));
+    assert!(decode_with_encoding("compress", vec![1]).unwrap_err().to_string().contains("`compress` is not supported"));
 }
 
 #[test]
 fn rejects_a_decompression_bomb() {
     let bomb = gzip(&vec![0; MAX_RESPONSE_BYTES / 16]).repeat(1000);
-    assert!(matches!(decode("gzip", bomb), Err(WireError::TooLarge)));
+    assert!(matches!(decode_with_encoding("gzip", bomb), Err(WireError::TooLarge)));
 }

@@ -14,9 +14,9 @@ use futures::FutureExt;
 use netsplit_runtime::net::call::CallError;
 use tokio::io::{AsyncRead, Join, ReadBuf, Sink};
 
-use super::wire::Wire;
+use super::framing::BufferedConnection;
 use crate::cluster::ClientVersion;
-use crate::cluster::outcome::{Intent, Interpreter, Outcome};
+use crate::cluster::outcome::{AttemptResult, RequestPurpose, ResponseInterpreter};
 use crate::cluster::request::Request;
 use crate::cluster::route::AttemptError;
 use crate::cluster::values::{decode_list, decode_register};
@@ -24,22 +24,22 @@ use crate::cluster::values::{decode_list, decode_register};
 /// A server that sends fixed bytes in segments of a fixed size, and then closes the connection.
 struct ScriptedServer {
     bytes: Bytes,
-    segment_bytes: usize,
+    segment_size: usize,
 }
 
 impl AsyncRead for ScriptedServer {
     fn poll_read(mut self: Pin<&mut Self>, _: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        let length = self.segment_bytes.min(self.bytes.len()).min(buffer.remaining());
+        let length = self.segment_size.min(self.bytes.len()).min(buffer.remaining());
         buffer.put_slice(&self.bytes[..length]);
         self.bytes.advance(length);
         Poll::Ready(Ok(()))
     }
 }
 
-/// Creates a connection to a mock server that sends `bytes` in segments of `segment_bytes` bytes.
-fn scripted_wire(bytes: &[u8], segment_bytes: usize) -> Wire<Join<ScriptedServer, Sink>> {
-    Wire::new(tokio::io::join(
-        ScriptedServer { bytes: Bytes::copy_from_slice(bytes), segment_bytes },
+/// Creates a connection to a mock server that sends `bytes` in segments of a fixed size.
+fn scripted_connection(bytes: &[u8], segment_size: usize) -> BufferedConnection<Join<ScriptedServer, Sink>> {
+    BufferedConnection::new(tokio::io::join(
+        ScriptedServer { bytes: Bytes::copy_from_slice(bytes), segment_size },
         tokio::io::sink(),
     ))
 }
@@ -51,18 +51,27 @@ fn poll_once<T>(future: impl Future<Output = T>) -> T {
 
 /// Interprets a response to the request defined in `config`. Returns the outcome as a string: `ok`, `fail`, `info`,
 /// `next node`, the host of a redirect, or the value that was read.
-fn summarize_outcome(config: &str, intent: Intent, interpret: impl FnOnce(&Interpreter<'_>) -> Outcome) -> String {
+fn summarize_outcome(
+    config: &str,
+    intent: RequestPurpose,
+    interpret: impl FnOnce(&ResponseInterpreter<'_>) -> AttemptResult,
+) -> String {
     let request: Request = toml::from_str(config).unwrap();
-    let outcome = interpret(&Interpreter { request: &request, intent, key: "k1", version: ClientVersion::Current });
+    let outcome = interpret(&ResponseInterpreter {
+        request: &request,
+        purpose: intent,
+        key: "k1",
+        version: ClientVersion::Current,
+    });
     let summary = outcome.and_then(|value| match intent {
-        Intent::Read => Ok(decode_register(value)?.to_string()),
-        Intent::ReadList => Ok(serde_json::to_string(&decode_list(value)?).unwrap()),
+        RequestPurpose::Read => Ok(decode_register(value)?.to_string()),
+        RequestPurpose::ReadList => Ok(serde_json::to_string(&decode_list(value)?).unwrap()),
         _ => Ok("ok".into()),
     });
     summary.unwrap_or_else(|attempt_error| match attempt_error {
         AttemptError::Final(CallError::Lost(_)) => "info".into(),
         AttemptError::Final(_) => "fail".into(),
         AttemptError::Unavailable(_) | AttemptError::Misdirected(_) => "next node".into(),
-        AttemptError::Moved(_, target) => target.host.unwrap_or_default(),
+        AttemptError::Redirected(_, target) => target.host.unwrap_or_default(),
     })
 }

@@ -1,7 +1,7 @@
 //! Tests for interpreting PostgreSQL and MySQL results. The test messages follow each protocol's documentation.
 
+use super::super::framing::WireError;
 use super::super::sql::{Dialect, QueryError, QueryResult, interpret};
-use super::super::wire::WireError;
 use super::super::{mysql, postgres};
 use super::*;
 
@@ -30,7 +30,7 @@ pub(super) fn mysql_packet(body: &[u8]) -> Vec<u8> {
     [&u32::try_from(body.len()).unwrap().to_le_bytes(), body].concat()
 }
 
-/// MySQL server status flags: 1 is "in transaction", 2 is "autocommit" and 8 is "more results exist".
+/// Combinations of MySQL server status flags: 1 is "in transaction", 2 is "autocommit" and 8 is "more results exist".
 const LAST_RESULT: u8 = 2;
 pub(super) const MORE_RESULTS: u8 = 2 | 8;
 const MORE_RESULTS_IN_TRANSACTION: u8 = 1 | 2 | 8;
@@ -60,55 +60,56 @@ pub(super) fn run_scripted_query(
     dialect: Dialect,
     sql: &str,
     bytes: &[u8],
-    segment_bytes: usize,
+    segment_size: usize,
 ) -> Result<QueryResult, QueryError> {
-    let wire = &mut scripted_wire(bytes, segment_bytes);
+    let connection = &mut scripted_connection(bytes, segment_size);
     match dialect {
-        Dialect::Postgres => poll_once(postgres::query(wire, sql)),
-        Dialect::Mysql => poll_once(mysql::query(wire, sql)),
+        Dialect::Postgres => poll_once(postgres::query(connection, sql)),
+        Dialect::Mysql => poll_once(mysql::query(connection, sql)),
     }
 }
 
-fn query_outcome(dialect: Dialect, intent: Intent, sql: &str, bytes: &[u8]) -> String {
-    let result = run_scripted_query(dialect, sql, bytes, 7).map_err(|error| error.classify(&[sql.into()], 1));
+fn query_outcome(dialect: Dialect, intent: RequestPurpose, sql: &str, bytes: &[u8]) -> String {
+    let result = run_scripted_query(dialect, sql, bytes, 7).map_err(|error| error.into_failure(&[sql.into()], 1));
     summarize_outcome("sql = ''\nrefused = ['45000']", intent, |interpreter| interpret(interpreter, result))
 }
 
 #[test]
 fn maps_postgres_results_to_outcomes() {
     const TEXT_OID: u32 = 25;
-    let in_transaction = |body: Vec<u8>| [pg_command_complete("BEGIN"), body, pg_command_complete("COMMIT")].concat();
+    let wrap_in_transaction =
+        |body: Vec<u8>| [pg_command_complete("BEGIN"), body, pg_command_complete("COMMIT")].concat();
     let cases = [
-        (Intent::Cas, in_transaction(pg_command_complete("UPDATE 1")), "ok"),
-        (Intent::Cas, in_transaction(pg_command_complete("UPDATE 0")), "fail"),
-        (Intent::Cas, [pg_command_complete("UPDATE 0"), pg_command_complete("INSERT 0 1")].concat(), "info"),
-        (Intent::Cas, [pg_rows(2278, &[""]), pg_command_complete("UPDATE 1")].concat(), "ok"),
-        (Intent::Cas, pg_rows(20, &["0"]), "fail"),
-        (Intent::Cas, pg_rows(16, &["f"]), "fail"),
-        (Intent::Cas, pg_rows(16, &["t"]), "ok"),
-        (Intent::Cas, pg_rows(TEXT_OID, &[]), "fail"),
-        (Intent::Cas, pg_rows(2278, &[""]), "info"),
-        (Intent::Cas, pg_command_complete("DO"), "info"),
-        (Intent::Write, pg_command_complete("CALL"), "ok"),
-        (Intent::Write, pg_rows(2278, &[""]), "ok"),
-        (Intent::Write, pg_command_complete("UPDATE 0"), "info"),
-        (Intent::Write, [pg_command_complete("UPDATE 1"), pg_command_complete("INSERT 0 0")].concat(), "ok"),
-        (Intent::Write, [pg_command_complete("UPDATE 1"), pg_command_complete("ROLLBACK")].concat(), "info"),
-        (Intent::Write, pg_error("ERROR", "40001"), "fail"),
-        (Intent::Write, pg_error("ERROR", "40003"), "info"),
-        (Intent::Write, pg_error("ERROR", "08007"), "info"),
-        (Intent::Write, pg_error("ERROR", "57014"), "info"),
-        (Intent::Write, pg_error("ERROR", "45000"), "fail"),
-        (Intent::Write, pg_error("ERROR", "25006"), "next node"),
-        (Intent::Write, pg_error("FATAL", "40001"), "info"),
-        (Intent::Ready, pg_command_complete("INSERT 0 0"), "ok"),
-        (Intent::Ready, pg_rows(TEXT_OID, &[]), "fail"),
-        (Intent::Read, in_transaction(pg_rows(TEXT_OID, &[])), "nil"),
-        (Intent::Read, pg_rows(1700, &["17.00"]), "17"),
-        (Intent::Read, pg_rows(17, &["\\x3137"]), "17"),
-        (Intent::Read, pg_command_complete("SET"), "info"),
-        (Intent::ReadList, pg_rows(1007, &["{130,7}"]), "[130,7]"),
-        (Intent::ReadList, pg_rows(3802, &["[130, 7]"]), "[130,7]"),
+        (RequestPurpose::Cas, wrap_in_transaction(pg_command_complete("UPDATE 1")), "ok"),
+        (RequestPurpose::Cas, wrap_in_transaction(pg_command_complete("UPDATE 0")), "fail"),
+        (RequestPurpose::Cas, [pg_command_complete("UPDATE 0"), pg_command_complete("INSERT 0 1")].concat(), "info"),
+        (RequestPurpose::Cas, [pg_rows(2278, &[""]), pg_command_complete("UPDATE 1")].concat(), "ok"),
+        (RequestPurpose::Cas, pg_rows(20, &["0"]), "fail"),
+        (RequestPurpose::Cas, pg_rows(16, &["f"]), "fail"),
+        (RequestPurpose::Cas, pg_rows(16, &["t"]), "ok"),
+        (RequestPurpose::Cas, pg_rows(TEXT_OID, &[]), "fail"),
+        (RequestPurpose::Cas, pg_rows(2278, &[""]), "info"),
+        (RequestPurpose::Cas, pg_command_complete("DO"), "info"),
+        (RequestPurpose::Write, pg_command_complete("CALL"), "ok"),
+        (RequestPurpose::Write, pg_rows(2278, &[""]), "ok"),
+        (RequestPurpose::Write, pg_command_complete("UPDATE 0"), "info"),
+        (RequestPurpose::Write, [pg_command_complete("UPDATE 1"), pg_command_complete("INSERT 0 0")].concat(), "ok"),
+        (RequestPurpose::Write, [pg_command_complete("UPDATE 1"), pg_command_complete("ROLLBACK")].concat(), "info"),
+        (RequestPurpose::Write, pg_error("ERROR", "40001"), "fail"),
+        (RequestPurpose::Write, pg_error("ERROR", "40003"), "info"),
+        (RequestPurpose::Write, pg_error("ERROR", "08007"), "info"),
+        (RequestPurpose::Write, pg_error("ERROR", "57014"), "info"),
+        (RequestPurpose::Write, pg_error("ERROR", "45000"), "fail"),
+        (RequestPurpose::Write, pg_error("ERROR", "25006"), "next node"),
+        (RequestPurpose::Write, pg_error("FATAL", "40001"), "info"),
+        (RequestPurpose::Ready, pg_command_complete("INSERT 0 0"), "ok"),
+        (RequestPurpose::Ready, pg_rows(TEXT_OID, &[]), "fail"),
+        (RequestPurpose::Read, wrap_in_transaction(pg_rows(TEXT_OID, &[])), "nil"),
+        (RequestPurpose::Read, pg_rows(1700, &["17.00"]), "17"),
+        (RequestPurpose::Read, pg_rows(17, &["\\x3137"]), "17"),
+        (RequestPurpose::Read, pg_command_complete("SET"), "info"),
+        (RequestPurpose::ReadList, pg_rows(1007, &["{130,7}"]), "[130,7]"),
+        (RequestPurpose::ReadList, pg_rows(3802, &["[130, 7]"]), "[130,7]"),
     ];
     for (index, (intent, bytes, expected)) in cases.into_iter().enumerate() {
         assert_eq!(
@@ -120,7 +121,7 @@ fn maps_postgres_results_to_outcomes() {
     assert_eq!(
         query_outcome(
             Dialect::Postgres,
-            Intent::Write,
+            RequestPurpose::Write,
             "",
             &[pg_command_complete("UPDATE 1"), pg_message(b'Z', b"T")].concat()
         ),
@@ -132,32 +133,47 @@ fn maps_postgres_results_to_outcomes() {
 fn maps_mysql_results_to_outcomes() {
     let (begin, commit) = (|| mysql_ok(0, MORE_RESULTS_IN_TRANSACTION), || mysql_ok(0, LAST_RESULT));
     for (intent, sql, packets, expected) in [
-        (Intent::Read, "CALL p()", vec![mysql_rows(3, &[b"\x0217"], MORE_RESULTS), mysql_ok(0, LAST_RESULT)], "17"),
-        (Intent::Read, "SELECT v", vec![mysql_rows(3, &[b"\xfb"], LAST_RESULT)], "nil"),
-        (Intent::Read, "SELECT v", vec![mysql_rows(3, &[b"\xfc\x02\x0017"], LAST_RESULT)], "17"),
-        (Intent::Read, "SELECT v", vec![mysql_rows(16, &[b"\x01\x11"], LAST_RESULT)], "17"),
-        (Intent::Write, "CALL p()", vec![mysql_ok(0, LAST_RESULT)], "ok"),
-        (Intent::Cas, "CALL p()", vec![mysql_ok(1, LAST_RESULT)], "info"),
-        (Intent::Cas, "CALL p()", vec![mysql_rows(3, &[b"\x010"], MORE_RESULTS), mysql_ok(1, LAST_RESULT)], "fail"),
         (
-            Intent::Cas,
+            RequestPurpose::Read,
+            "CALL p()",
+            vec![mysql_rows(3, &[b"\x0217"], MORE_RESULTS), mysql_ok(0, LAST_RESULT)],
+            "17",
+        ),
+        (RequestPurpose::Read, "SELECT v", vec![mysql_rows(3, &[b"\xfb"], LAST_RESULT)], "nil"),
+        (RequestPurpose::Read, "SELECT v", vec![mysql_rows(3, &[b"\xfc\x02\x0017"], LAST_RESULT)], "17"),
+        (RequestPurpose::Read, "SELECT v", vec![mysql_rows(16, &[b"\x01\x11"], LAST_RESULT)], "17"),
+        (RequestPurpose::Write, "CALL p()", vec![mysql_ok(0, LAST_RESULT)], "ok"),
+        (RequestPurpose::Cas, "CALL p()", vec![mysql_ok(1, LAST_RESULT)], "info"),
+        (
+            RequestPurpose::Cas,
+            "CALL p()",
+            vec![mysql_rows(3, &[b"\x010"], MORE_RESULTS), mysql_ok(1, LAST_RESULT)],
+            "fail",
+        ),
+        (
+            RequestPurpose::Cas,
             "BEGIN; UPDATE t; COMMIT",
             vec![begin(), mysql_ok(1, MORE_RESULTS_IN_TRANSACTION), commit()],
             "ok",
         ),
         (
-            Intent::Cas,
+            RequestPurpose::Cas,
             "BEGIN; UPDATE t; COMMIT",
             vec![begin(), mysql_ok(0, MORE_RESULTS_IN_TRANSACTION), commit()],
             "fail",
         ),
-        (Intent::Write, "BEGIN; UPDATE t; COMMIT", vec![begin(), mysql_error(1213, "40001")], "fail"),
-        (Intent::Write, "UPDATE t; INSERT t", vec![mysql_ok(1, MORE_RESULTS), mysql_error(1062, "23000")], "info"),
-        (Intent::Write, "CALL p()", vec![mysql_error(1062, "23000")], "info"),
-        (Intent::Write, "INSERT t", vec![mysql_error(1062, "23000")], "fail"),
-        (Intent::Write, "INSERT t", vec![mysql_error(1180, "HY000")], "info"),
-        (Intent::Write, "INSERT t", vec![mysql_error(1053, "08S01")], "info"),
-        (Intent::Write, "INSERT t", vec![mysql_error(1047, "08S01")], "next node"),
+        (RequestPurpose::Write, "BEGIN; UPDATE t; COMMIT", vec![begin(), mysql_error(1213, "40001")], "fail"),
+        (
+            RequestPurpose::Write,
+            "UPDATE t; INSERT t",
+            vec![mysql_ok(1, MORE_RESULTS), mysql_error(1062, "23000")],
+            "info",
+        ),
+        (RequestPurpose::Write, "CALL p()", vec![mysql_error(1062, "23000")], "info"),
+        (RequestPurpose::Write, "INSERT t", vec![mysql_error(1062, "23000")], "fail"),
+        (RequestPurpose::Write, "INSERT t", vec![mysql_error(1180, "HY000")], "info"),
+        (RequestPurpose::Write, "INSERT t", vec![mysql_error(1053, "08S01")], "info"),
+        (RequestPurpose::Write, "INSERT t", vec![mysql_error(1047, "08S01")], "next node"),
     ] {
         assert_eq!(query_outcome(Dialect::Mysql, intent, sql, &packets.concat()), expected, "{intent:?} {sql}");
     }
@@ -166,19 +182,23 @@ fn maps_mysql_results_to_outcomes() {
 #[test]
 fn a_broken_connection_aborts_a_transaction_unless_its_commit_was_sent() {
     let queries = ["UPDATE t".to_owned(), "COMMIT".to_owned()];
-    let classify =
-        |sent_count| CallError::from(QueryError::Wire(WireError::Closed).classify(&queries, sent_count).attempt_error);
-    assert!(matches!([0, 1, 2].map(classify), [CallError::NotSent(_), CallError::Refused(_), CallError::Lost(_)]));
+    let error_after_sending = |sent_count| {
+        CallError::from(QueryError::Wire(WireError::Closed).into_failure(&queries, sent_count).attempt_error)
+    };
+    assert!(matches!(
+        [0, 1, 2].map(error_after_sending),
+        [CallError::NotSent(_), CallError::Refused(_), CallError::Lost(_)]
+    ));
 }
 
 #[test]
 fn rejects_oversized_results() {
-    let megabyte = "x".repeat(1 << 20);
+    let one_mib_text = "x".repeat(1 << 20);
     for (dialect, bytes) in [
         (Dialect::Postgres, b"D\x7f\xff\xff\xff".to_vec()),
-        (Dialect::Postgres, pg_rows(25, &[megabyte.as_str(); 17])),
+        (Dialect::Postgres, pg_rows(25, &[one_mib_text.as_str(); 17])),
         (Dialect::Mysql, b"\xff\xff\xff\x01".to_vec()),
-        (Dialect::Mysql, mysql_rows(3, &[megabyte.as_bytes(); 17], LAST_RESULT)),
+        (Dialect::Mysql, mysql_rows(3, &[one_mib_text.as_bytes(); 17], LAST_RESULT)),
     ] {
         assert!(
             matches!(run_scripted_query(dialect, "", &bytes, 1 << 16), Err(QueryError::Wire(WireError::TooLarge))),

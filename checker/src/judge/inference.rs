@@ -1,0 +1,314 @@
+//! Infers which models fit the operations of a history, in order to suggest a model when the user specified the wrong
+//! model or none.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::registry::EMPTY_START_MODELS;
+#[doc(hidden)]
+pub use crate::compat::in_judge_fitting::*;
+use crate::{Actor, Event, History, Kind, Value};
+
+const REGISTER_OPS: &[&str] = &["read", "write", "cas", "claim", "create", "delete"];
+const COUNTER_OPS: &[&str] = &["add", "inc", "increment", "dec", "decrement", "read"];
+
+/// The operations of each model that is not in the [`registry`](super::registry). Transactional models are
+/// distinguished by their steps instead.
+const MODEL_OPERATIONS: &[(&str, &[&str])] = &[
+    ("register", REGISTER_OPS),
+    ("cas-register", REGISTER_OPS),
+    ("independent-register", REGISTER_OPS),
+    ("claim", REGISTER_OPS),
+    ("register/sequential", REGISTER_OPS),
+    ("sequential", REGISTER_OPS),
+    ("causal", REGISTER_OPS),
+    ("causal-memory", REGISTER_OPS),
+    ("read-your-writes", REGISTER_OPS),
+    ("monotonic-reads", REGISTER_OPS),
+    ("monotonic-writes", REGISTER_OPS),
+    ("writes-follow-reads", REGISTER_OPS),
+    ("kv", &["get", "put", "append"]),
+    ("set-lin", &["add", "remove", "read"]),
+    ("counter", COUNTER_OPS),
+    ("counter-lin", COUNTER_OPS),
+    ("pn-counter(final reads)", COUNTER_OPS),
+    ("fifo-queue", &["enqueue", "dequeue"]),
+    ("unordered-queue", &["enqueue", "dequeue"]),
+    ("stack", &["push", "pop"]),
+    ("mutex", &["acquire", "release"]),
+    ("owner-mutex", &["acquire", "release"]),
+    ("reentrant-mutex", &["acquire", "release"]),
+    ("bank", &["transfer", "read"]),
+    ("multi-register", &["txn"]),
+];
+
+/// Alternative names for operations, each with the name that the models use.
+const ALIASES: [(&str, &str); 21] = [
+    ("get", "read"),
+    ("load", "read"),
+    ("put", "write"),
+    ("set", "write"),
+    ("store", "write"),
+    ("update", "write"),
+    ("del", "delete"),
+    ("remove", "delete"),
+    ("compare-and-set", "cas"),
+    ("compare-and-swap", "cas"),
+    ("compareandset", "cas"),
+    ("compareandswap", "cas"),
+    ("compare_and_set", "cas"),
+    ("compare_and_swap", "cas"),
+    // Maelstrom's broadcast workload behaves like a set.
+    ("broadcast", "add"),
+    ("insert", "add"),
+    ("lock", "acquire"),
+    ("unlock", "release"),
+    ("put", "enqueue"),
+    ("take", "dequeue"),
+    ("new-id", "generate"),
+];
+
+/// Returns the operations of a model, or `None` if the model is not identified by its operation names.
+pub(crate) fn model_operations(model: &str) -> Option<&'static [&'static str]> {
+    all_models().find(|(name, _)| *name == model).map(|(_, operations)| operations)
+}
+
+/// Returns every model that is identified by its operation names, along with those names.
+fn all_models() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
+    let registry_models = EMPTY_START_MODELS.iter().map(|(name, operations, _)| (*name, *operations));
+    MODEL_OPERATIONS.iter().copied().chain(registry_models).filter(|(_, operations)| !operations.is_empty())
+}
+
+/// Returns the operation in `model_ops` that `op_name` is an alias for, if any.
+fn resolve_alias(model_ops: &[&str], op_name: &str) -> Option<&'static str> {
+    ALIASES.into_iter().find(|(alias, name)| *alias == op_name && model_ops.contains(name)).map(|(_, name)| name)
+}
+
+/// Returns the history with its operations renamed to the names that `model` uses.
+pub(crate) fn normalize_op_names<'h>(model: &str, history: &'h History) -> Cow<'h, History> {
+    let Some(operations) = model_operations(model) else { return Cow::Borrowed(history) };
+    let history = replace_aliases(operations, history);
+    if operations == REGISTER_OPS { super::deletes::rename_unconditional_deletes(history) } else { history }
+}
+
+fn replace_aliases<'h>(operations: &[&str], history: &'h History) -> Cow<'h, History> {
+    let is_alias = |f: &str| !operations.contains(&f) && resolve_alias(operations, f).is_some();
+    if !client_events(history).any(|event| is_alias(&event.f)) {
+        return Cow::Borrowed(history);
+    }
+    let mut history = history.clone();
+    for event in &mut history.events {
+        if let (Actor::Process(_), Some(name)) =
+            (&event.process, resolve_alias(operations, &event.f).filter(|_| is_alias(&event.f)))
+        {
+            event.f = Arc::from(name);
+        }
+    }
+    Cow::Owned(history)
+}
+
+fn client_events(history: &History) -> impl Iterator<Item = &Event> {
+    history.events.iter().filter(|event| matches!(event.process, Actor::Process(_)))
+}
+
+/// A summary of a history's operations and value shapes, used to infer its model.
+#[expect(clippy::struct_excessive_bools, reason = "each flag records an independent property of the reads")]
+struct HistoryProfile<'h> {
+    op_names: Vec<&'h str>,
+    /// The names of the transaction steps that occur.
+    step_names: BTreeSet<&'h str>,
+    /// Whether any read returned a list.
+    has_list_read: bool,
+    /// Whether any read returned a map.
+    has_map_read: bool,
+    /// Whether any read returned a single integer.
+    has_int_read: bool,
+    /// Whether any operation other than a read had a list as its argument.
+    has_list_argument: bool,
+    /// Whether no operation had an argument and every result was an integer.
+    only_returns_ints: bool,
+}
+
+/// The maximum number of operation names to collect. No model has this many operations.
+const MAX_OP_NAMES: usize = 32;
+
+/// The steps of register transactions that may include predicate reads.
+const PREDICATE_TXN_STEPS: [&str; 5] = ["w", "r", "rp", "insert", "delete"];
+
+/// The number of transactions that are inspected for step names.
+const TXN_SAMPLE_SIZE: usize = 1000;
+
+impl<'h> HistoryProfile<'h> {
+    fn from_history(history: &'h History) -> HistoryProfile<'h> {
+        let mut profile = HistoryProfile {
+            op_names: Vec::new(),
+            step_names: BTreeSet::new(),
+            has_list_read: false,
+            has_map_read: false,
+            has_int_read: false,
+            has_list_argument: false,
+            only_returns_ints: true,
+        };
+        let mut sampled_txns = 0;
+        for event in client_events(history) {
+            let op_name = &*event.f;
+            if profile.op_names.len() < MAX_OP_NAMES && !profile.op_names.contains(&op_name) {
+                profile.op_names.push(op_name);
+            }
+            profile.only_returns_ints &= match event.kind {
+                Kind::Ok => matches!(event.value, Value::Int(_)),
+                _ => event.value.is_nil(),
+            };
+            let Value::List(items) = &event.value else {
+                let is_ok_read = op_name == "read" && event.kind == Kind::Ok;
+                profile.has_int_read |= is_ok_read && matches!(event.value, Value::Int(_));
+                profile.has_map_read |=
+                    is_ok_read && event.value.as_refused().is_none() && event.value.as_map().is_some();
+                continue;
+            };
+            profile.has_list_read |= op_name == "read" && event.kind == Kind::Ok;
+            profile.has_list_argument |= op_name != "read" && event.kind == Kind::Invoke;
+            if sampled_txns < TXN_SAMPLE_SIZE {
+                let steps = items.iter().filter_map(|item| item.as_list()?.first()?.as_text());
+                profile.step_names.extend(steps);
+                sampled_txns += 1;
+            }
+        }
+        profile
+    }
+
+    fn uses_only(&self, operations: &[&str]) -> bool {
+        self.op_names.iter().all(|f| operations.contains(f) || resolve_alias(operations, f).is_some())
+    }
+
+    fn has_only_steps(&self, allowed_steps: &[&str]) -> bool {
+        !self.step_names.is_empty() && self.step_names.iter().all(|step| allowed_steps.contains(step))
+    }
+
+    /// Returns the transactional models that fit the history's steps.
+    fn transactional_models(&self) -> &'static [&'static str] {
+        if self.has_only_steps(&["append", "r"]) && self.step_names.contains("append") {
+            &["list-append"]
+        } else if self.has_only_steps(&["w", "r"]) {
+            if self.op_names.contains(&"read") { &["long-fork", "rw-register"] } else { &["rw-register"] }
+        } else if self.has_only_steps(&PREDICATE_TXN_STEPS) {
+            &["rw-register"]
+        } else if self.has_only_steps(&["read", "write", "r", "w"]) {
+            &["multi-register"]
+        } else if self.has_only_steps(&["send", "poll", "rebalance"]) {
+            &["kafka"]
+        } else {
+            &[]
+        }
+    }
+}
+
+/// Returns the models that support all operations in `history`, most likely first. The result is empty if no model fits
+/// or the history has no operations.
+pub fn matching_models(history: &History) -> Vec<&'static str> {
+    let profile = HistoryProfile::from_history(history);
+    if profile.op_names.is_empty() {
+        return Vec::new();
+    }
+    let txn_models = profile.transactional_models();
+    let has_op = |f: &str| profile.op_names.contains(&f);
+    // Transactions with unrecognized steps fit no model, regardless of the other operations.
+    if !txn_models.is_empty() || has_op("txn") {
+        return txn_models.to_vec();
+    }
+    let candidates: &[&str] = if has_op("cas") || has_op("claim") {
+        &["cas-register"]
+    } else if profile.op_names == ["insert"] {
+        &["adya-g2"]
+    } else if profile.uses_only(&["acquire", "release"]) && has_reentrant_acquire(history) {
+        &["reentrant-mutex", "mutex"]
+    } else if profile.has_map_read {
+        &["bank", "swap", "monotonic-cycle"]
+    } else if has_op("get") && has_op("append") {
+        &["kv"]
+    } else if profile.has_list_read && !profile.has_list_argument {
+        &["set-full", "set", "set-lin", "causal-reverse", "bank"]
+    } else if profile.has_int_read {
+        &["register", "counter", "counter-lin"]
+    } else {
+        &[
+            "register",
+            "set-full",
+            "counter",
+            "bank",
+            "total-queue",
+            "fifo-queue",
+            "unordered-queue",
+            "stack",
+            "mutex",
+            "unique-ids",
+            "kv",
+            "kafka",
+            "swap",
+            "auction",
+        ]
+    };
+    let fits = |model: &&str| model_operations(model).is_some_and(|model_ops| profile.uses_only(model_ops));
+    let matching_models: Vec<&str> = candidates.iter().copied().filter(fits).collect();
+    // A single operation that returns integers suggests a clock, a revision counter or an ID generator.
+    if matching_models.is_empty() && profile.only_returns_ints && profile.op_names.len() == 1 {
+        return vec!["timestamps", "revisions", "unique-ids"];
+    }
+    if matching_models.is_empty() && !profile.has_map_read {
+        return all_models().map(|(model, _)| model).filter(fits).take(3).collect();
+    }
+    matching_models
+}
+
+/// Returns the model to use when the user specifies none. Returns `None` if the choice is uncertain, such as when the
+/// history contains only reads.
+pub fn infer_model(history: &History) -> Option<&'static str> {
+    let profile = HistoryProfile::from_history(history);
+    let is_read = |name: &&str| matches!(*name, "read" | "r" | "get");
+    let names = if profile.transactional_models().is_empty() {
+        profile.op_names
+    } else {
+        profile.step_names.into_iter().collect()
+    };
+    // A read may list the written values in any order, so such a list does not imply these models.
+    let is_inferable = |model: &&str| !matches!(*model, "causal-reverse" | "comments");
+    let best_match = matching_models(history).first().copied().filter(is_inferable);
+    // A lock that is acquired twice is either reentrant or broken. Generated numbers may need to increase or only to be
+    // unique.
+    best_match.filter(|model| !names.iter().all(is_read) && !matches!(*model, "reentrant-mutex" | "timestamps"))
+}
+
+/// Returns whether a process acquired a lock that it already held.
+fn has_reentrant_acquire(history: &History) -> bool {
+    let mut holders = BTreeSet::new();
+    client_events(history).filter(|event| event.kind == Kind::Ok).any(|event| match &*event.f {
+        "acquire" | "lock" => !holders.insert(&event.process),
+        _ => {
+            holders.remove(&event.process);
+            false
+        }
+    })
+}
+
+/// Returns an operation or transaction step in `history` that `model` does not support. If another model supports all
+/// of them, the user probably specified the wrong model.
+pub fn unknown_operation<'h>(model: &str, history: &'h History) -> Option<&'h str> {
+    let profile = HistoryProfile::from_history(history);
+    let model = model.strip_prefix("independent-").filter(|inner_model| *inner_model != "register").unwrap_or(model);
+    let workload = model.split('/').next().unwrap_or(model);
+    let supported_steps: &[&str] = match workload {
+        "list-append" => &["append", "r"],
+        "rw-register" => &PREDICATE_TXN_STEPS,
+        "rw-register(session)" => &["w", "r"],
+        _ => {
+            let model_ops = model_operations(model)?;
+            let is_unsupported = |f: &&str| !model_ops.contains(f) && resolve_alias(model_ops, f).is_none();
+            return profile.op_names.into_iter().find(is_unsupported);
+        }
+    };
+    let unsupported_step = profile.step_names.iter().find(|step| !supported_steps.contains(step)).copied();
+    unsupported_step.or_else(|| {
+        if profile.step_names.is_empty() { profile.op_names.iter().find(|f| **f != "txn").copied() } else { None }
+    })
+}

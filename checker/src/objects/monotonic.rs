@@ -1,0 +1,140 @@
+//! Checks that timestamps or revisions increase monotonically.
+//!
+//! An operation invoked after another completed must return a larger number (for a timestamp oracle), or a number that
+//! is not smaller (for the revision of a store). The check is exact: a real-time order exists if and only if no such
+//! pair of operations violates this rule.
+
+use std::collections::BTreeMap;
+
+#[doc(hidden)]
+pub use crate::compat::in_objects_growing::*;
+use crate::history::Operation;
+use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
+
+/// A checker for monotonic numbers. Every operation must return an integer, regardless of its name. Each key is a
+/// separate sequence.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Monotonic {
+    /// Whether the numbers must be strictly increasing, so that no number is returned twice.
+    pub strictly: bool,
+}
+
+/// A successful operation and the number that it returned.
+type Observation<'h> = (Operation<'h>, i64);
+
+impl Monotonic {
+    /// Finds the first operation whose number is too small. Returns `(earlier, later)`, where `earlier` completed
+    /// before `later` was invoked.
+    fn find_regression<'s, 'h>(
+        self,
+        observations: &'s [Observation<'h>],
+    ) -> Option<(&'s Observation<'h>, &'s Observation<'h>)> {
+        let mut by_completion: Vec<&Observation<'_>> = observations.iter().collect();
+        crate::sort::by_key(&mut by_completion, |(operation, _)| operation.completed_at);
+        let (mut completed_observations, mut largest_completed) =
+            (by_completion.into_iter().peekable(), None::<&Observation<'_>>);
+        observations.iter().find_map(|later| {
+            while let Some(earlier) =
+                completed_observations.next_if(|(candidate, _)| candidate.completed_at < Some(later.0.invoked_at))
+            {
+                largest_completed =
+                    largest_completed.filter(|largest_completed| largest_completed.1 >= earlier.1).or(Some(earlier));
+            }
+            let is_regression =
+                |earlier: &&Observation<'_>| earlier.1 > later.1 || (self.strictly && earlier.1 == later.1);
+            largest_completed.filter(is_regression).map(|earlier| (earlier, later))
+        })
+    }
+
+    /// In strict mode, finds two concurrent operations that returned the same number.
+    fn find_duplicate<'s, 'h>(
+        self,
+        observations: &'s [Observation<'h>],
+    ) -> Option<(&'s Observation<'h>, &'s Observation<'h>)> {
+        let mut first_by_number: BTreeMap<i64, &Observation<'_>> = BTreeMap::new();
+        observations.iter().filter(|_| self.strictly).find_map(|observation| {
+            first_by_number.insert(observation.1, observation).map(|earlier| (earlier, observation))
+        })
+    }
+}
+
+impl Checker for Monotonic {
+    fn name(&self) -> &'static str {
+        if self.strictly { "timestamps" } else { "revisions" }
+    }
+
+    fn check(&self, history: &History) -> Verdict {
+        let operations = match history.operations() {
+            Ok(operations) => operations,
+            Err(pairing_error) => return pairing_error.into(),
+        };
+        let (mut observations_by_key, mut decode_error) = (BTreeMap::<&Value, Vec<Observation<'_>>>::new(), None);
+        for operation in operations {
+            let Outcome::Ok(response) = operation.outcome() else { continue };
+            match response.as_int() {
+                Some(number) => {
+                    observations_by_key.entry(&operation.invocation.key).or_default().push((operation, number))
+                }
+                None if decode_error.is_none() => {
+                    decode_error = Some(format!("#{}: the result {response} is not an integer", operation.index()));
+                }
+                None => {}
+            }
+        }
+        if observations_by_key.is_empty() && decode_error.is_none() {
+            return Verdict::vacuous("no operation returned a number");
+        }
+        let violations = observations_by_key.iter().filter_map(|(key, observations)| {
+            let regression = self.find_regression(observations).map(|pair| ("went-back", pair));
+            regression
+                .or_else(|| self.find_duplicate(observations).map(|pair| ("duplicated", pair)))
+                .map(|violation| build_evidence(key, violation))
+        });
+        let violations: Vec<Evidence> = violations.collect();
+        match decode_error {
+            _ if !violations.is_empty() => Verdict::Invalid(violations),
+            Some(reason) => Verdict::Unknown(Cause::Undecided(reason)),
+            None => Verdict::VALID,
+        }
+    }
+}
+
+fn build_evidence(key: &Value, (anomaly, (earlier, later)): (&str, (&Observation<'_>, &Observation<'_>))) -> Evidence {
+    let (earlier_index, later_index) = (earlier.0.index(), later.0.index());
+    let timing_clause = if anomaly == "went-back" { ", which started after that response," } else { "" };
+    Evidence {
+        anomaly: anomaly.to_owned(),
+        summary: format!(
+            "#{earlier_index} returned {}, and #{later_index}{timing_clause} returned {}",
+            earlier.1, later.1
+        ),
+        operations: vec![earlier_index.min(later_index), earlier_index.max(later_index)],
+        steps: vec![format!("#{earlier_index} returned {}", earlier.1), format!("#{later_index} returned {}", later.1)],
+        culprit: Some(later_index),
+        key: key.to_key_string(),
+        ..Evidence::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::notation::check_and_summarize;
+
+    #[test]
+    fn later_requests_get_larger_numbers() {
+        let two_gets =
+            |first: i64, second: i64| format!("0 invoke get\n0 ok get {first}\n1 invoke get\n1 ok get {second}");
+        let check = |strictly, two_gets: &str| check_and_summarize(&Monotonic { strictly }, two_gets);
+        assert_eq!((check(true, &two_gets(1, 2)), check(false, &two_gets(1, 2))), ("valid".into(), "valid".into()));
+        assert_eq!((check(true, &two_gets(1, 1)), check(false, &two_gets(1, 1))), ("went-back".into(), "valid".into()));
+        assert_eq!(
+            (check(true, &two_gets(2, 1)), check(false, &two_gets(2, 1))),
+            ("went-back".into(), "went-back".into())
+        );
+        let concurrent_gets = "0 invoke get\n1 invoke get\n0 ok get 2\n1 ok get SEEN";
+        assert_eq!(check(true, &concurrent_gets.replace("SEEN", "1")), "valid");
+        assert_eq!(check(true, &concurrent_gets.replace("SEEN", "2")), "duplicated");
+        assert_eq!(check(true, "0 invoke get\n0 ok get x"), "unknown");
+    }
+}

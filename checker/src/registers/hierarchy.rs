@@ -1,0 +1,214 @@
+//! Finds the strongest consistency model that a register history satisfies.
+//!
+//! The models form a hierarchy: linearizable, sequential, causal (with convergence), and the four session guarantees.
+//! Each model implies the models after it, except that the session guarantees are independent of each other. A valid
+//! verdict therefore propagates to weaker models, and an invalid verdict propagates to stronger models.
+//!
+//! All keys are checked together. Sequential and causal consistency are not local, so checking each key separately
+//! would accept histories that no single order explains.
+
+use serde::{Deserialize, Serialize};
+
+#[doc(hidden)]
+pub use crate::compat::in_registers_hierarchy::*;
+use crate::linearizable::{Limits, Linearizable};
+use crate::models::RegisterSpec;
+use crate::registers::convergence::Convergence;
+use crate::registers::sequential::Sequential;
+use crate::registers::session::{Guarantee, Session};
+use crate::{Checker, History, Value, Verdict};
+
+/// A consistency model and its verdict.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ModelVerdict {
+    /// The model's name.
+    pub model: String,
+    /// The verdict for this model.
+    pub verdict: Verdict,
+    /// The model whose verdict implies this verdict, if this verdict was inferred.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub follows_from: Option<String>,
+}
+
+/// The verdicts for all consistency models, strongest first.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ModelVerdicts {
+    /// The verdicts, from linearizable down to the session guarantees.
+    pub rungs: Vec<ModelVerdict>,
+}
+
+/// Checks a history of initially empty registers against every model in the hierarchy.
+///
+/// `limits` applies to each model separately. The search for a sequential order is often infeasible, so it is also
+/// capped at that checker's default state and memory limits.
+pub fn check_all_models(history: &History, limits: &Limits) -> ModelVerdicts {
+    ModelVerdicts::from_history(history, &Value::Nil, limits)
+}
+
+impl ModelVerdicts {
+    /// Like [`check_all_models`], but for registers that start with `initial`.
+    pub fn from_history(history: &History, initial: &Value, limits: &Limits) -> ModelVerdicts {
+        let run_checker = |checker: &dyn Checker| ModelVerdict {
+            model: checker.name().to_owned(),
+            verdict: checker.check(history),
+            follows_from: None,
+        };
+        let linearizable = run_checker(&Linearizable::new(RegisterSpec::new(initial.clone())).limits(*limits));
+        let sessions = Guarantee::ALL.map(|guarantee| Session {
+            initial: initial.clone(),
+            limits: *limits,
+            ..Session::new(guarantee)
+        });
+        let causal = Convergence { initial: initial.clone(), limits: *limits };
+        if matches!(linearizable.verdict, Verdict::Valid { .. }) {
+            let weaker_models = ["sequential", causal.name()].into_iter().chain(sessions.iter().map(Checker::name));
+            let weaker_models: Vec<ModelVerdict> =
+                weaker_models.map(|model| implied_verdict(model, &linearizable)).collect();
+            return ModelVerdicts { rungs: std::iter::once(linearizable).chain(weaker_models).collect() };
+        }
+        let mut sessions: Vec<ModelVerdict> = sessions.iter().map(|session| run_checker(session)).collect();
+        let violated_session = sessions.iter().find(|session| session.verdict.is_invalid());
+        let mut causal =
+            violated_session.map_or_else(|| run_checker(&causal), |session| implied_verdict("causal", session));
+        let sequential = if causal.verdict.is_invalid() {
+            implied_verdict("sequential", &causal)
+        } else {
+            run_checker(&sequential_checker(initial, limits))
+        };
+        let linearizable = if sequential.verdict.is_invalid() && !linearizable.verdict.is_invalid() {
+            implied_verdict("linearizable", &sequential)
+        } else {
+            linearizable
+        };
+        propagate_valid(&mut causal, &sequential);
+        for session in &mut sessions {
+            propagate_valid(session, &causal);
+        }
+        ModelVerdicts { rungs: [linearizable, sequential, causal].into_iter().chain(sessions).collect() }
+    }
+
+    /// Returns the strongest model that the history satisfies, if any. A vacuous pass does not count.
+    pub fn strongest_model(&self) -> Option<&str> {
+        self.rungs
+            .iter()
+            .find(|model_verdict| model_verdict.verdict == Verdict::VALID)
+            .map(|model_verdict| &*model_verdict.model)
+    }
+
+    /// Returns the undecided models that are stronger than the strongest satisfied model.
+    pub fn undecided_models(&self) -> Vec<&str> {
+        let stronger_models = self.rungs.iter().take_while(|model_verdict| model_verdict.verdict != Verdict::VALID);
+        stronger_models
+            .filter(|model_verdict| !model_verdict.verdict.is_invalid())
+            .map(|model_verdict| &*model_verdict.model)
+            .collect()
+    }
+}
+
+fn sequential_checker(initial: &Value, limits: &Limits) -> Sequential {
+    let default_limits = Sequential::default().limits;
+    let (max_states, max_bytes) = (limits.states.min(default_limits.states), limits.bytes.min(default_limits.bytes));
+    Sequential { initial: initial.clone(), limits: Limits { states: max_states, bytes: max_bytes, ..*limits } }
+}
+
+/// Returns a verdict for `model` that is implied by `source`.
+fn implied_verdict(model: &str, source: &ModelVerdict) -> ModelVerdict {
+    let origin = source.follows_from.clone().unwrap_or_else(|| source.model.clone());
+    ModelVerdict { model: model.to_owned(), verdict: source.verdict.clone(), follows_from: Some(origin) }
+}
+
+/// Marks an undecided model as valid if the model in `stronger` is valid.
+fn propagate_valid(model_verdict: &mut ModelVerdict, stronger: &ModelVerdict) {
+    if stronger.verdict == Verdict::VALID && matches!(model_verdict.verdict, Verdict::Unknown(_)) {
+        *model_verdict = implied_verdict(&model_verdict.model, stronger);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::notation::{expand_register_ops, parse_history};
+    use crate::history::random;
+
+    fn check_models(operations: &str, limits: &Limits) -> ModelVerdicts {
+        check_all_models(&parse_history(&expand_register_ops(operations)), limits)
+    }
+
+    fn strongest_model_of(operations: &str) -> Option<String> {
+        check_models(operations, &Limits::default()).strongest_model().map(str::to_owned)
+    }
+
+    #[test]
+    fn reports_the_strongest_satisfied_model() {
+        assert_eq!(strongest_model_of("1wx1 2rx1").as_deref(), Some("linearizable"));
+        assert_eq!(strongest_model_of("1wx1 2rx0").as_deref(), Some("sequential"));
+        // Each process sees its own write first. That is causal, but there is no total order.
+        assert_eq!(strongest_model_of("1wx1 2wy2 1ry0 2rx0").as_deref(), Some("causal"));
+        assert_eq!(strongest_model_of("1wx1 1rx1 2rx1 2wy2 3ry2 3rx0").as_deref(), Some("read-your-writes"));
+        assert_eq!(strongest_model_of("1wx1 1rx0 2rx1 2rx1").as_deref(), Some("monotonic-reads"));
+        assert_eq!(strongest_model_of("1rx7"), None);
+    }
+
+    #[test]
+    fn reports_the_strongest_model_for_histories_with_creates() {
+        assert_eq!(strongest_model_of("1cx1 1wx2 2rx1").as_deref(), Some("sequential"));
+        assert_eq!(strongest_model_of("1cx1 1cy1 1wx2 2wy2 1ry1 2rx1").as_deref(), Some("causal"));
+        assert_eq!(strongest_model_of("1cx1 1rx1 2rx1 2wy2 3ry2 3rx0").as_deref(), Some("read-your-writes"));
+        assert_eq!(strongest_model_of("1cx1 1rx0 2rx1 2rx1").as_deref(), Some("monotonic-reads"));
+    }
+
+    #[test]
+    fn reports_undecided_models_above_the_strongest() {
+        let tight_limits = Limits { states: 1, ..Limits::default() };
+        let verdicts = check_models("1wx1 2wy2 1ry0 2rx0", &tight_limits);
+        assert_eq!((verdicts.strongest_model(), verdicts.undecided_models()), (Some("causal"), vec!["sequential"]));
+    }
+
+    #[test]
+    fn a_valid_verdict_propagates_to_weaker_undecided_models() {
+        // The causal and session checks cannot distinguish writes of equal values.
+        let verdicts = check_models("1wx1 2wx1 1rx1", &Limits::default());
+        assert!(verdicts.rungs.iter().all(|model_verdict| model_verdict.verdict == Verdict::VALID), "{verdicts:?}");
+        assert_eq!(verdicts.rungs[2].follows_from.as_deref(), Some("linearizable"));
+        let verdicts = check_models("1wx1 2wx1 3wx2 1rx1", &Limits::default());
+        assert_eq!(
+            (verdicts.strongest_model(), verdicts.rungs[6].follows_from.as_deref()),
+            (Some("sequential"), Some("sequential"))
+        );
+    }
+
+    #[test]
+    fn a_violation_implies_violations_of_all_stronger_models() {
+        let mut violation_counts = [0_u64; 7];
+        for seed in 0..random::history_count() {
+            let history = random::register_history(seed);
+            let sessions = Guarantee::ALL.map(Session::new);
+            let (linearizable, sequential, causal) =
+                (Linearizable::new(RegisterSpec::new(Value::Nil)), Sequential::default(), Convergence::default());
+            let mut checkers: Vec<&dyn Checker> = vec![&linearizable, &sequential, &causal];
+            checkers.extend(sessions.iter().map(|session| session as &dyn Checker));
+            let standalone_invalid: Vec<bool> =
+                checkers.iter().map(|checker| checker.check(&history).is_invalid()).collect();
+            assert!(standalone_invalid[0] || !standalone_invalid[1], "seed {seed}: linearizable, not sequential");
+            assert!(standalone_invalid[1] || !standalone_invalid[2], "seed {seed}: sequential, not causal");
+            assert!(
+                standalone_invalid[2] || standalone_invalid[3..].iter().all(|is_invalid| !is_invalid),
+                "seed {seed}: causal, {standalone_invalid:?}"
+            );
+            let verdicts = check_all_models(&history, &Limits::default());
+            for (model_verdict, (standalone_invalid, violation_count)) in
+                verdicts.rungs.iter().zip(standalone_invalid.into_iter().zip(&mut violation_counts))
+            {
+                assert_eq!(
+                    model_verdict.verdict.is_invalid(),
+                    standalone_invalid,
+                    "seed {seed}: {}",
+                    model_verdict.model
+                );
+                *violation_count += u64::from(standalone_invalid);
+            }
+        }
+        println!("violations per model: {violation_counts:?}");
+        assert!(violation_counts.windows(2).take(2).all(|pair| pair[0] >= pair[1]));
+    }
+}

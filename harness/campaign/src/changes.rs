@@ -1,0 +1,327 @@
+//! Compares a campaign's findings with those of an earlier campaign, and classifies each finding as new, ongoing or
+//! fixed.
+//!
+//! A finding is ongoing if the earlier campaign had a finding with the same signature and a subset of its fault
+//! families. An earlier finding can still exist even if no current seed triggers it. Its shrunk run is therefore
+//! replayed with small variations, and it counts as fixed only if no variation reproduces it.
+
+use std::path::{Component, Path, PathBuf};
+use std::time::SystemTime;
+
+use serde::{Deserialize, Serialize};
+
+use super::directory::{self, RESULTS_FILE};
+use super::findings::Finding;
+use super::outcome::Outcome;
+use super::regressions::{Regression, RegressionStatus};
+use super::spec::{Cell, Spec};
+use super::{CampaignError, archives, commits};
+#[doc(hidden)]
+pub use crate::compat::in_since::*;
+use crate::untrusted;
+
+/// The maximum number of campaigns kept in the history.
+const MAX_HISTORY_LEN: usize = 30;
+
+/// The status of one finding across campaigns.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FindingChange {
+    /// The title of the finding.
+    pub finding: String,
+    /// The date on which an ongoing finding first appeared, or on which a reappearing finding was last fixed. `None`
+    /// for a finding that has never been seen before.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<String>,
+    /// The reason why the finding's status is unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub why: Option<String>,
+}
+
+/// The changes in findings since an earlier campaign.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CampaignDiff {
+    /// The date of the earlier campaign.
+    pub date: String,
+    /// The commit that the earlier campaign tested.
+    pub commit: Option<String>,
+    /// The netsplit version that the earlier campaign used.
+    pub netsplit: String,
+    /// Findings that the earlier campaign did not have.
+    pub new: Vec<FindingChange>,
+    /// Earlier findings that still occur.
+    pub still: Vec<FindingChange>,
+    /// Earlier findings that no longer occur.
+    pub gone: Vec<FindingChange>,
+    /// Earlier findings whose status could not be determined.
+    pub unclear: Vec<FindingChange>,
+    /// Earlier findings that are not known to be fixed, with their files. These are the unclear findings and the
+    /// findings that this campaign did not test. The next campaign checks them again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub open: Vec<Finding>,
+    /// The latest commits since the earlier campaign, with their subjects. Empty unless there are new findings.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub commits: Vec<String>,
+}
+
+/// A one-line summary of a campaign, kept in the history of recent campaigns.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HistoryEntry {
+    /// The date of the campaign.
+    pub date: String,
+    /// The commit that the campaign tested.
+    pub commit: Option<String>,
+    /// The campaign's verdict.
+    pub verdict: String,
+    /// The number of runs.
+    pub runs: u64,
+    /// The total simulated time of the runs, in milliseconds.
+    pub simulated_ms: u64,
+    /// The number of findings.
+    pub findings: u64,
+    /// The titles of the new findings.
+    pub new: Vec<String>,
+    /// The titles of the fixed findings.
+    pub gone: Vec<String>,
+}
+
+/// The results and the directory of an earlier campaign.
+pub struct EarlierCampaign {
+    dir: PathBuf,
+    outcome: Outcome,
+}
+
+impl EarlierCampaign {
+    /// Reads a campaign from its directory or from its `results.json`. The files are untrusted.
+    pub(super) fn read(path: &Path) -> Result<EarlierCampaign, CampaignError> {
+        let file = if path.is_dir() { path.join(RESULTS_FILE) } else { path.to_owned() };
+        let outcome: Result<Outcome, _> = untrusted::read_json(&file);
+        let outcome = outcome.map_err(|error| {
+            CampaignError::Unusable(format!(
+                "{}: {error}; pass the output directory of a finished campaign",
+                file.display()
+            ))
+        })?;
+        let dir = file.parent().map(Path::to_owned).unwrap_or_default();
+        if let Some(text) = outcome.reported_strings().find(|text| !is_safe_text(text)) {
+            let message =
+                format!("{}: `{}` is too long or contains invalid characters", file.display(), text.escape_debug());
+            return Err(CampaignError::Unusable(message));
+        }
+        Ok(EarlierCampaign { dir, outcome })
+    }
+
+    /// Finds the most recent earlier campaign, either in `dir` or in a sibling directory for a campaign of the same
+    /// name.
+    pub(super) fn find_latest(dir: &Path, spec: &Spec) -> Option<EarlierCampaign> {
+        let pair_with_end_time = |path: PathBuf| {
+            let end_time = path.join(RESULTS_FILE).metadata().and_then(|file| file.modified()).ok()?;
+            Some((end_time, path))
+        };
+        let candidates = archives::archived_campaigns(dir).into_iter().chain(sibling_campaigns(dir, spec));
+        let mut candidates: Vec<(SystemTime, PathBuf)> = candidates.filter_map(pair_with_end_time).collect();
+        candidates.sort();
+        candidates.iter().rev().find_map(|(_, path)| EarlierCampaign::read(path).ok())
+    }
+
+    /// Compares the `findings` of the current campaign, whose directory is `dir`, with this earlier campaign.
+    ///
+    /// `replay` replays the capsule of each earlier finding that the current runs did not trigger. If the finding
+    /// reproduces, it is added to `findings` and its files are copied.
+    pub(super) fn compare(
+        &self,
+        spec: &Spec,
+        dir: &Path,
+        findings: &mut Vec<Finding>,
+        mut replay: impl FnMut(&Path, &Finding) -> Regression,
+    ) -> Result<CampaignDiff, CampaignError> {
+        let Outcome { date, commit, campaign, .. } = &self.outcome;
+        let (date, commit, netsplit) = (date.clone(), commit.clone(), campaign.netsplit.clone());
+        let mut diff = CampaignDiff { date, commit, netsplit, ..CampaignDiff::default() };
+        let earlier_findings: Vec<&Finding> = self.findings_and_unresolved().collect();
+        let matched_indices = match_findings(&earlier_findings, findings);
+        for (finding, matched_index) in findings.iter().zip(&matched_indices) {
+            match matched_index {
+                Some(matched_index) => diff
+                    .still
+                    .push(FindingChange::new(finding, Some(self.first_seen_date(earlier_findings[*matched_index])))),
+                None => diff.new.push(FindingChange::new(finding, self.last_fixed_date(finding))),
+            }
+        }
+        let unmatched_findings = earlier_findings
+            .iter()
+            .enumerate()
+            .filter(|(matched_index, _)| !matched_indices.contains(&Some(*matched_index)));
+        for (_, earlier_finding) in unmatched_findings {
+            let (first_seen_date, finding_dir) =
+                (Some(self.first_seen_date(earlier_finding)), self.finding_dir(earlier_finding));
+            let carry_over = || carry_over_finding(earlier_finding, finding_dir.as_deref(), dir);
+            if !is_tested(earlier_finding, spec) {
+                diff.open.push(carry_over()?);
+                continue;
+            }
+            let (status, reason) = match &finding_dir {
+                Some(finding_dir) => {
+                    let regression = replay(&finding_dir.join("capsule.json"), earlier_finding);
+                    (regression.kept, regression.why)
+                }
+                None => (
+                    RegressionStatus::Skipped,
+                    "not seen in this campaign, and no recorded run is available to replay".to_owned(),
+                ),
+            };
+            match status {
+                RegressionStatus::Same | RegressionStatus::Differs => {
+                    diff.gone.push(FindingChange::new(earlier_finding, None));
+                }
+                RegressionStatus::Broken => {
+                    diff.still.push(FindingChange::new(earlier_finding, first_seen_date));
+                    findings.push(carry_over()?);
+                }
+                RegressionStatus::Unreached | RegressionStatus::Stale | RegressionStatus::Skipped => {
+                    diff.unclear.push(FindingChange {
+                        why: Some(reason),
+                        ..FindingChange::new(earlier_finding, first_seen_date)
+                    });
+                    diff.open.push(carry_over()?);
+                }
+            }
+        }
+        if !diff.new.is_empty() {
+            diff.commits = diff.commit.as_deref().map(commits::log_since).unwrap_or_default();
+        }
+        Ok(diff)
+    }
+
+    /// Returns this campaign's findings, followed by the unresolved findings that it inherited.
+    fn findings_and_unresolved(&self) -> impl Iterator<Item = &Finding> {
+        self.outcome.findings.iter().chain(self.outcome.since.iter().flat_map(|since| &since.open))
+    }
+
+    /// Returns the directory of a finding's files, or `None` if it has no capsule or is outside the campaign directory.
+    fn finding_dir(&self, finding: &Finding) -> Option<PathBuf> {
+        let relative_dir = Path::new(finding.folder.as_ref()?);
+        let is_inside = relative_dir.components().all(|part| matches!(part, Component::Normal(_)));
+        let dir = self.dir.join(relative_dir);
+        (is_inside && dir.join("capsule.json").is_file()).then_some(dir)
+    }
+
+    /// Returns the date on which a finding of this campaign first appeared.
+    fn first_seen_date(&self, finding: &Finding) -> String {
+        let title = finding.title();
+        let mut changes = self.outcome.since.iter().flat_map(|since| since.still.iter().chain(&since.unclear));
+        let ongoing_change = changes.find(|change| change.finding == title);
+        ongoing_change.and_then(|change| change.since.clone()).unwrap_or_else(|| self.outcome.date.clone())
+    }
+
+    /// Returns the most recent date on which a reappearing finding was reported as fixed.
+    fn last_fixed_date(&self, finding: &Finding) -> Option<String> {
+        let title = finding.title();
+        self.outcome.nights.iter().rev().find(|entry| entry.gone.contains(&title)).map(|entry| entry.date.clone())
+    }
+}
+
+/// Returns the sibling directories that hold unsharded campaigns of the same name, such as `nightly-17` next to
+/// `nightly-0`. Returns nothing unless `dir` has a default directory name.
+fn sibling_campaigns(dir: &Path, spec: &Spec) -> Vec<PathBuf> {
+    let prefix = format!("{}-", spec.name);
+    let has_default_name =
+        |path: &Path| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(&prefix));
+    let parent = dir.parent().filter(|_| has_default_name(dir));
+    let entries = parent.and_then(|parent| parent.read_dir().ok()).into_iter().flatten().flatten();
+    let siblings = entries.map(|entry| entry.path()).filter(|path| has_default_name(path) && path != dir);
+    let is_same_unsharded_campaign = |path: &PathBuf| {
+        directory::read_spec(path).is_ok_and(|other| other.name == spec.name && !other.shard.is_partial())
+    };
+    siblings.filter(is_same_unsharded_campaign).collect()
+}
+
+/// Returns `true` if the campaign tests the system and workload in which the finding occurred.
+fn is_tested(finding: &Finding, spec: &Spec) -> bool {
+    let Cell { system, workload, .. } = &finding.first.cell;
+    spec.cells.iter().any(|cell| cell.system == *system && cell.workload == *workload)
+}
+
+/// Carries an earlier finding over to the campaign in `dir`, and copies the finding's files if it has any.
+fn carry_over_finding(finding: &Finding, source_dir: Option<&Path>, dir: &Path) -> Result<Finding, CampaignError> {
+    let Some(source_dir) = source_dir else { return Ok(Finding { folder: None, runs: 0, ..finding.clone() }) };
+    let name = source_dir.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
+    let name = format!("findings/earlier-{}", name.strip_prefix("earlier-").unwrap_or(&name));
+    directory::copy_files(source_dir, &dir.join(&name))?;
+    Ok(Finding { folder: Some(name), runs: 0, ..finding.clone() })
+}
+
+/// Returns the index of the matching entry in `earlier_findings` for each finding, or `None` for a new finding.
+///
+/// An exact match has the same signature and fault families. Failing that, an entry matches if it needs only a subset
+/// of the families and is not an exact match for another finding.
+fn match_findings(earlier_findings: &[&Finding], findings: &[Finding]) -> Vec<Option<usize>> {
+    let index = |predicate: &dyn Fn(usize, &Finding) -> bool| {
+        earlier_findings.iter().enumerate().position(|(index, earlier_findings)| predicate(index, earlier_findings))
+    };
+    let exact_match = |finding: &Finding| {
+        index(&|_, earlier_findings| {
+            earlier_findings.signature == finding.signature && earlier_findings.families == finding.families
+        })
+    };
+    let exact_matches: Vec<Option<usize>> = findings.iter().map(exact_match).collect();
+    let subset_match = |finding: &Finding| {
+        index(&|index, earlier_findings| {
+            let is_subset_match = earlier_findings.signature == finding.signature
+                && earlier_findings.families.is_subset(&finding.families);
+            is_subset_match && !exact_matches.contains(&Some(index))
+        })
+    };
+    findings.iter().zip(&exact_matches).map(|(finding, index)| index.or_else(|| subset_match(finding))).collect()
+}
+
+/// Returns `true` if `text` is short and has only the characters used in names, dates and commits. The text is printed
+/// to terminals and in Markdown.
+fn is_safe_text(text: &str) -> bool {
+    text.len() < 1000 && text.chars().all(|c| c.is_ascii_alphanumeric() || "-_/.,+() ".contains(c))
+}
+
+impl FindingChange {
+    fn new(finding: &Finding, since_date: Option<String>) -> FindingChange {
+        FindingChange { finding: finding.title(), since: since_date, why: None }
+    }
+}
+
+impl Outcome {
+    /// Stores the comparison with the `earlier` campaign, and appends this campaign to the history inherited from it.
+    pub fn record_history(&mut self, diff: Option<CampaignDiff>, earlier: Option<&EarlierCampaign>) {
+        self.since = diff;
+        let mut history = earlier.map(|earlier| earlier.outcome.nights.clone()).unwrap_or_default();
+        let titles_of = |changes: &[FindingChange]| changes.iter().map(|change| change.finding.clone()).collect();
+        let all_titles = || self.findings.iter().map(Finding::title).collect();
+        history.push(HistoryEntry {
+            date: self.date.clone(),
+            commit: self.commit.clone(),
+            verdict: self.verdict.clone(),
+            runs: self.runs.runs(),
+            simulated_ms: self.runs.simulated_ms,
+            findings: self.findings.len() as u64,
+            new: self.since.as_ref().map_or_else(all_titles, |diff| titles_of(&diff.new)),
+            gone: self.since.as_ref().map_or_else(Vec::new, |diff| titles_of(&diff.gone)),
+        });
+        history.drain(..history.len().saturating_sub(MAX_HISTORY_LEN));
+        self.nights = history;
+    }
+
+    /// Returns every string in these results that a later campaign may print.
+    fn reported_strings(&self) -> impl Iterator<Item = &str> {
+        let unresolved_findings = self.since.iter().flat_map(|since| &since.open);
+        let finding_strings = self.findings.iter().chain(unresolved_findings).flat_map(|finding| {
+            let signature = &finding.signature;
+            let names = [&signature.system, &signature.checker, &signature.anomaly];
+            names.into_iter().chain(&finding.families)
+        });
+        let history_strings = self.nights.iter().flat_map(|entry| {
+            let fields = [&entry.date, &entry.verdict].into_iter().chain(&entry.commit);
+            fields.chain(&entry.new).chain(&entry.gone)
+        });
+        let changes = self.since.iter().flat_map(|since| since.still.iter().chain(&since.unclear));
+        let change_strings = changes.flat_map(|change| change.since.iter().chain([&change.finding]));
+        let header_strings = [&self.date, &self.campaign.netsplit].into_iter().chain(&self.commit);
+        header_strings.chain(finding_strings).chain(history_strings).chain(change_strings).map(String::as_str)
+    }
+}

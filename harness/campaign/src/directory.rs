@@ -1,0 +1,137 @@
+//! A campaign's output directory: its files, and how a campaign is started or resumed in it.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+use super::journal::Journal;
+use super::spec::{FILE_TYPE, Spec};
+use super::{CampaignError, archives};
+use crate::capsule;
+#[doc(hidden)]
+pub use crate::compat::in_folder::*;
+use crate::report::format_count;
+use crate::untrusted;
+
+/// The file that holds the campaign's specification.
+pub(super) const SPEC_FILE: &str = "campaign.json";
+
+/// The journal of finished runs, with one run per line.
+pub(super) const JOURNAL_FILE: &str = "runs.jsonl";
+
+/// The file that holds the campaign's outcome. It is written last.
+pub(super) const RESULTS_FILE: &str = "results.json";
+
+/// The campaign's remaining files and directories.
+pub(super) const OTHER_ENTRIES: [&str; 5] = ["findings", "issues", "junit.xml", "summary.md", JOURNAL_FILE];
+
+/// The journal of a campaign that was just started or resumed.
+pub(super) struct OpenJournal {
+    /// The journal to append finished runs to.
+    pub(super) journal: Journal,
+    /// The number of runs that are already in the journal.
+    pub(super) completed_runs: u64,
+    /// The lowest run number that may not be in the journal yet.
+    pub(super) next_run: u64,
+}
+
+/// Returns the default output directory for a campaign.
+pub fn default_dir(spec: &Spec) -> PathBuf {
+    let shard_suffix = if spec.shard.is_partial() {
+        format!("-shard-{}-of-{}", spec.shard.index(), spec.shard.count())
+    } else {
+        String::new()
+    };
+    Path::new("results/campaigns").join(format!("{}-{}{shard_suffix}", spec.name, spec.first_seed))
+}
+
+/// Starts a new campaign in `dir`. A finished campaign in the directory is archived first, and an unfinished campaign
+/// is an error.
+pub(super) fn start_campaign(dir: &Path, spec: &Spec) -> Result<OpenJournal, CampaignError> {
+    let has_ended = dir.join(RESULTS_FILE).exists() || archives::incomplete_archive(dir).is_some();
+    if dir.join(SPEC_FILE).exists() && !has_ended {
+        return Err(CampaignError::Unusable(format!(
+            "{} contains an unfinished campaign; add --resume to continue it, delete the directory, or choose a different --out",
+            dir.display()
+        )));
+    }
+    archives::archive(dir)?;
+    write_atomic(dir, SPEC_FILE, &spec_json(spec))?;
+    let journal = Journal::create(&dir.join(JOURNAL_FILE))?;
+    Ok(OpenJournal { journal, completed_runs: 0, next_run: 0 })
+}
+
+/// Resumes an interrupted campaign, or starts a new campaign if the directory has none.
+pub(super) fn resume_campaign(dir: &Path, spec: &Spec) -> Result<OpenJournal, CampaignError> {
+    if !dir.join(SPEC_FILE).exists() || archives::incomplete_archive(dir).is_some() {
+        return start_campaign(dir, spec);
+    }
+    let saved_spec = read_spec(dir)?;
+    if !saved_spec.is_same_as(spec) {
+        return Err(CampaignError::Unusable(format!(
+            "{} contains a different campaign ({}, seeds {}); --resume requires the same options as the original command",
+            dir.display(),
+            format_count(saved_spec.cells.len(), "scenario"),
+            saved_spec.format_seeds()
+        )));
+    }
+    if !dir.join(JOURNAL_FILE).exists() {
+        let journal = Journal::create(&dir.join(JOURNAL_FILE))?;
+        return Ok(OpenJournal { journal, completed_runs: 0, next_run: 0 });
+    }
+    let resume_result = Journal::resume(&dir.join(JOURNAL_FILE), spec);
+    let (journal, completed_runs, next_run) =
+        resume_result.map_err(|error| CampaignError::Unusable(error.to_string()))?;
+    Ok(OpenJournal { journal, completed_runs, next_run })
+}
+
+/// Reads the campaign specification in `dir`. Fails if it is missing, invalid or from an incompatible version.
+pub(super) fn read_spec(dir: &Path) -> Result<Spec, CampaignError> {
+    let path = dir.join(SPEC_FILE);
+    let file_error = |reason: &dyn std::fmt::Display| CampaignError::Unusable(format!("{}: {reason}", path.display()));
+    let spec: Spec = untrusted::read_json(&path).map_err(|error| match error.kind() {
+        ErrorKind::NotFound => file_error(&"file not found; pass an output directory of `netsplit campaign`"),
+        _ => file_error(&error),
+    })?;
+    if spec.what != FILE_TYPE || spec.cells.is_empty() {
+        return Err(file_error(&"not a netsplit campaign"));
+    }
+    if !spec.is_version_compatible() {
+        let (saved_version, current_version) = (spec.netsplit.escape_debug(), env!("CARGO_PKG_VERSION"));
+        return Err(file_error(&format_args!(
+            "netsplit {saved_version} started this campaign, and version {current_version} may generate different runs; use version {saved_version}"
+        )));
+    }
+    Ok(spec)
+}
+
+/// Creates an output directory, if it does not exist.
+pub(super) fn create_dir(dir: &Path) -> Result<(), CampaignError> {
+    capsule::create_output_dir(dir).map_err(CampaignError::Unusable)
+}
+
+/// Writes a file atomically.
+pub(super) fn write_atomic(dir: &Path, name: &str, text: &str) -> Result<(), CampaignError> {
+    let path = dir.join(name);
+    capsule::write_atomically(&path, text).map_err(|error| CampaignError::Files(path, error))
+}
+
+/// Serializes the specification for the [`SPEC_FILE`] file.
+pub(super) fn spec_json(spec: &Spec) -> String {
+    serde_json::to_string_pretty(spec).expect("a campaign has a JSON form") + "\n"
+}
+
+/// Copies the regular files of one directory to another, without recursing.
+pub(super) fn copy_files(from: &Path, to: &Path) -> Result<(), CampaignError> {
+    let result = fs::create_dir_all(to).and_then(|()| {
+        for entry in fs::read_dir(from)? {
+            let entry = entry?;
+            // Skip symlinks, which could point outside the campaign.
+            if entry.file_type()?.is_file() {
+                fs::copy(entry.path(), to.join(entry.file_name()))?;
+            }
+        }
+        Ok(())
+    });
+    result.map_err(|error| CampaignError::Files(to.into(), error))
+}

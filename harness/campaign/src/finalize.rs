@@ -1,0 +1,218 @@
+//! Turns a campaign's finished runs into findings and output files. Single-machine campaigns and merged campaigns share
+//! this code.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use super::changes::EarlierCampaign;
+use super::clock::BudgetClock;
+use super::directory::{self, JOURNAL_FILE, RESULTS_FILE, write_atomic};
+use super::findings::{self, Finding, PendingFinding};
+use super::outcome::{KnownBugs, MissingParts, Outcome};
+use super::pool::Pool;
+use super::protocol::{Reply, Request, ShrinkRequest, ShrinkSummary};
+use super::run::Event;
+use super::spec::Spec;
+use super::worker::WorkerError;
+use super::{CampaignError, github, junit, summary};
+use crate::jobs::{Jobs, JobsError};
+use crate::untrusted;
+
+/// The file that describes a finding in its directory. If the file exists, the finding does not need to be shrunk
+/// again.
+const FINDING_FILE: &str = "finding.json";
+
+/// The inputs for computing a campaign's outcome from its finished runs.
+pub(super) struct Finalizer<'a> {
+    pub(super) spec: &'a Spec,
+    /// The campaign's directory, which contains the journal and receives all output files.
+    pub(super) dir: &'a Path,
+    /// Directories of other shards. Findings that were already shrunk there are copied instead of being shrunk again.
+    pub(super) shard_dirs: &'a [PathBuf],
+    pub(super) jobs: &'a Jobs<'a>,
+    pub(super) clock: &'a BudgetClock,
+    /// The campaign to compare with. Defaults to the previous campaign in the same location.
+    pub(super) baseline: Option<EarlierCampaign>,
+    /// The reason that the runs ended early, if the campaign was interrupted.
+    pub(super) interruption_reason: Option<String>,
+}
+
+impl Finalizer<'_> {
+    /// Collects the findings and writes all files that are derived from the runs.
+    ///
+    /// If the campaign was interrupted, this writes the partial results and returns an error. Only a completed campaign
+    /// has a [`RESULTS_FILE`] file.
+    pub(super) fn run(
+        self,
+        known_bugs: KnownBugs,
+        mut gaps: MissingParts,
+        on_event: &mut dyn FnMut(Event<'_>),
+    ) -> Result<Outcome, CampaignError> {
+        let Finalizer { spec, dir, jobs, .. } = self;
+        let journal_path = dir.join(JOURNAL_FILE);
+        let (should_stop, search_abandoned) = (|| (jobs.stop)() || self.clock.is_expired(), AtomicBool::new(false));
+        let (clock, is_interrupted, parallelism) = (self.clock, jobs.stop, jobs.at_a_time);
+        let pool = Pool::new(spec.limits, &should_stop);
+        let shrinker = FindingShrinker {
+            spec,
+            dir,
+            shard_dirs: self.shard_dirs,
+            clock,
+            parallelism,
+            pool,
+            is_interrupted,
+            search_abandoned: &search_abandoned,
+        };
+        let mut all_findings = findings::group_runs(&journal_path, |pending| {
+            on_event(Event::Shrinks(pending.len()));
+            let batch_result = jobs.try_map(pending, |candidate| shrinker.load_or_shrink(candidate, pending.len()));
+            match batch_result {
+                Ok(batch_result) => Ok(batch_result),
+                Err(JobsError::Failed(error)) => Err(error),
+                // After a stop, no new search runs. This only loads the findings that were shrunk before the stop.
+                Err(JobsError::Stopped { .. }) => {
+                    pending.iter().map(|candidate| shrinker.load_or_shrink(candidate, pending.len())).collect()
+                }
+            }
+        })?;
+        let baseline = if spec.shard.is_partial() {
+            None
+        } else {
+            self.baseline.or_else(|| EarlierCampaign::find_latest(dir, spec))
+        };
+        let changes = baseline.as_ref().map(|baseline| {
+            baseline.compare(spec, dir, &mut all_findings, |file, finding| {
+                on_event(Event::TriesAgain(finding));
+                shrinker.pool.replay_for(file, &finding.signature, parallelism)
+            })
+        });
+        let changes = changes.transpose()?;
+        let shrink_interrupted_message = || "interrupted while shrinking; all runs are complete".to_owned();
+        let interruption_reason = self
+            .interruption_reason
+            .clone()
+            .or_else(|| search_abandoned.load(Ordering::Relaxed).then(shrink_interrupted_message));
+        gaps.cut_short.extend(interruption_reason.clone());
+        let mut outcome = Outcome::from_journal(spec, &journal_path, all_findings, known_bugs, gaps)?;
+        if !spec.shard.is_partial() {
+            outcome.record_history(changes, baseline.as_ref());
+        }
+        let issues_dir = dir.join("issues");
+        for (issue, number) in github::issues(&outcome, usize::MAX).iter().zip(1..) {
+            directory::create_dir(&issues_dir)?;
+            write_atomic(&issues_dir, &format!("{number:03}.md"), &format!("# {}\n\n{}", issue.title, issue.body))?;
+        }
+        write_atomic(dir, "junit.xml", &junit::render_xml(&outcome))?;
+        write_atomic(dir, SUMMARY_FILE, &summary::render_markdown(&outcome))?;
+        if let Some(reason) = interruption_reason {
+            let summary_file = dir.join(SUMMARY_FILE);
+            let message =
+                format!("{reason}; partial results are in {}; add --resume to continue", summary_file.display());
+            return Err(CampaignError::Stopped(message));
+        }
+        write_atomic(dir, RESULTS_FILE, &outcome.to_json())?;
+        Ok(outcome)
+    }
+}
+
+/// The file name of the human-readable summary.
+pub(super) const SUMMARY_FILE: &str = "summary.md";
+
+/// Shrinks the first run of each finding.
+struct FindingShrinker<'a> {
+    spec: &'a Spec,
+    dir: &'a Path,
+    shard_dirs: &'a [PathBuf],
+    clock: &'a BudgetClock,
+    parallelism: usize,
+    pool: Pool<'a>,
+    is_interrupted: &'a (dyn Fn() -> bool + Sync),
+    /// Whether any search was abandoned because the campaign was interrupted.
+    search_abandoned: &'a AtomicBool,
+}
+
+impl FindingShrinker<'_> {
+    /// Returns the finding for a pending run, reusing a saved result if there is one. `batch_size` is the number of
+    /// searches that share the time budget.
+    fn load_or_shrink(&self, pending: &PendingFinding, batch_size: usize) -> Result<Finding, CampaignError> {
+        let dir_name = pending.dir_name();
+        let finding_dir = self.dir.join("findings").join(&dir_name);
+        let existing_dir = self.shard_dirs.iter().map(|shard_dir| shard_dir.join("findings").join(&dir_name));
+        let existing_dir = existing_dir.into_iter().find(|shard_dir| shard_dir.join(FINDING_FILE).exists());
+        if let (Some(shard_dir), false) = (existing_dir, finding_dir.join(FINDING_FILE).exists()) {
+            directory::copy_files(&shard_dir, &finding_dir)?;
+        }
+        if finding_dir.join(FINDING_FILE).exists() {
+            return load_saved_finding(&finding_dir.join(FINDING_FILE), pending);
+        }
+        let finding = self.shrink(pending, &finding_dir, &dir_name, batch_size);
+        if finding.folder.is_some() {
+            write_atomic(&finding_dir, FINDING_FILE, &untrusted::pretty_json(&finding))?;
+        }
+        Ok(finding)
+    }
+
+    /// Shrinks the run. If shrinking fails, saves the original run instead. If that also fails, returns a finding
+    /// without files.
+    fn shrink(&self, pending: &PendingFinding, dir: &Path, dir_name: &str, batch_size: usize) -> Finding {
+        let make_finding = |shrunk: Option<ShrinkSummary>, not_shrunk_reason, has_dir: bool| Finding {
+            signature: pending.signature.clone(),
+            families: shrunk.as_ref().map_or_else(|| pending.families.clone(), |shrunk| shrunk.families.clone()),
+            runs: 0,
+            first: pending.first.clone(),
+            shown_by: BTreeMap::new(),
+            shrunk,
+            not_shrunk: not_shrunk_reason,
+            folder: has_dir.then(|| format!("findings/{dir_name}")),
+        };
+        if !pending.is_shrunk {
+            return make_finding(None, Some("the campaign reached its limit on findings to shrink".into()), false);
+        }
+        let time_limit = self.clock.time_per_search(batch_size, self.parallelism);
+        let max_candidates =
+            if time_limit.is_some_and(|time_limit| time_limit.is_zero()) { 0 } else { self.spec.candidates };
+        let request_shrink = |max_candidates| {
+            let request = Request::Shrink(ShrinkRequest {
+                draw: self.spec.run_params(&pending.first.cell, pending.first.seed),
+                without_faults: pending.families.is_empty(),
+                signature: pending.signature.clone(),
+                most: max_candidates,
+                most_ms: time_limit.map(|time_limit| u64::try_from(time_limit.as_millis()).unwrap_or(u64::MAX)),
+                folder: dir.to_owned(),
+                name: Path::new("findings").join(dir_name),
+            });
+            match self.pool.send(&request, false) {
+                Ok(Reply::Shrunk(shrunk)) => Ok(shrunk),
+                Ok(Reply::Failed(reason)) => Err(reason),
+                Ok(unexpected_reply) => Err(format!("unexpected response from a worker process: {unexpected_reply:?}")),
+                Err(worker_error) => {
+                    let was_interrupted = worker_error == WorkerError::Stopped && (self.is_interrupted)();
+                    self.search_abandoned.fetch_or(was_interrupted, Ordering::Relaxed);
+                    Err(worker_error.to_string())
+                }
+            }
+        };
+        let reason = match request_shrink(max_candidates) {
+            Ok(shrunk) => return make_finding(Some(shrunk), None, true),
+            Err(reason) => format!("shrinking failed: {reason}"),
+        };
+        match request_shrink(0) {
+            Ok(original_run) => make_finding(Some(original_run), Some(reason), true),
+            Err(_) => make_finding(None, Some(reason), false),
+        }
+    }
+}
+
+/// Loads the finding that an earlier search saved at `path`.
+fn load_saved_finding(path: &Path, pending: &PendingFinding) -> Result<Finding, CampaignError> {
+    let file_error = |reason: &dyn std::fmt::Display| {
+        CampaignError::Unusable(format!(
+            "{}: {reason}; delete its directory to shrink the finding again",
+            path.display()
+        ))
+    };
+    let finding: Finding = untrusted::read_json(path).map_err(|error| file_error(&error))?;
+    let is_match = finding.signature == pending.signature && finding.first == pending.first;
+    if is_match { Ok(finding) } else { Err(file_error(&"the file describes a different finding")) }
+}

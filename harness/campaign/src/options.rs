@@ -1,0 +1,276 @@
+//! Campaign options, from a TOML file or from command-line flags. Flags override the file, and omitted options have
+//! defaults.
+//!
+//! ```toml
+//! name = "nightly"
+//! systems = ["raft", "quorum"]
+//! nemeses = ["partition,crash", "swarm"]
+//! seeds = "0..200"
+//! budget = "30m"
+//! ```
+
+use std::ops::{Range, RangeInclusive};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde::{Deserialize, Deserializer};
+
+use crate::real_duration;
+use crate::untrusted::format_toml_error;
+
+/// The allowed range of the per-run memory limit, in MiB.
+const MEMORY_MIB_RANGE: RangeInclusive<u64> = 64..=1_048_576;
+
+/// The allowed range of the number of canary runs.
+const CANARY_RUNS_RANGE: RangeInclusive<u64> = 1..=10_000_000;
+
+/// The options of a campaign, as specified in a file or with flags.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, clap::Args)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
+#[command(next_help_heading = "Scenarios")]
+pub struct CampaignOptions {
+    /// Campaign name, used in reports and in the name of the output directory [default: the name of the campaign file,
+    /// or "campaign" if there is no file]
+    #[arg(long)]
+    pub name: Option<String>,
+    /// Config file that describes your own server, such as netsplit.toml
+    #[arg(long = "config", alias = "cluster", value_name = "FILE", conflicts_with = "systems")]
+    #[serde(rename = "config", alias = "cluster")]
+    pub cluster: Option<PathBuf>,
+    /// Systems to test, separated by commas [default: every example system that has no deliberate bug]
+    #[arg(long, value_delimiter = ',')]
+    pub systems: Vec<String>,
+    /// Workloads to run, separated by commas [default: the workloads that each system supports]
+    #[arg(long, value_delimiter = ',')]
+    pub workloads: Vec<String>,
+    /// Faults to inject, such as `partition+crash,swarm`. Each comma-separated entry is tested separately. Use `+` to
+    /// inject several faults in the same run [default: `swarm` (a random mix of faults), plus a few specific faults
+    /// that depend on the system]
+    #[arg(long, value_delimiter = ',')]
+    pub nemeses: Vec<String>,
+    /// Also inject faults that the system does not claim to tolerate
+    #[arg(long = "unclaimed-faults", alias = "beyond")]
+    #[serde(rename = "unclaimed-faults", alias = "beyond")]
+    pub beyond: bool,
+    /// Seeds to run for each scenario. For example, `0..50` runs seeds 0 through 49. An open-ended range such as `17..`
+    /// requires --budget [default: 0..8]
+    #[arg(long, value_parser = parse_seeds)]
+    #[serde(deserialize_with = "deserialize_seeds")]
+    pub seeds: Option<Seeds>,
+    /// Wall-clock time limit for the whole campaign, such as `30m`. If any run fails, the last quarter of this time is
+    /// reserved for shrinking the failing runs to minimal examples
+    #[arg(long, value_parser = real_duration::parse)]
+    #[serde(deserialize_with = "deserialize_duration")]
+    pub budget: Option<Duration>,
+    /// Number of nodes [default: 5, or the number in the config file]
+    #[arg(long)]
+    pub nodes: Option<usize>,
+    /// Number of clients [default: 10]
+    #[arg(long)]
+    pub clients: Option<usize>,
+    /// How long clients send requests in each run, in simulated time [default: 15s]
+    #[arg(long = "duration", alias = "time-limit", value_name = "DURATION", value_parser = real_duration::parse)]
+    #[serde(rename = "duration", alias = "time-limit", deserialize_with = "deserialize_duration")]
+    pub time_limit: Option<Duration>,
+    /// Total operations per simulated second, across all clients [default: 70]
+    #[arg(long)]
+    pub rate: Option<u32>,
+    /// Wall-clock time limit for one run. A run that takes longer is killed and reported as a hang [default: 60s, or 5m
+    /// for real programs]
+    #[arg(help_heading = "Execution", long, value_parser = real_duration::parse)]
+    #[serde(deserialize_with = "deserialize_duration")]
+    pub run_timeout: Option<Duration>,
+    /// Memory limit for one run, in MiB. A run that exceeds the limit is killed [default: 2048]
+    #[arg(help_heading = "Execution", long, value_parser = clap::value_parser!(u64).range(MEMORY_MIB_RANGE))]
+    #[serde(deserialize_with = "deserialize_memory")]
+    pub memory: Option<u64>,
+    /// Number of runs for the canary self-check, which confirms that netsplit can detect a rare bug. These runs test a
+    /// built-in system with a deliberate bug (the canary) that appears about 1% of the time [default: 1000]
+    #[arg(help_heading = "Execution", long, value_parser = clap::value_parser!(u64).range(CANARY_RUNS_RANGE))]
+    #[serde(deserialize_with = "deserialize_canary_runs")]
+    pub canary_runs: Option<u64>,
+    /// Maximum number of attempts to make when shrinking a failing run to a minimal example [default: 2000, or 200 for
+    /// real programs]
+    #[arg(help_heading = "Execution", long)]
+    pub candidates: Option<usize>,
+    /// Directory that contains the regression tests. These tests run at the start of the campaign [default:
+    /// netsplit-regressions, if it exists]
+    #[arg(help_heading = "Execution", long, value_name = "DIR")]
+    pub regressions: Option<PathBuf>,
+    /// File that lists known issues. A failure that matches a known issue does not fail the campaign [default:
+    /// netsplit-accepted.toml, if it exists]
+    #[arg(help_heading = "Execution", long, value_name = "FILE")]
+    pub accepted: Option<PathBuf>,
+}
+
+/// A range of seeds, which may be unbounded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Seeds {
+    /// The first seed.
+    pub first: u64,
+    /// The number of seeds, or `None` if the range is unbounded.
+    pub count: Option<u64>,
+}
+
+impl From<Range<u64>> for Seeds {
+    fn from(range: Range<u64>) -> Seeds {
+        Seeds { first: range.start, count: Some(range.end - range.start) }
+    }
+}
+
+impl CampaignOptions {
+    /// Parses the text of a campaign file. The error includes the line number and the reason.
+    pub fn parse(text: &str) -> Result<CampaignOptions, String> {
+        toml::from_str(text).map_err(|error| format_toml_error(text, &error))
+    }
+
+    /// Merges two sets of options. Values that are set in `self` take precedence over `other`.
+    #[must_use]
+    pub fn or(self, other: CampaignOptions) -> CampaignOptions {
+        let non_empty_or = |preferred: Vec<String>, other| if preferred.is_empty() { other } else { preferred };
+        CampaignOptions {
+            name: self.name.or(other.name),
+            cluster: self.cluster.or(other.cluster),
+            systems: non_empty_or(self.systems, other.systems),
+            workloads: non_empty_or(self.workloads, other.workloads),
+            nemeses: non_empty_or(self.nemeses, other.nemeses),
+            beyond: self.beyond || other.beyond,
+            seeds: self.seeds.or(other.seeds),
+            budget: self.budget.or(other.budget),
+            nodes: self.nodes.or(other.nodes),
+            clients: self.clients.or(other.clients),
+            time_limit: self.time_limit.or(other.time_limit),
+            rate: self.rate.or(other.rate),
+            run_timeout: self.run_timeout.or(other.run_timeout),
+            memory: self.memory.or(other.memory),
+            canary_runs: self.canary_runs.or(other.canary_runs),
+            candidates: self.candidates.or(other.candidates),
+            regressions: self.regressions.or(other.regressions),
+            accepted: self.accepted.or(other.accepted),
+        }
+    }
+}
+
+/// Parses a single seed (`7`), a half-open range (`0..50`) or an unbounded range (`17..`).
+fn parse_seeds(text: &str) -> Result<Seeds, String> {
+    let Some(first_seed) = text.trim().strip_suffix("..") else {
+        return crate::plan::seeds::parse(text.trim()).map(Seeds::from);
+    };
+    let first_seed = first_seed.parse().map_err(|error| format!("invalid seed `{first_seed}`: {error}"))?;
+    Ok(Seeds { first: first_seed, count: None })
+}
+
+fn deserialize_seeds<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Seeds>, D::Error> {
+    let text = String::deserialize(deserializer)?;
+    parse_seeds(&text).map(Some).map_err(serde::de::Error::custom)
+}
+
+fn deserialize_duration<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {
+    let text = String::deserialize(deserializer)?;
+    real_duration::parse(&text).map(Some).map_err(serde::de::Error::custom)
+}
+
+fn deserialize_memory<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+    check_range(u64::deserialize(deserializer)?, &MEMORY_MIB_RANGE)
+}
+
+fn deserialize_canary_runs<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+    check_range(u64::deserialize(deserializer)?, &CANARY_RUNS_RANGE)
+}
+
+fn check_range<E: serde::de::Error>(number: u64, range: &RangeInclusive<u64>) -> Result<Option<u64>, E> {
+    let (min, max) = (range.start(), range.end());
+    let range_error = || E::custom(format!("{number} is not in {min}..={max}"));
+    range.contains(&number).then_some(Some(number)).ok_or_else(range_error)
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{Args, FromArgMatches};
+
+    use super::*;
+
+    const REFERENCE_DOC: &str = include_str!("../../docs/campaign-file.md");
+
+    #[test]
+    fn the_reference_documents_every_key_with_a_default_and_a_valid_example() {
+        let error = toml::from_str::<CampaignOptions>("unknown = 1").expect_err("the key is unknown");
+        let (_, key_list) = error.message().split_once("expected one of").expect("serde lists the keys");
+        let mut accepted_keys: Vec<&str> = key_list.split('`').skip(1).step_by(2).collect();
+        let mut documented_keys = Vec::new();
+        for entry in REFERENCE_DOC.split("\n### `").skip(1) {
+            let (key, text) = entry.split_once('`').expect("the heading is a key");
+            documented_keys.push(key);
+            documented_keys.extend(text.split("Also accepted as `").skip(1).filter_map(|rest| rest.split('`').next()));
+            assert!(text.contains(". Default: "), "`{key}` needs a type and a default");
+            let example = text.split("```").nth(1).and_then(|block| block.strip_prefix("toml"));
+            let example = example.unwrap_or_else(|| panic!("`{key}` needs an example"));
+            assert!(example.contains(&format!("\n{key} = ")), "the example does not set `{key}`");
+            CampaignOptions::parse(example).unwrap_or_else(|error| panic!("the example of `{key}`: {error}"));
+        }
+        accepted_keys.sort_unstable();
+        documented_keys.sort_unstable();
+        assert_eq!(documented_keys, accepted_keys);
+    }
+
+    #[test]
+    fn config_and_duration_also_accept_their_older_names() {
+        let expected = CampaignOptions {
+            cluster: Some("a.toml".into()),
+            time_limit: Some(Duration::from_secs(3)),
+            ..CampaignOptions::default()
+        };
+        for (config_key, duration_key) in [("config", "duration"), ("cluster", "time-limit")] {
+            let file_options = CampaignOptions::parse(&format!("{config_key} = 'a.toml'\n{duration_key} = '3s'"));
+            assert_eq!(file_options.as_ref(), Ok(&expected));
+            let command = CampaignOptions::augment_args(clap::Command::new("campaign"));
+            let arg_matches = command.try_get_matches_from([
+                "campaign",
+                &format!("--{config_key}=a.toml"),
+                &format!("--{duration_key}=3s"),
+            ]);
+            assert_eq!(CampaignOptions::from_arg_matches(&arg_matches.unwrap()).unwrap(), expected);
+        }
+    }
+
+    #[test]
+    fn flags_override_the_file() {
+        let file_options: CampaignOptions = toml::from_str(
+            "name = \"nightly\"\nsystems = [\"raft\"]\nnemeses = [\"partition,crash\"]\nseeds = \"5..9\"\nbudget = \"30m\"\n",
+        )
+        .expect("the TOML is valid");
+        assert_eq!(file_options.seeds, Some(Seeds { first: 5, count: Some(4) }));
+        assert_eq!(file_options.budget, Some(Duration::from_mins(30)));
+        let merged_options =
+            CampaignOptions { seeds: Some((0..2).into()), ..CampaignOptions::default() }.or(file_options);
+        assert_eq!((merged_options.seeds, merged_options.name.as_deref()), (Some((0..2).into()), Some("nightly")));
+        assert_eq!(
+            (merged_options.systems, merged_options.nemeses),
+            (vec!["raft".to_owned()], vec!["partition,crash".to_owned()])
+        );
+    }
+
+    #[test]
+    fn rejects_invalid_keys_and_values() {
+        for (invalid_toml, expected) in [
+            ("sedes = \"1\"", "sedes"),
+            ("seeds = \"9..5\"", "is empty"),
+            ("budget = \"soon\"", "line 1"),
+            ("budget = \"500000000000years\"", "the limit is 366 days"),
+            ("memory = 0", "0 is not in 64..=1048576"),
+            ("canary-runs = 0", "0 is not in 1..=10000000"),
+        ] {
+            let error = toml::from_str::<CampaignOptions>(invalid_toml).expect_err("the file is invalid").to_string();
+            assert!(error.contains(expected), "{error}");
+        }
+        assert_eq!(parse_seeds("17.."), Ok(Seeds { first: 17, count: None }));
+    }
+
+    #[test]
+    fn suggests_a_key_in_a_campaign_file() {
+        for (key, expected) in [("sedes", "seeds"), ("nemesis", "nemeses"), ("run_timeout", "run-timeout")] {
+            let error = CampaignOptions::parse(&format!("name = 'a'\n{key} = '1'")).expect_err("the key is unknown");
+            assert!(error.starts_with(&format!("line 2: unknown key `{key}` (did you mean `{expected}`?)")), "{error}");
+        }
+    }
+}

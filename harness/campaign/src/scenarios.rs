@@ -1,0 +1,176 @@
+//! Selects a campaign's scenarios: every compatible combination of system, workload and nemesis for which the system
+//! claims a guarantee.
+
+use std::collections::BTreeSet;
+
+use netsplit_runtime::system::System;
+use netsplit_workloads::Workload;
+
+use super::spec::Cell;
+#[doc(hidden)]
+pub use crate::compat::in_cells::*;
+use crate::plan::default_mix;
+use crate::registry::{Registry, UnknownNameError};
+
+/// The user's selection of systems, workloads and nemeses. An empty list selects the defaults.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ScenarioSelection {
+    /// The systems to test. Defaults to all systems except the buggy variants.
+    pub systems: Vec<String>,
+    /// The workloads to run. Defaults to all workloads that each system supports.
+    pub workloads: Vec<String>,
+    /// The nemeses to use. Each entry is a list of names joined by `+` or commas. Defaults to
+    /// [`default_mix::campaign_nemeses`].
+    pub nemeses: Vec<String>,
+    /// Whether to include scenarios for which the system claims no guarantee.
+    pub beyond: bool,
+}
+
+/// The scenarios that a selection expands to.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SelectedScenarios {
+    /// The scenarios to run.
+    pub cells: Vec<Cell>,
+    /// A message for each skipped scenario, with the reason.
+    pub left_out: Vec<String>,
+}
+
+impl ScenarioSelection {
+    /// Expands the selection to all compatible scenarios. Fails if a name is not registered.
+    pub fn expand(&self, registry: &Registry) -> Result<SelectedScenarios, UnknownNameError> {
+        let systems = look_up_all(&self.systems, |name| registry.system(name))?;
+        let workloads = look_up_all(&self.workloads, |name| registry.workload(name))?;
+        let requested_nemeses: Vec<String> =
+            self.nemeses.iter().map(|names| registry.normalize_nemeses(names)).collect::<Result<_, _>>()?;
+        let is_correct = |system: &&&System| !system.claims.iter().any(|claim| claim.weakened);
+        let systems = systems.unwrap_or_else(|| registry.systems().iter().filter(is_correct).copied().collect());
+        let mut scenarios = SelectedScenarios::default();
+        for system in systems {
+            let has_explicit_workloads = workloads.is_some();
+            let default_nemeses = default_mix::campaign_nemeses(system)
+                .into_iter()
+                .filter(|nemesis| claims_guarantee_under(system, nemesis, registry));
+            let nemeses =
+                if requested_nemeses.is_empty() { default_nemeses.collect() } else { requested_nemeses.clone() };
+            for workload in workloads.clone().unwrap_or_else(|| default_mix::rotated_workloads(registry, system)) {
+                match registry.check_supported(workload, system) {
+                    Ok(()) => nemeses.iter().for_each(|nemesis| {
+                        scenarios.add(
+                            system,
+                            workload,
+                            nemesis,
+                            claims_guarantee_under(system, nemesis, registry) || self.beyond,
+                        );
+                    }),
+                    Err(error) if has_explicit_workloads => scenarios.left_out.push(error.to_string()),
+                    Err(_) => {}
+                }
+            }
+        }
+        Ok(scenarios)
+    }
+}
+
+impl SelectedScenarios {
+    fn add(&mut self, system: &System, workload: &Workload, nemesis: &str, should_run: bool) {
+        let cell = Cell { system: system.name.into(), workload: workload.name.into(), nemesis: nemesis.into() };
+        if should_run {
+            // Run a duplicate scenario only once, so that its seeds are not counted twice.
+            if !self.cells.contains(&cell) {
+                self.cells.push(cell);
+            }
+        } else {
+            self.left_out.push(format!(
+                "{cell}: `{}` makes no guarantee under these faults; add --unclaimed-faults to run it anyway",
+                system.name
+            ));
+        }
+    }
+}
+
+/// Returns `true` if the system claims any guarantee under the nemesis.
+fn claims_guarantee_under(system: &System, nemesis: &str, registry: &Registry) -> bool {
+    let selected_nemeses = registry.parse_nemesis_list(nemesis).unwrap_or_default();
+    let families: BTreeSet<&str> =
+        selected_nemeses.into_iter().flat_map(|entry| entry.families.iter().copied()).collect();
+    system.claim_under(&families.into_iter().collect::<Vec<_>>()).is_some()
+}
+
+/// Looks up each name. Returns `None` if `names` is empty.
+fn look_up_all<T>(
+    names: &[String],
+    look_up: impl Fn(&str) -> Result<&'static T, UnknownNameError>,
+) -> Result<Option<Vec<&'static T>>, UnknownNameError> {
+    let entries: Vec<&T> = names.iter().map(|name| look_up(name.trim())).collect::<Result<_, _>>()?;
+    Ok((!entries.is_empty()).then_some(entries))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn string_vec(names: &[&str]) -> Vec<String> {
+        names.iter().map(|name| (*name).to_owned()).collect()
+    }
+
+    #[test]
+    fn defaults_to_all_correct_systems_and_their_workloads() {
+        let scenarios = ScenarioSelection::default().expand(&Registry::builtin()).expect("the defaults are valid");
+        let count_for = |system: &str| scenarios.cells.iter().filter(|cell| cell.system == system).count();
+        assert!(
+            count_for("redis") > 2 && count_for("raft") > 2 && count_for("ping-pong") == 2,
+            "{:?}",
+            scenarios.cells
+        );
+        assert_eq!((count_for("redis-everysec"), scenarios.left_out.len()), (0, 0));
+        for system in ["redis", "raft"] {
+            let count_under = |nemesis: &str| {
+                scenarios.cells.iter().filter(|cell| cell.system == system && cell.nemesis == nemesis).count()
+            };
+            let extra_nemesis = if system == "raft" { "depose" } else { "partition,uneven-disks" };
+            assert_eq!(
+                count_under("swarm"),
+                count_under(extra_nemesis),
+                "{system} also runs under faults that swarm does not generate"
+            );
+        }
+        assert!(scenarios.cells.iter().all(|cell| cell.workload != "set-rmw"));
+    }
+
+    #[test]
+    fn skips_and_reports_unsupported_or_unclaimed_scenarios() {
+        let selection = ScenarioSelection {
+            systems: string_vec(&["quorum", "redis"]),
+            workloads: string_vec(&["register", "set"]),
+            nemeses: string_vec(&["crash+partition", "amnesia"]),
+            beyond: false,
+        };
+        let scenarios = selection.expand(&Registry::builtin()).expect("the names are known");
+        let cells: Vec<String> = scenarios.cells.iter().map(ToString::to_string).collect();
+        assert!(cells.contains(&"redis/register/crash,partition".to_owned()), "{cells:?}");
+        let skip_messages = scenarios.left_out.join("\n");
+        assert!(
+            skip_messages.contains("redis/set/amnesia: `redis` makes no guarantee under these faults"),
+            "{skip_messages}"
+        );
+        assert!(skip_messages.contains("workload `register` needs"), "{skip_messages}");
+        let with_unclaimed =
+            ScenarioSelection { beyond: true, ..selection }.expand(&Registry::builtin()).expect("the names are known");
+        assert!(with_unclaimed.cells.len() > scenarios.cells.len());
+    }
+
+    #[test]
+    fn suggests_a_spelling_for_an_unknown_name() {
+        let error_for = |selection: ScenarioSelection| {
+            selection.expand(&Registry::builtin()).expect_err("the name is not registered").to_string()
+        };
+        assert!(
+            error_for(ScenarioSelection { systems: string_vec(&["rafd"]), ..ScenarioSelection::default() })
+                .contains("did you mean `raft`")
+        );
+        assert!(
+            error_for(ScenarioSelection { nemeses: string_vec(&["crash+crsh"]), ..ScenarioSelection::default() })
+                .contains("`crash`")
+        );
+    }
+}

@@ -1,0 +1,109 @@
+//! Limits the total size of oversized results in the history of a run with real programs.
+//!
+//! Each response has a size limit of its own, but thousands of large responses would still fill the memory. Clients
+//! write short values, and a correct list has at most one element for each earlier event. Only the bytes beyond that
+//! allowance count.
+
+use std::sync::Arc;
+
+use netsplit_checker::{Event, Value};
+
+/// The maximum total of oversized bytes in one history.
+const MAX_OVERSIZED_BYTES: usize = 64 << 20;
+
+/// The allowance for an error message, and the base allowance for a value.
+const BASE_ALLOWANCE_BYTES: usize = 4 << 10;
+
+/// The size that is charged for every value in addition to its text.
+const VALUE_OVERHEAD_BYTES: usize = 32;
+
+/// The allowance that a list gains with every event: one element with a short text.
+const ALLOWANCE_BYTES_PER_ELEMENT: usize = 2 * VALUE_OVERHEAD_BYTES;
+
+/// Sums the oversized bytes of a growing history.
+#[derive(Default)]
+pub(super) struct OversizedResults {
+    /// The number of events that were already counted.
+    counted_events: usize,
+    oversized_bytes: usize,
+}
+
+impl OversizedResults {
+    /// Counts the events that are new since the last call. The error contains the node that exceeded the limit and a
+    /// description of the limit.
+    pub(super) fn count_new_events(&mut self, events: &[Event]) -> Result<(), (Arc<str>, String)> {
+        for (index, event) in events.iter().enumerate().skip(self.counted_events) {
+            let (value_bytes, element_count) = measure_value(&event.value);
+            self.oversized_bytes += value_bytes
+                .saturating_sub(BASE_ALLOWANCE_BYTES + ALLOWANCE_BYTES_PER_ELEMENT * element_count.min(index));
+            self.oversized_bytes += event.error.as_deref().map_or(0, str::len).saturating_sub(BASE_ALLOWANCE_BYTES);
+            if let Some(node) = event.node.clone().filter(|_| self.oversized_bytes > MAX_OVERSIZED_BYTES) {
+                return Err((
+                    node,
+                    format!("returned more than {} MiB of oversized values and errors", MAX_OVERSIZED_BYTES >> 20),
+                ));
+            }
+        }
+        self.counted_events = events.len();
+        Ok(())
+    }
+}
+
+/// Returns the approximate size in bytes, and the number of values including nested ones.
+fn measure_value(value: &Value) -> (usize, usize) {
+    let add_child = |(bytes, count): (usize, usize), value: &Value| {
+        let (child_bytes, child_count) = measure_value(value);
+        (bytes + child_bytes, count + child_count)
+    };
+    match value {
+        Value::Nil | Value::Bool(_) | Value::Int(_) => (VALUE_OVERHEAD_BYTES, 1),
+        Value::Number(text) | Value::Text(text) => (VALUE_OVERHEAD_BYTES + text.len(), 1),
+        Value::List(items) => items.iter().fold((VALUE_OVERHEAD_BYTES, 1), add_child),
+        Value::Map(entries) => entries.iter().flat_map(<[&Value; 2]>::from).fold((VALUE_OVERHEAD_BYTES, 1), add_child),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use netsplit_checker::{Actor, Kind};
+
+    use super::*;
+
+    fn event(value: Value, error: Option<&str>) -> Event {
+        let (process, node, error) = (Actor::Process(0), Some("n1".into()), error.map(Arc::from));
+        Event {
+            index: 0,
+            time: Duration::ZERO,
+            process,
+            node,
+            kind: Kind::Ok,
+            f: "read".into(),
+            key: Value::Nil,
+            value,
+            error,
+        }
+    }
+
+    #[test]
+    fn reads_of_a_growing_set_are_not_oversized() {
+        let events: Vec<Event> = (0..500).map(|length| event(Value::list((0..length).map(Value::Int)), None)).collect();
+        let mut oversized_results = OversizedResults::default();
+        assert!(oversized_results.count_new_events(&events).is_ok() && oversized_results.oversized_bytes == 0);
+    }
+
+    #[test]
+    fn long_values_errors_and_lists_add_up() {
+        let text = "x".repeat(8 << 20);
+        let list = Value::list(vec![Value::Nil; (8 << 20) / VALUE_OVERHEAD_BYTES]);
+        for large_event in [event(Value::text(&*text), None), event(Value::Nil, Some(&text)), event(list, None)] {
+            let (events, mut oversized_results) = (vec![large_event; 9], OversizedResults::default());
+            assert!(
+                oversized_results.count_new_events(&events[..4]).is_ok()
+                    && oversized_results.count_new_events(&events[..8]).is_ok()
+            );
+            assert!(oversized_results.count_new_events(&events).is_err_and(|(node, _)| &*node == "n1"));
+        }
+    }
+}

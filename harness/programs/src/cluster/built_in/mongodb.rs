@@ -1,0 +1,130 @@
+//! Built-in `MongoDB` replica sets that cover two write concerns and three read concerns.
+
+use netsplit_runtime::system::description::{
+    FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
+};
+
+use super::{BuiltInServer, Citation, Server};
+
+/// Write concern `w: 1`. The primary acknowledges a write before it is replicated.
+pub(super) const WRITE_CONCERN_ONE: BuiltInServer = BuiltInServer {
+    name: "mongodb",
+    about: "a three-member MongoDB replica set in which the primary alone acknowledges writes (`w: 1`)",
+    gives_up: "acknowledged writes that have not reached the next primary",
+    text: include_str!("mongodb.toml"),
+    instead: &[],
+    scripts: &[("mongodb.py", include_str!("mongodb.py"))],
+    server: Server {
+        name: "MongoDB",
+        version: &["mongod", "--version"],
+        install: "`micromamba install -c conda-forge mongodb`",
+    },
+    promised: Citation {
+        says: "with `w: 1` “Data can be rolled back if the primary steps down”",
+        link: "https://www.mongodb.com/docs/manual/reference/write-concern/",
+    },
+    published: Some(Citation {
+        says: "a partitioned primary rolls back the writes that no other member received",
+        link: "https://www.mongodb.com/docs/manual/core/replica-set-rollbacks/",
+    }),
+    story: SystemDescription {
+        mechanism: "The members elect a primary, which acknowledges each write immediately. The secondaries copy its log asynchronously.",
+        failures: &[FailureMode {
+            anomalies: LOST_WRITE_ANOMALIES,
+            steps: &[
+                "[if partition] The primary is partitioned from the secondaries, and keeps acknowledging writes until \
+                 it detects the partition.",
+                "The secondaries elect a new primary, which does not have these writes.",
+                "The old primary rejoins and rolls back the writes that the new primary does not have.",
+            ],
+            remedy: "Use `w: majority`, so that a write is acknowledged only when a majority of the members has it.",
+            variant: Some("mongodb-majority"),
+            cost: "Every write needs a round trip to a majority.",
+        }],
+    },
+};
+
+/// Write concern `majority`. A write is acknowledged once a majority of the members has stored it.
+pub(super) const WRITE_CONCERN_MAJORITY: BuiltInServer = BuiltInServer {
+    name: "mongodb-majority",
+    about: "`mongodb` with write concern `majority` and read concern `majority`",
+    gives_up: "availability without a majority",
+    instead: &[("\"mongodb\"", "\"mongodb-majority\""), ("mongodb.py 1 local", "mongodb.py majority majority")],
+    published: None,
+    story: SystemDescription {
+        mechanism: "A write is acknowledged when a majority of the members has journaled it. Every later primary has the write.",
+        failures: &[],
+    },
+    ..WRITE_CONCERN_ONE
+};
+
+/// Text replacements that make the config test linearizable registers instead of an eventually consistent set.
+const REQUIRE_LINEARIZABILITY: (&str, &str) = ("promises = \"eventual\"", "");
+const USE_REGISTER_WORKLOAD: (&str, &str) = ("[\"set\"]", "[\"registers\"]");
+
+/// Read concern `local`. A read returns the local state of the member that receives it.
+pub(super) const LOCAL_READS: BuiltInServer = BuiltInServer {
+    name: "mongodb-local-reads",
+    about: "registers in `mongodb-majority`, read from any member with read concern `local`",
+    gives_up: "read freshness: a member that has not applied a write yet returns the previous value",
+    instead: &[
+        ("\"mongodb\"", "\"mongodb-local-reads\""),
+        ("1 local", "majority local"),
+        REQUIRE_LINEARIZABILITY,
+        USE_REGISTER_WORKLOAD,
+    ],
+    promised: Citation {
+        says: "reads at secondaries “may return stale data”",
+        link: "https://www.mongodb.com/docs/manual/core/read-preference/",
+    },
+    published: Some(Citation {
+        says: "stale reads in 2.6.7, even with `w: majority`",
+        link: "https://aphyr.com/posts/322-jepsen-mongodb-stale-reads",
+    }),
+    story: SystemDescription {
+        mechanism: "A write is acknowledged when a majority of the members has it. The member that receives a read serves it from local state.",
+        failures: &[FailureMode {
+            anomalies: STALE_READ_ANOMALIES,
+            steps: &[
+                "A write is acknowledged, or a read from one member returns it.",
+                "A client reads the same document from a member that has not applied the write yet.",
+                "The member responds immediately with the previous value.",
+            ],
+            remedy: "Use read concern `linearizable`. The primary then confirms its role with a majority before it responds.",
+            variant: Some("mongodb-linearizable"),
+            cost: "Every read needs a round trip to a majority.",
+        }],
+    },
+    ..WRITE_CONCERN_ONE
+};
+
+/// Read concern `majority`. A read returns the latest value that the member knows to be majority-committed.
+pub(super) const MAJORITY_READS: BuiltInServer = BuiltInServer {
+    name: "mongodb-majority-reads",
+    about: "`mongodb-local-reads` with read concern `majority`: a value that was read is never rolled back, but it can be stale",
+    instead: &[
+        ("\"mongodb\"", "\"mongodb-majority-reads\""),
+        ("1 local", "majority majority"),
+        REQUIRE_LINEARIZABILITY,
+        USE_REGISTER_WORKLOAD,
+    ],
+    published: None,
+    ..LOCAL_READS
+};
+
+/// Read concern `linearizable`. The primary confirms every read with a majority.
+pub(super) const LINEARIZABLE_READS: BuiltInServer = BuiltInServer {
+    name: "mongodb-linearizable",
+    about: "`mongodb-local-reads` with read concern `linearizable`, served by the primary",
+    instead: &[
+        ("\"mongodb\"", "\"mongodb-linearizable\""),
+        ("1 local", "majority linearizable"),
+        REQUIRE_LINEARIZABILITY,
+        USE_REGISTER_WORKLOAD,
+    ],
+    story: SystemDescription {
+        mechanism: "The primary serves all writes and reads, and confirms each of them with a majority.",
+        failures: &[],
+    },
+    ..WRITE_CONCERN_MAJORITY
+};

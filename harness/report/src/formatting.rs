@@ -1,0 +1,178 @@
+//! Formats times, percentages and operations, so that all sections of a report use the same wording.
+
+use std::time::Duration;
+
+use netsplit_checker::{Operation, Outcome};
+pub use netsplit_core::text::format_count;
+use netsplit_runtime::clients::shortener::UNEXPECTED_RESPONSE;
+
+pub use crate::recording::format_timestamp;
+
+/// The maximum number of characters of a value in a table cell.
+const MAX_CELL_CHARS: usize = 100;
+
+/// Formats a duration in milliseconds, with three decimals if it is not a whole number.
+pub(crate) fn format_millis(duration: Duration) -> String {
+    match duration.subsec_micros() % 1000 {
+        0 => format!("{} ms", duration.as_millis()),
+        micros => format!("{}.{micros:03} ms", duration.as_millis()),
+    }
+}
+
+/// Formats a duration in rounded form, such as `31.4 s`, `2 s` or `80 ms`.
+pub fn format_duration(duration: Duration) -> String {
+    let tenths = (duration.as_millis() + 50) / 100;
+    match (tenths / 10, tenths % 10) {
+        _ if duration.as_secs() == 0 => format!("{} ms", duration.as_millis()),
+        (seconds, 0) => format!("{seconds} s"),
+        (seconds, tenths) => format!("{seconds}.{tenths} s"),
+    }
+}
+
+/// Formats the delay after an event, such as `right after` or `80 ms after`.
+pub(crate) fn format_delay(delay: Duration) -> String {
+    if delay.is_zero() { "right after".to_owned() } else { format!("{} after", format_duration(delay)) }
+}
+
+/// Formats a value in thousandths as a percentage. `None` means that the total was zero, and is shown as a dash.
+pub(crate) fn format_percent(permille: Option<u32>) -> String {
+    permille.map_or_else(|| "–".to_owned(), |share| format!("{}.{}%", share / 10, share % 10))
+}
+
+/// Truncates `text` to a length that fits in a table cell.
+pub(crate) fn truncate(text: &str) -> String {
+    truncate_to(text, MAX_CELL_CHARS)
+}
+
+/// Truncates `text` to `max_chars` characters, and appends an ellipsis if characters were removed.
+pub(crate) fn truncate_to(text: &str, max_chars: usize) -> String {
+    match text.char_indices().nth(max_chars) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}
+
+/// Replaces the scheme and host of each URL with an ellipsis, because all URLs of a run share them. For example,
+/// `https://example.com/13/553` becomes `…/13/553`.
+pub(crate) fn strip_url_hosts(text: &str) -> String {
+    let mut parts = text.split("https://");
+    let mut output = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        output.push('…');
+        output.push_str(part.find('/').map_or(part, |path_start| &part[path_start..]));
+    }
+    output
+}
+
+/// Capitalizes the first letter of `text`, unless the first word contains a digit, as in the node name `n5`.
+pub(crate) fn capitalize(text: &str) -> String {
+    if text.split(' ').next().is_some_and(|first_part| first_part.contains(|c: char| c.is_ascii_digit())) {
+        return text.to_owned();
+    }
+    let mut letters = text.chars();
+    letters.next().map_or_else(String::new, |first_part| first_part.to_uppercase().chain(letters).collect())
+}
+
+/// Returns a note that a figure omits `omitted_count` items, or an empty string if `omitted_count` is zero. `noun` is
+/// the singular noun for the items.
+pub(crate) fn omission_note(omitted_count: usize, noun: &str) -> String {
+    if omitted_count == 0 { String::new() } else { format!(" Not shown: {}.", format_count(omitted_count, noun)) }
+}
+
+/// Joins items into an English list: `a`, `a and b`, or `a, b and c`. An empty list becomes `nothing`.
+pub fn format_list<S: AsRef<str>>(items: &[S]) -> String {
+    match items {
+        [] => "nothing".to_owned(),
+        [item] => item.as_ref().to_owned(),
+        [leading_items @ .., last] => {
+            let leading_items: Vec<&str> = leading_items.iter().map(AsRef::as_ref).collect();
+            format!("{} and {}", leading_items.join(", "), last.as_ref())
+        }
+    }
+}
+
+/// Returns Jepsen's term for the operation's outcome: `ok`, `fail` or `info`. A rejected request is `ok (rejected)`.
+pub(crate) fn outcome(operation: &Operation<'_>) -> &'static str {
+    match operation.outcome() {
+        Outcome::Ok(response) if response.as_refused().is_some() => "ok (rejected)",
+        Outcome::Ok(_) => "ok",
+        Outcome::Fail => "fail",
+        Outcome::Info => "info",
+    }
+}
+
+/// Returns whether the operation completed with `ok`. A rejected request also completes with `ok`.
+pub fn is_ok(operation: &Operation<'_>) -> bool {
+    matches!(operation.outcome(), Outcome::Ok(_))
+}
+
+/// Returns the CSS class for the operation's outcome: `ok`, `fail` or `info`.
+pub fn outcome_class(operation: &Operation<'_>) -> &'static str {
+    match operation.outcome() {
+        Outcome::Ok(_) => "ok",
+        Outcome::Fail => "fail",
+        Outcome::Info => "info",
+    }
+}
+
+/// Formats an operation's request, such as `read "k2"`, `write "k2" "a"` or `cas "k2" from "a" to "b"`.
+pub fn format_request(operation: &Operation<'_>) -> String {
+    let (function, key, value) = (operation.f(), &operation.invocation.key, &operation.invocation.value);
+    match (function, key.is_nil(), value.is_nil(), value.as_list()) {
+        (_, true, true, _) => function.to_owned(),
+        (_, false, true, _) => format!("{function} {key}"),
+        (_, true, false, Some(items)) if items.len() > 3 => {
+            format!("{function} {} and {} more", items[0], items.len() - 1)
+        }
+        (_, true, false, _) => format!("{function} {value}"),
+        ("cas", false, false, Some([old, new])) => format!("{function} {key} from {old} to {new}"),
+        (_, false, false, _) => format!("{function} {key} {value}"),
+    }
+}
+
+/// Formats an operation's request and response, such as `write "k2" "a"` or `read "k2" → "a"`.
+pub(crate) fn format_request_and_response(operation: &Operation<'_>) -> String {
+    match format_response(operation) {
+        Some(response) => format!("{} → {response}", format_request(operation)),
+        None => format_request(operation),
+    }
+}
+
+/// Formats an operation's result or error. Returns `None` if the response is only an acknowledgment, or if no error was
+/// recorded.
+pub fn format_response(operation: &Operation<'_>) -> Option<String> {
+    let Outcome::Ok(result) = operation.outcome() else {
+        let error = operation.completion.and_then(|event| event.error.as_deref());
+        return error.map(str::to_owned);
+    };
+    if let Some(response) = result.as_refused().and_then(|value| value.as_text()?.strip_prefix(UNEXPECTED_RESPONSE)) {
+        return Some(format!("HTTP {response}, which is not a valid response to this request"));
+    }
+    match result.as_refused() {
+        Some(current) => Some(format!("rejected (current value: {current})")),
+        None if *result == operation.invocation.value && !result.is_nil() => None,
+        None if result.is_nil() && operation.f() != "read" => None,
+        None => match result.as_list() {
+            // For a read of a large set, the size is more useful than the first few elements.
+            Some([]) => Some("an empty list".to_owned()),
+            Some(items) if items.len() > 6 => Some(format!("{} elements", items.len())),
+            _ => Some(result.to_string()),
+        },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn durations_are_rounded_to_the_nearest_tenth_of_a_second() {
+        let formatted = [999, 1040, 1190, 1960].map(|ms| format_duration(Duration::from_millis(ms)));
+        assert_eq!(formatted, ["999 ms", "1 s", "1.2 s", "2 s"]);
+    }
+
+    #[test]
+    fn a_leading_node_name_is_not_capitalized() {
+        assert_eq!(["n5 forgot", "crash n5"].map(capitalize), ["n5 forgot", "Crash n5"]);
+    }
+}

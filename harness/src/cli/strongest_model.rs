@@ -1,0 +1,83 @@
+//! `netsplit check --ladder`: prints a table of the consistency models that a register history satisfies, and names the
+//! strongest.
+
+use std::path::Path;
+
+use netsplit_checker::Verdict;
+use netsplit_checker::formats::Format;
+use netsplit_checker::judge;
+use netsplit_checker::linearizable::Limits;
+use netsplit_checker::registers::hierarchy::{ModelVerdict, ModelVerdicts};
+
+use super::CliError;
+use super::output::{self, print_info};
+use crate::judge::overall_verdict;
+use serde_json::json;
+
+/// The data type that every consistency model in the table applies to.
+const DATA_MODEL: &str = "register";
+
+/// Checks a history file against every consistency model for registers.
+///
+/// Returns exit code 2 if a model above the strongest proven model is undecided, 1 if every model is violated, and 0
+/// otherwise.
+pub(super) fn check(path: &Path, init: Option<&str>, format: Option<Format>, limits: Limits) -> Result<u8, CliError> {
+    let initial_value = judge::parse_initial_value(init).map_err(|error| super::check::model_usage_error(&error))?;
+    let history = super::check::read_history(path, format, Some(DATA_MODEL))?.history;
+    super::check::validate_operations(path, DATA_MODEL, &history)?;
+    super::check::print_warnings(path, &judge::assumption_warnings(DATA_MODEL, init, &history));
+    let model_results =
+        ModelVerdicts::from_history(&judge::normalize_for_model(DATA_MODEL, &history), &initial_value, &limits);
+    for model_result in &model_results.rungs {
+        let (verdict_name, reason) = (verdict_json_name(&model_result.verdict), explain_verdict(model_result));
+        print_info(
+            format!("{:<20} {:<12} {reason}", model_result.model, overall_verdict(&model_result.verdict).label())
+                .trim_end(),
+        );
+        output::emit_json(
+            "rung",
+            &json!({ "file": path, "model": model_result.model, "verdict": verdict_name, "why": reason }),
+        );
+    }
+    print_info("");
+    match model_results.strongest_model() {
+        Some(strongest_model) => print_info(&format!("strongest model that holds: {strongest_model}")),
+        None => print_info("strongest model that holds: none"),
+    }
+    Ok(match (model_results.strongest_model(), model_results.undecided_models().is_empty()) {
+        (_, false) => 2,
+        (Some(_), true) => 0,
+        (None, true) => 1,
+    })
+}
+
+/// Returns the name of `verdict` in JSON output.
+fn verdict_json_name(verdict: &Verdict) -> &'static str {
+    match verdict {
+        Verdict::Valid { vacuous: None } => "holds",
+        Verdict::Valid { vacuous: Some(_) } => "vacuous",
+        Verdict::Unknown(_) => "unknown",
+        Verdict::Invalid(_) => "broken",
+    }
+}
+
+/// Returns a one-line explanation of the verdict for one model.
+fn explain_verdict(model_result: &ModelVerdict) -> String {
+    let reason = match &model_result.verdict {
+        Verdict::Valid { vacuous: None } => String::new(),
+        Verdict::Valid { vacuous: Some(reason) } => reason.clone(),
+        Verdict::Unknown(cause) => cause.to_string(),
+        Verdict::Invalid(violations) => {
+            violations.first().map(|violation| violation.summary.clone()).unwrap_or_default()
+        }
+    };
+    match &model_result.follows_from {
+        Some(implying_model) => {
+            format!(
+                "because {implying_model} {}",
+                if model_result.verdict.is_invalid() { "is violated" } else { "holds" }
+            )
+        }
+        None => reason,
+    }
+}

@@ -1,0 +1,214 @@
+//! Intercepts the calls that create, remove and rename files, and records them in [`crate::engine::disk::dir_journal`].
+
+use std::fs::{self, File, OpenOptions};
+use std::os::fd::AsRawFd;
+use std::os::unix::fs::{FileTypeExt, MetadataExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+
+use nix::errno::Errno;
+use nix::libc;
+use syscalls::Sysno as S;
+
+use crate::engine::Engine;
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::disk::content::DurableContent;
+use crate::engine::disk::dir_journal::{ChangeKind, DirChange, EntryName, SavedEntry};
+use crate::engine::node::Node;
+use crate::engine::paths::TranslatedCall;
+use crate::engine::tasks::ExitAction;
+use crate::error::Error;
+
+/// The directory entry that a call operates on, with a path that the engine can use.
+#[derive(Debug)]
+pub(crate) struct EntryLocation {
+    /// Keeps the directory open, so that `path` stays valid if the directory is renamed.
+    _dir: File,
+    path: PathBuf,
+    entry_name: EntryName,
+    /// The index of the volume, or `None` for a non-persistent or host file system.
+    volume: Option<usize>,
+}
+
+/// A directory operation that a call is about to perform.
+#[derive(Debug)]
+pub(crate) enum PendingDirOp {
+    Create(EntryLocation),
+    Remove { location: EntryLocation, saved: Option<SavedEntry>, inode: u64 },
+    Rename { from: EntryLocation, to: EntryLocation, replaced: Option<SavedEntry>, is_exchange: bool },
+}
+
+impl Engine {
+    /// Handles the calls that create, remove or rename directory entries.
+    pub(crate) fn handle_dir_op(&mut self, call: &Call) -> Result<Action, CallError> {
+        if creates_device(call) {
+            return Err(Errno::EPERM.into());
+        }
+        let TranslatedCall { registers, files } = self.translate_paths(call)?;
+        let registers = registers.unwrap_or(call.entry_registers);
+        let pending_op = self.prepare_dir_op(call, files.map(|file| file.map(|file| file.path())))?;
+        if let (S::mkdir | S::mkdirat, Some(PendingDirOp::Create(EntryLocation { volume: Some(_), .. }))) =
+            (call.number, &pending_op)
+            && self.node(call).disk.fault.full
+        {
+            // A directory needs disk space, unlike an empty file.
+            self.node(call).disk.refused_writes += 1;
+            return Err(Errno::ENOSPC.into());
+        }
+        self.node(call).disk.pending_dir_op = pending_op;
+        let on_exit = ExitAction::Callback(|engine, call, result| {
+            engine.finish_dir_op(call, result);
+            Ok(result)
+        });
+        Ok(Action::PassToKernelThen(registers, on_exit))
+    }
+
+    /// Returns the operation that the call performs if it succeeds, or `None` if it cannot succeed or needs no
+    /// tracking.
+    fn prepare_dir_op(
+        &mut self,
+        call: &Call,
+        [first_path, second_path]: [Option<PathBuf>; 2],
+    ) -> Result<Option<PendingDirOp>, CallError> {
+        let mut locate = |path: Option<PathBuf>| self.locate_entry(call, &path?);
+        match call.number {
+            S::link | S::linkat => Ok(locate(second_path).map(PendingDirOp::Create)),
+            S::rename | S::renameat | S::renameat2 => {
+                let (Some(from), Some(to)) = (locate(first_path), locate(second_path)) else { return Ok(None) };
+                let is_exchange = call.number == S::renameat2 && call.args[4] & u64::from(libc::RENAME_EXCHANGE) != 0;
+                let replaced = if is_exchange { None } else { self.save_for_rollback(call, &to, true)? };
+                Ok(Some(PendingDirOp::Rename { from, to, replaced, is_exchange }))
+            }
+            S::unlink | S::rmdir | S::unlinkat => {
+                let Some(location) = locate(first_path) else { return Ok(None) };
+                let Ok(metadata) = location.path.symlink_metadata() else { return Ok(None) };
+                let saved_entry = self.save_for_rollback(call, &location, false)?;
+                Ok(Some(PendingDirOp::Remove { location, saved: saved_entry, inode: metadata.ino() }))
+            }
+            _ => Ok(locate(first_path).map(PendingDirOp::Create)),
+        }
+    }
+
+    /// Saves an entry that is about to be removed or replaced, if a power loss could bring it back.
+    fn save_for_rollback(
+        &mut self,
+        call: &Call,
+        location: &EntryLocation,
+        is_replaced: bool,
+    ) -> Result<Option<SavedEntry>, CallError> {
+        let disk = &mut self.node(call).disk;
+        let Ok(metadata) = location.path.symlink_metadata() else { return Ok(None) };
+        let is_watched = disk.watched_inodes.contains(&metadata.ino());
+        if location.volume.is_none() || is_watched || !is_replaced && disk.journal.was_never_persisted(metadata.ino()) {
+            return Ok(None);
+        }
+        if disk.journal.is_store_dir_unset() {
+            let store_dir = self.node(call).system_dir().join("removed");
+            let result = self.node(call).disk.journal.create_store_dir(store_dir);
+            result.map_err(Error::system("creating the directory for deleted files"))?;
+        }
+        let disk = &mut self.node(call).disk;
+        let saved_entry =
+            disk.journal.save_entry(&location.path).map_err(Error::system("saving a copy of a deleted file"))?;
+        Ok(Some(saved_entry))
+    }
+
+    /// Returns the directory entry at a real path, or `None` if its directory does not exist.
+    fn locate_entry(&mut self, call: &Call, path: &Path) -> Option<EntryLocation> {
+        let (parent, name) = (path.parent()?, path.file_name()?);
+        let open_result = OpenOptions::new().read(true).custom_flags(libc::O_PATH | libc::O_DIRECTORY).open(parent);
+        let dir = open_result.ok()?;
+        let inode = dir.metadata().ok()?.ino();
+        let proc_path = PathBuf::from(format!("/proc/self/fd/{}", dir.as_raw_fd()));
+        let volume = fs::read_link(&proc_path).ok().and_then(|real_path| self.node(call).volume_index(&real_path));
+        let name = EntryName { dir_inode: inode, name: name.to_owned() };
+        Some(EntryLocation { path: proc_path.join(&name.name), _dir: dir, entry_name: name, volume })
+    }
+
+    /// Prepares for an `open` that creates the file at this real path, if any. Returns whether the file can be created.
+    pub(crate) fn prepare_file_creation(&mut self, call: &Call, path: Option<&Path>) -> bool {
+        let location = path.and_then(|path| self.locate_entry(call, path));
+        let can_create = location.is_some();
+        self.node(call).disk.pending_dir_op = location.map(PendingDirOp::Create);
+        can_create
+    }
+
+    /// Records the outcome of the pending directory operation after its system call returns.
+    pub(crate) fn finish_dir_op(&mut self, call: &Call, result: i64) {
+        let (now, wall_time) = (self.time.now(), self.wall_time(call));
+        let node = self.node(call);
+        let Some(pending_op) = node.disk.pending_dir_op.take() else { return };
+        if result < 0 {
+            if let PendingDirOp::Remove { saved, .. } | PendingDirOp::Rename { replaced: saved, .. } = &pending_op {
+                node.disk.journal.discard_saved_entry(saved.as_ref());
+            }
+            return;
+        }
+        let (location, change_kind, inode) = match pending_op {
+            PendingDirOp::Create(location) => {
+                let Ok(metadata) = location.path.symlink_metadata() else { return };
+                node.disk.fifos.any_created |= metadata.file_type().is_fifo();
+                // A hard link does not create a new file.
+                let is_new = !matches!(call.number, S::link | S::linkat);
+                if is_new {
+                    node.disk.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);
+                    node.disk.files.insert(metadata.ino(), DurableContent::with_durable_length(0));
+                } else {
+                    node.disk.inodes.record_status_change(metadata.ino(), wall_time);
+                }
+                (location, if is_new { ChangeKind::Created } else { ChangeKind::Linked }, metadata.ino())
+            }
+            PendingDirOp::Remove { location, saved: Some(saved), .. } => (location, ChangeKind::Removed(saved), 0),
+            PendingDirOp::Remove { location, saved: None, inode } => {
+                node.disk.journal.forget_if_never_persisted(inode);
+                return node.disk.inodes.record_modified(location.entry_name.dir_inode, wall_time);
+            }
+            PendingDirOp::Rename { from, to, replaced, is_exchange } => {
+                node.disk.inodes.record_modified(from.entry_name.dir_inode, wall_time);
+                let inode = |entry: &EntryLocation| entry.path.symlink_metadata().map_or(0, |metadata| metadata.ino());
+                let (inode, other_inode) = (inode(&to), inode(&from));
+                node.disk.inodes.record_status_change(inode, wall_time);
+                if is_exchange {
+                    node.disk.inodes.record_status_change(other_inode, wall_time);
+                }
+                let from = from.entry_name;
+                let exchange_change = ChangeKind::Exchanged { other_entry: from.clone(), inode: other_inode };
+                (to, if is_exchange { exchange_change } else { ChangeKind::Renamed { from, replaced } }, inode)
+            }
+        };
+        node.disk.inodes.record_modified(location.entry_name.dir_inode, wall_time);
+        if let Some(volume) = location.volume {
+            node.disk.journal.add(DirChange {
+                entry: location.entry_name,
+                kind: change_kind,
+                inode,
+                volume,
+                time: now,
+                is_synced: false,
+            });
+        }
+    }
+}
+
+impl Node {
+    /// Returns the index of the [volume](Node::volumes) that contains a real path. Files in memory and shared files are
+    /// on no volume.
+    pub(super) fn volume_index(&self, path: &Path) -> Option<usize> {
+        if path.starts_with(&self.dir) {
+            return Some(0);
+        }
+        // The descriptor of a directory can refer to the host's version of it.
+        let (logical_path, _) = self.files.logical_path(path);
+        let private_layer = self.files.private_layer_of(&logical_path)?;
+        self.volumes().iter().position(|volume| volume == private_layer)
+    }
+}
+
+/// Programs run as an ordinary user, who cannot create device files, even if the engine runs as root.
+fn creates_device(call: &Call) -> bool {
+    let mode = match call.number {
+        S::mknod => call.args[1],
+        S::mknodat => call.args[2],
+        _ => return false,
+    };
+    [libc::S_IFCHR, libc::S_IFBLK].contains(&(mode as u32 & libc::S_IFMT))
+}

@@ -1,0 +1,79 @@
+//! Handles calls that change a file's length, timestamps or permissions. Timestamps come from the node's clock rather
+//! than the host's.
+
+use std::fs::Metadata;
+use std::os::unix::fs::MetadataExt;
+use std::time::Duration;
+
+use nix::errno::Errno;
+use nix::libc;
+use syscalls::Sysno as S;
+
+use crate::engine::Engine;
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::tasks::ExitAction;
+
+impl Engine {
+    pub(super) fn handle_attribute_change(&mut self, call: &Call) -> Result<Action, CallError> {
+        if matches!(call.number, S::fchmod | S::fchown) {
+            self.reopen_as_private_copy(call, call.int_arg(0))?;
+        }
+        let registers = self.translated_registers(call)?;
+        if matches!(call.number, S::truncate | S::ftruncate) {
+            let (path, now) = (self.real_path_of(call)?, self.time.now());
+            self.node(call).disk.before_resize(&path, call.args[1], now)?;
+        }
+        Ok(Action::PassToKernelThen(registers, ExitAction::Callback(finish_attribute_change)))
+    }
+}
+
+fn finish_attribute_change(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+    if result != 0 {
+        return Ok(result);
+    }
+    let path = engine.real_path_of(call)?;
+    // The only symlinks left to follow are descriptor links in `/proc`.
+    let metadata = if path.starts_with("/proc") { path.metadata() } else { path.symlink_metadata() };
+    let Ok(metadata) = metadata else { return Ok(result) };
+    let wall_time = engine.wall_time(call);
+    let disk = &mut engine.node(call).disk;
+    match call.number {
+        S::truncate | S::ftruncate => disk.inodes.record_modified(metadata.ino(), wall_time),
+        S::utime | S::utimes | S::utimensat | S::futimesat => {
+            let previous_times = disk.inodes.times(metadata.ino()).map(|times| (times.accessed, times.modified));
+            let (accessed, modified) = requested_times(call, &metadata, previous_times, wall_time)?;
+            disk.inodes.set_times(metadata.ino(), accessed, modified, wall_time);
+        }
+        _ => disk.inodes.record_status_change(metadata.ino(), wall_time),
+    }
+    Ok(result)
+}
+
+/// Returns the access and modification times that a `utime`-family call has set. Explicit times are read back from the
+/// real file.
+fn requested_times(
+    call: &Call,
+    metadata: &Metadata,
+    previous_times: Option<(Duration, Duration)>,
+    now: Duration,
+) -> Result<(Duration, Duration), Errno> {
+    let to_duration = |seconds: i64, nanoseconds: i64| Duration::new(seconds.max(0) as u64, nanoseconds as u32);
+    let explicit_times =
+        (to_duration(metadata.atime(), metadata.atime_nsec()), to_duration(metadata.mtime(), metadata.mtime_nsec()));
+    let times_address = if matches!(call.number, S::utime | S::utimes) { call.args[1] } else { call.args[2] };
+    if times_address == 0 {
+        return Ok((now, now));
+    }
+    if call.number != S::utimensat {
+        return Ok(explicit_times);
+    }
+    let previous_times = previous_times.unwrap_or(explicit_times);
+    let resolve_time = |nsec_offset, explicit_times, previous_times| {
+        Ok(match call.memory().read_u64(times_address + nsec_offset)? as i64 {
+            libc::UTIME_NOW => now,
+            libc::UTIME_OMIT => previous_times,
+            _ => explicit_times,
+        })
+    };
+    Ok((resolve_time(8, explicit_times.0, previous_times.0)?, resolve_time(24, explicit_times.1, previous_times.1)?))
+}

@@ -1,0 +1,103 @@
+//! Buggy variants of `leader`: leases without fencing, leases timed by the wall clock, and votes that are lost on
+//! restart.
+
+use super::{CORRECT_RULES, ClockKind, LEADER, SafetyRules, start};
+use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, System};
+
+const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }];
+
+const SPLIT_BRAIN_ANOMALIES: &[&str] = &["two-leaders", "duplicated", "went-back"];
+
+const FENCING_FIX: &str =
+    "Give each lease a higher fencing token than the last, and make the storage reject older tokens.";
+
+const FENCING_COST: &str = "The storage must persist the highest token it has seen and check it on every access.";
+
+/// The failure that a lease alone cannot prevent: an action takes time, and the lease can expire before the action
+/// completes.
+const LATE_WRITE_FAILURE: FailureMode = FailureMode {
+    anomalies: SPLIT_BRAIN_ANOMALIES,
+    steps: &[
+        "[if pause] The leader is paused for longer than its lease. [else if delay] The leader's write waits in the \
+         network until the lease expires.",
+        "Another node acquires the lease and runs the job.",
+        "The old leader does not know that its lease has expired. Its write overwrites the new leader's work.",
+    ],
+    remedy: FENCING_FIX,
+    variant: Some("leader"),
+    cost: FENCING_COST,
+};
+
+/// A buggy variant whose storage does not check fencing tokens.
+pub const LEADER_NO_FENCE: System = System {
+    name: "leader-no-fence",
+    about: "`leader` without fencing: the storage accepts writes with an outdated token",
+    gives_up: "mutual exclusion when the leader is paused for longer than its lease",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "A node becomes leader when a majority grants it a lease, and remains leader until it fails to \
+                    renew the lease. The storage does not check fencing tokens.",
+        failures: &[LATE_WRITE_FAILURE],
+    },
+    start: |node| start(node, SafetyRules { enforces_fencing: false, ..CORRECT_RULES }),
+    ..LEADER
+};
+
+/// A buggy variant that does not check fencing tokens and also times leases with the wall clock.
+pub const LEADER_WALL_CLOCK: System = System {
+    name: "leader-wall-clock",
+    about: "`leader` without fencing, and with leases timed by each node's wall clock",
+    gives_up: "mutual exclusion when clocks jump",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "A node becomes leader when a majority grants it a lease. Each node uses its own wall clock to \
+                    decide when the lease expires. The storage does not check fencing tokens.",
+        failures: &[
+            FailureMode {
+                anomalies: SPLIT_BRAIN_ANOMALIES,
+                steps: &[
+                    "The leader holds a lease from a majority.",
+                    "[if skew] The clocks of other nodes jump forward. These nodes consider the lease expired and \
+                     grant a new lease to another node.",
+                    "[if skew] By its own clock, the old leader still holds the lease. Both leaders run the job and \
+                     issue the same numbers.",
+                ],
+                remedy: FENCING_FIX,
+                variant: Some("leader"),
+                cost: FENCING_COST,
+            },
+            LATE_WRITE_FAILURE,
+        ],
+    },
+    start: |node| {
+        start(node, SafetyRules { enforces_fencing: false, clock_kind: ClockKind::WallClock, ..CORRECT_RULES })
+    },
+    ..LEADER
+};
+
+/// A buggy variant in which a restarted voter forgets its vote and can vote again.
+pub const LEADER_DOUBLE_VOTE: System = System {
+    name: "leader-double-vote",
+    about: "`leader`, but votes are not persisted, so a restarted node can vote twice for one token",
+    gives_up: "unique fencing tokens after voters restart",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "A node becomes leader when a majority grants it a lease with a higher fencing token than the \
+                    voters have seen. Voters keep their votes only in memory.",
+        failures: &[FailureMode {
+            anomalies: SPLIT_BRAIN_ANOMALIES,
+            steps: &[
+                "A majority grants a token to one node, which becomes leader and runs the job.",
+                "[if crash] Enough voters are restarted that a majority no longer remembers the vote.",
+                "Another node requests the same token or a lower one, and these voters grant it.",
+                "Fencing can no longer tell the new leader from the old leader.",
+            ],
+            remedy: "Write each vote to disk before granting it.",
+            variant: Some("leader"),
+            cost: "One fsync per vote.",
+        }],
+    },
+    start: |node| start(node, SafetyRules { persists_promised_token: false, ..CORRECT_RULES }),
+    ..LEADER
+};

@@ -1,0 +1,167 @@
+//! Buggy variants of Raft. Each variant disables one safety rule but still claims linearizability.
+
+use super::{RAFT, SafetyRule, SafetyRules, node};
+use crate::system::description::{
+    DUPLICATE_EXECUTION_ANOMALIES, FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
+};
+use crate::system::{BASELINE_FAULTS, Claim, Level, System};
+
+const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }];
+
+/// A buggy variant in which each node serves reads from its local state.
+pub const RAFT_STALE_READ: System = System {
+    name: "raft-stale-read",
+    about: "`raft`, but every node serves reads from its local state",
+    gives_up: "fresh reads",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is Raft, except that any node serves reads from its local state without contacting \
+                    the leader.",
+        failures: &[FailureMode {
+            anomalies: STALE_READ_ANOMALIES,
+            steps: &[
+                "The leader commits a command, applies it and acknowledges it.",
+                "[if partition] Another node has not yet learned of the commit, or is partitioned from the leader. \
+                 [else] Another node has not yet learned of the commit.",
+                "That node serves a read from the state before the command.",
+            ],
+            remedy: "Serve a read only after a majority has confirmed the leader and the commit index has been \
+                     applied (the read index protocol).",
+            variant: Some("raft"),
+            cost: "One round trip per batch of reads, and no reads on the minority side of a partition.",
+        }],
+    },
+    start: |node| node::start(node, SafetyRules::without(SafetyRule::ReadFromLeader)),
+    ..RAFT
+};
+
+/// A buggy variant in which a node votes and acknowledges entries before syncing them to disk.
+pub const RAFT_NO_FSYNC: System = System {
+    name: "raft-no-fsync",
+    about: "`raft`, but the log is synced only once per second, and responses do not wait for it",
+    gives_up: "durability: acknowledged writes are lost when several nodes lose power",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is Raft, except that nodes send votes and acknowledgments before syncing them to \
+                    disk.",
+        failures: &[FailureMode {
+            anomalies: LOST_WRITE_ANOMALIES,
+            steps: &[
+                "A majority acknowledges an entry that is only in memory. The leader commits the entry and responds \
+                 to the client.",
+                "[if power-loss] Some of these nodes lose power and forget their unsynced entries and votes.",
+                "A majority elects a new leader that does not have the entry.",
+            ],
+            remedy: "Sync the log to disk before sending any message that depends on it.",
+            variant: Some("raft"),
+            cost: "One fsync before every vote and every acknowledgment.",
+        }],
+    },
+    start: |node| node::start(node, SafetyRules::without(SafetyRule::SyncBeforeSend)),
+    ..RAFT
+};
+
+/// A buggy variant in which the leader responds before a majority has the entry.
+pub const RAFT_REPLY_BEFORE_COMMIT: System = System {
+    name: "raft-reply-before-commit",
+    about: "`raft`, but the leader acknowledges a write before it is committed",
+    gives_up: "durability: acknowledged writes can be lost when the leader changes",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is Raft, except that the leader responds as soon as the command is in its own log.",
+        failures: &[FailureMode {
+            anomalies: LOST_WRITE_ANOMALIES,
+            steps: &[
+                "The leader appends a command to its log and acknowledges it.",
+                "The leader is deposed before a majority has the entry.",
+                "The other nodes elect a leader that does not have the entry. The new leader overwrites the old \
+                 leader's log.",
+            ],
+            remedy: "Acknowledge a write only after a majority has the entry on disk.",
+            variant: Some("raft"),
+            cost: "One round trip to a majority before every response.",
+        }],
+    },
+    start: |node| node::start(node, SafetyRules::without(SafetyRule::CommitBeforeReply)),
+    ..RAFT
+};
+
+/// A buggy variant whose commit quorum is one node short of a majority.
+pub const RAFT_MINORITY_COMMIT: System = System {
+    name: "raft-minority-commit",
+    about: "`raft`, but the commit quorum is one node short of a majority",
+    gives_up: "durability: a new leader can be elected without the committed entries",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is Raft, except that the commit quorum is too small. In a cluster of five nodes, the \
+                    leader and one follower can commit a command.",
+        failures: &[FailureMode {
+            anomalies: LOST_WRITE_ANOMALIES,
+            steps: &[
+                "[if partition] The leader is partitioned from a majority of the nodes. It still commits a command \
+                 and acknowledges it.",
+                "The majority elects a leader that does not have the command.",
+                "[if partition] The new leader commits a different command at the same index. When the partition \
+                 heals, the first command is overwritten.",
+            ],
+            remedy: "Commit an entry only when a majority has it. Any two majorities overlap in at least one node.",
+            variant: Some("raft"),
+            cost: "Each commit waits for one more follower.",
+        }],
+    },
+    start: |node| node::start(node, SafetyRules::without(SafetyRule::MajorityCommits)),
+    ..RAFT
+};
+
+/// A buggy variant in which a node votes for the first candidate, even if the candidate's log is outdated.
+pub const RAFT_ANY_LEADER: System = System {
+    name: "raft-any-leader",
+    about: "`raft`, but voters do not check that the candidate's log is up to date",
+    gives_up: "durability: a leader with an outdated log overwrites committed entries",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is Raft, except that a node votes for the first candidate in each term, regardless \
+                    of the candidate's log.",
+        failures: &[FailureMode {
+            anomalies: LOST_WRITE_ANOMALIES,
+            steps: &[
+                "[if partition] A majority commits a command, and the leader acknowledges it. One node is partitioned \
+                 and misses the command.",
+                "That node starts an election and wins votes from nodes that have the command.",
+                "The new leader overwrites their logs with its own, and the committed command is lost.",
+            ],
+            remedy: "Vote only for a candidate whose log is at least as up to date as the voter's log (Raft paper, \
+                     section 5.4.1).",
+            variant: Some("raft"),
+            cost: "Each vote request carries the candidate's last log index and term.",
+        }],
+    },
+    start: |node| node::start(node, SafetyRules::without(SafetyRule::CompareLogs)),
+    ..RAFT
+};
+
+/// A buggy variant in which a retried command takes effect twice.
+pub const RAFT_REPEATS: System = System {
+    name: "raft-repeats",
+    about: "`raft` without idempotency keys, so a retried command is applied twice",
+    gives_up: "exactly-once execution: redirects are counted twice, and a successful compare-and-set can be reported \
+               as failed",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is Raft, except that the state machine does not detect duplicate commands in the log.",
+        failures: &[FailureMode {
+            anomalies: DUPLICATE_EXECUTION_ANOMALIES,
+            steps: &[
+                "A node forwards a command to the leader, which commits it. The response does not arrive in time.",
+                "The node retries, and the command is appended to the log a second time.",
+                "Every node applies the command twice.",
+            ],
+            remedy: "Give each command an idempotency key, and store the results for each client session (Raft \
+                     dissertation, section 6.3).",
+            variant: Some("raft"),
+            cost: "The replicated state must include the results of all commands that may still be retried.",
+        }],
+    },
+    start: |node| node::start(node, SafetyRules::without(SafetyRule::DeduplicateCommands)),
+    ..RAFT
+};

@@ -1,0 +1,108 @@
+//! Buggy variants of `crdt`. Each variant breaks one rule but still claims eventual consistency.
+
+use super::{CORRECT_CONFIG, CRDT, MergeStrategy, VariantConfig, start};
+use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, System};
+
+const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true }];
+
+/// A buggy variant in which a peer's state overwrites the local state.
+pub const CRDT_LOSSY: System = System {
+    name: "crdt-lossy",
+    about: "`crdt`, but a peer's state overwrites the local state instead of being merged",
+    gives_up: "concurrent updates to a link: some are lost, and redirect counts can decrease",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "Every node stores all links, serves requests from its local replica and pulls changes from its \
+                    peers. The pulled state overwrites the local state.",
+        failures: &[FailureMode {
+            anomalies: &["overwritten", "divergence", "lost", "below-lower-bound", "stale-read", "non-linearizable"],
+            steps: &[
+                "Two nodes concurrently update the same link in their local replicas.",
+                "One node pulls the link from the other node and overwrites its own copy.",
+                "The update that the first node had acknowledged is lost.",
+            ],
+            remedy: "Merge the two copies instead of overwriting one of them.",
+            variant: Some("crdt"),
+            cost: "Each copy needs metadata that records which nodes have updated it.",
+        }],
+    },
+    start: |node| start(node, VariantConfig { merge_strategy: MergeStrategy::Replace, ..CORRECT_CONFIG }),
+    ..CRDT
+};
+
+/// A buggy variant that counts the same redirects again on every merge.
+pub const CRDT_SUM: System = System {
+    name: "crdt-sum",
+    about: "`crdt`, but merging adds up the redirect counts instead of taking the maximum",
+    gives_up: "correct redirect counts: they grow with every merge",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is `crdt`, except that a merge adds up the two redirect counts for each node instead \
+                    of taking the maximum.",
+        failures: &[FailureMode {
+            anomalies: &["above-upper-bound", "inexact-final-read"],
+            steps: &[
+                "A node counts a redirect, and a second node pulls the link.",
+                "The link changes again, and the second node pulls it again. The pulled count still includes the \
+                 first redirect.",
+                "The second node adds the first redirect a second time.",
+            ],
+            remedy: "Take the maximum of each node's count, which makes the merge idempotent.",
+            variant: Some("crdt"),
+            cost: "None. The messages stay the same.",
+        }],
+    },
+    start: |node| start(node, VariantConfig { merge_strategy: MergeStrategy::AddCounts, ..CORRECT_CONFIG }),
+    ..CRDT
+};
+
+/// A buggy variant in which a node acknowledges a change before syncing it to disk.
+pub const CRDT_NO_FSYNC: System = System {
+    name: "crdt-no-fsync",
+    about: "`crdt`, but a node acknowledges a write before syncing it to disk",
+    gives_up: "durability: a write is lost if its node loses power before a peer has pulled it",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is `crdt`, except that a node acknowledges a write as soon as the write is in memory.",
+        failures: &[FailureMode {
+            anomalies: &["lost", "below-lower-bound", "inexact-final-read", "divergence"],
+            steps: &[
+                "A node acknowledges a write that is only in its memory.",
+                "[if power-loss] The node loses power before any peer has pulled the write.",
+                "No replica has the write anymore.",
+            ],
+            remedy: "Sync the journal to disk before acknowledging a write.",
+            variant: Some("crdt"),
+            cost: "One fsync per write.",
+        }],
+    },
+    start: |node| start(node, VariantConfig { sync_before_ack: false, ..CORRECT_CONFIG }),
+    ..CRDT
+};
+
+/// A buggy variant in which a replica that has not seen a deletion restores the deleted link.
+pub const CRDT_RESURRECTS: System = System {
+    name: "crdt-resurrects",
+    about: "`crdt`, but merging ignores deletions, so a deleted link comes back",
+    gives_up: "deletions",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is `crdt`, except that a merge keeps every URL that either replica has, including \
+                    deleted URLs.",
+        failures: &[FailureMode {
+            anomalies: &["overwritten", "divergence", "lost"],
+            steps: &[
+                "A node deletes a link and acknowledges the deletion. Another node still has the link.",
+                "The two replicas merge. The merge cannot distinguish a deleted URL from a newly added URL.",
+                "The link reappears on every node.",
+            ],
+            remedy: "Track which updates each replica has seen. If a replica has seen a URL and no longer has it, the \
+                     URL was deleted.",
+            variant: Some("crdt"),
+            cost: "A version vector per link, or a tombstone per deletion.",
+        }],
+    },
+    start: |node| start(node, VariantConfig { merge_strategy: MergeStrategy::KeepRemoved, ..CORRECT_CONFIG }),
+    ..CRDT
+};

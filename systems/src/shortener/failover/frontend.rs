@@ -1,0 +1,94 @@
+//! The link shortener's frontend, which forwards each operation to the node that it believes is the primary. Each
+//! operation is one request, and requests are never retried.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+
+use super::operation::{Operation, Outcome};
+use super::server::Server;
+use super::{Reply, Request};
+use crate::net::peers::Peers;
+use crate::shortener::{Links, Target, Unavailable, WriteResult};
+
+/// The timeout for a request to the primary, which may itself wait for its replicas. This is shorter than the client's
+/// timeout.
+const PRIMARY_TIMEOUT: Duration = Duration::from_millis(600);
+
+/// A node's HTTP frontend.
+pub(super) struct Frontend {
+    server: Server,
+    peers: Peers<Request, Reply>,
+}
+
+impl Frontend {
+    pub(super) fn new(server: Server, peers: Peers<Request, Reply>) -> Frontend {
+        Frontend { server, peers }
+    }
+
+    async fn execute_on_primary(&self, operation: Operation) -> Result<Outcome, Unavailable> {
+        let primary = self.server.leadership().primary;
+        let reply = if primary == self.server.node_id {
+            self.server.execute(&operation).await
+        } else {
+            self.peers.request(&primary, Request::Execute(operation), PRIMARY_TIMEOUT).await?
+        };
+        match reply {
+            Reply::Executed(outcome) => Ok(outcome),
+            Reply::NotPrimary(current_primary) => {
+                Err(Unavailable::NoEffect(format!("{primary} is not the primary any more: {current_primary} is")))
+            }
+            Reply::Uncertain(reason) => Err(Unavailable::MayTakeEffect(reason)),
+            reply => Err(unexpected_reply(&reply)),
+        }
+    }
+
+    async fn write(&self, operation: Operation) -> Result<WriteResult, Unavailable> {
+        match self.execute_on_primary(operation).await? {
+            Outcome::Answered(result) => Ok(result),
+            outcome => Err(unexpected_reply(&outcome)),
+        }
+    }
+}
+
+/// Returns the error for a reply that does not match the request.
+fn unexpected_reply(reply: &impl std::fmt::Debug) -> Unavailable {
+    Unavailable::MayTakeEffect(format!("the primary answered {reply:?}"))
+}
+
+#[async_trait]
+impl Links for Frontend {
+    async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        self.write(Operation::Create { code: code.into(), url: url.into() }).await
+    }
+
+    async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        self.write(Operation::Claim { alias: alias.into(), url: url.into() }).await
+    }
+
+    async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        self.write(Operation::Retarget { code: code.into(), url: url.into() }).await
+    }
+
+    async fn compare_and_set(&self, code: &str, expected_url: &str, new_url: &str) -> Result<WriteResult, Unavailable> {
+        self.write(Operation::CompareAndSet { code: code.into(), old: expected_url.into(), new: new_url.into() }).await
+    }
+
+    async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
+        self.write(Operation::Delete { code: code.into() }).await
+    }
+
+    async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
+        match self.execute_on_primary(Operation::Follow { code: code.into() }).await? {
+            Outcome::Leads(url) => Ok(url.map(Target::from)),
+            outcome => Err(unexpected_reply(&outcome)),
+        }
+    }
+
+    async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
+        match self.execute_on_primary(Operation::Redirects { code: code.into() }).await? {
+            Outcome::Followed(count) => Ok(count),
+            outcome => Err(unexpected_reply(&outcome)),
+        }
+    }
+}

@@ -1,0 +1,276 @@
+//! Buggy variants of `quorum`. Each variant breaks one rule of the algorithm but still claims a guarantee that it no
+//! longer provides.
+
+use super::version::VersionSource;
+use super::{ABD, HandoffPolicy, QUORUM, VariantConfig, start};
+use crate::node::majority;
+use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without};
+
+/// The [`BASELINE_FAULTS`] nemeses without clock skew, for systems that rely on accurate clocks.
+const MINIMUM_WITHOUT_SKEW: &[&str] = &baseline_faults_without("skew");
+
+const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }];
+
+/// A buggy variant in which a read can return an in-progress write that the next read misses.
+pub const QUORUM_NO_WRITE_BACK: System = System {
+    name: "quorum-no-write-back",
+    about: "`quorum` without read repair",
+    gives_up: "linearizability: a read can return the old URL after another read has returned the new URL",
+    source: "Lamport 1986, \"On interprocess communication\" (regular registers)",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "Every node stores a versioned replica of every link. A write reads the highest version from a \
+                    majority, then stores a higher version on a majority. A read returns the highest version from a \
+                    majority but does not write that version back.",
+        failures: &[FailureMode {
+            anomalies: STALE_READ_ANOMALIES,
+            steps: &[
+                "A write has reached only a minority of the replicas. The write is still in progress or has timed \
+                 out.",
+                "A read queries a majority that includes one of these replicas, and returns the new URL.",
+                "A later read queries a majority that the write has not reached, and returns the old URL.",
+            ],
+            remedy: "Write the value back to a majority before returning it (read repair).",
+            variant: Some("quorum"),
+            cost: "A second round trip for reads that overlap a write.",
+        }],
+    },
+    start: |node| start(node, VariantConfig { read_writes_back: false, ..ABD }),
+    ..QUORUM
+};
+
+/// A buggy variant in which a read quorum does not have to include the latest write.
+pub const QUORUM_WEAK: System = System {
+    name: "quorum-weak",
+    about: "`quorum`, but reads and writes wait for only one replica (R + W ≤ N)",
+    gives_up: "fresh reads: a read can miss any number of acknowledged writes",
+    source: "DeCandia et al. 2007 (Dynamo), section 4.5",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "Every node stores a versioned replica of every link. A read or write completes as soon as one \
+                    replica responds.",
+        failures: &[FailureMode {
+            anomalies: STALE_READ_ANOMALIES,
+            steps: &[
+                "A write is acknowledged as soon as one replica has stored it.",
+                "[if partition] The messages to the other replicas are still in flight, or a partition blocks them. \
+                 [else] The messages to the other replicas are still in flight.",
+                "One of these replicas serves a read and returns the old URL.",
+            ],
+            remedy: "Make the read and write quorums overlap (R + W > N).",
+            variant: Some("quorum"),
+            cost: "Each request waits for a majority, and the minority side of a partition is unavailable.",
+        }],
+    },
+    // Deliberate bug in `quorum-weak`.
+    start: |node| start(node, VariantConfig { read_quorum: |_| 1, write_quorum: |_| 1, ..ABD }),
+    ..QUORUM
+};
+
+/// A last-write-wins variant that orders writes by wall-clock time. It loses writes under clock skew.
+pub const QUORUM_LWW: System = System {
+    name: "quorum-lww",
+    about: "`quorum` with last-write-wins: versions are wall-clock timestamps",
+    gives_up: "acknowledged writes from a node whose clock is behind",
+    source: "Kingsbury 2013, \"Call me maybe: Riak\" and \"Cassandra\"",
+    claims: &[
+        Claim { level: Level::Linearizable, under: MINIMUM_WITHOUT_SKEW, weakened: false },
+        Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true },
+    ],
+    story: SystemDescription {
+        mechanism: "Every node stores a replica of every link. Each write has a timestamp from the wall clock of the \
+                    node that coordinated it. The highest timestamp wins.",
+        failures: &[CLOCK_SKEW_FAILURE],
+    },
+    start: |node| start(node, VariantConfig { version_source: VersionSource::WallClock, ..ABD }),
+    ..QUORUM
+};
+
+const CLOCK_SKEW_FAILURE: FailureMode = FailureMode {
+    anomalies: LOST_WRITE_ANOMALIES,
+    steps: &[
+        "[if skew] The clock of one node is ahead of another node's clock. The first node writes a link with a high \
+         timestamp.",
+        "The second node then writes the same link with a lower timestamp.",
+        "Every replica keeps the value with the higher timestamp. The second write is acknowledged but lost.",
+    ],
+    remedy: "Use a version counter that is first read from a majority, instead of a timestamp.",
+    variant: Some("quorum"),
+    cost: "None in this system, because an update already starts by reading the link. A blind write would need an \
+           extra round trip.",
+};
+
+/// An always-writable variant in which nodes store hints for unreachable replicas. It loses linearizability as soon as
+/// a hint is used.
+pub const QUORUM_SLOPPY: System = System {
+    name: "quorum-sloppy",
+    about: "`quorum` with sloppy quorums and hinted handoff",
+    gives_up: "fresh reads during a partition; if both sides update the same link, one update is lost",
+    source: "DeCandia et al. 2007 (Dynamo), section 4.6; the coordinator stores the hints, as in Cassandra",
+    claims: SLOPPY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is `quorum` with sloppy quorums. When a replica is unreachable, the coordinating \
+                    node stores a hint and counts it toward the quorum. The node delivers the hint when the replica \
+                    is reachable again.",
+        failures: &[SLOPPY_QUORUM_FAILURE],
+    },
+    start: |node| start(node, VariantConfig { hinted_handoff: Some(HandoffPolicy::UntilStored), ..ABD }),
+    ..QUORUM
+};
+
+const SLOPPY_QUORUM_FAILURE: FailureMode = FailureMode {
+    anomalies: LOST_WRITE_ANOMALIES,
+    steps: &[
+        "[if partition] The network is partitioned. Nodes on each side stand in for the replicas on the other side.",
+        "[if partition] One side acknowledges a write that no node on the other side has.",
+        "[if partition] The other side serves a read from replicas that the write never reached.",
+    ],
+    remedy: "Use strict quorums: count only the real replicas, and reject a request that cannot reach a majority.",
+    variant: Some("quorum"),
+    cost: "The minority side of a partition is unavailable.",
+};
+
+/// A variant that combines sloppy quorums with last-write-wins, like Riak with `allow_mult` disabled.
+pub const QUORUM_SLOPPY_LWW: System = System {
+    name: "quorum-sloppy-lww",
+    about: "`quorum-sloppy` with last-write-wins: versions are wall-clock timestamps",
+    gives_up: "fresh reads during a partition; only the update with the highest timestamp survives",
+    source: "Kingsbury 2013, \"Call me maybe: Riak\"",
+    story: SystemDescription { failures: &[CLOCK_SKEW_FAILURE, SLOPPY_QUORUM_FAILURE], ..QUORUM_SLOPPY.story },
+    // Deliberate bug in `quorum-sloppy-lww`.
+    start: |node| {
+        start(
+            node,
+            VariantConfig {
+                hinted_handoff: Some(HandoffPolicy::UntilStored),
+                version_source: VersionSource::WallClock,
+                ..ABD
+            },
+        )
+    },
+    claims: SLOPPY_LWW_CLAIMS,
+    ..QUORUM_SLOPPY
+};
+
+const SLOPPY_CLAIMS: &[Claim] = &[
+    Claim { level: Level::Linearizable, under: &["none"], weakened: false },
+    Claim { level: Level::Linearizable, under: &["partition"], weakened: true },
+    Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false },
+];
+
+/// The claims of `quorum-sloppy-lww`. If a clock jumps backward, a node's later write gets the older version.
+const SLOPPY_LWW_CLAIMS: &[Claim] = &[
+    Claim { level: Level::Linearizable, under: &["none"], weakened: false },
+    Claim { level: Level::Linearizable, under: &["partition"], weakened: true },
+    Claim { level: Level::Eventual, under: MINIMUM_WITHOUT_SKEW, weakened: false },
+    Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true },
+];
+
+/// A buggy variant in which write quorums do not always overlap read quorums.
+pub const QUORUM_OFF_BY_ONE: System = System {
+    name: "quorum-off-by-one",
+    about: "`quorum`, but the write quorum is one replica too small (R + W = N)",
+    gives_up: "fresh reads: a read quorum can miss an acknowledged write",
+    source: "Gifford 1979, \"Weighted voting for replicated data\"",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is `quorum`, except that the write quorum is one replica too small to overlap every \
+                    read quorum.",
+        failures: &[FailureMode {
+            anomalies: STALE_READ_ANOMALIES,
+            steps: &[
+                "A write is acknowledged when only a minority of the replicas has stored it.",
+                "A read queries a majority, and the replicas without the write respond first.",
+                "The read returns the old URL.",
+            ],
+            remedy: "Wait for a majority of the replicas (N / 2 + 1).",
+            variant: Some("quorum"),
+            cost: "Each write waits for one more replica.",
+        }],
+    },
+    // Deliberate bug in `quorum-off-by-one`.
+    start: |node| {
+        start(
+            node,
+            VariantConfig { write_quorum: |replica_count| (replica_count - majority(replica_count)).max(1), ..ABD },
+        )
+    },
+    ..QUORUM
+};
+
+/// A buggy variant in which replicas acknowledge writes that are only in memory.
+pub const QUORUM_NO_FSYNC: System = System {
+    name: "quorum-no-fsync",
+    about: "`quorum`, but replicas acknowledge a write before syncing it to disk",
+    gives_up: "durability: acknowledged writes are lost when several nodes lose power",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is `quorum`, except that a replica acknowledges a write as soon as the write is in \
+                    memory.",
+        failures: &[FailureMode {
+            anomalies: LOST_WRITE_ANOMALIES,
+            steps: &[
+                "A majority stores a write in memory, and the write is acknowledged.",
+                "[if power-loss] Some of these nodes lose power and restart without the write.",
+                "A read queries a majority in which no replica has the write.",
+            ],
+            remedy: "Sync the journal to disk before a replica acknowledges a write.",
+            variant: Some("quorum"),
+            cost: "One fsync before every acknowledgment.",
+        }],
+    },
+    start: |node| start(node, VariantConfig { sync_before_ack: false, ..ABD }),
+    ..QUORUM
+};
+
+/// A buggy variant in which two writers can generate the same version. Each replica keeps the write that arrives first.
+pub const QUORUM_TIED: System = System {
+    name: "quorum-tied",
+    about: "`quorum` without a tiebreaker, so concurrent writes can get the same version",
+    gives_up: "agreement between replicas after concurrent writes",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is `quorum`, except that a version does not include the writer's name. Two writers \
+                    that read the same version therefore choose the same next version.",
+        failures: &[FailureMode {
+            anomalies: &["stale-read", "non-linearizable", "divergence"],
+            steps: &[
+                "Two writers read the same highest version from a majority.",
+                "Both writers store different URLs under the same next version. Each replica keeps the write that \
+                 arrives first.",
+                "Reads alternate between the two URLs, depending on which replicas respond.",
+            ],
+            remedy: "Break ties by the writer's node name, so that all replicas choose the same winner.",
+            variant: Some("quorum"),
+            cost: "A few bytes per version.",
+        }],
+    },
+    start: |node| start(node, VariantConfig { version_source: VersionSource::CounterOnly, ..ABD }),
+    ..QUORUM
+};
+
+/// A buggy variant that drops a hint if the first handoff attempt fails.
+pub const QUORUM_SLOPPY_FORGETFUL: System = System {
+    name: "quorum-sloppy-forgetful",
+    about: "`quorum-sloppy`, but a hint is dropped if the first handoff fails",
+    gives_up: "durability: links created on one side of a partition can be lost",
+    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true }],
+    story: SystemDescription {
+        mechanism: "This variant is `quorum-sloppy`, except that a node tries only once to deliver each hint.",
+        failures: &[FailureMode {
+            anomalies: LOST_WRITE_ANOMALIES,
+            steps: &[
+                "[if partition] The network is partitioned. A node on the minority side stores hints for the \
+                 unreachable replicas and acknowledges a write.",
+                "The node fails to deliver the hints and drops them.",
+                "[if partition] After the partition heals, a read queries a majority that never received the write.",
+            ],
+            remedy: "Keep each hint until the target replica has acknowledged it.",
+            variant: Some("quorum-sloppy"),
+            cost: "Disk space for hints while a replica is unreachable.",
+        }],
+    },
+    start: |node| start(node, VariantConfig { hinted_handoff: Some(HandoffPolicy::Once), ..ABD }),
+    ..QUORUM_SLOPPY
+};

@@ -1,0 +1,143 @@
+//! Buggy variants of `redis`. Each variant breaks one rule but still claims linearizability.
+
+use super::{CORRECT_CONFIG, REDIS, VariantConfig, start};
+use crate::system::description::{
+    DUPLICATE_EXECUTION_ANOMALIES, FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
+};
+use crate::system::{BASELINE_FAULTS, Claim, FsyncPolicy, Level, System};
+
+/// A buggy variant in which Redis replies up to one second before the data is durable.
+pub const REDIS_EVERYSEC: System = System {
+    name: "redis-everysec",
+    about: "`redis` with appendfsync everysec",
+    gives_up: "durability: acknowledged writes are lost when the Redis host loses power",
+    redis: Some(FsyncPolicy::EverySecond),
+    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }],
+    story: SystemDescription {
+        mechanism: "Every node sends all reads and writes to a single Redis server, which executes one command at a \
+                    time. Redis responds from memory and syncs its append-only file only once per second.",
+        failures: &[FailureMode {
+            anomalies: LOST_WRITE_ANOMALIES,
+            steps: &[
+                "Redis executes a write in memory and acknowledges it immediately.",
+                "The write is in the append-only file, but the next fsync has not happened yet.",
+                "[if power-loss] The Redis host loses power, and the unsynced part of the file is lost.",
+                "Redis restarts from the file, without the acknowledged write.",
+            ],
+            remedy: "Sync the append-only file before responding (appendfsync always).",
+            variant: Some("redis"),
+            cost: "One fsync per batch of commands, which delays every response.",
+        }],
+    },
+    ..REDIS
+};
+
+/// A buggy variant in which recovery from a power loss truncates only part of a torn transaction. Redis itself has this
+/// bug.
+pub const REDIS_TORN_MULTI: System = System {
+    name: "redis-torn-multi",
+    about: "`redis` with the recovery bug of Redis 7.0: a torn transaction stays open in the append-only file",
+    gives_up: "durability: writes acknowledged after a torn transaction can be lost at the next restart",
+    source: "valkey-io/valkey#4342; seen with redis-server 7.0.15",
+    redis: Some(FsyncPolicy::AlwaysLeavingOpen),
+    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }],
+    story: SystemDescription {
+        mechanism: "Every node sends all reads and writes to a single Redis server, which syncs its append-only file \
+                    before responding. On startup, Redis truncates a torn command but leaves the rest of its \
+                    transaction in the file.",
+        failures: &[FailureMode {
+            anomalies: LOST_WRITE_ANOMALIES,
+            steps: &[
+                "[if power-loss] The Redis host loses power while appending a MULTI/EXEC transaction, which leaves a \
+                 torn command at the end of the file.",
+                "On startup, Redis truncates the torn command but keeps the preceding MULTI.",
+                "Redis acknowledges new writes and appends them after the open transaction.",
+                "At the next startup, Redis treats these writes as part of the open transaction. If no EXEC follows, \
+                 it drops them all. If a later EXEC follows, the torn transaction takes effect too.",
+            ],
+            remedy: "Truncate the file before the MULTI, as Valkey does since valkey-io/valkey#4342.",
+            variant: Some("redis"),
+            cost: "None, because the truncated commands were never acknowledged. On a server without this fix, run \
+                   BGREWRITEAOF after every power loss.",
+        }],
+    },
+    ..REDIS
+};
+
+/// A buggy variant in which a node caches every target that it reads and never invalidates it.
+pub const STALE_CACHE: System = System {
+    name: "redis-stale-cache",
+    about: "`redis`, but nodes serve reads from a cache that is never invalidated",
+    gives_up: "fresh reads",
+    claims: &[Claim { level: Level::Linearizable, under: &["none"], weakened: true }],
+    story: SystemDescription {
+        mechanism: "All writes go to a single Redis server. A node reads each link from Redis only once, and serves \
+                    all later reads of that link from its local cache.",
+        failures: &[FailureMode {
+            anomalies: STALE_READ_ANOMALIES,
+            steps: &[
+                "A node reads a link from Redis and caches its URL.",
+                "A client updates the link. Redis stores the new URL, and the write is acknowledged.",
+                "The cache entry is never invalidated and never expires.",
+                "The next read on the first node returns the old URL from the cache.",
+            ],
+            remedy: "Read from Redis on every request.",
+            variant: Some("redis"),
+            cost: "One round trip to Redis per read, and no reads while Redis is unreachable.",
+        }],
+    },
+    start: |node| start(node, VariantConfig { always_read_redis: false, ..CORRECT_CONFIG }),
+    ..REDIS
+};
+
+/// A buggy variant that retries commands that may already have been executed.
+pub const REDIS_RESEND: System = System {
+    name: "redis-resend",
+    about: "`redis`, but a node retries a command when Redis does not respond",
+    gives_up: "exactly-once execution: a retry can count a redirect twice or overwrite a newer URL",
+    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }],
+    story: SystemDescription {
+        mechanism: "Every node sends all reads and writes to a single Redis server. When a command times out, the \
+                    node sends it again.",
+        failures: &[FailureMode {
+            anomalies: DUPLICATE_EXECUTION_ANOMALIES,
+            steps: &[
+                "Redis executes a command, but the response is delayed or lost.",
+                "The node times out and sends the command again.",
+                "Redis executes the command a second time, which increments a count twice or restores an old URL.",
+            ],
+            remedy: "Never retry a command that may already have been executed.",
+            variant: Some("redis"),
+            cost: "The client gets an unknown outcome after a timeout. Safe retries require an idempotency key.",
+        }],
+    },
+    start: |node| start(node, VariantConfig { never_retries: false, ..CORRECT_CONFIG }),
+    ..REDIS
+};
+
+/// A buggy variant in which two concurrent compare-and-sets can both read the old target and both succeed.
+pub const REDIS_CAS_RACE: System = System {
+    name: "redis-cas-race",
+    about: "`redis`, but compare-and-set is a separate read and write without WATCH",
+    gives_up: "atomic compare-and-set: two competing clients can both succeed",
+    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: true }],
+    story: SystemDescription {
+        mechanism: "Every node sends all reads and writes to a single Redis server. For a compare-and-set, the node \
+                    reads the URL, compares it locally and then writes. It does not use WATCH to detect a concurrent \
+                    write.",
+        failures: &[FailureMode {
+            anomalies: &["lost-update", "non-linearizable", "stale-read"],
+            steps: &[
+                "A node reads a link for a compare-and-set and finds the expected URL.",
+                "Before that node writes, another node updates the same link.",
+                "Both operations succeed. The compare-and-set overwrites a value that its client never saw (a lost \
+                 update).",
+            ],
+            remedy: "Watch the link between the read and the write (WATCH, MULTI, EXEC).",
+            variant: Some("redis"),
+            cost: "One extra command, and a retry after each conflicting write.",
+        }],
+    },
+    start: |node| start(node, VariantConfig { use_watch: false, ..CORRECT_CONFIG }),
+    ..REDIS
+};

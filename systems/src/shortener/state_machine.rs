@@ -1,0 +1,388 @@
+//! The state machine for the variants whose nodes store links themselves and execute commands sequentially. It holds
+//! links, redirect counts, histories and locks. It is deterministic: the same commands in the same order produce the
+//! same state and outcomes on every node and in every incarnation.
+//!
+//! A command can arrive twice because the network duplicated it or its node retried it, but it takes effect only once.
+//! The commands from one incarnation of a node form a session, which caches the outcomes that may still be requested
+//! (Ongaro's dissertation, section 6.3).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::transaction::{TransactionView, Write, accessed_codes, written_codes};
+use super::{FencedWriteResult, LockResult, MicroOperation, TransactionResult, WriteResult, describe_link};
+use crate::node::monitor::states::StateLog;
+
+/// A command for the state machine.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Command {
+    Create {
+        code: String,
+        url: String,
+    },
+    Claim {
+        alias: String,
+        url: String,
+    },
+    Retarget {
+        code: String,
+        url: String,
+    },
+    /// Sets the target to `new` if the current target is `old`.
+    CompareAndSet {
+        code: String,
+        old: String,
+        new: String,
+    },
+    Follow {
+        code: String,
+    },
+    Delete {
+        code: String,
+    },
+    Transact(Vec<MicroOperation>),
+    RetargetFenced {
+        code: String,
+        token: u64,
+        url: String,
+    },
+    Lock {
+        name: String,
+    },
+    Unlock {
+        name: String,
+        token: Option<u64>,
+    },
+}
+
+impl Command {
+    /// Returns the codes of the links that this command may change.
+    pub(crate) fn affected_codes(&self) -> BTreeSet<&str> {
+        match self {
+            Command::Create { code, .. }
+            | Command::Claim { alias: code, .. }
+            | Command::Retarget { code, .. }
+            | Command::CompareAndSet { code, .. }
+            | Command::Follow { code }
+            | Command::RetargetFenced { code, .. }
+            | Command::Delete { code } => BTreeSet::from([code.as_str()]),
+            Command::Transact(micro_operations) => written_codes(micro_operations),
+            Command::Lock { .. } | Command::Unlock { .. } => BTreeSet::new(),
+        }
+    }
+}
+
+/// The result of a [`Command`].
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Outcome {
+    /// The result of a write or an unlock.
+    Written(WriteResult),
+    Target(Option<String>),
+    Transaction(TransactionResult),
+    /// The result of a write with a fencing token.
+    Fenced(FencedWriteResult),
+    Lock(LockResult),
+    Redirects(u64),
+    /// The command's node is no longer waiting for it, so this delivery had no effect.
+    Expired,
+}
+
+/// A command, together with the session information that is needed to detect duplicates.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Proposal {
+    /// The node that received the client's request, and that node's incarnation number.
+    pub(crate) session: (Arc<str>, u64),
+    /// The command's sequence number within the session.
+    pub(crate) number: u64,
+    /// The session is no longer waiting for any command below this number.
+    pub(crate) settled: u64,
+    pub(crate) command: Command,
+}
+
+/// The complete state of the link shortener.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct StateMachine {
+    links: BTreeMap<String, Link>,
+    /// The values that transactions have appended to each link.
+    histories: BTreeMap<String, Vec<i64>>,
+    lock_holder_tokens: BTreeMap<String, u64>,
+    /// The newest fencing token that each link was written with. The token outlives the link, because a write from an
+    /// old lock holder can arrive after a deletion.
+    fencing_tokens: BTreeMap<String, u64>,
+    last_token: u64,
+    sessions: BTreeMap<(Arc<str>, u64), Session>,
+    /// Disables duplicate detection, so that a command executes once per occurrence in the log. Only a buggy variant
+    /// sets this flag.
+    skips_deduplication: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Link {
+    url: String,
+    redirects: u64,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Session {
+    settled_below: u64,
+    outcomes_by_number: BTreeMap<u64, Outcome>,
+}
+
+impl StateMachine {
+    /// Creates a state machine that does not detect duplicate commands.
+    pub(crate) fn without_deduplication() -> StateMachine {
+        StateMachine { skips_deduplication: true, ..StateMachine::default() }
+    }
+
+    /// Applies a command. If the command was already applied, returns its original outcome instead.
+    pub(crate) fn apply(&mut self, proposal: &Proposal) -> Outcome {
+        if self.skips_deduplication {
+            return self.execute(&proposal.command);
+        }
+        let session = self.sessions.entry(proposal.session.clone()).or_default();
+        session.settled_below = session.settled_below.max(proposal.settled);
+        session.outcomes_by_number = session.outcomes_by_number.split_off(&session.settled_below);
+        if proposal.number < session.settled_below {
+            return Outcome::Expired;
+        }
+        if let Some(outcome) = session.outcomes_by_number.get(&proposal.number) {
+            return outcome.clone();
+        }
+        let outcome = self.execute(&proposal.command);
+        let session = self.sessions.entry(proposal.session.clone()).or_default();
+        session.outcomes_by_number.insert(proposal.number, outcome.clone());
+        outcome
+    }
+
+    /// Returns the target of a link without counting a redirect.
+    pub(crate) fn target(&self, code: &str) -> Option<String> {
+        self.links.get(code).map(|link| link.url.clone())
+    }
+
+    /// Returns the values that were appended to a link's history.
+    pub(crate) fn history(&self, code: &str) -> Vec<i64> {
+        self.histories.get(code).cloned().unwrap_or_default()
+    }
+
+    /// Publishes the state of these links to `state_log`: either a target with its redirect count, or a history.
+    pub(crate) fn publish<'c>(&self, codes: impl IntoIterator<Item = &'c str>, state_log: &StateLog) {
+        for code in codes {
+            let link_description = self
+                .links
+                .get(code)
+                .map(|link_description| describe_link(&link_description.url, link_description.redirects));
+            let history_description =
+                self.histories.get(code).map(|history_description| format!("{history_description:?}"));
+            state_log.record_value(code, link_description.or(history_description));
+        }
+    }
+
+    /// Publishes the state of all links to `state_log`.
+    pub(crate) fn publish_all(&self, state_log: &StateLog) {
+        self.publish(self.links.keys().chain(self.histories.keys()).map(String::as_str), state_log);
+    }
+
+    /// Returns the name of each session and the number of its latest known command.
+    pub(crate) fn latest_commands(&self) -> impl Iterator<Item = (String, (u64, u64))> {
+        self.sessions.iter().map(|((node, incarnation), session)| {
+            let latest_number = session.outcomes_by_number.last_key_value().map_or(0, |(number, _)| *number);
+            (format!("{node}/{incarnation}"), (latest_number.max(session.settled_below.saturating_sub(1)), 0))
+        })
+    }
+
+    /// Returns the number of times that a link was followed.
+    pub(crate) fn redirects(&self, code: &str) -> u64 {
+        self.links.get(code).map_or(0, |link| link.redirects)
+    }
+
+    fn execute(&mut self, command: &Command) -> Outcome {
+        match command {
+            Command::Create { code, url } => Outcome::Written(match self.target(code) {
+                Some(current_url) if current_url != *url => WriteResult::Refused(Some(current_url)),
+                Some(_) => WriteResult::Done,
+                None => self.set_target(code, url),
+            }),
+            Command::Claim { alias, url } => Outcome::Written(match self.target(alias) {
+                Some(current_url) => WriteResult::Refused(Some(current_url)),
+                None => self.set_target(alias, url),
+            }),
+            Command::Retarget { code, url } => Outcome::Written(match self.links.get(code) {
+                Some(_) => self.set_target(code, url),
+                None => WriteResult::Absent,
+            }),
+            Command::CompareAndSet { code, old: expected_url, new: new_url } => {
+                Outcome::Written(match self.target(code) {
+                    Some(current_url) if current_url == *expected_url => self.set_target(code, new_url),
+                    current_url => WriteResult::Refused(current_url),
+                })
+            }
+            Command::Follow { code } => Outcome::Target(self.links.get_mut(code).map(|link| {
+                link.redirects += 1;
+                link.url.clone()
+            })),
+            Command::Delete { code } => Outcome::Written(done_or_absent(self.links.remove(code).is_some())),
+            Command::Transact(micro_operations) => Outcome::Transaction(self.transact(micro_operations)),
+            Command::RetargetFenced { code, token, url } => Outcome::Fenced(self.retarget_fenced(code, *token, url)),
+            Command::Lock { name } => Outcome::Lock(self.lock(name)),
+            Command::Unlock { name, token } => Outcome::Written(self.unlock(name, *token)),
+        }
+    }
+
+    fn set_target(&mut self, code: &str, url: &str) -> WriteResult {
+        url.clone_into(&mut self.links.entry(code.to_owned()).or_default().url);
+        WriteResult::Done
+    }
+
+    fn transact(&mut self, micro_operations: &[MicroOperation]) -> TransactionResult {
+        let mut view = TransactionView::default();
+        for code in accessed_codes(micro_operations) {
+            view.record_read(code, self.target(code), self.history(code));
+        }
+        match view.run(micro_operations.to_vec()) {
+            Err(reason) => TransactionResult::Aborted(reason),
+            Ok((results, writes)) => {
+                self.apply_writes(&writes);
+                TransactionResult::Yes(results)
+            }
+        }
+    }
+
+    /// Applies the writes of a transaction.
+    pub(crate) fn apply_writes(&mut self, writes: &[Write]) {
+        for write in writes {
+            match write {
+                Write::Target(code, url) => _ = self.set_target(code, url),
+                Write::Appended(code, value) => self.histories.entry(code.clone()).or_default().push(*value),
+            }
+        }
+    }
+
+    fn retarget_fenced(&mut self, code: &str, token: u64, url: &str) -> FencedWriteResult {
+        let Some(link) = self.links.get_mut(code) else { return FencedWriteResult::Absent };
+        let newest_token = self.fencing_tokens.entry(code.to_owned()).or_default();
+        if *newest_token > token {
+            return FencedWriteResult::Stale(*newest_token);
+        }
+        *newest_token = token;
+        url.clone_into(&mut link.url);
+        FencedWriteResult::Done
+    }
+
+    fn lock(&mut self, name: &str) -> LockResult {
+        if self.lock_holder_tokens.contains_key(name) {
+            return LockResult::Held;
+        }
+        self.last_token += 1;
+        self.lock_holder_tokens.insert(name.to_owned(), self.last_token);
+        LockResult::Granted(self.last_token)
+    }
+
+    fn unlock(&mut self, name: &str, token: Option<u64>) -> WriteResult {
+        let holder_token = self.lock_holder_tokens.get(name).copied();
+        match token {
+            Some(_) if token != holder_token => {
+                WriteResult::Refused(holder_token.map(|holder_token| holder_token.to_string()))
+            }
+            _ => done_or_absent(self.lock_holder_tokens.remove(name).is_some()),
+        }
+    }
+}
+
+fn done_or_absent(existed: bool) -> WriteResult {
+    if existed { WriteResult::Done } else { WriteResult::Absent }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn proposal(number: u64, settled_below: u64, command: Command) -> Proposal {
+        Proposal { session: ("n1".into(), 1), number, settled: settled_below, command }
+    }
+
+    fn follow_command(code: &str) -> Command {
+        Command::Follow { code: code.into() }
+    }
+
+    fn machine_with_link() -> StateMachine {
+        let mut machine = StateMachine::default();
+        machine.apply(&proposal(1, 1, Command::Claim { alias: "a".into(), url: "https://one".into() }));
+        machine
+    }
+
+    #[test]
+    fn a_duplicate_command_applies_once_and_returns_the_same_outcome() {
+        let mut machine = machine_with_link();
+        let first_outcome = machine.apply(&proposal(2, 1, follow_command("a")));
+        assert_eq!(machine.apply(&proposal(2, 1, follow_command("a"))), first_outcome);
+        assert_eq!(machine.redirects("a"), 1);
+    }
+
+    #[test]
+    fn an_expired_command_has_no_effect() {
+        let mut machine = machine_with_link();
+        machine.apply(&proposal(4, 4, follow_command("a")));
+        assert_eq!(machine.apply(&proposal(2, 1, follow_command("a"))), Outcome::Expired);
+        assert_eq!(machine.redirects("a"), 1);
+    }
+
+    #[test]
+    fn an_aborted_transaction_changes_nothing() {
+        let mut machine = machine_with_link();
+        let write = MicroOperation::Write("a".into(), "https://two".into());
+        let swap = MicroOperation::Swap("a".into(), "missing".into());
+        let outcome = machine.apply(&proposal(2, 1, Command::Transact(vec![write, swap])));
+        assert!(matches!(outcome, Outcome::Transaction(TransactionResult::Aborted(_))), "{outcome:?}");
+        assert_eq!(machine.target("a").as_deref(), Some("https://one"));
+    }
+
+    #[test]
+    fn rejects_a_stale_token_after_the_link_is_recreated() {
+        let mut machine = machine_with_link();
+        let mut sequence_number = 1;
+        let mut apply = |command| {
+            sequence_number += 1;
+            machine.apply(&proposal(sequence_number, 1, command))
+        };
+        let fenced_write = |token| Command::RetargetFenced { code: "a".into(), token, url: "https://two".into() };
+        assert_eq!(apply(fenced_write(2)), Outcome::Fenced(FencedWriteResult::Done));
+        apply(Command::Delete { code: "a".into() });
+        assert_eq!(apply(fenced_write(2)), Outcome::Fenced(FencedWriteResult::Absent));
+        apply(Command::Claim { alias: "a".into(), url: "https://one".into() });
+        assert_eq!(apply(fenced_write(1)), Outcome::Fenced(FencedWriteResult::Stale(2)));
+    }
+
+    #[test]
+    fn fencing_tokens_increase() {
+        let mut machine = StateMachine::default();
+        let mut sequence_number = 0;
+        let mut apply = |command| {
+            sequence_number += 1;
+            machine.apply(&proposal(sequence_number, 1, command))
+        };
+        let lock_command = Command::Lock { name: "l".into() };
+        let unlock_command = |token| Command::Unlock { name: "l".into(), token };
+        assert_eq!(apply(lock_command.clone()), Outcome::Lock(LockResult::Granted(1)));
+        assert_eq!(apply(lock_command.clone()), Outcome::Lock(LockResult::Held));
+        assert_eq!(apply(unlock_command(Some(7))), Outcome::Written(WriteResult::Refused(Some("1".into()))));
+        assert_eq!(apply(unlock_command(Some(1))), Outcome::Written(WriteResult::Done));
+        assert_eq!(apply(unlock_command(Some(1))), Outcome::Written(WriteResult::Refused(None)));
+        assert_eq!(apply(lock_command), Outcome::Lock(LockResult::Granted(2)));
+        assert_eq!(apply(unlock_command(None)), Outcome::Written(WriteResult::Done));
+    }
+
+    #[test]
+    fn rejects_a_write_with_a_stale_token() {
+        let mut machine = machine_with_link();
+        let mut apply_fenced_write = |number, token| {
+            let command = Command::RetargetFenced { code: "a".into(), token, url: format!("https://{token}") };
+            machine.apply(&proposal(number, 1, command))
+        };
+        assert_eq!(apply_fenced_write(2, 5), Outcome::Fenced(FencedWriteResult::Done));
+        assert_eq!(apply_fenced_write(3, 4), Outcome::Fenced(FencedWriteResult::Stale(5)));
+        assert_eq!(apply_fenced_write(4, 5), Outcome::Fenced(FencedWriteResult::Done));
+        assert_eq!(machine.target("a").as_deref(), Some("https://5"));
+    }
+}

@@ -1,0 +1,132 @@
+//! The transaction functions of the link shortener, one for each command. A function may be evaluated more than once,
+//! so its only side effects go through [`TxnContext::write`] (Mnesia User's Guide, "Locking").
+
+use std::collections::BTreeMap;
+
+use super::records::{ClientLock, Link, Write};
+use super::transaction::{TxnAbort, TxnContext};
+use crate::shortener::state_machine::{Command, Outcome};
+use crate::shortener::transaction::{TransactionView, Write as Change, accessed_codes, written_codes};
+use crate::shortener::{FencedWriteResult, LockResult, MicroOperation, TransactionResult, WriteResult};
+
+/// Evaluates the transaction function for a command.
+pub(super) async fn evaluate(command: &Command, txn_context: &mut TxnContext) -> Result<Outcome, TxnAbort> {
+    Ok(match command {
+        Command::Follow { code } => Outcome::Target(txn_context.read(code).await?.url),
+        Command::Create { code, url } => {
+            let link = txn_context.read_for_update(code).await?;
+            Outcome::Written(match &link.url {
+                Some(current_url) if current_url != url => WriteResult::Refused(link.url),
+                Some(_) => WriteResult::Done,
+                None => set_target(txn_context, code, link, url),
+            })
+        }
+        Command::Claim { alias, url } => {
+            let link = txn_context.read_for_update(alias).await?;
+            Outcome::Written(match &link.url {
+                Some(_) => WriteResult::Refused(link.url),
+                None => set_target(txn_context, alias, link, url),
+            })
+        }
+        Command::Retarget { code, url } => {
+            let link = txn_context.read_for_update(code).await?;
+            Outcome::Written(if link.url.is_some() {
+                set_target(txn_context, code, link, url)
+            } else {
+                WriteResult::Absent
+            })
+        }
+        Command::CompareAndSet { code, old: expected_url, new: new_url } => {
+            let link = txn_context.read_for_update(code).await?;
+            let is_expected = link.url.as_ref() == Some(expected_url);
+            Outcome::Written(if is_expected {
+                set_target(txn_context, code, link, new_url)
+            } else {
+                WriteResult::Refused(link.url)
+            })
+        }
+        Command::Delete { code } => {
+            let link = txn_context.read_for_update(code).await?;
+            if link.url.is_none() {
+                return Ok(Outcome::Written(WriteResult::Absent));
+            }
+            txn_context.write(Write::Link(code.clone(), Link { url: None, ..link }));
+            Outcome::Written(WriteResult::Done)
+        }
+        Command::RetargetFenced { code, token, url } => {
+            let link = txn_context.read_for_update(code).await?;
+            Outcome::Fenced(match link.url {
+                None => FencedWriteResult::Absent,
+                Some(_) if link.fence > *token => FencedWriteResult::Stale(link.fence),
+                Some(_) => {
+                    set_target(txn_context, code, Link { fence: *token, ..link }, url);
+                    FencedWriteResult::Done
+                }
+            })
+        }
+        Command::Lock { name } => {
+            let ClientLock { last_token, is_held } = txn_context.read_client_lock_for_update(name).await?;
+            if is_held {
+                return Ok(Outcome::Lock(LockResult::Held));
+            }
+            let last_token = last_token + 1;
+            txn_context.write(Write::Lock(name.clone(), ClientLock { last_token, is_held: true }));
+            Outcome::Lock(LockResult::Granted(last_token))
+        }
+        Command::Unlock { name, token } => {
+            let lock = txn_context.read_client_lock_for_update(name).await?;
+            let holder_token = lock.is_held.then_some(lock.last_token);
+            if token.is_some() && *token != holder_token {
+                return Ok(Outcome::Written(WriteResult::Refused(
+                    holder_token.map(|holder_token| holder_token.to_string()),
+                )));
+            }
+            if holder_token.is_none() {
+                return Ok(Outcome::Written(WriteResult::Absent));
+            }
+            txn_context.write(Write::Lock(name.clone(), ClientLock { is_held: false, ..lock }));
+            Outcome::Written(WriteResult::Done)
+        }
+        Command::Transact(micro_operations) => Outcome::Transaction(transact(micro_operations, txn_context).await?),
+    })
+}
+
+/// Writes `link` with its target set to `url`.
+fn set_target(txn_context: &mut TxnContext, code: &str, link: Link, url: &str) -> WriteResult {
+    txn_context.write(Write::Link(code.to_owned(), Link { url: Some(url.to_owned()), ..link }));
+    WriteResult::Done
+}
+
+/// Runs a client transaction. Reads all links first, and takes write locks on the links that will be written, so that
+/// no read lock needs an upgrade.
+async fn transact(
+    micro_operations: &[MicroOperation],
+    txn_context: &mut TxnContext,
+) -> Result<TransactionResult, TxnAbort> {
+    let (mut view, mut links, write_set) =
+        (TransactionView::default(), BTreeMap::new(), written_codes(micro_operations));
+    for code in accessed_codes(micro_operations) {
+        let link = if write_set.contains(code) {
+            txn_context.read_for_update(code).await?
+        } else {
+            txn_context.read(code).await?
+        };
+        view.record_read(code, link.url.clone(), link.history.clone());
+        links.insert(code.to_owned(), link);
+    }
+    let (results, changes) = match view.run(micro_operations.to_vec()) {
+        Ok(output) => output,
+        Err(reason) => return Ok(TransactionResult::Aborted(reason)),
+    };
+    for change in changes {
+        let link = links.entry(change.code().to_owned()).or_default();
+        match change {
+            Change::Target(_, url) => link.url = Some(url),
+            Change::Appended(_, value) => link.history.push(value),
+        }
+    }
+    for (code, link) in links.into_iter().filter(|(code, _)| write_set.contains(code.as_str())) {
+        txn_context.write(Write::Link(code, link));
+    }
+    Ok(TransactionResult::Yes(results))
+}

@@ -1,0 +1,152 @@
+//! Buggy variants of `supervisor`. Each variant disables one rule but still claims eventual consistency.
+
+use super::{SUPERVISOR, start};
+use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, System};
+
+/// The rules that a buggy variant can disable.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Rule {
+    /// A handoff includes the child's state.
+    HandOffState,
+    /// A child merges the state from a handoff with its own state.
+    MergeState,
+    /// A restarted node resumes its children and runs them until they are handed off.
+    ResumeChildren,
+    /// If two instances of a child are running, only one instance keeps running.
+    StopDuplicates,
+    /// State is synced to disk before other nodes rely on it.
+    SyncToDisk,
+}
+
+const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true }];
+
+/// A buggy variant in which a child loses its state when it moves, like replying `:restart` to Swarm's
+/// `:begin_handoff`.
+pub const SUPERVISOR_NO_HANDOFF: System = System {
+    name: "supervisor-no-handoff",
+    about: "`supervisor` without handoff: a child loses its state when it moves",
+    gives_up: "durability: acknowledged jobs are lost whenever a child moves",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is `supervisor`, except that a child moves to its new node without its state.",
+        failures: &[FailureMode {
+            anomalies: &["lost", "forgotten-promise"],
+            steps: &[
+                "A child completes a job on its current node and acknowledges it.",
+                "The set of reachable nodes changes, and the ring assigns the child to another node.",
+                "The child is stopped and continues on the new node, which does not receive the job in the handoff.",
+            ],
+            remedy: "Hand off the child's state before stopping the child, and merge it into the state on the new \
+                     node.",
+            variant: Some("supervisor"),
+            cost: "Each move sends the state over the network, and the state must be mergeable.",
+        }],
+    },
+    start: |node| start(node, Some(Rule::HandOffState)),
+    ..SUPERVISOR
+};
+
+/// A buggy variant in which the state from a handoff overwrites the local state.
+pub const SUPERVISOR_REPLACES: System = System {
+    name: "supervisor-replaces",
+    about: "`supervisor`, but a handoff overwrites the receiving child's state instead of being merged",
+    gives_up: "durability: the jobs completed on one side of a partition are lost",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is `supervisor`, except that a handoff replaces the state of a child that is already \
+                    running.",
+        failures: &[FailureMode {
+            anomalies: &["lost", "forgotten-promise"],
+            steps: &[
+                "Two nodes cannot reach each other, so both run the same child. Both instances complete jobs.",
+                "The nodes reconnect, and one instance hands off its state.",
+                "The other instance overwrites its own state and loses the jobs that it had completed.",
+            ],
+            remedy: "Merge the two states when two instances conflict.",
+            variant: Some("supervisor"),
+            cost: "The state must be mergeable, such as a set or a per-node counter.",
+        }],
+    },
+    start: |node| start(node, Some(Rule::MergeState)),
+    ..SUPERVISOR
+};
+
+/// A buggy variant in which a restarted node has no children, like a restarted Swarm or Horde node.
+pub const SUPERVISOR_NO_RESUME: System = System {
+    name: "supervisor-no-resume",
+    about: "`supervisor`, but a restarted node does not resume its children, so their saved state is never used",
+    gives_up: "durability: a job is lost if both nodes that store it are down at the same time",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is `supervisor`, except that a restarted node does not resume its children. Other \
+                    nodes have started these children from their own backups, so the state on the restarted node's \
+                    disk is never used.",
+        failures: &[FailureMode {
+            anomalies: &["lost", "not-running"],
+            steps: &[
+                "A child completes a job, which is stored on its node and on the next node in the ring.",
+                "Both nodes go down, and a third node starts the child from an older backup or with no state.",
+                "The two nodes come back but do not resume the child. The job remains on their disks and is never \
+                 handed off.",
+            ],
+            remedy: "Resume each child after a restart, so that it hands off its state to the instance that replaced \
+                     it.",
+            variant: Some("supervisor"),
+            cost: "After every restart, a child briefly runs twice.",
+        }],
+    },
+    start: |node| start(node, Some(Rule::ResumeChildren)),
+    ..SUPERVISOR
+};
+
+/// A buggy variant in which both instances of a child keep running after a partition heals.
+pub const SUPERVISOR_BOTH_STAY: System = System {
+    name: "supervisor-both-stay",
+    about: "`supervisor`, but duplicate children keep running after a partition heals",
+    gives_up: "convergence: after a partition, a child can run twice forever",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is `supervisor`, except that a node hands off a child only if the target node is not \
+                    already running it.",
+        failures: &[FailureMode {
+            anomalies: &["runs-twice", "lost", "divergence"],
+            steps: &[
+                "Two nodes lose contact for a while. Both nodes run the same child and give it jobs.",
+                "The nodes reconnect, and each node sees that the other also runs the child.",
+                "Neither node stops its instance. A client's result depends on which instance it reaches.",
+            ],
+            remedy: "Hand off the state of each duplicate to the instance that the ring selects, and then stop the \
+                     duplicate.",
+            variant: Some("supervisor"),
+            cost: "None, provided that the state is mergeable.",
+        }],
+    },
+    start: |node| start(node, Some(Rule::StopDuplicates)),
+    ..SUPERVISOR
+};
+
+/// A buggy variant in which nodes never sync to disk before other nodes rely on the data.
+pub const SUPERVISOR_NO_FSYNC: System = System {
+    name: "supervisor-no-fsync",
+    about: "`supervisor`, but nodes acknowledge a job before syncing it to disk",
+    gives_up: "durability: a job is lost if both nodes that store it lose power",
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
+        mechanism: "This variant is `supervisor`, except that nodes acknowledge jobs and handoffs as soon as they are \
+                    in memory.",
+        failures: &[FailureMode {
+            anomalies: &["lost", "forgotten-promise", "not-running"],
+            steps: &[
+                "A child starts or completes a job. The change is acknowledged before any node has synced it to disk.",
+                "[if power-loss] The nodes that store the change lose power.",
+                "These nodes restart without a record of the child or the job.",
+            ],
+            remedy: "Sync the journal on both nodes before acknowledging a new process or a job.",
+            variant: Some("supervisor"),
+            cost: "One fsync per job on each of the two nodes, in parallel.",
+        }],
+    },
+    start: |node| start(node, Some(Rule::SyncToDisk)),
+    ..SUPERVISOR
+};
