@@ -58,7 +58,7 @@ fn random_text(rng: &mut ChaCha8Rng) -> String {
     words.join(" ")
 }
 
-/// Returns a read of every job's counts. The read is repeated if the job has not finished.
+/// Returns one read operation for each submitted job.
 fn final_reads(scripts: &[Script]) -> Vec<Op> {
     let submissions = scripts.iter().flatten().filter(|planned_op| planned_op.op.f == "submit");
     submissions.map(|planned_op| Op::on(planned_op.op.key(), "read", &[])).collect()

@@ -22,8 +22,9 @@ const SCRIPT_PRELUDE: &str = "import csv, json, re, sys; table = csv.writer(sys.
 const RECORD_IN_CLIENT_SCRIPT: &str = "begun, value = time.time_ns(), store.get(key)  # or put\n\
     table.writerow([begun, time.time_ns(), me, \"read\", key, value])";
 
-/// A description and a script body for each known format that contains operations but does not identify the reads and
-/// writes. Attribute names vary with the application that wrote the file.
+/// Formats that netsplit recognizes but cannot read, because they do not identify the reads and writes. Each entry has
+/// a description of the format and a Python script that converts it to CSV. Users may need to adapt the attribute
+/// names in the script to their application.
 const CONVERSION_SCRIPTS: [(&str, &str); 7] = [
     (
         "this is an operations.json from etcd's robustness tests, which contains more than reads and writes",

@@ -204,7 +204,7 @@ fn engines_agree_on_registers_with_claim_create_and_delete() {
 }
 
 #[test]
-fn engines_agree_on_name_claims() {
+fn engines_agree_on_the_claim_model() {
     let op = |rng: &mut SplitMix, call_id: i64| match rng.below(2) {
         0 => RegisterOp::Read,
         _ => RegisterOp::Claim(Value::Int(call_id + 1)),

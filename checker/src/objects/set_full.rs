@@ -299,7 +299,7 @@ impl Element {
 
     /// Returns the violations that involve this element.
     fn violations(&self, linearizable: bool) -> Vec<Finding> {
-        let missing_finding = |anomaly_name, reappears| {
+        let report_missing_element = |anomaly_name, reappears| {
             let (add_index, known_index) = (self.added?, self.known?);
             Some(self.build_finding(
                 anomaly_name,
@@ -309,8 +309,10 @@ impl Element {
             ))
         };
         let outcome_finding = match self.fate {
-            ElementOutcome::Lost => missing_finding("lost", self.last_present > self.last_absent),
-            ElementOutcome::Stable if linearizable && self.stale_for.is_some() => missing_finding("stale-read", true),
+            ElementOutcome::Lost => report_missing_element("lost", self.last_present > self.last_absent),
+            ElementOutcome::Stable if linearizable && self.stale_for.is_some() => {
+                report_missing_element("stale-read", true)
+            }
             ElementOutcome::Phantom => {
                 self.known.map(|read| self.build_finding("phantom", SetProblem::Phantom, read, &[]))
             }

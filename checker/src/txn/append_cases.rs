@@ -94,7 +94,7 @@ pub(crate) fn check_reads(lists: &Lists, key: usize, analysis: &mut Analysis, fi
             read_defects = ReadDefects::find(read, list, lists.txns);
             &read_defects
         };
-        defects.report(lists, key, *reader, read, analysis, findings);
+        defects.add_findings(lists, key, *reader, read, analysis, findings);
         check_intermediate_read(lists, key, *reader, read, analysis, findings);
     }
 }
@@ -143,7 +143,8 @@ impl ReadDefects {
         }
     }
 
-    fn report(
+    /// Adds a finding for each anomaly in the list that `reader` read from `key`.
+    fn add_findings(
         &self,
         lists: &Lists,
         key: usize,

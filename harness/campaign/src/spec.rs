@@ -29,7 +29,7 @@ const COMPATIBLE_VERSIONS: [&str; 2] = ["0.1.0", env!("CARGO_PKG_VERSION")];
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Limits {
-    /// The seconds of real time after which a run counts as hung.
+    /// The wall-clock timeout in seconds. A run that exceeds the timeout counts as hung.
     pub seconds: u64,
     /// The memory limit of the worker process, in MiB.
     pub memory_mib: u64,

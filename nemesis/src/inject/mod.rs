@@ -100,7 +100,7 @@ impl<M: Machines> Injector<M> {
         let fault = ActiveFault::new(step, hosts, sim.elapsed(), self.machines.link_conditions());
         self.state.faults.insert(step.id, fault);
         self.stop_processes(sim, step, &previously_down_hosts);
-        self.apply_state(sim, step.id);
+        self.apply_step(sim, step.id);
     }
 
     /// Heals `step`. Effects that another active fault also causes remain in place.
@@ -110,7 +110,7 @@ impl<M: Machines> Injector<M> {
         let Some(active_fault) = active_fault else { return };
         self.record_impact(&active_fault);
         self.state.faults.remove(&step.id);
-        self.apply_state_for(sim, &active_fault);
+        self.update_affected_links_and_hosts(sim, &active_fault);
         self.restart_recovered_hosts(sim, &previously_down_hosts);
     }
 
@@ -214,13 +214,13 @@ impl<M: Machines> Injector<M> {
     }
 
     /// Applies the current state to everything that the fault `step_id` touches.
-    fn apply_state(&mut self, sim: &Sim<'_>, step_id: u32) {
+    fn apply_step(&mut self, sim: &Sim<'_>, step_id: u32) {
         if let Some(active_fault) = self.state.faults.get(&step_id).cloned() {
-            self.apply_state_for(sim, &active_fault);
+            self.update_affected_links_and_hosts(sim, &active_fault);
         }
     }
 
-    fn apply_state_for(&mut self, sim: &Sim<'_>, active_fault: &ActiveFault) {
+    fn update_affected_links_and_hosts(&mut self, sim: &Sim<'_>, active_fault: &ActiveFault) {
         let all_hosts = self.cluster.hosts_with_clients();
         for (host_a, host_b) in active_fault.affected_links(&all_hosts) {
             if self.links.apply_state(sim, &self.state, &host_a, &host_b) {

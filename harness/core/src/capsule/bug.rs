@@ -34,7 +34,7 @@ pub struct RequiredOperation {
     pub node: String,
     /// The requested operation.
     pub op: Op,
-    /// Whether the request must also receive a response.
+    /// If `true`, the request counts only if it receives a response. If `false`, sending it is enough.
     pub answered: bool,
 }
 

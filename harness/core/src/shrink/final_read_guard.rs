@@ -14,8 +14,8 @@ pub(super) fn is_conclusive(trial: &Trial, signature: &Signature) -> bool {
     let Trial { case, recording, results } = trial;
     match (signature.checker.as_str(), signature.anomaly.as_str()) {
         ("set-full", "lost") => {
-            let settle_time = Duration::from_millis(case.settled_ms());
-            let first_final_read = recording.history.events.iter().find(|event| event.time >= settle_time);
+            let settled_at = Duration::from_millis(case.settled_ms());
+            let first_final_read = recording.history.events.iter().find(|event| event.time >= settled_at);
             // The report describes the first counterexample, so the first counterexample must be conclusive.
             let culprit_read = results.evidence_of(signature).and_then(|evidence| evidence.culprit);
             culprit_read

@@ -32,8 +32,11 @@ pub(super) fn merge_all_groups(schedule: &Schedule) -> Schedule {
 /// The functions that select the start time and the end time when two faults are merged.
 type MergeStrategy = [fn(u64, u64) -> u64; 2];
 
-/// The intervals that a merged fault can cover: while all hosts were down, from that point until the last host
-/// recovered, and while any host was down.
+/// The three intervals that a merged fault can cover:
+///
+/// 1. The time during which all hosts were down.
+/// 2. The time from the last failure to the last recovery.
+/// 3. The time during which any host was down.
 const MERGE_STRATEGIES: [MergeStrategy; 3] = [[u64::max, u64::min], [u64::max, u64::max], [u64::min, u64::max]];
 
 /// Returns the groups of stop faults (crashes, power losses or pauses) that are of the same kind and all overlap in

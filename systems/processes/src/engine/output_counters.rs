@@ -51,7 +51,7 @@ impl Engine {
     }
 
     /// Counts bytes that are about to be copied into an [`Event`](crate::Event).
-    pub(crate) fn count_burst_bytes(&mut self, call: &Call, bytes: u64) -> Result<(), Error> {
+    pub(crate) fn enforce_burst_limit(&mut self, call: &Call, bytes: u64) -> Result<(), Error> {
         if self.output_counters.add_to_burst(self.time.now(), bytes) <= MAX_BURST_BYTES {
             return Ok(());
         }

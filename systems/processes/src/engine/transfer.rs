@@ -127,7 +127,7 @@ impl Engine {
         let [_, address, count, ..] = call.args;
         let iovecs =
             if call.number == S::write { vec![(address, count)] } else { read_iovecs(call.memory(), address, count)? };
-        self.count_burst_bytes(call, iovecs.iter().fold(0, |sum, iovec| iovec.1.saturating_add(sum)))?;
+        self.enforce_burst_limit(call, iovecs.iter().fold(0, |sum, iovec| iovec.1.saturating_add(sum)))?;
         let mut bytes = Vec::new();
         for (start, length) in iovecs {
             bytes.extend(call.memory().read_bytes(start, length as usize)?);

@@ -23,7 +23,8 @@ pub(crate) struct Vdso {
 }
 
 impl Vdso {
-    /// Makes the clock functions of the vDSO at address `base` in a stopped thread jump to the engine's clock code.
+    /// Patches the vDSO's clock functions so that they jump to the engine's clock code. The vDSO is mapped at `base`,
+    /// and the thread must be stopped.
     pub(crate) fn redirect_clock_functions(&mut self, tid: Pid, base: u64) -> Result<(), Errno> {
         let offsets = match &mut self.symbol_offsets {
             Some(offsets) => offsets,

@@ -62,7 +62,7 @@ pub enum Invariant {
     /// This node uses this incarnation number only once, as counted by the named journal. Versions, messages and
     /// commands rely on the number for uniqueness.
     Incarnation(Arc<str>, &'static str, u64),
-    /// This node never removes a committed entry from its log at or before this index.
+    /// The committed entry at this index stays in the log of this node. Removing or replacing it is a violation.
     Removed(Arc<str>, u64),
     /// A leader has every entry up to this index that was committed in an earlier term (*leader completeness*).
     Complete(u64),

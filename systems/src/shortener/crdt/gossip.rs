@@ -22,7 +22,7 @@ const PULL_INTERVAL: Duration = Duration::from_millis(200);
 /// The timeout for a peer's reply.
 const PULL_TIMEOUT: Duration = Duration::from_millis(400);
 
-/// A request for the links with changes that `seen` does not cover, starting after the code `after`.
+/// A request for the next chunk of links that have changes the requester has not seen.
 #[derive(Debug, Serialize, Deserialize)]
 struct Pull {
     /// The requester's version vector.

@@ -142,7 +142,7 @@ impl Engine {
                 }
             } else if let (SocketAddr::V4(source_address), SocketAddr::V4(destination)) = (source_address, destination)
             {
-                self.count_burst_bytes(call, datagram.len() as u64)?;
+                self.enforce_burst_limit(call, datagram.len() as u64)?;
                 self.send_remote_datagram(call, inode, source_address, destination, datagram.to_vec())?;
             }
         }
