@@ -89,7 +89,7 @@ pub(crate) mod in_judge_compact {
     pub use crate::judge::compact::{assumption_warning as remark, supports_model as judges};
 }
 
-/// Old names of items in `crate::judge::fitting`.
+/// Old names of items in `crate::judge::inference`.
 pub(crate) mod in_judge_fitting {
     pub use crate::judge::inference::infer_model as likeliest;
     pub use crate::judge::inference::matching_models as models;
@@ -105,12 +105,12 @@ pub(crate) mod in_models_multi_register {
     pub use crate::models::multi_register::MicroOp as Micro;
 }
 
-/// Old names of items in `crate::objects::growing`.
+/// Old names of items in `crate::objects::monotonic`.
 pub(crate) mod in_objects_growing {
     pub use crate::objects::monotonic::Monotonic as Growing;
 }
 
-/// Old names of items in `crate::objects::growing_map`.
+/// Old names of items in `crate::objects::monotonic_map`.
 pub(crate) mod in_objects_growing_map {
     pub use crate::objects::monotonic_map::MonotonicMap as GrowingMap;
 }

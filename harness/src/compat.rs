@@ -84,7 +84,7 @@ pub(crate) mod in_registry {
     pub use netsplit_systems::catalog::{BUGGY_VARIANTS as WEAKENED, BUGGY_VARIANTS as ZOO};
 }
 
-/// Old names of items in `crate::serve::folder`.
+/// Old names of items in `crate::serve::directory`.
 pub(crate) mod in_serve_directory {
     pub use crate::serve::directory::DirectoryDisk as Folder;
 }

@@ -42,7 +42,7 @@ impl Fault {
 
     /// The earlier name of [`Fault::affects_messages`].
     #[doc(hidden)]
-    #[deprecated(since = "0.2.0", note = "renamed to `hits_messages`")]
+    #[deprecated(since = "0.2.0", note = "renamed to `affects_messages`")]
     pub fn is_weather(&self) -> bool {
         self.affects_messages()
     }
@@ -59,17 +59,17 @@ pub(crate) mod in_fault {
     pub use crate::fault::DiskFaultKind as DiskTrouble;
 }
 
-/// Old names of items in `crate::lengths`.
+/// Old names of items in `crate::durations`.
 pub(crate) mod in_lengths {
     pub use crate::durations::vary_durations as varied;
 }
 
-/// Old names of items in `crate::lone_host`.
+/// Old names of items in `crate::single_host`.
 pub(crate) mod in_lone_host {
     pub use crate::single_host::partition_from_clients as cut_from_clients;
 }
 
-/// Old names of items in `crate::lull`.
+/// Old names of items in `crate::idle_periods`.
 pub(crate) mod in_lull {
     pub use crate::idle_periods::IDLE_PERIODS as LULL;
     pub use crate::idle_periods::generate_idle_periods as draw;

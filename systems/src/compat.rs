@@ -33,7 +33,7 @@ pub(crate) mod in_membership {
     pub use crate::membership::{Membership as Members, MembershipEvent as Event};
 }
 
-/// Old names of items in `crate::planted`.
+/// Old names of items in `crate::broken_nodes`.
 pub(crate) mod in_planted {
     pub use crate::broken_nodes::EXHAUSTS_MEMORY as HOGS;
 }

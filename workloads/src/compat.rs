@@ -35,7 +35,7 @@ pub(crate) mod in_op {
     pub use crate::op::{generate_scripts as deal, read_all_keys as reads_of_all};
 }
 
-/// Old names of items in `crate::promise`.
+/// Old names of items in `crate::guarantee`.
 pub(crate) mod in_promise {
     pub use crate::guarantee::ConsistencyGuarantee as Promise;
 }

@@ -73,8 +73,8 @@ pub(crate) fn search_with_effort_limit<M: Model>(
 /// Returns the number of bytes that a search over `call_count` calls needs before its first step, including the calls
 /// themselves.
 pub(crate) fn min_memory_bytes<M: Model>(call_count: usize) -> usize {
-    // Each call needs four `u32` entries (`completed` or `pending`, `prev_equal_pending`, `next` and `prev`) and room
-    // on a stack that grows by doubling.
+    // Each call needs four `u32` entries (`completed_calls` or `pending_calls`, `prev_equal_pending`, `next` and
+    // `prev`) and room on a stack that grows by doubling.
     let overhead_per_call = 4 * size_of::<u32>() + 3 * size_of::<Frame>();
     call_count * (size_of::<Call<M::Op, M::Ret>>() + overhead_per_call)
 }
@@ -90,7 +90,7 @@ const LOOKUP_COST: u64 = 20;
 
 /// A linearized call, with the previous values that backtracking must restore.
 struct Frame {
-    /// The call's index in `completed`. Pending calls are numbered after the list's sentinel.
+    /// The call's index in `completed_calls`. Pending calls are numbered after the list's sentinel.
     index: u32,
     state_id: u32,
     high_water_mark: u32,
@@ -109,7 +109,7 @@ struct Search<'c, M: Model> {
     /// A bit set of the pending calls that are linearized.
     linearized_pending_bits: Vec<u32>,
     /// A circular doubly linked list of the completed calls that are not yet linearized. The sentinel has index
-    /// `completed.len()`.
+    /// `completed_calls.len()`.
     next: Vec<u32>,
     prev: Vec<u32>,
     states: StateTable<M>,

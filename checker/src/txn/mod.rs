@@ -3,9 +3,10 @@
 //!
 //! [`definitions`] has a table of what each level forbids, with sources.
 //!
-//! [`ListAppend`] and [`RwRegister`] build a dependency graph of the transactions and search it for cycles. [`levels`]
-//! decides which levels sessions of reads and writes satisfy when no real-time information is available. [`bank`],
-//! [`swap`], [`long_fork`] and [`causal_reverse`] each detect one anomaly, in a workload designed to expose it.
+//! [`ListAppend`] and [`RwRegister`] build a dependency graph of the transactions and search it for cycles.
+//! [`check_session_levels`] decides which levels sessions of reads and writes satisfy when no real-time information is
+//! available. [`bank`], [`swap`], [`long_fork`] and [`causal_reverse`] each detect one anomaly, in a workload designed
+//! to expose it.
 
 mod analysis;
 #[cfg(test)]

@@ -16,7 +16,7 @@ use super::rows::Rows;
 use super::versions::external_accesses;
 use crate::{Cause, Evidence, History, Value, Verdict};
 
-/// The levels that [`levels`] decides, from weakest to strongest.
+/// The levels that [`check_session_levels`] decides, from weakest to strongest.
 pub const SESSION_LEVELS: [Model; 5] =
     [Model::ReadCommitted, Model::ReadAtomic, Model::Causal, Model::SnapshotIsolation, Model::Serializable];
 
@@ -54,7 +54,7 @@ pub fn check_session_levels(history: &History) -> BTreeMap<Model, Verdict> {
 /// may need a search.
 const MAX_TXNS_FOR_ALL_LEVELS: usize = 200;
 
-/// Like [`levels`], but stops at `strongest` unless the history is small.
+/// Like [`check_session_levels`], but stops at `strongest` unless the history is small.
 pub fn levels_up_to(history: &History, strongest: Model) -> BTreeMap<Model, Verdict> {
     let unknown_verdict = |problem: String| Verdict::Unknown(Cause::Undecided(problem));
     match Txns::decode(history, "w") {

@@ -1,6 +1,6 @@
 //! Hidden aliases that keep the names of earlier releases compiling. New code should not use these names.
 
-/// Old names of items in `crate::accepted`.
+/// Old names of items in `crate::known_issues`.
 pub(crate) mod in_accepted {
     pub use crate::known_issues::{
         DEFAULT_FILE as FILE, KnownIssue as Accepted, KnownIssueReport as Seen, KnownIssueState as State,
@@ -21,7 +21,7 @@ pub(crate) mod in_cell {
     pub use crate::cell::RunParams as Draw;
 }
 
-/// Old names of items in `crate::cells`.
+/// Old names of items in `crate::scenarios`.
 pub(crate) mod in_cells {
     pub use crate::scenarios::{ScenarioSelection as Choice, SelectedScenarios as Chosen};
 }
@@ -37,7 +37,7 @@ pub(crate) mod in_findings {
     pub use crate::findings::{FirstRun as First, PendingFinding as Due};
 }
 
-/// Old names of items in `crate::folder`.
+/// Old names of items in `crate::directory`.
 pub(crate) mod in_folder {
     pub use crate::directory::default_dir as usual;
 }
@@ -76,7 +76,7 @@ pub(crate) mod in_shard {
     pub use crate::shard::gitlab_matrix_job as matrix_job;
 }
 
-/// Old names of items in `crate::since`.
+/// Old names of items in `crate::changes`.
 pub(crate) mod in_since {
     pub use crate::changes::{CampaignDiff as Since, FindingChange as Change, HistoryEntry as Night};
 }

@@ -192,7 +192,7 @@ fn run_gh(arguments: &[&str], input: &str) -> io::Result<String> {
         ErrorKind::NotFound => io::Error::other("the GitHub CLI (`gh`) is not installed (https://cli.github.com)"),
         _ => io::Error::other(format!("cannot run `gh`: {error}")),
     })?;
-    // Ignore a write error. If `run_gh` exits before reading all of its input, the exit status reports the cause.
+    // Ignore a write error. If `gh` exits before reading all of its input, the exit status reports the cause.
     let _write_result = child.stdin.take().expect("stdin is piped").write_all(input.as_bytes());
     let output = child.wait_with_output()?;
     if output.status.success() {

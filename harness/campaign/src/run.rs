@@ -23,9 +23,9 @@ use crate::jobs::Jobs;
 ///
 /// ```no_run
 /// use netsplit_core::registry::Registry;
-/// use netsplit_campaign::file::CampaignOptions;
+/// use netsplit_campaign::options::CampaignOptions;
 /// use netsplit_campaign::run::Campaign;
-/// use netsplit_campaign::{CampaignError, folder, serve, shard::Shard, spec::Spec};
+/// use netsplit_campaign::{CampaignError, directory, serve, shard::Shard, spec::Spec};
 /// use netsplit_campaign::jobs::Jobs;
 ///
 /// fn main() -> Result<(), CampaignError> {
@@ -33,7 +33,7 @@ use crate::jobs::Jobs;
 ///     serve::serve_if_worker(&registry);
 ///     let options = CampaignOptions { systems: vec!["raft".into()], ..CampaignOptions::default() };
 ///     let (spec, _skipped) = Spec::from_options(options, Shard::default(), &registry)?;
-///     let folder = folder::default_dir(&spec);
+///     let folder = directory::default_dir(&spec);
 ///     let campaign = Campaign { folder, spec, regressions: None, accepted: Vec::new(), resume: false };
 ///     let outcome = campaign.run(&Jobs::quiet(), &mut |_| ())?;
 ///     println!("{}: {} findings", outcome.verdict, outcome.findings.len());

@@ -6,7 +6,7 @@ pub(crate) mod in_comparison {
     pub use crate::comparison::{design_table as choice, model_results as rungs};
 }
 
-/// Old names of items in `crate::comparison::choice`.
+/// Old names of items in `crate::comparison::design_table`.
 pub(crate) mod in_comparison_choice {
     pub use crate::comparison::design_table::LATENCY_METHOD as ASSUMPTIONS;
     pub use crate::comparison::design_table::format_thousands as grouped;
@@ -46,7 +46,7 @@ pub(crate) mod in_comparison_page {
     pub use crate::comparison::page::{render_html as html, render_row as row};
 }
 
-/// Old names of items in `crate::comparison::rungs`.
+/// Old names of items in `crate::comparison::model_results`.
 pub(crate) mod in_comparison_rungs {
     pub use crate::comparison::model_results::{ModelResult as Rung, ModelResults as Rungs, ModelStatus as Held};
 }

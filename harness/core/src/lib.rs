@@ -20,7 +20,7 @@
 //! | [`cluster`] | Defines the contents of a config file as plain data. |
 //! | [`recording`] | Stores the history and the network traffic, and computes the digest. |
 //! | [`untrusted`], [`program_output`] | Limit and escape input that netsplit does not control. |
-//! | [`rerun_command`], [`notice`], [`text`], [`suggestions`] | Format replay commands, notices, counts and suggestions. |
+//! | [`rerun_command`], [`notice`], [`text`], [`suggestions`] | Format commands, notices, counts and suggestions. |
 //! | [`date`], [`real_duration`] | Parse dates and real-time limits. |
 //!
 //! # Link-time registration

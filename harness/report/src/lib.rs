@@ -8,14 +8,14 @@
 //! | [`document`], [`table`] | Represent report content independently of the output format. |
 //! | [`outline`] | Defines the order of chapters and sections. |
 //! | [`plan_command`] | Reconstructs the command that generates the run's plan. |
-//! | [`anomaly`], [`counterexample`], [`explanation`], [`order_picker`], [`events`] | Build the sections about the violation. |
+//! | [`anomaly`], [`counterexample`], [`explanation`], [`order_picker`], [`events`] | Describe the violation. |
 //! | [`mechanism`], [`model`], [`fixes`] | Build the sections about the cause, the model and possible fixes. |
 //! | [`frequency`], [`statistics`], [`run_setup`], [`glossary`] | Build the remaining sections. |
 //! | `node_states`, `program_cause` | Collect the nodes' states, and describe the cause for real programs. |
 //! | [`fault_analysis`] | Shows which faults the failure needs, based on additional runs. |
 //! | [`value_trace`] | Traces a missing value through the nodes. |
 //! | [`step_conditions`], [`unclaimed_faults`] | Select the failure mode that matches the run. |
-//! | [`axis`], [`timeline`], [`message_trace`], [`space_time`], [`log_marks`] | Draw operations and messages over time. |
+//! | [`axis`], [`timeline`], [`message_trace`], [`space_time`], [`log_marks`] | Draw operations and messages. |
 //! | [`rates`], [`latency`], [`availability`], [`clocks`], [`convergence_chart`] | Draw the remaining figures. |
 //! | [`protocol_decoders`] | Decodes the network messages of real programs. |
 //! | [`program_log`], [`log_relevance`] | Format and rank the log lines of real programs. |

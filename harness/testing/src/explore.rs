@@ -42,7 +42,7 @@ use netsplit_core::untrusted::escape_for_terminal;
 /// ```
 /// # mod netsplit { pub use netsplit_systems as systems; pub use netsplit_testing::test; }
 /// use std::time::Duration;
-/// use netsplit::systems::shortener::redis::weakened::STALE_CACHE;
+/// use netsplit::systems::shortener::redis::buggy::STALE_CACHE;
 ///
 /// let exploration = netsplit::test(&STALE_CACHE).nemesis("none").time_limit(Duration::from_secs(3)).seeds(0..5);
 /// let result = exploration.out(std::env::temp_dir().join("netsplit-explored")).explore();

@@ -15,9 +15,9 @@ fn node_panic_is_a_finding_and_the_batch_continues() {
     let read_run_file = |name: &str| {
         fs::read_to_string(resolve_latest(&dir.path().join("latest")).join(name)).expect("the run has its files")
     };
-    assert!(read_run_file("results.json").contains("planted.rs"), "the evidence names the place");
+    assert!(read_run_file("results.json").contains("broken_nodes.rs"), "the evidence names the place");
     assert!(
-        read_run_file("log.txt").contains("stack backtrace") || read_run_file("log.txt").contains("planted.rs"),
+        read_run_file("log.txt").contains("stack backtrace") || read_run_file("log.txt").contains("broken_nodes.rs"),
         "the log has the rest"
     );
     let stdout = run_expecting_exit(1, netsplit().arg("replay").arg(dir.path().join("latest/capsule.json"))).stdout;

@@ -80,9 +80,9 @@ pub(crate) mod pause_aliases {
 }
 
 impl LinkConditions {
-    /// The earlier name of [`LinkConditions::perfect`].
+    /// The earlier name of [`LinkConditions::without_faults`].
     #[doc(hidden)]
-    #[deprecated(since = "0.2.0", note = "renamed to `perfect`")]
+    #[deprecated(since = "0.2.0", note = "renamed to `without_faults`")]
     pub fn fair(seed: u64) -> LinkConditions {
         LinkConditions::without_faults(seed)
     }
@@ -150,7 +150,7 @@ pub(crate) mod in_net_peers {
     pub use crate::net::peers::request_all as ask_each;
 }
 
-/// Old names of items in `crate::node::dice`.
+/// Old names of items in `crate::node::rng`.
 pub(crate) mod in_node_dice {
     pub use crate::node::rng::labeled_rng as dice;
 }

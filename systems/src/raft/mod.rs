@@ -7,7 +7,7 @@
 //! | `replication` | Log replication and reads | Sections 5.3, 5.4.2, 8 |
 //! | `consensus` | One node's state machine, without I/O | Figure 2 |
 //! | `durable` | The state that survives a crash | Figure 2 |
-//! | `super::machine` | Applies the commands in the log | Section 2; dissertation, section 6.3 |
+//! | `super::state_machine` | Applies the commands in the log | Section 2; dissertation, section 6.3 |
 //! | `node` | The event loop, with networking, journal and timers | |
 //! | `service` | Forwards client requests from any node to the leader | Section 8 |
 //! | [`buggy`] | Buggy variants | |

@@ -10,7 +10,7 @@ use super::aggregate::Aggregate;
 use super::describe::{fraction, to_ms};
 
 /// The consistency models from strongest to weakest, keyed by
-/// [`ModelResults::strongest_rank`](super::rungs::ModelResults::strongest_rank).
+/// [`ModelResults::strongest_rank`](super::model_results::ModelResults::strongest_rank).
 const MODELS: [(u8, &str); 5] = [
     (4, "linearizable"),
     (3, "sequential"),

@@ -77,7 +77,7 @@ fn minority_nodes(plan: &Plan) -> &[String] {
     &plan.finale_nodes[..plan.finale_nodes.len().saturating_sub(1) / 2]
 }
 
-/// Counts the requests in the history of a run from [`plan`].
+/// Counts the requests in the history of a run from [`plan_run`].
 pub(crate) fn compute_availability(plan: &Plan, history: &History) -> Availability {
     let partition = plan.schedule.first().expect("the plan has a partition");
     let [start, end, margin] =

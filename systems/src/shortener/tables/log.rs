@@ -18,7 +18,7 @@ pub(super) enum Entry {
     /// The node started. The value is the number of times it has started so far.
     Started(u64),
     Committed(Tid, Vec<Write>),
-    /// The complete set of active replicas. Mnesia instead logs a `mark_peer_down` for each node that leaves the set.
+    /// The complete set of active replicas. Mnesia instead logs a `mnesia_down` for each node that leaves the set.
     Active(ActiveReplicas),
     /// Records `set_master_nodes`: on its next start, the node loads its tables from the named node.
     Master(Arc<str>),

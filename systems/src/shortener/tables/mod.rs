@@ -32,7 +32,7 @@
 //! - A node that receives a commit that excludes some replica also marks that replica's node as down. Erlang's `global`
 //!   has done the same since OTP 25 to prevent overlapping partitions.
 //!
-//! Mnesia's default behavior is closer to [`weakened::TABLES_NO_SYNC`], and even weaker. Its log stays in process
+//! Mnesia's default behavior is closer to [`buggy::TABLES_NO_SYNC`], and even weaker. Its log stays in process
 //! memory for up to two seconds (`disk_log_1`), so a crash of all nodes loses commits. That variant loses commits only
 //! in a power loss.
 //!
@@ -84,7 +84,7 @@ enum Rule {
 /// The configuration of a node.
 #[derive(Clone, Copy, Debug)]
 struct VariantConfig {
-    /// The `requires_majority` table option, which rejects updates unless more than half of the replicas are active.
+    /// The `majority` table option, which rejects updates unless more than half of the replicas are active.
     requires_majority: bool,
     disabled_rule: Option<Rule>,
 }

@@ -1,4 +1,4 @@
-//! Failure detection. Each node pings its peers and marks an unresponsive peer as down (`mark_peer_down`), whether the
+//! Failure detection. Each node pings its peers and marks an unresponsive peer as down (`mnesia_down`), whether the
 //! peer crashed or is partitioned.
 //!
 //! The two cases are indistinguishable until the peer responds again. If both nodes have continued without each other,
