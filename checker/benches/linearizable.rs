@@ -44,7 +44,9 @@ fn format_verdict(verdict: &Verdict) -> String {
     match verdict {
         Verdict::Valid { .. } => "valid".to_owned(),
         Verdict::Unknown(cause) => format!("unknown: {cause}"),
-        Verdict::Invalid(evidence) => format!("invalid, evidence of {} operations", evidence[0].operations.len()),
+        Verdict::Invalid(evidence) => {
+            format!("invalid, counterexample with {} operations", evidence[0].operations.len())
+        }
     }
 }
 
@@ -74,7 +76,7 @@ impl Row {
         let (elapsed, verdict) = time_check(self.engine, self.limits, "register", "0", &history);
         let (name, performance_target) = (self.name, self.performance_target);
         println!(
-            "{name:<50} {:>10.3} ms  {verdict} (bar {performance_target}; peak memory {memory_before} -> {})",
+            "{name:<50} {:>10.3} ms  {verdict} (target {performance_target}; peak memory {memory_before} -> {})",
             millis(elapsed),
             peak_memory()
         );
@@ -112,7 +114,7 @@ fn bench_etcd_logs() {
         let start_time = now();
         let invalid_count = histories.iter().filter(|history| checker.check(history).is_invalid()).count();
         let elapsed_ms = millis(start_time.elapsed());
-        println!("etcd logs, {} of them, {name:<28} {elapsed_ms:>10.3} ms  {invalid_count} invalid", histories.len());
+        println!("{} etcd logs, {name:<28} {elapsed_ms:>10.3} ms  {invalid_count} invalid", histories.len());
     }
 }
 

@@ -170,7 +170,7 @@ fn main() {
     let dir = tempfile::tempdir().expect("the temporary directory is writable");
     let histories: [(&str, &str, &dyn Fn() -> History); 3] = [
         ("register, 1,000,000 operations", "register", &|| base_config.generate()),
-        ("register, 1,000,000 on 5,000 keys", "register", &|| many_keys_config.generate()),
+        ("register, 1,000,000 ops on 5,000 keys", "register", &|| many_keys_config.generate()),
         ("set of 100,000, polled 500 times", "set-full", &|| polled_set_history(100_000, 500)),
     ];
     // Skip flags, because cargo adds `--bench` to the arguments.
@@ -198,7 +198,7 @@ fn main() {
             compare_programs(old, new, model, &file);
         }
     };
-    compare_on_file("a table of 1,000,000 on 5,000 keys.csv", "register", &|| {
+    compare_on_file("1,000,000 operations on 5,000 keys.csv", "register", &|| {
         to_csv_table(&many_keys_config.generate())
     });
     compare_on_file("1,000,000 transactions on lists.edn", "list-append", &|| list_append_edn(1_000_000));

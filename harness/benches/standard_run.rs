@@ -34,21 +34,24 @@ fn main() {
     let percentile_ms = |percent: usize| cpu_times[(cpu_times.len() - 1) * percent / 100].as_secs_f64() * 1e3;
     println!("standard run, {run_count} seeds");
     println!(
-        "  CPU a run       median {:.1} ms, 95 % {:.1} ms, most {:.1} ms (bar: 150 ms)",
+        "  CPU per run     median {:.1} ms, p95 {:.1} ms, max {:.1} ms (target: 150 ms)",
         percentile_ms(50),
         percentile_ms(95),
         percentile_ms(100)
     );
-    println!("  simulated s per CPU s   {:.0} (bar: 200)", simulated_time.as_secs_f64() / total_cpu_time.as_secs_f64());
+    println!(
+        "  simulated s per CPU s   {:.0} (target: 200)",
+        simulated_time.as_secs_f64() / total_cpu_time.as_secs_f64()
+    );
     if let (Some(early_kib), Some(final_kib)) = (early_rss_kib, resident_kib()) {
-        println!("  resident memory {early_kib} KiB after a tenth of the runs, {final_kib} KiB after all");
+        println!("  resident memory {early_kib} KiB after a tenth of the runs, {final_kib} KiB at the end");
     }
 }
 
 /// Performs one run from seed to verdict, and returns its simulated duration.
 fn standard_run(seed: u64) -> Duration {
-    let case = Case::generate(seed, &Config::default(), &Registry::builtin()).expect("the default is a configuration");
-    let results = Trial::run(case).expect("embedded Redis needs nothing").results;
+    let case = Case::generate(seed, &Config::default(), &Registry::builtin()).expect("the default config is valid");
+    let results = Trial::run(case).expect("embedded Redis needs no setup").results;
     assert_eq!(results.overall, Overall::Valid, "seed {seed}");
     results.simulated
 }

@@ -113,7 +113,7 @@ pub fn random_clients_and_rate(rng: &mut ChaCha8Rng, default_rate: u32) -> (usiz
 }
 
 fn choose_from<T: Copy>(rng: &mut ChaCha8Rng, choices: &[T]) -> T {
-    *choices.choose(rng).expect("there is a choice")
+    *choices.choose(rng).expect("the list of choices is not empty")
 }
 
 #[cfg(test)]

@@ -87,7 +87,7 @@ fn assign_lock_sequences(
         for planned_op in script {
             let op_name = sequence.next().unwrap_or_else(|| {
                 sequence = next_sequence(rng).iter();
-                sequence.next().expect("there is something to do")
+                sequence.next().expect("the sequence is not empty")
             });
             if *op_name == "acquire" {
                 let round = planned_op.at_ms / LOCK_LIFETIME_MS;

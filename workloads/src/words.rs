@@ -54,7 +54,7 @@ fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
 /// Generates a random text that is a few chunks long. Most words occur more than once.
 fn random_text(rng: &mut ChaCha8Rng) -> String {
     let words = rng.random_range(10..40);
-    let words: Vec<&str> = (0..words).map(|_| *VOCABULARY.choose(rng).expect("there are words")).collect();
+    let words: Vec<&str> = (0..words).map(|_| *VOCABULARY.choose(rng).expect("the vocabulary is not empty")).collect();
     words.join(" ")
 }
 

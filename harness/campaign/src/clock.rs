@@ -62,7 +62,7 @@ fn time_left(budget: Duration, elapsed: Duration, percent: u32) -> Duration {
     (budget * percent / 100).saturating_sub(elapsed)
 }
 
-#[expect(clippy::disallowed_methods, reason = "the budget of a campaign is real time")]
+#[expect(clippy::disallowed_methods, reason = "a campaign's budget is measured in real time")]
 fn now() -> Instant {
     Instant::now()
 }

@@ -118,7 +118,7 @@ pub(super) fn write_atomic(dir: &Path, name: &str, text: &str) -> Result<(), Cam
 
 /// Serializes the specification for the [`SPEC_FILE`] file.
 pub(super) fn spec_json(spec: &Spec) -> String {
-    serde_json::to_string_pretty(spec).expect("a campaign has a JSON form") + "\n"
+    serde_json::to_string_pretty(spec).expect("a campaign spec serializes to JSON") + "\n"
 }
 
 /// Copies the regular files of one directory to another, without recursing.

@@ -71,7 +71,7 @@ impl Journal {
 }
 
 fn encode_line(record: &RunRecord) -> String {
-    netsplit_checker::escape::json(&serde_json::to_string(record).expect("a record has a JSON form")) + "\n"
+    netsplit_checker::escape::json(&serde_json::to_string(record).expect("a run record serializes to JSON")) + "\n"
 }
 
 /// Returns an iterator over the finished runs. The records are streamed, because they may not all fit in memory.

@@ -116,7 +116,7 @@ impl From<Size> for PlanSize {
 
 /// Encodes a message as a protocol line. The leading newline ends any partial line that was printed earlier.
 pub(super) fn encode_line(message: &impl Serialize) -> String {
-    format!("\n{LINE_PREFIX}{}\n", serde_json::to_string(message).expect("our types have a JSON form"))
+    format!("\n{LINE_PREFIX}{}\n", serde_json::to_string(message).expect("protocol messages serialize to JSON"))
 }
 
 /// Parses a response, or returns `None` if the line is not a protocol message.

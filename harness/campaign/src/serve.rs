@@ -153,7 +153,7 @@ fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> Result<ShrinkSumm
     })
 }
 
-#[expect(clippy::disallowed_methods, reason = "the budget of a campaign is real time")]
+#[expect(clippy::disallowed_methods, reason = "a campaign's budget is measured in real time")]
 fn now() -> Instant {
     Instant::now()
 }

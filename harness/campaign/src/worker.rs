@@ -177,7 +177,7 @@ fn capture_tail(mut stderr: impl Read, tail: &Mutex<VecDeque<u8>>) {
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "whether a run hangs is told by real time")]
+#[expect(clippy::disallowed_methods, reason = "hung runs are detected with the real clock")]
 fn now() -> Instant {
     Instant::now()
 }

@@ -85,7 +85,7 @@ mod tests {
     #[test]
     fn all_parts_of_a_run_are_measured() {
         let config = Config { time_limit: Duration::from_secs(5), ..Config::default() };
-        let speed = SpeedStats::measure(&config, 2, &Registry::builtin()).expect("embedded Redis needs nothing");
+        let speed = SpeedStats::measure(&config, 2, &Registry::builtin()).expect("embedded Redis needs no setup");
         assert!(speed.operations > 300 && speed.messages > 2 * speed.operations, "{speed:?}");
         assert!(speed.simulated >= Duration::from_secs(12), "two runs, each with its quiet period: {speed:?}");
         // Other tests share this process, so check only that each CPU time is nonzero.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Deserializer};
 const EXAMPLE_DATE: &str = "2027-03-01";
 
 /// Returns the current date in UTC.
-#[expect(clippy::disallowed_methods, reason = "what depends on the day notes it, and a run reads it from there")]
+#[expect(clippy::disallowed_methods, reason = "callers record the date, and runs use the recorded value")]
 pub fn today() -> String {
     humantime::format_rfc3339(SystemTime::now()).to_string().chars().take(EXAMPLE_DATE.len()).collect()
 }

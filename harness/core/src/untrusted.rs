@@ -14,7 +14,7 @@ const MAX_RESULTS_BYTES: u64 = 256 << 20;
 
 /// Opens a regular file. Fails for a directory, a device or a pipe, because reading a device or a pipe could block.
 pub fn open(path: &Path) -> io::Result<File> {
-    if fs::metadata(path)?.is_file() { File::open(path) } else { Err(io::Error::other("it is no file")) }
+    if fs::metadata(path)?.is_file() { File::open(path) } else { Err(io::Error::other("not a regular file")) }
 }
 
 /// Reads a whole regular file. Fails if the file is larger than `max_bytes`.
@@ -34,7 +34,7 @@ pub fn read_text(path: &Path, max_bytes: u64) -> io::Result<String> {
     if let Some(text) = decode_utf16(&bytes) {
         return text;
     }
-    String::from_utf8(strip_bom(bytes)?).map_err(|_| io::Error::other("it is no text in UTF-8"))
+    String::from_utf8(strip_bom(bytes)?).map_err(|_| io::Error::other("the file is not valid UTF-8"))
 }
 
 /// Decodes text that starts with a UTF-16 byte order mark, as spreadsheets and PowerShell write it. Returns `None` if
@@ -49,13 +49,13 @@ fn decode_utf16(bytes: &[u8]) -> Option<io::Result<String>> {
     let (pairs, odd_byte) = rest.as_chunks();
     let units: Vec<u16> = pairs.iter().map(|pair| decode_unit(*pair)).collect();
     let text = String::from_utf16(&units).ok().filter(|_| odd_byte.is_empty());
-    Some(text.ok_or_else(|| io::Error::other("it is no text in UTF-16")))
+    Some(text.ok_or_else(|| io::Error::other("the file is not valid UTF-16")))
 }
 
 /// Removes the UTF-8 byte order mark that Windows editors add. Fails if the text starts with a UTF-16 byte order mark.
 pub(crate) fn strip_bom(mut bytes: Vec<u8>) -> io::Result<Vec<u8>> {
     if bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xfe\xff") {
-        return Err(io::Error::other("it is in UTF-16; save it as UTF-8"));
+        return Err(io::Error::other("the file is encoded in UTF-16; save it as UTF-8"));
     }
     if bytes.starts_with(b"\xef\xbb\xbf") {
         bytes.drain(..3);
@@ -70,7 +70,7 @@ fn read_limited(file: File, max_bytes: u64) -> io::Result<Vec<u8>> {
     if file.take(max_bytes + 1).read_to_end(&mut bytes)? as u64 <= max_bytes {
         return Ok(bytes);
     }
-    Err(io::Error::other(format!("it is longer than {max_bytes} bytes, the most that such a file has")))
+    Err(io::Error::other(format!("the file is longer than {max_bytes} bytes, the limit for this file type")))
 }
 
 /// Truncates `text` to `max_chars` characters, and escapes it so that it can be printed as part of one line.
@@ -115,7 +115,7 @@ const MAX_LINE_CHARS: usize = 2000;
 /// Like [`escape_for_terminal`], but also truncates very long lines.
 pub fn truncate_and_escape(text: &str) -> String {
     let truncate_line = |line: &str| match line.char_indices().nth(MAX_LINE_CHARS) {
-        Some((end, _)) => format!("{}… and {} bytes more", &line[..end], line.len() - end),
+        Some((end, _)) => format!("{}… and {} more bytes", &line[..end], line.len() - end),
         None => line.to_owned(),
     };
     escape_for_terminal(&text.split('\n').map(truncate_line).collect::<Vec<_>>().join("\n"))
@@ -146,7 +146,7 @@ mod tests {
         assert_eq!(escape_for_terminal("a\u{1b}[31m\u{9b}b\r\nc"), "a\\u{1b}[31m\\u{9b}b\\r\nc");
         assert_eq!(sanitize("one\ntwo three", 7), "one\\ntwo");
         let long_text = format!("a\n{}", "é".repeat(MAX_LINE_CHARS + 3));
-        assert_eq!(truncate_and_escape(&long_text), format!("a\n{}… and 6 bytes more", "é".repeat(MAX_LINE_CHARS)));
+        assert_eq!(truncate_and_escape(&long_text), format!("a\n{}… and 6 more bytes", "é".repeat(MAX_LINE_CHARS)));
     }
 
     #[test]

@@ -94,7 +94,7 @@ impl Runs {
         }
         // A directory that is unreadable or was just deleted must not stop the scan.
         match list_subdirs(dir) {
-            Ok(subdirs) => subdirs.iter().for_each(|subdirs| self.scan_dir(root, subdirs, depth + 1, cache)),
+            Ok(subdirs) => subdirs.iter().for_each(|subdir| self.scan_dir(root, subdir, depth + 1, cache)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => self.unreadable.push((relative_name(root, dir), error.to_string())),
         }

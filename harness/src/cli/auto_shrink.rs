@@ -83,7 +83,7 @@ impl ShrunkRun {
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "the budget is real time")]
+#[expect(clippy::disallowed_methods, reason = "the budget is measured in real time")]
 pub(super) fn now() -> Instant {
     Instant::now()
 }

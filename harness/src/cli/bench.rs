@@ -89,7 +89,7 @@ pub(super) fn bench(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
 fn format_row(node_count: usize, speed: &SpeedStats, baseline: &SpeedStats) -> Vec<String> {
     let (cpu_secs, percent) = (speed.total_cpu_time().as_secs_f64(), |percent: f64| format!("{:.0}", 100.0 * percent));
     let idle_secs = speed.idle.as_secs_f64().min(speed.simulating.as_secs_f64());
-    #[expect(clippy::cast_precision_loss, reason = "counts of a few runs")]
+    #[expect(clippy::cast_precision_loss, reason = "the counts are small enough for an f64")]
     let rate = |count: u64, seconds: f64| format!("{:.0}", count as f64 / seconds);
     vec![
         node_count.to_string(),

@@ -134,7 +134,7 @@ impl std::str::FromStr for Concurrency {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Concurrency, String> {
-        let parse_count = |text: &str| text.parse().ok().filter(|parse_count| *parse_count > 0);
+        let parse_count = |text: &str| text.parse().ok().filter(|count| *count > 0);
         let concurrency = match text.strip_suffix('n') {
             Some("") => Some(Concurrency::PerNode(1)),
             Some(per_node) => parse_count(per_node).map(Concurrency::PerNode),
@@ -157,7 +157,7 @@ fn parse_seconds(text: &str) -> Result<Duration, String> {
 
 fn parse_rate(text: &str) -> Result<u32, String> {
     let rate = text.parse::<f64>().ok().filter(|rate| *rate > 0.0 && *rate <= 100_000.0);
-    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it was just compared")]
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the range was checked above")]
     rate.map(|rate| rate.ceil() as u32).ok_or_else(|| "expected a positive number up to 100000".to_owned())
 }
 
@@ -172,7 +172,7 @@ fn parse_positive(text: &str) -> Result<usize, String> {
 fn parse_availability(text: &str) -> Result<u32, String> {
     let fraction = if text == "total" { Some(1.0) } else { text.parse::<f64>().ok() };
     let fraction = fraction.filter(|fraction| (0.0..=1.0).contains(fraction));
-    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is from 0 to 1")]
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the fraction is between 0 and 1")]
     fraction
         .map(|fraction| (fraction * 1e6).round() as u32)
         .ok_or_else(|| "expected `total` or a number from 0 to 1".to_owned())
@@ -180,7 +180,7 @@ fn parse_availability(text: &str) -> Result<u32, String> {
 
 fn parse_isolation_level(text: &str) -> Result<String, String> {
     let (name, known_names) = (text.trim(), netsplit_checker::txn::Model::ALL.iter().map(|model| model.name()));
-    if known_names.clone().any(|known_names| known_names == name) {
+    if known_names.clone().any(|known_name| known_name == name) {
         return Ok(name.to_owned());
     }
     Err(format!("expected one of {}", known_names.collect::<Vec<_>>().join(", ")))

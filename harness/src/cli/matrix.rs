@@ -56,7 +56,7 @@ const GALLERY_README_FILE: &str = "gallery/README.md";
 /// Arguments of `matrix`.
 #[derive(Clone, Args)]
 #[command(after_help = EXAMPLES)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
+#[expect(clippy::struct_excessive_bools, reason = "each field is an independent flag")]
 pub(super) struct Arguments {
     /// Number of seeds for each combination of system, workload and faults [default: 10; 6 with --quick; up to 50 with
     /// --servers]

@@ -100,7 +100,7 @@ fn generate_case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case
 }
 
 fn run_and_check(case: &Case) -> Results {
-    check_run(case, &simulate::run(case).expect("embedded Redis needs nothing"))
+    check_run(case, &simulate::run(case).expect("embedded Redis needs no setup"))
 }
 
 fn seed_count() -> u64 {
@@ -134,7 +134,7 @@ fn check_in_parallel<T: Sync>(items: &[T], work: impl Fn(&T) -> Result<(), Strin
     let errors: Vec<String> = std::thread::scope(|scope| {
         let run_shard = &run_shard;
         let handles: Vec<_> = (0..core_count).map(|shard_index| scope.spawn(move || run_shard(shard_index))).collect();
-        handles.into_iter().flat_map(|run_shard| run_shard.join().expect("no work panics")).collect()
+        handles.into_iter().flat_map(|handle| handle.join().expect("no worker thread panicked")).collect()
     });
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }

@@ -211,7 +211,7 @@ pub(crate) fn run_scripts(
         }];
     }
     let case = case.with_plan(plan).expect("the plan is well formed");
-    simulate::run(&case).expect("embedded Redis needs nothing").history
+    simulate::run(&case).expect("embedded Redis needs no setup").history
 }
 
 /// Returns a script for a client that creates unique links at a single node.

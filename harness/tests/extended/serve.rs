@@ -89,7 +89,7 @@ struct HttpResponse {
 /// Sends an HTTP request on a new connection. Returns `None` if there is no valid response.
 fn send_request(address: &str, method: &str, path: &str, form_body: &str) -> Option<HttpResponse> {
     let mut stream = TcpStream::connect(address).ok()?;
-    stream.set_read_timeout(Some(Duration::from_secs(5))).expect("it is no zero");
+    stream.set_read_timeout(Some(Duration::from_secs(5))).expect("the timeout is not zero");
     let length = form_body.len();
     let head = format!("{method} {path} HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\nContent-Length: {length}");
     write!(stream, "{head}\r\nContent-Type: application/x-www-form-urlencoded\r\n\r\n{form_body}").ok()?;
@@ -102,8 +102,8 @@ fn send_request(address: &str, method: &str, path: &str, form_body: &str) -> Opt
 /// Polls `poll` until it returns a value. Panics after about ten seconds.
 fn wait_for<T>(mut poll: impl FnMut() -> Option<T>) -> T {
     for _ in 0..200 {
-        if let Some(poll) = poll() {
-            return poll;
+        if let Some(value) = poll() {
+            return value;
         }
         std::thread::sleep(Duration::from_millis(50));
     }

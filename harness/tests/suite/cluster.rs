@@ -190,8 +190,8 @@ impl TestCluster {
     /// Returns each node's report of the redirect count for the link `code`.
     pub(crate) async fn redirect_counts(&mut self, code: &str) -> [String; 3] {
         let mut counts = <[String; 3]>::default();
-        for (counts, node) in counts.iter_mut().zip(NODES) {
-            *counts = self.request(node, "GET", &format!("/{code}/aggregates"), &[], "").await.body;
+        for (count, node) in counts.iter_mut().zip(NODES) {
+            *count = self.request(node, "GET", &format!("/{code}/aggregates"), &[], "").await.body;
         }
         counts
     }

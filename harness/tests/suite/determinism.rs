@@ -28,8 +28,8 @@ fn run_config(system: &str, workload: &str, nemesis: &str) -> Config {
 fn same_plan_in_one_process_produces_the_same_history_messages_and_digest() {
     for workload in ["register", "claim", "set"] {
         let case = generate_builtin_case(7, &run_config("redis", workload, "partition,crash,power-loss"));
-        let first_run = simulate::run(&case).expect("embedded Redis needs nothing");
-        let second_run = simulate::run(&case).expect("embedded Redis needs nothing");
+        let first_run = simulate::run(&case).expect("embedded Redis needs no setup");
+        let second_run = simulate::run(&case).expect("embedded Redis needs no setup");
         assert!(
             digest::canonical_history(&first_run) == digest::canonical_history(&second_run),
             "{workload}: the histories differ"
@@ -45,7 +45,7 @@ fn same_plan_in_one_process_produces_the_same_history_messages_and_digest() {
 fn different_seeds_produce_different_digests() {
     let run_digest = |seed| {
         let case = generate_builtin_case(seed, &run_config("redis", "register", "none"));
-        digest::compute(&simulate::run(&case).expect("embedded Redis needs nothing"))
+        digest::compute(&simulate::run(&case).expect("embedded Redis needs no setup"))
     };
     assert_ne!(run_digest(1), run_digest(2));
 }
@@ -86,7 +86,7 @@ fn a_stale_cache_is_caught_with_evidence_and_its_capsule_replays() {
 fn power_loss_loses_writes_only_without_fsync() {
     let run_and_check = |system: &str, seed| {
         let case = generate_builtin_case(seed, &run_config(system, "set", "power-loss"));
-        judge::check_run(&case, &simulate::run(&case).expect("embedded Redis needs nothing"))
+        judge::check_run(&case, &simulate::run(&case).expect("embedded Redis needs no setup"))
     };
     for seed in 0..3 {
         assert_eq!(run_and_check("redis", seed).overall, Overall::Valid, "redis, seed {seed}");
@@ -102,7 +102,7 @@ fn a_run_without_operations_is_vacuous_and_not_a_pass() {
     let mut case = generate_builtin_case(1, &run_config("redis", "register", "none"));
     case.plan.scripts.iter_mut().for_each(Vec::clear);
     case.plan.finale.clear();
-    let results = judge::check_run(&case, &simulate::run(&case).expect("embedded Redis needs nothing"));
+    let results = judge::check_run(&case, &simulate::run(&case).expect("embedded Redis needs no setup"));
     assert_eq!(results.overall, Overall::Vacuous);
     assert_eq!(results.overall.exit_code(), 2);
 }

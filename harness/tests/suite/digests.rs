@@ -31,7 +31,7 @@ fn every_system_matches_its_recorded_digest() {
             time_limit: Duration::from_secs(6),
             ..Config::default()
         };
-        let recording = simulate::run(&generate_builtin_case(7, &config)).expect("embedded Redis needs nothing");
+        let recording = simulate::run(&generate_builtin_case(7, &config)).expect("embedded Redis needs no setup");
         let has_stored_value = |state: &NodeState| matches!(state.says, StateChange::Holds(_, Some(_)));
         assert!(
             !system.offers.contains(&Offer::Links) || recording.states.iter().any(has_stored_value),

@@ -22,7 +22,7 @@ pub(crate) fn run_with_faults(faults: Vec<Fault>) -> (Results, Recording) {
         faults.into_iter().zip(0..).map(|(fault, id)| Step { id, at_ms: 2000, lasts_ms: 3000, mid_sync: false, fault });
     case.plan.schedule = steps.collect();
     let case = case.with_plan(case.plan.clone()).expect("the faults are sound");
-    let recording = simulate::run(&case).expect("embedded Redis needs nothing");
+    let recording = simulate::run(&case).expect("embedded Redis needs no setup");
     (judge::check_run(&case, &recording), recording)
 }
 
@@ -123,7 +123,7 @@ fn crashing_an_idle_process_counts_as_effective() {
     let fault = Fault::Crash { hosts: host_targets(&["n1"]) };
     plan.schedule = vec![Step { id: 0, at_ms: 2000, lasts_ms: 500, mid_sync: false, fault }];
     let case = case.with_plan(plan).expect("the plan is sound");
-    let results = judge::check_run(&case, &simulate::run(&case).expect("embedded Redis needs nothing"));
+    let results = judge::check_run(&case, &simulate::run(&case).expect("embedded Redis needs no setup"));
     assert!(results.effects[0].is_effective(), "the data in memory is gone");
 }
 
@@ -215,7 +215,7 @@ fn disk_that_ignores_fsync_loses_data_on_power_loss() {
         Step { id: 0, at_ms: 2000, lasts_ms: 3000, mid_sync: false, fault: ignored_fsync },
         Step { id: 1, at_ms: 4000, lasts_ms: 500, mid_sync: false, fault: power_loss },
     ];
-    let results = judge::check_run(&case, &simulate::run(&case).expect("embedded Redis needs nothing"));
+    let results = judge::check_run(&case, &simulate::run(&case).expect("embedded Redis needs no setup"));
     assert!(results.effects[1].hits["unsynced bytes lost"] > 0, "{:?}", results.effects);
     assert_eq!(results.overall, judge::Overall::Invalid);
 }
@@ -233,7 +233,7 @@ fn run_with_mid_sync_power_loss(system: &str, workload: &str) -> (Results, Recor
     let mut case = generate_builtin_case(3, &config);
     let fault = Fault::PowerLoss { hosts: host_targets(&["n2"]), torn_permille: 0 };
     case.plan.schedule = vec![Step { id: 0, at_ms: 2000, lasts_ms: 3000, mid_sync: true, fault }];
-    let recording = simulate::run(&case).expect("embedded Redis needs nothing");
+    let recording = simulate::run(&case).expect("embedded Redis needs no setup");
     (judge::check_run(&case, &recording), recording)
 }
 
@@ -264,7 +264,7 @@ fn messages_sent_before_a_power_loss_are_still_delivered() {
         Step { id, at_ms: 1000 + 800 * u64::from(id), lasts_ms: 100, mid_sync: false, fault }
     };
     case.plan.schedule = (0..10).map(power_loss_step).collect();
-    let message_record = simulate::run(&case).expect("embedded Redis needs nothing").record;
+    let message_record = simulate::run(&case).expect("embedded Redis needs no setup").record;
     let redis_index =
         message_record.hosts.iter().position(|host| &**host == "redis").expect("the node received a request");
     let is_redis_down_at = |time_ns: u64| {
@@ -298,7 +298,7 @@ fn overlapping_partitions_heal_when_the_last_partition_ends() {
             fault: Fault::Crash { hosts: host_targets(&["redis"]) },
         },
     ];
-    let recording = simulate::run(&case).expect("embedded Redis needs nothing");
+    let recording = simulate::run(&case).expect("embedded Redis needs no setup");
     assert_eq!(success_percent(&recording, "n1", 1100, 3900), 0, "dropped");
     assert_eq!(success_percent(&recording, "n1", 4100, 4900), 0, "still held by the second");
     assert_eq!(success_percent(&recording, "n1", 6100, 6500), 0, "healed, but down");
@@ -327,7 +327,7 @@ fn system_declares_a_leader_exactly_when_it_has_a_leader() {
         let mut case = generate_builtin_case(1, &config);
         let fault = Fault::Crash { hosts: vec![Target::Leader] };
         case.plan.schedule = vec![Step { id: 0, at_ms: 4000, lasts_ms: 1000, mid_sync: false, fault }];
-        let recording = simulate::run(&case).expect("embedded Redis needs nothing");
+        let recording = simulate::run(&case).expect("embedded Redis needs no setup");
         let description = &judge::check_run(&case, &recording).effects[0].fault;
         assert_eq!(description == "crash leader (nobody leads)", !system.leads, "{}: {description}", system.name);
     }
@@ -359,7 +359,7 @@ fn swarm_uses_untolerated_faults_only_on_request() {
 fn swarm_is_deterministic_and_has_no_false_positives() {
     for seed in 0..3 {
         let case = generate_case_with(seed, "swarm", |_| ());
-        let run_case = || simulate::run(&case).expect("embedded Redis needs nothing");
+        let run_case = || simulate::run(&case).expect("embedded Redis needs no setup");
         let (first_run, second_run) = (run_case(), run_case());
         assert_eq!(
             netsplit::capsule::digest::compute(&first_run),

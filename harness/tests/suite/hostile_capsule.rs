@@ -33,7 +33,7 @@ fn rejection_message(command: &str, content: &[u8]) -> String {
 fn replace_json_value(capsule_json: &str, pointer: &str, value: serde_json::Value) -> Vec<u8> {
     let mut capsule: serde_json::Value = serde_json::from_str(capsule_json).expect("it is JSON");
     *capsule.pointer_mut(pointer).unwrap_or_else(|| panic!("no {pointer}")) = value;
-    serde_json::to_vec(&capsule).expect("it has a JSON form")
+    serde_json::to_vec(&capsule).expect("the value serializes to JSON")
 }
 
 #[test]
@@ -154,10 +154,10 @@ fn rejects_a_fifo_without_blocking() {
     }
     for arguments in [["replay", "pipe"], ["explain", "runs/strange"], ["merge", "."]] {
         let stderr = run_expecting_exit(64, netsplit().args(arguments).current_dir(root)).stderr;
-        assert!(stderr.contains("it is no file"), "{stderr}");
+        assert!(stderr.contains("not a regular file"), "{stderr}");
     }
     let arguments = ["run", "--time-limit", "1s", "--nemesis", "none", "--out", "runs"];
     run_expecting_exit(0, netsplit().args(arguments).current_dir(root));
     let index_html = fs::read_to_string(root.join("runs/index.html")).expect("the index was written");
-    assert!(index_html.contains("strange: results.json: it is no file"), "{index_html}");
+    assert!(index_html.contains("strange: results.json: not a regular file"), "{index_html}");
 }

@@ -55,5 +55,5 @@ fn accepts_a_utf8_bom_and_rejects_utf16() {
     run_expecting_exit(0, netsplit().args(["replay", "marked.json"]).current_dir(dir.path()));
     fs::write(dir.path().join("wide.json"), b"\xff\xfe{\0").expect("the directory is writable");
     let stderr = run_expecting_exit(64, netsplit().args(["replay", "wide.json"]).current_dir(dir.path())).stderr;
-    assert!(stderr.contains("wide.json: it is in UTF-16; save it as UTF-8"), "{stderr}");
+    assert!(stderr.contains("wide.json: the file is encoded in UTF-16; save it as UTF-8"), "{stderr}");
 }

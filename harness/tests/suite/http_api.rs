@@ -231,7 +231,7 @@ fn is_expected_response(system: &System, case: &ApiCase, response: &HttpResponse
         return [200, 302, 404].contains(&response.status);
     }
     let body_matches = match case.expected_body {
-        Equals(body_matches) => response.body == body_matches,
+        Equals(expected_body) => response.body == expected_body,
         Contains(substring) => response.body.contains(substring),
     };
     response.status == case.expected_status

@@ -37,7 +37,7 @@ fn dead_connections_during_late_final_reads_are_not_a_recovery_failure() {
         script.retain(|planned| planned.at_ms < fault_start_ms);
     }
     case.plan.recovery_ms = 1;
-    let recording = simulate::run(&case).expect("embedded Redis needs nothing");
+    let recording = simulate::run(&case).expect("embedded Redis needs no setup");
     let is_broken_connection = |event: &&Event| event.error.as_ref().is_some_and(|error| error.contains("broke"));
     assert!(recording.history.events.iter().any(|event| is_broken_connection(&event)), "no connection was dead");
     assert_eq!(recording.stuck, []);
@@ -47,7 +47,7 @@ fn dead_connections_during_late_final_reads_are_not_a_recovery_failure() {
 fn core_mode_leaves_a_minority_down_while_the_majority_keeps_responding() {
     let case = generate_case_with(1, "partition", |config| config.core = true);
     assert_eq!(case.dead.len(), 2);
-    let recording = simulate::run(&case).expect("embedded Redis needs nothing");
+    let recording = simulate::run(&case).expect("embedded Redis needs no setup");
     assert_eq!(recording.stuck, []);
     let settle_end_time = Duration::from_millis(case.length_ms + case.quiet_ms);
     for node in &case.nodes {
@@ -72,7 +72,7 @@ fn reports_unrecovered_nodes_with_their_last_response_time() {
         mid_sync: false,
         fault: Fault::Crash { hosts: host_targets(&["n2"]) },
     }];
-    let results = judge::check_run(&case, &simulate::run(&case).expect("embedded Redis needs nothing"));
+    let results = judge::check_run(&case, &simulate::run(&case).expect("embedded Redis needs no setup"));
     assert_eq!(results.overall, judge::Overall::Liveness);
     assert_eq!(results.overall.exit_code(), 3);
     let [unrecovered_node] = results.stuck.as_slice() else { panic!("{:?}", results.stuck) };
@@ -89,6 +89,6 @@ fn node_that_crashes_at_time_zero_recovers() {
     let mut case = generate_case_with(1, "none", |_| ());
     let fault = Fault::Crash { hosts: host_targets(&["n1"]) };
     case.plan.schedule = vec![Step { id: 0, at_ms: 0, lasts_ms: 100, mid_sync: false, fault }];
-    let recording = simulate::run(&case).expect("embedded Redis needs nothing");
+    let recording = simulate::run(&case).expect("embedded Redis needs no setup");
     assert!(recording.panicked.is_none() && recording.stuck.is_empty(), "{:?}", recording.panicked);
 }

@@ -62,5 +62,5 @@ fn unknown_host_error_shows_the_file_line_and_valid_hosts() {
 #[test]
 fn rejects_an_infinite_schedule_file() {
     let stderr = run_expecting_exit(64, netsplit().args(["run", "--schedule", "/dev/zero"])).stderr;
-    assert!(stderr.contains("/dev/zero: it is longer than"), "{stderr}");
+    assert!(stderr.contains("/dev/zero: the file is longer than"), "{stderr}");
 }

@@ -8,7 +8,7 @@ use netsplit_processes::{Bounds, Engine, Error, Network, NetworkEvent, Program};
 
 fn main() -> Result<(), Error> {
     let mut arguments = std::env::args().skip(1);
-    let mut next_number = || arguments.next().and_then(|next_number| next_number.parse().ok());
+    let mut next_number = || arguments.next().and_then(|argument| argument.parse().ok());
     let (Some(seed), Some(seconds)) = (next_number(), next_number()) else {
         eprintln!("usage: alone SEED SECONDS PROGRAM ARGUMENT…");
         std::process::exit(2);

@@ -36,7 +36,7 @@ macro_rules! forward_to_both_clusters {
 macro_rules! engine_only {
     ($($name:ident($this:ty $(, $argument:ident: $kind:ty)*) $(-> $result:ty)? = $nothing:expr;)*) => {
         $(
-            #[doc = concat!("See [`Engine::", stringify!($name), "`]. In real time nothing is done.")]
+            #[doc = concat!("See [`Engine::", stringify!($name), "`]. Does nothing in real time.")]
             pub fn $name(self: $this $(, $argument: $kind)*) $(-> $result)? {
                 match self {
                     Cluster::Virtual(engine) => engine.$name($($argument),*),

@@ -17,7 +17,7 @@ use netsplit_report::table::{Row, Table};
 pub const GALLERY_DIR: &str = "gallery";
 
 /// The name of [`Counterexample`] in version 0.1.0.
-#[deprecated(since = "0.2.0", note = "it is `Counterexample` now")]
+#[deprecated(since = "0.2.0", note = "renamed to `Counterexample`")]
 pub type Exhibit = Counterexample;
 
 /// Identifies a run that has an anomaly, and records how often similar runs have it.

@@ -84,7 +84,7 @@ fn parse_duration(row: &Row<'_>, column: &str) -> Option<Duration> {
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
-    reason = "a table's numbers are small, and others become 0"
+    reason = "table values are small, and negative values and NaN become 0"
 )]
 fn round_to_u64(number: f64) -> u64 {
     number.round() as u64

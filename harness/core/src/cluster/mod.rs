@@ -270,11 +270,11 @@ pub struct NodeOverride {
 }
 
 /// A deprecated alias for [`NodeOverride`].
-#[deprecated(since = "0.2.0", note = "it is `NodeOverride` now")]
+#[deprecated(since = "0.2.0", note = "renamed to `NodeOverride`")]
 pub type Instead = NodeOverride;
 
 /// A deprecated alias for [`ExtraNodes`].
-#[deprecated(since = "0.2.0", note = "it is `ExtraNodes` now")]
+#[deprecated(since = "0.2.0", note = "renamed to `ExtraNodes`")]
 pub type Also = ExtraNodes;
 
 /// A supporting program that runs on its own nodes.

@@ -10,7 +10,7 @@ pub use crate::compat::in_judge_convergence::*;
 use crate::plan::Plan;
 
 /// The name of [`Agreement`] in version 0.1.0.
-#[deprecated(since = "0.2.0", note = "it is `Agreement` now")]
+#[deprecated(since = "0.2.0", note = "renamed to `Agreement`")]
 pub type Fared = Agreement;
 
 /// How a final read compares with the other reads of the same request.

@@ -125,7 +125,7 @@ fn run_variations(
     let run_worker = || {
         loop {
             let variation_number = {
-                let mut shared_state = shared_state.lock().expect("no worker panics");
+                let mut shared_state = shared_state.lock().expect("no worker thread panicked");
                 if shared_state.is_reproduced || shared_state.error.is_some() || shared_state.next_variation >= count {
                     return;
                 }
@@ -137,7 +137,7 @@ fn run_variations(
             let node_mapping = node_permutation(&case, variation_number);
             let outcomes = Trial::run(case);
             heartbeat();
-            let mut shared_state = shared_state.lock().expect("no worker panics");
+            let mut shared_state = shared_state.lock().expect("no worker thread panicked");
             match outcomes {
                 Ok(trial) if bug.is_reproduced_by(&trial) => {
                     shared_state.is_reproduced = true;
@@ -156,7 +156,7 @@ fn run_variations(
             scope.spawn(run_worker);
         }
     });
-    let SharedState { mut outcomes, error, .. } = shared_state.into_inner().expect("no worker panics");
+    let SharedState { mut outcomes, error, .. } = shared_state.into_inner().expect("no worker thread panicked");
     if let Some(error) = error {
         return Err(error);
     }

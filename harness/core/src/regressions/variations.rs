@@ -123,7 +123,7 @@ fn permute_nodes(plan: &mut Plan, mapping: &BTreeMap<String, String>) {
     if mapping.iter().all(|(name, new_name)| name == new_name) {
         return;
     }
-    let plan_json = serde_json::to_value(&*plan).expect("a plan has a JSON form");
+    let plan_json = serde_json::to_value(&*plan).expect("plans serialize to JSON");
     if let Ok(permuted_plan) = serde_json::from_value::<Plan>(rename_strings(plan_json, mapping)) {
         *plan = Plan { nodes: plan.nodes.clone(), ..permuted_plan };
     }

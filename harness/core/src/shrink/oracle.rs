@@ -133,7 +133,7 @@ impl<'a> Oracle<'a> {
             }
         });
         let (mut state, mut attempts) = (self.state(), Vec::new());
-        for (index, attempt) in batch.into_inner().expect("no worker panics").results {
+        for (index, attempt) in batch.into_inner().expect("no worker thread panicked").results {
             if state.work_spent >= max_work {
                 break;
             }
@@ -159,7 +159,7 @@ impl<'a> Oracle<'a> {
     fn run_worker(&self, batch: &Mutex<Batch<'_>>, purpose: BatchPurpose, max_work: u64) {
         let is_search = purpose == BatchPurpose::Search;
         loop {
-            let mut batch_state = batch.lock().expect("no worker panics");
+            let mut batch_state = batch.lock().expect("no worker thread panicked");
             let is_over_budget =
                 || if is_search { self.is_out_of_time() } else { !self.has_time_for(DETERMINISM_CHECK_RUNS) };
             if batch_state.should_stop || batch_state.work_spent >= max_work || is_over_budget() {
@@ -175,7 +175,7 @@ impl<'a> Oracle<'a> {
             drop(batch_state);
             let Ok(case) = self.case.with_plan(plan) else { continue };
             let attempt = self.run_attempt(case, digest, purpose);
-            let mut batch_state = batch.lock().expect("no worker panics");
+            let mut batch_state = batch.lock().expect("no worker thread panicked");
             batch_state.work_spent += attempt.as_ref().map_or(0, |attempt| attempt.cost);
             batch_state.should_stop |=
                 attempt.as_ref().map_or(true, |attempt| is_search && attempt.failing_trial.is_some());
@@ -204,7 +204,7 @@ impl<'a> Oracle<'a> {
     }
 
     fn state(&self) -> MutexGuard<'_, SearchProgress> {
-        self.state.lock().expect("no worker panics")
+        self.state.lock().expect("no worker thread panicked")
     }
 
     /// Returns whether the time budget allows `run_count` more runs that each take as long as the smallest failing run.
@@ -249,7 +249,7 @@ impl<'a> Oracle<'a> {
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "a time budget is real time")]
+#[expect(clippy::disallowed_methods, reason = "the time budget is measured in real time")]
 fn now() -> Instant {
     Instant::now()
 }

@@ -112,7 +112,7 @@ impl Connections {
         steps: &[RequestStep<'_>],
     ) -> Result<Vec<Json>, AttemptError> {
         let Some((first_request, ..)) = steps.first() else { return Ok(Vec::new()) };
-        let (dialect, _) = first_request.statement().expect("the requests of transactions are SQL");
+        let (dialect, _) = first_request.statement().expect("transactions use only SQL requests");
         let statements =
             steps.iter().filter_map(|(request, _, args)| Some(args.expand_template(request.statement()?.1)));
         let queries: Vec<String> = ["BEGIN".into()].into_iter().chain(statements).chain(["COMMIT".into()]).collect();
@@ -141,7 +141,9 @@ impl Connections {
                 let matching_interpreter = interpreters
                     .clone()
                     .find(|step_interpreter| step_interpreter.configured_class(None, &message).is_some());
-                let interpreter = matching_interpreter.or_else(|| interpreters.next()).expect("there is a first step");
+                let interpreter = matching_interpreter
+                    .or_else(|| interpreters.next())
+                    .expect("the transaction has at least one step");
                 let outcome = interpreter.with_overrides(&message, || Err(error));
                 Err(outcome.err().unwrap_or(AttemptError::Final(CallError::Lost(message))))
             }

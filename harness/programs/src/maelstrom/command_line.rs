@@ -47,7 +47,7 @@ pub(crate) fn build_command_line(
     let max_writes_per_key = options.max_writes_per_key;
     push_flag("max-writes-per-key", max_writes_per_key.to_string(), max_writes_per_key == defaults.max_writes_per_key);
     let interval_ms = options.nemesis_interval_ms;
-    #[expect(clippy::cast_precision_loss, reason = "it is a few minutes at most")]
+    #[expect(clippy::cast_precision_loss, reason = "the interval is at most a few minutes")]
     push_flag(
         "nemesis-interval",
         (interval_ms as f64 / 1000.0).to_string(),

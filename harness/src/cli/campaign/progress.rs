@@ -96,8 +96,8 @@ impl Progress {
             RunOutcome::Judged(run_stats) => run_stats.found.as_slice(),
             _ => &[],
         };
-        let findings = findings.iter().map(|findings| findings.signature(&record.cell.system).to_string());
-        for signature in failure_signature.into_iter().chain(findings) {
+        let signatures = findings.iter().map(|finding| finding.signature(&record.cell.system).to_string());
+        for signature in failure_signature.into_iter().chain(signatures) {
             if self.seen_findings.insert(signature.clone()) {
                 self.bar
                     .suspend(|| print_info(&format!("found    {signature} in {}, seed {}", record.cell, record.seed)));
@@ -113,7 +113,7 @@ impl Drop for Progress {
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "the rate of a campaign is that of real time")]
+#[expect(clippy::disallowed_methods, reason = "a campaign's run rate is measured in real time")]
 fn now() -> Instant {
     Instant::now()
 }

@@ -119,9 +119,14 @@ impl<'c> NodeLayout<'c> {
         let port = main_service.port().or(health_check.as_ref().and_then(|health_check| health_check.2)).unwrap_or(80);
         let mut lines = vec![format!("\nnodes = {}\nport = {port}", self.main_nodes.len())];
         if let Some((request_type, request_text, check_port)) = &health_check {
-            let index =
-                check_port.filter(|index| *index != port).map(|index| format!(", port = {index}")).unwrap_or_default();
-            lines.push(format!("health_check = {{ {request_type} = {}{index} }}", Toml::from(request_text.as_str())));
+            let port_override = check_port
+                .filter(|number| *number != port)
+                .map(|number| format!(", port = {number}"))
+                .unwrap_or_default();
+            lines.push(format!(
+                "health_check = {{ {request_type} = {}{port_override} }}",
+                Toml::from(request_text.as_str())
+            ));
         }
         let start_period = main_service.definition["healthcheck"]["start_period"].as_str();
         lines.extend(start_period.map(|start_period| format!("startup_timeout = {}", Toml::from(start_period))));

@@ -113,8 +113,8 @@ pub(super) fn as_list(json: &Json) -> &[Json] {
 fn expand_defaults(text: &str) -> String {
     let expand_variable = |part: &str| {
         let rest = part.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || c == '_');
-        let (expand_variable, suffix) = rest.strip_prefix(":-").or(rest.strip_prefix('-'))?.split_once('}')?;
-        Some([expand_variable, suffix].concat())
+        let (default_value, suffix) = rest.strip_prefix(":-").or(rest.strip_prefix('-'))?.split_once('}')?;
+        Some([default_value, suffix].concat())
     };
     let mut parts = text.split("${");
     let leading_text = parts.next().map(str::to_owned);

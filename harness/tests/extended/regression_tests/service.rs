@@ -167,7 +167,7 @@ async fn handle_write(
 }
 
 async fn handle_replica_get(State(store): AppState, Path(key): Path<String>) -> String {
-    serde_json::to_string(&store.local_entry(&key)).expect("it has a JSON form")
+    serde_json::to_string(&store.local_entry(&key)).expect("the value serializes to JSON")
 }
 
 async fn handle_replica_put(State(store): AppState, Path(key): Path<String>, body: String) {
@@ -213,7 +213,7 @@ impl Store {
         self.merge_entry(key, entry.clone());
         let body = match (self.change, entry.number) {
             (OtherSerialisation, Some(number)) => format!("{} {} {number}", entry.version, entry.node),
-            _ => serde_json::to_string(entry).expect("it has a JSON form"),
+            _ => serde_json::to_string(entry).expect("the value serializes to JSON"),
         };
         self.call_majority("POST", key, body).await.map(|_| ())
     }

@@ -2,7 +2,7 @@
 //! each block with its justification.
 #![expect(
     unsafe_code,
-    reason = "tracing needs what happens between fork and exec, and stops by real-time signals, which nix can't tell"
+    reason = "tracing runs code between fork and exec and handles real-time signal stops, which nix cannot report"
 )]
 
 use std::cell::Cell;
@@ -383,7 +383,7 @@ impl SharedPage {
         if page == libc::MAP_FAILED {
             return Err(io::Error::last_os_error());
         }
-        Ok(SharedPage(NonNull::new(page.cast()).expect("the kernel maps nothing at zero")))
+        Ok(SharedPage(NonNull::new(page.cast()).expect("mmap does not return a null address")))
     }
 
     fn word(&self, index: usize) -> &AtomicU64 {

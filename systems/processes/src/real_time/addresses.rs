@@ -60,7 +60,7 @@ impl Addresses {
     }
 
     fn loopback_ip(&self, subnet: u8, node: NodeId) -> Ipv4Addr {
-        let host_number = u8::try_from(node.0 + 1).expect("a cluster in real time has fewer than 255 nodes");
+        let host_number = u8::try_from(node.0 + 1).expect("a real-time cluster has fewer than 255 nodes");
         Ipv4Addr::new(127, self.run_id, subnet, host_number)
     }
 

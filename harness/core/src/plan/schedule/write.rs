@@ -61,5 +61,5 @@ fn format_ms(ms: u64) -> String {
 }
 
 fn format_toml(value: &Value) -> String {
-    toml::Value::try_from(value).expect("the fields of faults have a TOML form").to_string()
+    toml::Value::try_from(value).expect("fault fields serialize to TOML").to_string()
 }

@@ -2,7 +2,7 @@
 //! the call.
 #![allow(
     clippy::enum_glob_use,
-    reason = "the tables have two hundred of them; no expectation, since clippy does not mind in tests"
+    reason = "the tables use about 200 variants; `expect` would fail because the lint is off in test builds"
 )]
 
 mod files;
