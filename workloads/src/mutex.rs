@@ -58,7 +58,7 @@ struct Acquisition {
     granted_at: u64,
     /// The index of the release, or `None` if the holder never invoked it. In that case, it is unknown how long the
     /// holder relied on the lock.
-    released_at: Option<u64>,
+    release_index: Option<u64>,
 }
 
 impl Checker for MutualExclusion {
@@ -74,7 +74,7 @@ impl Checker for MutualExclusion {
         let locks = acquisitions_by_lock(&operations);
         let consecutive_pairs =
             || locks.iter().flat_map(|(key, acquisitions)| acquisitions.windows(2).map(move |pair| (*key, pair)));
-        if !consecutive_pairs().any(|(_, pair)| pair[0].released_at.is_some()) {
+        if !consecutive_pairs().any(|(_, pair)| pair[0].release_index.is_some()) {
             return Verdict::vacuous("no lock was acquired a second time");
         }
         let violations: Vec<Evidence> =
@@ -93,7 +93,7 @@ fn acquisitions_by_lock<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value,
         if let (Outcome::Ok(_), Some(completion)) = (acquire.outcome(), acquire.completion) {
             let release_index = release_indexes.get(&acquire.invocation.value).copied();
             let acquisition =
-                Acquisition { invoked_at: acquire.index(), granted_at: completion.index, released_at: release_index };
+                Acquisition { invoked_at: acquire.index(), granted_at: completion.index, release_index: release_index };
             locks.entry(&acquire.invocation.key).or_default().push(acquisition);
         }
     }
@@ -105,7 +105,7 @@ fn acquisitions_by_lock<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value,
 
 /// Returns evidence of a violation if `second` was granted before the holder of `first` invoked its release.
 fn find_overlap(key: &Value, first: &Acquisition, second: &Acquisition) -> Option<Evidence> {
-    let release_index = first.released_at.filter(|release_index| second.granted_at < *release_index)?;
+    let release_index = first.release_index.filter(|release_index| second.granted_at < *release_index)?;
     let (first, second) = (first.invoked_at, second.invoked_at);
     Some(Evidence {
         anomaly: "two-holders".into(),

@@ -5,7 +5,7 @@
 //!
 //! * Near-linear engines apply when every value is used once: `near_linear` for registers (the zones of Gibbons &
 //!   Korach 1997), `unique_queue`, `unique_stack` and `grow_set`. `uniform_counter` applies when all increments are
-//! equal.
+//!   equal.
 //! * `general` is a bounded search (Wing, Gong & Lowe) that works for every [`Model`](crate::models::Model).
 //! * `porcupine` uses porcupine-rs as a cross-check. It requires the `porcupine` feature.
 

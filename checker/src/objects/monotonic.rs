@@ -73,7 +73,7 @@ impl Checker for Monotonic {
             let Outcome::Ok(response) = operation.outcome() else { continue };
             match response.as_int() {
                 Some(number) => {
-                    observations_by_key.entry(&operation.invocation.key).or_default().push((operation, number))
+                    observations_by_key.entry(&operation.invocation.key).or_default().push((operation, number));
                 }
                 None if decode_error.is_none() => {
                     decode_error = Some(format!("#{}: the result {response} is not an integer", operation.index()));

@@ -90,7 +90,7 @@ fn collect_value_histories(
                 let value_history = histories.entry((key, &operation.invocation.value)).or_default();
                 match outcome {
                     Outcome::Ok(response) if response.as_refused().is_some() => {
-                        value_history.failed_enqueues.push(index)
+                        value_history.failed_enqueues.push(index);
                     }
                     Outcome::Ok(_) => value_history.acked_enqueues.push(index),
                     Outcome::Fail => value_history.failed_enqueues.push(index),

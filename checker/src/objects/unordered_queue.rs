@@ -35,7 +35,7 @@ impl Checker for UnorderedQueue {
                     *queued_counts.entry((&event.key, &event.value)).or_default() += 1;
                 }
                 ("enqueue", Kind::Fail, Some((value, _))) => {
-                    *queued_counts.entry((&event.key, value)).or_default() -= 1
+                    *queued_counts.entry((&event.key, value)).or_default() -= 1;
                 }
                 ("dequeue", Kind::Ok, _) => {
                     any_dequeued = true;

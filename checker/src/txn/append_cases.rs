@@ -121,25 +121,25 @@ fn check_intermediate_read(
 /// The position of the first invalid element of each kind in a read. Reads that are prefixes of the longest read reuse
 /// its result.
 struct ReadDefects {
-    first_duplicate: Option<usize>,
-    first_garbage: Option<usize>,
-    first_aborted: Option<usize>,
+    duplicate_position: Option<usize>,
+    garbage_position: Option<usize>,
+    first_aborted_write: Option<usize>,
 }
 
 impl ReadDefects {
     fn find(read: &[Value], list: &List, txns: &Txns) -> ReadDefects {
         let mut positions: Vec<(&Value, usize)> = read.iter().zip(0..).collect();
         positions.sort_unstable();
-        let first_duplicate = positions.windows(2).filter(|pair| pair[0].0 == pair[1].0).map(|pair| pair[1].1).min();
+        let duplicate_position = positions.windows(2).filter(|pair| pair[0].0 == pair[1].0).map(|pair| pair[1].1).min();
         let first_position = |predicate: &dyn Fn(&Value) -> bool| read.iter().position(predicate);
-        let first_garbage = first_position(&|element| list.find_append(element).is_none());
+        let garbage_position = first_position(&|element| list.find_append(element).is_none());
         let has_aborted_append = list.appends.iter().any(|append| txns.outcome(append.txn) == TxnOutcome::Aborted);
         let is_aborted =
             |element: &Value| list.find_append(element).is_some_and(|a| txns.outcome(a.txn) == TxnOutcome::Aborted);
         ReadDefects {
-            first_duplicate,
-            first_garbage,
-            first_aborted: if has_aborted_append { first_position(&is_aborted) } else { None },
+            duplicate_position,
+            garbage_position,
+            first_aborted_write: if has_aborted_append { first_position(&is_aborted) } else { None },
         }
     }
 
@@ -155,15 +155,15 @@ impl ReadDefects {
     ) {
         let (reader_index, key_name) = (lists.txns.history_index(reader), lists.original_key(key));
         let element_at = |position: Option<usize>| position.and_then(|position| read.get(position));
-        if let Some(element) = element_at(self.first_duplicate) {
+        if let Some(element) = element_at(self.duplicate_position) {
             let anomaly = TransactionAnomaly::Duplicate { reader: reader_index, element: element.clone() };
             analysis.add_finding(key_name, anomaly, findings);
         }
-        if let Some(element) = element_at(self.first_garbage) {
+        if let Some(element) = element_at(self.garbage_position) {
             let anomaly = TransactionAnomaly::NeverAppended { reader: reader_index, element: element.clone() };
             analysis.add_finding(key_name, anomaly, findings);
         }
-        if let Some(element) = element_at(self.first_aborted) {
+        if let Some(element) = element_at(self.first_aborted_write) {
             let Some(append) = lists.by_key[key].find_append(element) else { return };
             let writer_index = lists.txns.history_index(append.txn);
             let anomaly = TransactionAnomaly::AbortedRead {

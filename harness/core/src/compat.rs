@@ -72,7 +72,7 @@ impl crate::cluster::built_in::BuiltInServer {
 impl crate::judge::coverage::Coverage {
     #[doc(hidden)]
     pub fn add(&mut self, other: &crate::judge::coverage::Coverage) {
-        self.merge(other)
+        self.merge(other);
     }
 
     #[doc(hidden)]

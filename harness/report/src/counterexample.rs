@@ -23,13 +23,13 @@ struct DetailLimits {
     max_operations: usize,
     max_steps: usize,
     /// The maximum number of other operations on the same keys in the timeline.
-    max_other_operations: usize,
+    context_operations: usize,
 }
 
 const FIRST_COUNTEREXAMPLE_LIMITS: DetailLimits =
-    DetailLimits { max_operations: 24, max_steps: 30, max_other_operations: 100 };
+    DetailLimits { max_operations: 24, max_steps: 30, context_operations: 100 };
 const OTHER_COUNTEREXAMPLE_LIMITS: DetailLimits =
-    DetailLimits { max_operations: 12, max_steps: 10, max_other_operations: 20 };
+    DetailLimits { max_operations: 12, max_steps: 10, context_operations: 20 };
 
 /// A counterexample, truncated to the operations that the report shows.
 struct Counterexample<'s, 'a> {
@@ -152,7 +152,7 @@ impl<'s, 'a> Counterexample<'s, 'a> {
             self.evidence,
             &self.operations,
             &self.link_scope,
-            self.limits.max_other_operations,
+            self.limits.context_operations,
         );
         let table = match self.operations.len() {
             ..=MAX_EXPANDED_ROWS => Block::Table(table),

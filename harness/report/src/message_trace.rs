@@ -178,7 +178,7 @@ fn match_deliveries<'a>(messages: &'a [Message], contents: &'a MessageContents) 
                     continue;
                 };
                 apply_delivery(queue, message, |index, time| {
-                    traced_messages[index].outcome = DeliveryOutcome::Arrived(time)
+                    traced_messages[index].outcome = DeliveryOutcome::Arrived(time);
                 });
             }
         }

@@ -57,7 +57,7 @@ fn quick_planted_bugs_finds_each_bug_without_false_positives() {
     let out_dir = tempfile::tempdir().unwrap();
     let bugs = "redis-stale-cache,redis-everysec,cache-fill-race";
     let output = run_netsplit(&["zoo", "--quick", "--seeds", "6", "--bugs", bugs], out_dir.path(), 0);
-    assert!(output.contains("4 bugs: 4 found, 0 missed, 0 with false positives"), "{output}");
+    assert!(output.contains("4 tests of 3 bugs: 4 found, 0 missed, 0 with false positives"), "{output}");
     let table = &read_tree(out_dir.path())["zoo.csv"];
     assert_eq!(table.lines().count(), 5, "{table}");
 

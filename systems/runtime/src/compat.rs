@@ -289,7 +289,7 @@ impl crate::node::clock::Clock {
 
     #[doc(hidden)]
     pub fn drift(&self, ppm: i64, now: std::time::Duration) {
-        self.set_drift(ppm, now)
+        self.set_drift(ppm, now);
     }
 
     #[doc(hidden)]
@@ -527,7 +527,7 @@ pub(crate) mod in_node_clock {
     pub use crate::node::clock::START_TIME as START;
 }
 
-impl<'c> crate::clients::shortener::LinkClient<'c> {
+impl crate::clients::shortener::LinkClient<'_> {
     #[doc(hidden)]
     pub async fn redirects(
         &mut self,

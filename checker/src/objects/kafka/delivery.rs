@@ -30,7 +30,7 @@ pub(super) fn check_invalid_polls(traffic: &ParsedHistory<'_>, findings: &mut Fi
                         culprit: Some(poll),
                         ..Evidence::default()
                     }
-                })
+                });
             }
             _ => {}
         }

@@ -132,7 +132,7 @@ fn check_pair(
     let log = traffic.log_key(pair.after.0);
     match (offsets.relative_position(pair.before.0, pair.after.0), names.skip) {
         (RelativePosition::Backward, _) => {
-            findings.add(names.backward, log, || order_evidence(traffic, offsets, pair, None))
+            findings.add(names.backward, log, || order_evidence(traffic, offsets, pair, None));
         }
         (RelativePosition::Skips(skipped), Some(skip)) => {
             findings.add(skip, log, || order_evidence(traffic, offsets, pair, Some(skipped)));

@@ -7,22 +7,22 @@ use std::time::Duration;
 pub struct RateLimit {
     max_per_second: usize,
     current_second: u64,
-    count_in_second: usize,
+    current_count: usize,
 }
 
 impl RateLimit {
     /// Creates a limit of `max_per_second` per simulated second.
     pub fn new(max_per_second: usize) -> RateLimit {
-        RateLimit { max_per_second, current_second: 0, count_in_second: 0 }
+        RateLimit { max_per_second, current_second: 0, current_count: 0 }
     }
 
     /// Adds `amount` at time `now`, and returns whether the current second is still within the limit.
     pub fn try_consume(&mut self, now: Duration, amount: usize) -> bool {
         if self.current_second != now.as_secs() {
-            (self.current_second, self.count_in_second) = (now.as_secs(), 0);
+            (self.current_second, self.current_count) = (now.as_secs(), 0);
         }
-        self.count_in_second = self.count_in_second.saturating_add(amount);
-        self.count_in_second <= self.max_per_second
+        self.current_count = self.current_count.saturating_add(amount);
+        self.current_count <= self.max_per_second
     }
 }
 

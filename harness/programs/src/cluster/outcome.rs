@@ -146,11 +146,11 @@ impl ResponseInterpreter<'_> {
             },
             None => default_outcome(),
         };
-        outcome.map_err(|error| self.to_redirect_if_present(error, text))
+        outcome.map_err(|error| self.check_for_redirect(error, text))
     }
 
     /// Converts a rejection into a redirect if the request's `redirect` selector finds a node in the response.
-    pub(super) fn to_redirect_if_present(&self, error: AttemptError, text: &str) -> AttemptError {
+    pub(super) fn check_for_redirect(&self, error: AttemptError, text: &str) -> AttemptError {
         let redirect_target =
             self.request.redirect.as_ref().and_then(|selector| {
                 apply_selector(selector, "", text.into(), false).and_then(parse_embedded_json).ok()

@@ -16,7 +16,7 @@ use super::{ClusterView, ExtraNodes, NodeOverride, ProgramCluster};
 /// The value of the `{folder}` placeholder. A program starts in its node's directory.
 const NODE_DIR: &str = ".";
 
-/// The default flags for the Erlang VM if the config does not set the ERL_FLAGS environment variable. A node has a
+/// The default flags for the Erlang VM if the config does not set the `ERL_FLAGS` environment variable. A node has a
 /// single CPU, so busy waiting only wastes time.
 const DEFAULT_ERL_FLAGS: &str = "+S 1 +sbwt none +sbwtdcpu none +sbwtdio none";
 

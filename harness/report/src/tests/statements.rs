@@ -35,7 +35,7 @@ fn nodes_with_value<'r>(context: &'r ReportContext<'_>, value: &str, at: Duratio
     for state in context.states().iter().filter(|state| state.at <= at) {
         match &state.says {
             StateChange::Holds(key, stored_value) => {
-                _ = latest_values.insert((&state.node, key), stored_value.as_deref())
+                _ = latest_values.insert((&state.node, key), stored_value.as_deref());
             }
             StateChange::Nothing => latest_values.retain(|(node, _), _| *node != &*state.node),
             StateChange::Role(_) => {}

@@ -69,7 +69,7 @@ pub(in crate::cli) fn print_event(event: Event<'_>) {
     match event {
         Event::Begins(0) | Event::Ran(_) => {}
         Event::Begins(completed_runs) => {
-            print_info(&format!("resumed  {} already completed", format_count(completed_runs, "run")))
+            print_info(&format!("resumed  {} already completed", format_count(completed_runs, "run")));
         }
         Event::Replays(dir, capsule_count) => {
             print_info(&format!("replay   {} in {}", format_count(capsule_count, "regression test"), dir.display()));

@@ -42,10 +42,8 @@ impl Engine {
     pub(crate) fn handle_wait(&mut self, call: &Call) -> Result<Action, CallError> {
         let request = self.parse_wait_request(call)?;
         let parent = &self.tasks.processes[&call.process];
-        let mut zombies = parent
-            .zombie_children
-            .iter()
-            .filter(|(child_pid, child)| request.matches(**child_pid, child.process_group_id));
+        let mut zombies =
+            parent.zombie_children.iter().filter(|(child_pid, child)| request.matches(**child_pid, child.pgid));
         if let Some((&child_pid, child)) = zombies.next().filter(|_| request.options & libc::WEXITED != 0) {
             // Wait for this exact PID, because the kernel could otherwise pick a different child.
             let host_pid = child.pid.as_raw() as u64;
@@ -60,7 +58,7 @@ impl Engine {
         for (&child_id, child) in
             self.tasks.processes.iter().filter(|(_, process)| process.parent == Some(call.process))
         {
-            if request.matches(child.virtual_pid, child.process_group_id) {
+            if request.matches(child.virtual_pid, child.pgid) {
                 has_live_child = true;
                 let is_requested = |change: &ChildStateChange| match change.code {
                     libc::CLD_STOPPED => request.options & libc::WSTOPPED != 0,
@@ -84,7 +82,7 @@ impl Engine {
     }
 
     fn parse_wait_request(&mut self, call: &Call) -> Result<WaitRequest, CallError> {
-        let caller_pgid = self.process(call).process_group_id;
+        let caller_pgid = self.process(call).pgid;
         let target_id = call.int_arg(usize::from(call.number == S::waitid));
         let target = match (call.number, call.int_arg(0) as u32) {
             (S::waitid, libc::P_ALL) => WaitTarget::Any,

@@ -47,7 +47,7 @@ pub(crate) fn handle_credentials(_: &mut Engine, call: &Call) -> Result<Action, 
 impl Engine {
     pub(crate) fn handle_identity(&mut self, call: &Call) -> Result<Action, CallError> {
         let caller = self.process(call);
-        let (caller_pid, parent_tid_ptr, group) = (caller.virtual_pid, caller.parent, caller.process_group_id);
+        let (caller_pid, parent_tid_ptr, group) = (caller.virtual_pid, caller.parent, caller.pgid);
         let [arg0, arg1, arg2, arg3, ..] = call.args;
         self.check_scheduling_target(call)?;
         let result = match call.number {
@@ -55,7 +55,7 @@ impl Engine {
             S::gettid => self.tasks.threads[&call.thread].virtual_tid,
             S::getppid => parent_tid_ptr.map_or(1, |parent_tid_ptr| self.tasks.processes[&parent_tid_ptr].virtual_pid),
             S::getpgrp => group,
-            S::getpgid => self.process_by_pid(call, arg0 as i32)?.process_group_id,
+            S::getpgid => self.process_by_pid(call, arg0 as i32)?.pgid,
             S::getsid => self.process_by_pid(call, arg0 as i32)?.session_id,
             S::setsid => self.handle_setsid(call)?,
             S::setpgid => self.handle_setpgid(call)?,
@@ -162,11 +162,11 @@ impl Engine {
 
     fn handle_setsid(&mut self, call: &Call) -> Result<i32, Errno> {
         let pid = self.process(call).virtual_pid;
-        if self.tasks.processes.values().any(|process| process.node == call.node && process.process_group_id == pid) {
+        if self.tasks.processes.values().any(|process| process.node == call.node && process.pgid == pid) {
             return Err(Errno::EPERM);
         }
         let process = self.process(call);
-        (process.process_group_id, process.session_id) = (pid, pid);
+        (process.pgid, process.session_id) = (pid, pid);
         Ok(pid)
     }
 
@@ -179,9 +179,8 @@ impl Engine {
         if pid != self.process(call).virtual_pid && self.process_by_pid(call, pid)?.parent != Some(call.process) {
             return Err(Errno::ESRCH);
         }
-        let is_in_target_group = |process: &Process| {
-            process.node == call.node && process.process_group_id == group && process.session_id == session
-        };
+        let is_in_target_group =
+            |process: &Process| process.node == call.node && process.pgid == group && process.session_id == session;
         if session == pid
             || session != self.process(call).session_id
             || group != pid && !self.tasks.processes.values().any(is_in_target_group)
@@ -189,7 +188,7 @@ impl Engine {
             return Err(Errno::EPERM);
         }
         let id = self.tasks.find_process(call.node, pid)?;
-        self.tasks.processes.get_mut(&id).expect("the entry was looked up above").process_group_id = group;
+        self.tasks.processes.get_mut(&id).expect("the entry was looked up above").pgid = group;
         Ok(0)
     }
 

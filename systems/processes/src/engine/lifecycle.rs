@@ -42,7 +42,7 @@ impl Engine {
         if !self.tasks.take_early_stop(child_tid) {
             sys::wait(Some(child_tid)).map_err(Error::system("waiting for a new thread"))?;
         }
-        let child_id = self.tasks.allocate_id();
+        let new_thread_id = self.tasks.allocate_id();
         self.nodes[node.0].last_tid += 1;
         let virtual_tid = self.nodes[node.0].last_tid;
         let Some(ExitAction::Clone {
@@ -64,7 +64,7 @@ impl Engine {
             // Ignore a bad address, because the kernel's own write to it failed too.
             let _ = Memory(target_tid).write(address, &virtual_tid.to_le_bytes());
         }
-        let process = if creates_thread { parent_process } else { ProcessId(child_id.0) };
+        let process = if creates_thread { parent_process } else { ProcessId(new_thread_id.0) };
         if !creates_thread {
             let parent = &self.tasks.processes[&parent_process];
             self.watchdog.watch(child_tid, node, &parent.program_name);
@@ -76,8 +76,8 @@ impl Engine {
             );
             self.tasks.processes.insert(process, child_process);
         }
-        self.tasks.insert_thread(child_id, Thread::new(child_tid, virtual_tid, process, node, entry_registers));
-        self.run_queue.insert(child_id);
+        self.tasks.insert_thread(new_thread_id, Thread::new(child_tid, virtual_tid, process, node, entry_registers));
+        self.run_queue.insert(new_thread_id);
         self.check_threads(node, process)?;
         Ok(process)
     }
@@ -188,7 +188,7 @@ impl Engine {
         {
             if SignalStatus::read(parent_state.pid).is_some_and(|signals| !signals.ignores(libc::SIGCHLD)) {
                 let cpu_time = process.cpu_time + process.children_cpu_time;
-                let zombie = Zombie { pid: process.pid, process_group_id: process.process_group_id, cpu_time };
+                let zombie = Zombie { pid: process.pid, pgid: process.pgid, cpu_time };
                 parent_state.zombie_children.insert(process.virtual_pid, zombie);
             }
             self.wake_waiting_parent(parent);

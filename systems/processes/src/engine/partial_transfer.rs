@@ -111,7 +111,9 @@ fn continuation_call(call: &Call, bytes_transferred: u64) -> Result<Option<Regis
         }
         // The kernel advances the file offset itself.
         S::sendfile => {
-            return Ok((bytes_transferred < arg3).then(|| call.with_args(|args| args[3] = arg3 - bytes_transferred)));
+            return Ok(
+                (bytes_transferred < arg3).then(|| call.with_args(|arguments| arguments[3] = arg3 - bytes_transferred))
+            );
         }
         // The other calls may write less than requested.
         _ => return Ok(None),
@@ -119,8 +121,8 @@ fn continuation_call(call: &Call, bytes_transferred: u64) -> Result<Option<Regis
     let mut bytes_to_skip = bytes_transferred;
     for (start, length) in buffers {
         if bytes_to_skip < length {
-            let args = [fd, start + bytes_to_skip, length - bytes_to_skip, flags, 0, 0];
-            return Ok(Some(call.replace_with(number, |old_args| *old_args = args)));
+            let retry_arguments = [fd, start + bytes_to_skip, length - bytes_to_skip, flags, 0, 0];
+            return Ok(Some(call.replace_with(number, |old_args| *old_args = retry_arguments)));
         }
         bytes_to_skip -= length;
     }

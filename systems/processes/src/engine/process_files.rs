@@ -121,7 +121,7 @@ impl Engine {
     /// Formats the 52 fields of `/proc/<pid>/stat` (see `proc_pid_stat(5)`). Redis reads this file ten times per
     /// second.
     fn format_proc_stat(&self, call: &Call, process: &Process, virtual_tid: Option<i32>) -> String {
-        let Process { virtual_pid: pid, process_group_id: group, session_id: session, .. } = process;
+        let Process { virtual_pid: pid, pgid: group, session_id: session, .. } = process;
         let (state, parent_pid, thread_count) = (
             self.process_state_letter(call, process),
             self.virtual_parent_pid(process),
@@ -158,7 +158,7 @@ impl Engine {
             "Tgid" | "NStgid" => tgid.clone(),
             "Pid" | "NSpid" => task_id.clone(),
             "PPid" => self.virtual_parent_pid(process).to_string(),
-            "NSpgid" => process.process_group_id.to_string(),
+            "NSpgid" => process.pgid.to_string(),
             "NSsid" => process.session_id.to_string(),
             "Uid" | "Gid" => user_ids.clone(),
             "Groups" => String::new(),

@@ -121,7 +121,7 @@ impl Engine {
                 }
                 Some(Wait::Condition(condition)) if condition(self, id) => ready_threads.push(id),
                 Some(Wait::Spin) if thread.deadline.is_none() || has_spin_input_changed(thread) => {
-                    ready_threads.push(id)
+                    ready_threads.push(id);
                 }
                 _ => {}
             }

@@ -96,10 +96,9 @@ impl Engine {
     /// Handles a `kill` that targets a process group, or every process on the node except the caller.
     fn signal_group(&mut self, call: &Call) -> Result<Action, CallError> {
         let (target_id, signal) = (call.int_arg(0), call.int_arg(1));
-        let group = if target_id == 0 { self.process(call).process_group_id } else { -target_id };
+        let group = if target_id == 0 { self.process(call).pgid } else { -target_id };
         let is_broadcast = target_id == -1;
-        let is_target =
-            |process: &Process| process.node == call.node && (is_broadcast || process.process_group_id == group);
+        let is_target = |process: &Process| process.node == call.node && (is_broadcast || process.pgid == group);
         let targets: Vec<ProcessId> = self
             .tasks
             .processes

@@ -190,7 +190,7 @@ pub(crate) struct Process {
     pub(crate) node: NodeId,
     pub(crate) parent: Option<ProcessId>,
     /// The virtual PID of the process group leader.
-    pub(crate) process_group_id: i32,
+    pub(crate) pgid: i32,
     /// The virtual PID of the session leader.
     pub(crate) session_id: i32,
     /// The start time of the process, measured from the start of the cluster.
@@ -244,7 +244,7 @@ pub(crate) struct SecurityRestrictions {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Zombie {
     pub(crate) pid: Pid,
-    pub(crate) process_group_id: i32,
+    pub(crate) pgid: i32,
     pub(crate) cpu_time: Duration,
 }
 
@@ -257,7 +257,7 @@ impl Process {
             virtual_pid,
             node,
             parent: None,
-            process_group_id: virtual_pid - 1,
+            pgid: virtual_pid - 1,
             session_id: virtual_pid - 1,
             start_time,
             is_subreaper: false,
@@ -287,7 +287,7 @@ impl Process {
         let signalfds = self.event_files.iter().filter(|(_, file)| file.signal_mask.is_some());
         Process {
             parent: Some(id),
-            process_group_id: self.process_group_id,
+            pgid: self.pgid,
             session_id: self.session_id,
             restrictions: self.restrictions,
             seccomp_filters: self.seccomp_filters.clone(),

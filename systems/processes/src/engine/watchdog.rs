@@ -252,7 +252,7 @@ impl SharedState {
                 }
             }
             slot => {
-                *slot = Some(CpuBurst { tid, stop_count, start_ns: used_ns, next_inspection: FIRST_INSPECTION_DELAY })
+                *slot = Some(CpuBurst { tid, stop_count, start_ns: used_ns, next_inspection: FIRST_INSPECTION_DELAY });
             }
         }
     }

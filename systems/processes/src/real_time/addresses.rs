@@ -16,7 +16,7 @@ const CLAIM_PORT: u16 = 47_111;
 pub(super) struct Addresses {
     run_id: u8,
     /// The address of each node as it appears in the cluster's configuration.
-    node_addresses: Vec<Ipv4Addr>,
+    configured_ips: Vec<Ipv4Addr>,
     /// Reserves the address range for as long as it is open.
     _claim_listener: TcpListener,
 }
@@ -35,7 +35,7 @@ impl Addresses {
         for run_id in 1..u8::MAX {
             match TcpListener::bind((Ipv4Addr::new(127, run_id, 0, 1), CLAIM_PORT)) {
                 Ok(claim_listener) => {
-                    return Ok(Addresses { run_id, node_addresses: Vec::new(), _claim_listener: claim_listener });
+                    return Ok(Addresses { run_id, configured_ips: Vec::new(), _claim_listener: claim_listener });
                 }
                 Err(error) if error.kind() == ErrorKind::AddrInUse => {}
                 Err(error) => return Err(error),
@@ -46,7 +46,7 @@ impl Addresses {
 
     /// Adds the next node, with the address that the configuration uses for it.
     pub(super) fn add(&mut self, address: Ipv4Addr) {
-        self.node_addresses.push(address);
+        self.configured_ips.push(address);
     }
 
     /// Returns the address at which peers connect to a node.
@@ -86,7 +86,7 @@ impl Addresses {
     }
 
     fn real_address(&self, address: Ipv4Addr) -> Option<Ipv4Addr> {
-        self.node_addresses.iter().enumerate().find_map(|(index, node_address)| match address {
+        self.configured_ips.iter().enumerate().find_map(|(index, node_address)| match address {
             _ if address == *node_address => Some(self.proxy_ip(NodeId(index))),
             _ if address == listen_address(*node_address) => Some(self.listen_ip(NodeId(index))),
             _ => None,

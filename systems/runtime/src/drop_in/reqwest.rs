@@ -28,14 +28,14 @@ pub struct Error {
     /// The error message.
     what: String,
     status: Option<StatusCode>,
-    is_connect_error: bool,
+    connect_failed: bool,
     timed_out: bool,
 }
 
 impl Error {
     #[expect(clippy::needless_pass_by_value, reason = "`map_err` passes the error by value")]
     fn new(message: impl ToString) -> Error {
-        Error { what: message.to_string(), status: None, is_connect_error: false, timed_out: false }
+        Error { what: message.to_string(), status: None, connect_failed: false, timed_out: false }
     }
 
     /// Returns `true` if the request timed out.
@@ -45,7 +45,7 @@ impl Error {
 
     /// Returns `true` if no connection could be established.
     pub fn is_connect(&self) -> bool {
-        self.is_connect_error
+        self.connect_failed
     }
 
     /// Returns `true` if the error was caused by an HTTP error status.
@@ -165,7 +165,7 @@ impl RequestBuilder {
         let start_time = Instant::now();
         let response = self.client.http.execute(request).await;
         response.map(Response).map_err(|error| Error {
-            is_connect_error: matches!(error, CallError::NotSent(_)),
+            connect_failed: matches!(error, CallError::NotSent(_)),
             timed_out: start_time.elapsed() >= self.client.timeout,
             ..Error::new(error)
         })

@@ -40,8 +40,8 @@ struct State {
     first_observations: BTreeMap<Invariant, Observation>,
     violations: Vec<Violation>,
     committed_entries: replicated_log::CommittedEntries,
-    acknowledged_state: guarantees::AcknowledgedState,
-    state_changes: Vec<states::NodeState>,
+    acknowledged_items: guarantees::AcknowledgedState,
+    published_changes: Vec<states::NodeState>,
     annotations: crate::annotations::Annotations,
 }
 

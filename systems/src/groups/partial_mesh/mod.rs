@@ -5,7 +5,7 @@
 //! the passive view. The passive view contains all other nodes, because a node already keeps a record for each of them.
 //! Neighbors gossip heartbeat counters, and a node's members are hidden once its counter stops increasing.
 //!
-//! - `overlay` selects the neighbors (Leitão, Pereira and Rodrigues 2007, "HyParView"; Partisan).
+//! - `overlay` selects the neighbors (Leitão, Pereira and Rodrigues 2007, `HyParView`; Partisan).
 //! - `records` tracks each node's latest members and liveness (van Renesse, Minsky and Hayden 1998, "A Gossip-Style
 //!   Failure Detection Service").
 

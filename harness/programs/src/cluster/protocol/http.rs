@@ -108,7 +108,7 @@ pub(crate) fn interpret(interpreter: &ResponseInterpreter<'_>, response: &Respon
         }
         (ResponseClass::Unknown, _) => AttemptError::Final(CallError::Lost(reason)),
     };
-    Err(interpreter.to_redirect_if_present(error, &text))
+    Err(interpreter.check_for_redirect(error, &text))
 }
 
 /// Decides the effect of a write whose status reports success. `content` is the body or the selected header.

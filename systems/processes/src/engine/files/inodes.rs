@@ -12,7 +12,7 @@ pub(crate) struct Inodes {
     assigned_count: u64,
     times: BTreeMap<u64, Times>,
     /// The inode of the host's file for each private copy, by the copy's device and inode.
-    original_inodes: BTreeMap<(u64, u64), u64>,
+    original_numbers: BTreeMap<(u64, u64), u64>,
     /// The wall-clock time at the start of the run.
     pub(crate) start_date: Duration,
 }
@@ -44,7 +44,7 @@ impl Inodes {
     /// Records a new file. Its real inode may be reused from a deleted file, so any old state is cleared.
     pub(crate) fn record_created(&mut self, device: u64, inode: u64, now: Duration) {
         self.virtual_numbers.remove(&(device, inode));
-        self.original_inodes.remove(&(device, inode));
+        self.original_numbers.remove(&(device, inode));
         self.times.insert(inode, Times { created: now, modified: now, accessed: now, status_changed: now });
     }
 
@@ -52,18 +52,18 @@ impl Inodes {
     /// argument is a device and inode pair.
     pub(crate) fn add_copy(&mut self, original_id: (u64, u64), copy_id: (u64, u64)) {
         self.virtual_numbers.remove(&copy_id);
-        self.original_inodes.remove(&copy_id);
+        self.original_numbers.remove(&copy_id);
         self.times.remove(&copy_id.1);
         // A host file has a virtual inode number only if it changed after the run began.
         match self.virtual_numbers.get(&original_id) {
             Some(&number) => self.virtual_numbers.insert(copy_id, number),
-            None => self.original_inodes.insert(copy_id, original_id.1),
+            None => self.original_numbers.insert(copy_id, original_id.1),
         };
     }
 
     /// Returns the inode of the host's file if this file is a private copy.
     pub(crate) fn original_inode(&self, device: u64, inode: u64) -> Option<u64> {
-        self.original_inodes.get(&(device, inode)).copied()
+        self.original_numbers.get(&(device, inode)).copied()
     }
 
     /// Records a change to a file's contents.

@@ -21,10 +21,11 @@ impl Engine {
 
     /// Returns the target that programs see for a link in `/proc`.
     fn visible_target(&mut self, call: &Call, link: &Path) -> Option<PathBuf> {
-        let (virtual_pid, virtual_tid) = (self.process(call).virtual_pid, self.tasks.threads[&call.thread].virtual_tid);
+        let (virtual_pid, thread_number) =
+            (self.process(call).virtual_pid, self.tasks.threads[&call.thread].virtual_tid);
         match link.to_str()? {
             "/proc/self" => return Some(virtual_pid.to_string().into()),
-            "/proc/thread-self" => return Some(format!("{virtual_pid}/task/{virtual_tid}").into()),
+            "/proc/thread-self" => return Some(format!("{virtual_pid}/task/{thread_number}").into()),
             _ => {}
         }
         let target = fs::read_link(link).ok()?;

@@ -57,7 +57,7 @@ impl Engine {
         let end = self.sockets.start_connect(&socket_copy, call.node, inode, local_address, remote_address)?;
         match (local_address, remote_address) {
             _ if self.is_local_ip(call.node, remote_address.ip()) => {
-                self.sockets.loopback.start_connect(self.time.now(), call.node, end)
+                self.sockets.loopback.start_connect(self.time.now(), call.node, end);
             }
             (SocketAddr::V4(local_address), SocketAddr::V4(remote_address)) => {
                 self.events.push(Event::Dials { end, node: call.node, from: local_address, to: remote_address });

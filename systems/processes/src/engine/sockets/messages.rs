@@ -337,7 +337,7 @@ impl Engine {
             };
             match result {
                 Ok(Some(length)) => {
-                    call.memory().write(header + MsgHdrLayout::BYTES, &(length as u32).to_le_bytes())?
+                    call.memory().write(header + MsgHdrLayout::BYTES, &(length as u32).to_le_bytes())?;
                 }
                 Ok(None) | Err(CallError::Errno(_)) if message_count > 0 => break,
                 Ok(None) => return self.wait_for_message(call, is_blocking),

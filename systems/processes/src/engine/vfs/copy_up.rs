@@ -128,7 +128,7 @@ impl FileSystem {
     /// cluster.
     fn is_pinned_directory(&self, logical_path: &Path) -> bool {
         let mut pinned_paths =
-            self.mounts.iter().map(|mount| &mount.mount_point).chain(&self.project_dir).chain([&self.cluster_dir]);
+            self.mounts.iter().map(|mount| &mount.target).chain(&self.project_dir).chain([&self.cluster_dir]);
         pinned_paths.any(|path| path_contains(logical_path, path))
     }
 

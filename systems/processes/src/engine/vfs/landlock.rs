@@ -20,8 +20,7 @@ impl FileSystem {
         let write_access = AccessFs::from_write(ABI::V3);
         let node_dirs =
             [self.cluster_dir.join(&self.node_name), self.cluster_dir.join(SYSTEM_DIR).join(&self.node_name)];
-        let shared_dirs =
-            self.mounts.iter().filter(|mount| mount.kind == MountKind::Shared).map(|mount| &mount.mount_point);
+        let shared_dirs = self.mounts.iter().filter(|mount| mount.kind == MountKind::Shared).map(|mount| &mount.target);
         // The rule for `/proc` cannot be narrower, because the directories of the node's processes do not exist yet.
         let special_paths = HARMLESS_DEVICES.into_iter().chain([PTS_DIR, "/proc"]).map(PathBuf::from);
         let ruleset = Ruleset::default()

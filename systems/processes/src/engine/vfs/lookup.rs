@@ -52,7 +52,7 @@ impl FileSystem {
         let mount = self.containing_mount(logical_path);
         let new_entry = |file_type, layer| LookupEntry { file_type, layer, is_merged: false };
         let parent_is_on_host = parent.is_some_and(|parent| parent.layer == Layer::Host);
-        if mount.private_dir.is_some() && (!parent_is_on_host || mount.mount_point.as_os_str() == logical_path) {
+        if mount.private_dir.is_some() && (!parent_is_on_host || mount.target.as_os_str() == logical_path) {
             match self.real_path(logical_path, Layer::Private).symlink_metadata() {
                 Ok(metadata) => {
                     let is_merged = metadata.is_dir()
@@ -104,7 +104,7 @@ impl FileSystem {
     /// Returns whether a host file could connect the node to a host process or to another node.
     fn is_hidden(&self, logical_path: &Path, file_type: FileType, mount: &Mount) -> bool {
         let is_shared_memory =
-            mount.kind == MountKind::Memory && !file_type.is_dir() && logical_path.parent() == Some(&mount.mount_point);
+            mount.kind == MountKind::Memory && !file_type.is_dir() && logical_path.parent() == Some(&mount.target);
         file_type.is_socket()
             || file_type.is_fifo()
             || is_shared_memory
@@ -143,7 +143,7 @@ impl FileSystem {
         entry: LookupEntry,
     ) -> io::Result<BTreeMap<OsString, ListingEntry>> {
         let mount = self.containing_mount(logical_path);
-        let is_mount_point = mount.mount_point == logical_path;
+        let is_mount_point = mount.target == logical_path;
         let starts_empty =
             is_mount_point && mount.kind != MountKind::Root && self.project_dir.as_deref() != Some(logical_path);
         let mut entries = BTreeMap::new();

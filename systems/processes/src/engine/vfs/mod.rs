@@ -81,7 +81,7 @@ pub(crate) enum MountKind {
 #[derive(Debug)]
 struct Mount {
     /// The logical path of the mount point.
-    mount_point: PathBuf,
+    target: PathBuf,
     kind: MountKind,
     /// The real path of the private layer.
     private_dir: Option<PathBuf>,
@@ -123,7 +123,7 @@ impl FileSystem {
         };
         for (mount_point, kind, private_dir) in layered_mounts.into_iter().chain(other_mounts) {
             private_dir.iter().try_for_each(fs::create_dir_all)?;
-            files.add_mount(Mount { mount_point: mount_point.into(), kind, private_dir });
+            files.add_mount(Mount { target: mount_point.into(), kind, private_dir });
         }
         Ok(files)
     }
@@ -135,8 +135,8 @@ impl FileSystem {
         }
         for directory in &program.shared_directories {
             let mount_point = canonical_directory(directory)?;
-            self.mounts.retain(|mount| mount.mount_point != mount_point || mount.kind != MountKind::Shared);
-            self.add_mount(Mount { mount_point, kind: MountKind::Shared, private_dir: None });
+            self.mounts.retain(|mount| mount.target != mount_point || mount.kind != MountKind::Shared);
+            self.add_mount(Mount { target: mount_point, kind: MountKind::Shared, private_dir: None });
         }
         Ok(())
     }
@@ -144,13 +144,13 @@ impl FileSystem {
     /// Adds a mount. A new mount takes precedence over an older mount at the same mount point.
     fn add_mount(&mut self, mount: Mount) {
         self.mounts.insert(0, mount);
-        self.mounts.sort_by_key(|mount| std::cmp::Reverse(mount.mount_point.as_os_str().len()));
+        self.mounts.sort_by_key(|mount| std::cmp::Reverse(mount.target.as_os_str().len()));
     }
 
     fn containing_mount(&self, logical_path: &Path) -> &Mount {
         self.mounts
             .iter()
-            .find(|mount| path_contains(&mount.mount_point, logical_path))
+            .find(|mount| path_contains(&mount.target, logical_path))
             .expect("the root contains every path")
     }
 
@@ -178,7 +178,7 @@ impl FileSystem {
     fn real_path(&self, logical_path: &Path, layer: Layer) -> PathBuf {
         let mount = self.containing_mount(logical_path);
         match (layer, &mount.private_dir) {
-            (Layer::Private, Some(private_dir)) => rebase(logical_path, &mount.mount_point, private_dir),
+            (Layer::Private, Some(private_dir)) => rebase(logical_path, &mount.target, private_dir),
             _ => logical_path.to_owned(),
         }
     }
@@ -188,7 +188,7 @@ impl FileSystem {
         let in_private_layer = |mount: &Mount| {
             let private_dir =
                 mount.private_dir.as_deref().filter(|private_dir| path_contains(private_dir, real_path))?;
-            Some((rebase(real_path, private_dir, &mount.mount_point), Layer::Private))
+            Some((rebase(real_path, private_dir, &mount.target), Layer::Private))
         };
         self.mounts.iter().find_map(in_private_layer).unwrap_or_else(|| (real_path.to_owned(), Layer::Host))
     }

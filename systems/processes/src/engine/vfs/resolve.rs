@@ -208,7 +208,7 @@ impl PathWalker<'_> {
     /// kernel cannot walk from one layer to another.
     fn cross_mount_point(&mut self) {
         if self.kernel_layer == Some(Layer::Private)
-            && self.files.containing_mount(&self.logical_path).mount_point == self.logical_path
+            && self.files.containing_mount(&self.logical_path).target == self.logical_path
         {
             self.kernel_layer = None;
         }

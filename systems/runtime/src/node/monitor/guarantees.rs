@@ -23,7 +23,7 @@ impl InvariantMonitor {
         let new_observation = || Observation { said: value.to_owned(), ..Observation::new(node, 0) };
         match state.first_observations.get(&invariant).cloned() {
             Some(first_observation) if first_observation.said != value => {
-                state.record_violation(invariant, first_observation, new_observation())
+                state.record_violation(invariant, first_observation, new_observation());
             }
             Some(_) => {}
             None => _ = state.first_observations.insert(invariant, new_observation()),
@@ -33,7 +33,7 @@ impl InvariantMonitor {
     /// Records that `node` acknowledged to another node that an item is durable at version `version` or higher.
     pub fn record_acknowledged(&self, node: &Arc<str>, kind: &'static str, key: &str, version: (u64, u64)) {
         let mut state = self.lock_state();
-        let acknowledged_items = state.acknowledged_state.0.entry((node.clone(), kind)).or_default();
+        let acknowledged_items = state.acknowledged_items.0.entry((node.clone(), kind)).or_default();
         if acknowledged_items.get(key).is_none_or(|(known_version, _)| *known_version < version) {
             acknowledged_items.insert(key.to_owned(), (version, Observation::new(node, 0)));
         }
@@ -48,7 +48,7 @@ impl InvariantMonitor {
         recovered_version: impl Fn(&str) -> Option<(u64, u64)>,
     ) {
         let mut state = self.lock_state();
-        let Some(acknowledged_items) = state.acknowledged_state.0.get(&(node.clone(), kind)) else { return };
+        let Some(acknowledged_items) = state.acknowledged_items.0.get(&(node.clone(), kind)) else { return };
         let lost_item = acknowledged_items.iter().find(|(key, (version, _))| recovered_version(key) < Some(*version));
         if let Some((key, (_, first_observation))) = lost_item.map(|(key, entry)| (key.clone(), entry.clone())) {
             state.record_violation(

@@ -47,7 +47,7 @@ impl InvariantMonitor {
     /// The simulated clock may be unavailable to the caller, so the change uses the time of the last recorded state.
     pub fn record_process_reset(&self, node: &Arc<str>) {
         self.record_follower(node);
-        let states = &mut self.lock_state().state_changes;
+        let states = &mut self.lock_state().published_changes;
         let time = states.last().map_or(Duration::ZERO, |last_state| last_state.at);
         states.push(NodeState { at: time, node: node.clone(), says: StateChange::Nothing });
     }
@@ -55,7 +55,7 @@ impl InvariantMonitor {
     /// Removes and returns all recorded state changes, in order.
     #[doc(hidden)]
     pub fn take_states(&self) -> Vec<NodeState> {
-        std::mem::take(&mut self.lock_state().state_changes)
+        std::mem::take(&mut self.lock_state().published_changes)
     }
 
     /// Removes and returns the annotations of the states.
@@ -77,7 +77,7 @@ impl InvariantMonitor {
 
     fn record_change(&self, node: &Arc<str>, change: StateChange) {
         let time = message_log::now();
-        self.lock_state().state_changes.push(NodeState { at: time, node: node.clone(), says: change });
+        self.lock_state().published_changes.push(NodeState { at: time, node: node.clone(), says: change });
     }
 }
 
@@ -104,7 +104,7 @@ impl StateLog {
     pub fn record_versioned_value(&self, key: &str, value: String, version: Option<u64>) {
         if let Some(version) = version {
             let state = &mut *self.monitor.lock_state();
-            state.annotations.versions.insert(state.state_changes.len(), version);
+            state.annotations.versions.insert(state.published_changes.len(), version);
         }
         self.record_value(key, Some(value));
     }
