@@ -178,14 +178,13 @@ fn main() {
     let is_selected = |name: &str| filters.is_empty() || filters.iter().any(|word| name.contains(word.as_str()));
     for (name, model, generate_history) in histories.into_iter().filter(|(name, ..)| is_selected(name)) {
         for format in [Format::Jsonl, Format::Edn] {
-            let mut generate_contents = Vec::new();
-            formats::write(format, &generate_history(), &mut generate_contents)
-                .expect("writing to a vector cannot fail");
-            bench_in_process(name, model, format, &generate_contents);
+            let mut file_contents = Vec::new();
+            formats::write(format, &generate_history(), &mut file_contents).expect("writing to a vector cannot fail");
+            bench_in_process(name, model, format, &file_contents);
             if let [Some(old), Some(new)] = &programs {
                 let file = dir.path().join(format!("{name}.{format}"));
-                std::fs::write(&file, &generate_contents).expect("the file can be written");
-                drop(generate_contents);
+                std::fs::write(&file, &file_contents).expect("the file can be written");
+                drop(file_contents);
                 compare_programs(old, new, model, &file);
             }
         }

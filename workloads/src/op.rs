@@ -158,7 +158,7 @@ pub(crate) fn generate_scripts_with_bursts(
 fn generate_batches(
     rng: &mut ChaCha8Rng,
     shape: &WorkloadShape,
-    batch_size: fn(&mut ChaCha8Rng) -> u64,
+    choose_batch_size: fn(&mut ChaCha8Rng) -> u64,
     mut make_op: impl FnMut(&mut ChaCha8Rng) -> Op,
 ) -> Vec<Script> {
     let mut scripts = vec![Script::new(); shape.clients];
@@ -167,7 +167,7 @@ fn generate_batches(
     let interval_us = u64::try_from(interval.as_micros()).unwrap_or(u64::MAX).max(1);
     let mut batch_start_us = 0;
     while batch_start_us < duration_us {
-        let batch_size = batch_size(rng);
+        let batch_size = choose_batch_size(rng);
         let op_count = (duration_us - batch_start_us).div_ceil(interval_us).min(batch_size);
         for at_us in batch_start_times(rng, op_count, batch_start_us, interval_us) {
             let client_index = rng.random_range(0..shape.clients);
@@ -251,8 +251,8 @@ mod tests {
     fn rotation_replaces_the_active_keys_each_round() {
         let mut rng = ChaCha8Rng::seed_from_u64(1);
         let key_indices: Vec<usize> = (0..360).map(|op_count| DEFAULT_ROTATION.next_key(&mut rng, op_count)).collect();
-        for (round, key_indices) in key_indices.chunks(120).enumerate() {
-            assert!(key_indices.iter().all(|key_index| key_index / 3 == round), "{key_indices:?}");
+        for (round, round_indices) in key_indices.chunks(120).enumerate() {
+            assert!(round_indices.iter().all(|key_index| key_index / 3 == round), "{round_indices:?}");
         }
     }
 }

@@ -56,10 +56,10 @@ impl HistoryConfig {
         let (mut invoked_count, mut last_value, mut stale_read_after) = (0, 0, self.stale_read_after);
         while invoked_count < self.operations || pending_ops.iter().any(Option::is_some) {
             let client = usize::try_from(rng.next_below(self.clients)).expect("few");
-            let event = |kind, op: &PendingOp, process_ids: u64, value: Value| Event {
+            let event = |kind, op: &PendingOp, process_number: u64, value: Value| Event {
                 index: 0,
                 time: Duration::ZERO,
-                process: Actor::Process(process_ids),
+                process: Actor::Process(process_number),
                 node: None,
                 kind,
                 f: if op.written_value.is_some() { Arc::clone(&write) } else { Arc::clone(&read) },

@@ -69,10 +69,10 @@ const HISTORY_KEYWORD: &str = ":history";
 /// an operation.
 fn starts_with_test_map(prefix: &str) -> bool {
     let is_map = prefix.trim_start_matches('\u{feff}').trim_start().starts_with('{');
-    let text_before_keyword =
+    let keyword_split =
         prefix.split_once(HISTORY_KEYWORD).map(|(text_before_keyword, rest)| (text_before_keyword, rest.trim_start()));
     is_map
-        && text_before_keyword.is_some_and(|(text_before_keyword, rest)| {
+        && keyword_split.is_some_and(|(text_before_keyword, rest)| {
             !text_before_keyword.contains(":type") && rest.starts_with(['[', '('])
         })
 }

@@ -253,7 +253,7 @@ impl<T: Copy + Default + PartialEq> Column<T> {
 
 fn find_by_position<T>(entries: &[(u32, T)], position: usize) -> Option<&T> {
     let search_result = entries.binary_search_by_key(&to_u32(position), |(entry_position, _)| *entry_position);
-    search_result.ok().map(|search_result| &entries[search_result].1)
+    search_result.ok().map(|entry_index| &entries[entry_index].1)
 }
 
 fn to_u32(n: usize) -> u32 {

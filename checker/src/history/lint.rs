@@ -164,13 +164,13 @@ fn response_matches_request(op_name: &str, request: &Value, response: &Value) ->
         };
         let allows_extra_polls = request.iter().all(is_log_step);
         let has_matching_step = |step| {
-            let returned_step = response
-                .by_ref()
-                .find(|returned_key| is_same_step(step, returned_key) || !allows_extra_polls || !is_poll(returned_key));
-            returned_step.is_some_and(|returned_key| is_same_step(step, returned_key))
+            let returned_step = response.by_ref().find(|candidate_step| {
+                is_same_step(step, candidate_step) || !allows_extra_polls || !is_poll(candidate_step)
+            });
+            returned_step.is_some_and(|matched_step| is_same_step(step, matched_step))
         };
         return request.iter().all(has_matching_step)
-            && response.all(|returned_key| allows_extra_polls && is_poll(returned_key));
+            && response.all(|extra_step| allows_extra_polls && is_poll(extra_step));
     }
     match (request, response.as_list()) {
         ([key, value], Some([returned_key, _])) if value.is_nil() || matches!(op_name, "write" | "cas" | "add") => {

@@ -124,11 +124,11 @@ fn overlaps(operation: &Operation<'_>, (from, to): (Duration, Duration)) -> bool
 
 fn summarize_by<'a, 'h: 'a>(
     operations: impl Iterator<Item = &'a Operation<'h>>,
-    group_name: impl Fn(&Operation<'h>) -> Option<&'h str>,
+    group_name_of: impl Fn(&Operation<'h>) -> Option<&'h str>,
 ) -> BTreeMap<String, Summary> {
     let mut counters: BTreeMap<&str, OutcomeCounter> = BTreeMap::new();
     for operation in operations {
-        if let Some(group_name) = group_name(operation) {
+        if let Some(group_name) = group_name_of(operation) {
             counters.entry(group_name).or_default().add(operation);
         }
     }

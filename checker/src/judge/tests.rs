@@ -139,8 +139,8 @@ fn checks_transactions_against_the_requested_level() {
         let message = violates_model(bad_level, write_skew).expect_err("no such level").to_string();
         assert!(message.starts_with("unknown level `") && message.contains("causal"), "{message}");
     }
-    let bad_level = violates_model("bank/serializable", write_skew);
-    assert!(matches!(bad_level, Err(JudgeError::Model(UnknownModel::Name(_)))), "{bad_level:?}");
+    let unknown_model_result = violates_model("bank/serializable", write_skew);
+    assert!(matches!(unknown_model_result, Err(JudgeError::Model(UnknownModel::Name(_)))), "{unknown_model_result:?}");
 }
 
 #[test]

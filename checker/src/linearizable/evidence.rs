@@ -112,10 +112,10 @@ fn minimize<S: Specification>(
     mut dead_end: DeadEnd<S::Model>,
     evidence_budget: &mut EvidenceBudget,
 ) -> (DecodedCalls<S::Model>, DeadEnd<S::Model>) {
-    let is_redundant = specification.needless(&calls);
-    dead_end.culprit -= is_redundant[..dead_end.culprit].iter().filter(|is_redundant| **is_redundant).count();
-    let mut is_redundant = is_redundant.iter();
-    calls.retain(|_| !is_redundant.next().is_some_and(|is_redundant| *is_redundant));
+    let redundancy_flags = specification.needless(&calls);
+    dead_end.culprit -= redundancy_flags[..dead_end.culprit].iter().filter(|is_redundant| **is_redundant).count();
+    let mut redundancy_flags = redundancy_flags.iter();
+    calls.retain(|_| !redundancy_flags.next().is_some_and(|is_redundant| *is_redundant));
     let mut attempts = 0;
     let mut chunk_size = usize::MAX;
     while chunk_size > 0 && attempts < MAX_ATTEMPTS && evidence_budget.remaining_effort > 0 {

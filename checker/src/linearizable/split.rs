@@ -101,10 +101,10 @@ fn start_offsets(ids_by_pair: &[u32], object_count: usize) -> Vec<u32> {
 
 /// Groups the pairs by object with a counting sort.
 fn sort_by_object(pairs: &[Pair], ids_by_pair: &[u32], starts: &[u32]) -> Vec<Pair> {
-    let mut next_slot = starts.to_vec();
+    let mut next_slot_by_object = starts.to_vec();
     let mut sorted_pairs = pairs.to_vec();
     for (&pair, &object_id) in pairs.iter().zip(ids_by_pair) {
-        let next_slot = &mut next_slot[object_id as usize];
+        let next_slot = &mut next_slot_by_object[object_id as usize];
         sorted_pairs[*next_slot as usize] = pair;
         *next_slot += 1;
     }

@@ -146,10 +146,10 @@ fn find_violations(key: &Value, key_history: &KeyHistory<'_>) -> Vec<Finding> {
         let anomaly = LockAnomaly::TokenReused { first: first.indexed_token(), second: second.indexed_token() };
         violations.push(build_finding(anomaly_name, anomaly, key, &[first, second]));
     }
-    if let Some((refused, newest_op)) =
-        key_history.refused_writes.iter().find(|(refused, newest_op)| *newest_op <= refused.token)
+    if let Some((refused, newest_token)) =
+        key_history.refused_writes.iter().find(|(refused, newest_token)| *newest_token <= refused.token)
     {
-        let anomaly = LockAnomaly::WronglyRejected { write: refused.indexed_token(), newest: *newest_op };
+        let anomaly = LockAnomaly::WronglyRejected { write: refused.indexed_token(), newest: *newest_token };
         violations.push(build_finding("bogus-refusal", anomaly, key, &[refused]));
     }
     violations

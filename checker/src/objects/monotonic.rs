@@ -125,7 +125,7 @@ mod tests {
     fn later_requests_get_larger_numbers() {
         let two_gets =
             |first: i64, second: i64| format!("0 invoke get\n0 ok get {first}\n1 invoke get\n1 ok get {second}");
-        let check = |strictly, two_gets: &str| check_and_summarize(&Monotonic { strictly }, two_gets);
+        let check = |strictly, history_text: &str| check_and_summarize(&Monotonic { strictly }, history_text);
         assert_eq!((check(true, &two_gets(1, 2)), check(false, &two_gets(1, 2))), ("valid".into(), "valid".into()));
         assert_eq!((check(true, &two_gets(1, 1)), check(false, &two_gets(1, 1))), ("went-back".into(), "valid".into()));
         assert_eq!(

@@ -82,7 +82,7 @@ fn possible_holders<'h>(operations: &[Operation<'h>], stops_by_node: &BTreeMap<&
         let process = &claim.invocation.value;
         let stopped_at = stops_by_node
             .get(node)
-            .and_then(|stops_by_node| stops_by_node.iter().find(|stop| **stop > claim.invoked_at))
+            .and_then(|stop_positions| stop_positions.iter().find(|stop| **stop > claim.invoked_at))
             .copied();
         Holder { process, claim: *claim, confirmed_by: confirmations.get(process).copied(), stopped_at }
     };
@@ -139,7 +139,7 @@ fn build_finding(anomaly_name: &str, holder: &Holder<'_>, later_op: &Operation<'
         (holder.confirmed_by.map_or(holder.claim.index(), |confirmation| confirmation.index()), later_op.index());
     let reported_process = reported_holder(later_op).cloned().unwrap_or_default();
     let result_text = match reported_holder(later_op) {
-        Some(result_text) if !result_text.is_nil() => format!("returned {result_text}"),
+        Some(returned_holder) if !returned_holder.is_nil() => format!("returned {returned_holder}"),
         _ => "found no holder".to_owned(),
     };
     let node = holder.claim.invocation.node.as_deref().unwrap_or("a node");

@@ -41,11 +41,11 @@ struct Member<'h> {
 }
 
 impl<'h> Member<'h> {
-    fn status(&self, stop_positions: &BTreeMap<&str, Vec<usize>>) -> MemberStatus {
+    fn status(&self, stops_by_node: &BTreeMap<&str, Vec<usize>>) -> MemberStatus {
         let Some(join) = self.join.filter(|join| join.outcome() != Outcome::Fail) else { return MemberStatus::Gone };
         let leave_outcome = self.leave.map(|leave| leave.outcome());
         let node = join.invocation.node.as_deref().unwrap_or_default();
-        let stop_positions = stop_positions.get(node).map_or(&[][..], Vec::as_slice);
+        let stop_positions = stops_by_node.get(node).map_or(&[][..], Vec::as_slice);
         let stopped_after = |position: usize| stop_positions.last().is_some_and(|&last_stop| last_stop > position);
         match (join.outcome(), join.completed_at) {
             (_, _) if leave_outcome == Some(Outcome::Ok(&Value::Bool(true))) => MemberStatus::Gone,
@@ -192,7 +192,7 @@ impl Checker for Presence {
             let key = &operation.invocation.key;
             let read = FinalRead { operation: *operation, members: listed_members.iter().collect() };
             let violation = Presence::check_read(&read, groups.get(key).unwrap_or(&empty_group), &stops_by_node);
-            let differing_read = first_reads.get(key).filter(|first_reads| first_reads.members != read.members);
+            let differing_read = first_reads.get(key).filter(|earlier_read| earlier_read.members != read.members);
             let find_divergence = || {
                 let differing_read = differing_read?;
                 let member = differing_read.members.symmetric_difference(&read.members).next()?;

@@ -206,8 +206,9 @@ impl SetFull {
             summary.fate = ElementOutcome::Lost;
         } else if was_read && last_absent_rank.is_none_or(|rank| rank < stats.last_present_rank as usize) {
             summary.fate = ElementOutcome::Stable;
-            summary.stale_for = missing_read_position
-                .map(|read_index| time_at(read_index).saturating_sub(time_at(stats.first_confirmation.completed_at)));
+            summary.stale_for = missing_read_position.map(|read_position| {
+                time_at(read_position).saturating_sub(time_at(stats.first_confirmation.completed_at))
+            });
         } else if missing_read_position.is_some() {
             summary.fate = ElementOutcome::Lost;
         }

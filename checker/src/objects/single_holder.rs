@@ -73,8 +73,8 @@ fn find_overlapping_holders<'a, 'h>(observations: &'a Observations<'h>) -> Optio
     // For each prefix of the holders, record the holder that was observed last.
     let mut latest_by_prefix: Vec<HoldInterval<'_, '_>> = Vec::with_capacity(intervals.len());
     for interval in &intervals {
-        let is_later = |latest_by_prefix: &&HoldInterval<'_, '_>| {
-            latest_by_prefix.last_invoked.invoked_at >= interval.last_invoked.invoked_at
+        let is_later = |latest_interval: &&HoldInterval<'_, '_>| {
+            latest_interval.last_invoked.invoked_at >= interval.last_invoked.invoked_at
         };
         latest_by_prefix.push(*latest_by_prefix.last().filter(is_later).unwrap_or(interval));
     }

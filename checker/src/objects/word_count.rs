@@ -74,9 +74,9 @@ fn check_read(
                 earlier_read.filter(ended_before_read).map(|earlier_read| lost_anomaly(Some(earlier_read.index())))
             }
         }
-        (Some(submit), Some(actual_count)) => {
+        (Some(submit), Some(reported_counts)) => {
             let text = submit.invocation.value.as_text().unwrap_or_default();
-            let (word, expected_count, actual_count) = find_miscount(&count_words(text), actual_count)?;
+            let (word, expected_count, actual_count) = find_miscount(&count_words(text), reported_counts)?;
             let anomaly_name = if actual_count > expected_count { "double-counted" } else { "under-counted" };
             let (submit, word) = (submit.index(), word.to_owned());
             Some((

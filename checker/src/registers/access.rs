@@ -115,7 +115,7 @@ pub(crate) fn drop_unobserved_writes(mut accesses: Vec<Access<'_>>) -> Vec<Acces
         .zip(unique_create_flags)
         .for_each(|(access, is_unique_create)| access.found_empty = is_unique_create);
     let mut keep_flags = keep_flags.into_iter();
-    accesses.retain(|_| keep_flags.next().is_some_and(|keep_flags| keep_flags));
+    accesses.retain(|_| keep_flags.next().is_some_and(|should_keep| should_keep));
     accesses
 }
 

@@ -247,12 +247,11 @@ const MAX_LISTED_MOPS: usize = 6;
 pub(crate) fn describe_txn(txns: &Txns, txn: u32) -> String {
     let mops = txns.mops(txn);
     let write_verb = if txns.write_name == "append" { "appends" } else { "writes" };
-    let describe_mop =
-        |describe_mop: &Mop| match (describe_mop.is_write, txns.keys[describe_mop.key as usize], describe_mop.value) {
-            (true, key, value) => format!("{write_verb} {value} to {key}"),
-            (false, key, value) if value.is_nil() => format!("reads nothing from {key}"),
-            (false, key, value) => format!("reads {value} from {key}"),
-        };
+    let describe_mop = |micro_op: &Mop| match (micro_op.is_write, txns.keys[micro_op.key as usize], micro_op.value) {
+        (true, key, value) => format!("{write_verb} {value} to {key}"),
+        (false, key, value) if value.is_nil() => format!("reads nothing from {key}"),
+        (false, key, value) => format!("reads {value} from {key}"),
+    };
     let mut descriptions: Vec<String> = mops.iter().take(MAX_LISTED_MOPS).map(describe_mop).collect();
     if mops.len() > MAX_LISTED_MOPS {
         descriptions.push(format!("and {} more", mops.len() - MAX_LISTED_MOPS));

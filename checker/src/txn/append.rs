@@ -219,7 +219,7 @@ impl<'t, 'h> Lists<'t, 'h> {
         let find_duplicate = |(key_id, (key, list)): (u32, (usize, &List<'_>))| {
             let pair = list.appends.windows(2).find(|pair| {
                 pair[0].element == pair[1].element
-                    && pair.iter().all(|first_index| self.unless_aborted(Some(first_index.txn)).is_some())
+                    && pair.iter().all(|append| self.unless_aborted(Some(append.txn)).is_some())
             })?;
             let (first_index, second_index) =
                 (self.txns.history_index(pair[0].txn), self.txns.history_index(pair[1].txn));

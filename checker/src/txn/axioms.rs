@@ -111,7 +111,7 @@ impl Sessions {
                 session_position[*txn as usize] = (session, index);
                 for key in &self.writes[*txn] {
                     let key_writers = &mut writers_by_key[*key as usize];
-                    match key_writers.last_mut().filter(|(last_visible_write, _)| *last_visible_write == session) {
+                    match key_writers.last_mut().filter(|(writer_session, _)| *writer_session == session) {
                         Some((_, session_writes)) => session_writes.push((index, *txn)),
                         None => key_writers.push((session, vec![(index, *txn)])),
                     }

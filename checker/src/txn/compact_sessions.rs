@@ -110,7 +110,7 @@ impl CompactSessions {
     /// not unique.
     fn resolve_reads(&self) -> Result<Sessions, Option<&[Step]>> {
         let mut sessions = Sessions { key_count: self.keys.len(), ..Sessions::default() };
-        let mut last_write: Vec<Option<LastWrite>> = vec![None; self.keys.len()];
+        let mut last_write_by_key: Vec<Option<LastWrite>> = vec![None; self.keys.len()];
         let mut writers: HashMap<(u32, i64), u32, BuildWordHasher> = HashMap::with_capacity_and_hasher(
             self.steps.iter().filter(|step| step.is_write).count(),
             BuildWordHasher::default(),
@@ -121,7 +121,7 @@ impl CompactSessions {
             written_keys.clear();
             for step in steps.iter().filter(|step| step.is_write) {
                 let (key, value) = (key_id(step), step.value.ok_or(None)?);
-                match last_write[key as usize].replace((txn, value)) {
+                match last_write_by_key[key as usize].replace((txn, value)) {
                     // No other transaction may read a value that its own transaction overwrote.
                     Some((writer, previous_value)) if writer == txn => {
                         writers.insert((key, previous_value), OVERWRITTEN);
@@ -142,13 +142,13 @@ impl CompactSessions {
             sessions.txns_by_session.last_mut().into_iter().for_each(|session_txns| session_txns.push(txn));
             txn += 1;
         }
-        last_write.fill(None);
+        last_write_by_key.fill(None);
         let mut reads = Vec::new();
         for (txn, (_, steps)) in (0..).zip(self.transactions()) {
             reads.clear();
             for step in steps {
                 let key = key_id(step);
-                let last_write = &mut last_write[key as usize];
+                let last_write = &mut last_write_by_key[key as usize];
                 match (step.is_write, last_write.filter(|(writer, _)| *writer == txn)) {
                     (true, _) => *last_write = step.value.map(|value| (txn, value)),
                     (false, Some((_, value))) if step.value == Some(value) => {}

@@ -113,7 +113,7 @@ impl Observations {
                 txns_by_component.entry(*component_id).or_default().push(txn);
             }
         }
-        txns_by_component.into_values().filter(|txns_by_component| txns_by_component.len() > 1).collect()
+        txns_by_component.into_values().filter(|component_txns| component_txns.len() > 1).collect()
     }
 
     /// Extracts the subhistory of `members`, which must be sorted, with all known ordering between them.

@@ -187,7 +187,7 @@ impl<'p> Dependencies<'p> {
             .filter(move |earlier_read| earlier_read.position < position)
             .filter_map(|earlier_read| earlier_read.writer);
         let earlier_writes =
-            self.subhistory.writes[txn].iter().filter(move |(_, earlier_writes)| **earlier_writes < position);
+            self.subhistory.writes[txn].iter().filter(move |(_, write_position)| **write_position < position);
         read_sources.chain(earlier_writes.filter_map(move |(key, _)| {
             let version_order = &self.subhistory.version_orders[key];
             version_order

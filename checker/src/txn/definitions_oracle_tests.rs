@@ -190,9 +190,9 @@ impl CommitOrder<'_> {
         let reads = self.reads(txn);
         reads.iter().enumerate().all(|(index, (_, key, from))| {
             let observed_writers = reads[..index].iter().filter_map(|(.., from)| *from);
-            let mut observed_writer =
+            let mut writers_of_key =
                 observed_writers.filter(|observed_writer| writes_key(&self.case.txns[*observed_writer], *key));
-            observed_writer
+            writers_of_key
                 .all(|observed_writer| from.is_some_and(|from| self.position(observed_writer) <= self.position(from)))
         })
     }

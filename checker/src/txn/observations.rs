@@ -81,16 +81,16 @@ impl Observations {
         }
         for (txn, _) in txns.outcomes().filter(|(txn, _)| txns.outcome(*txn) != TxnOutcome::Aborted) {
             observations.record_writes(txns, txn);
-            let mut own_appends: BTreeMap<u32, Vec<&Value>> = BTreeMap::new();
+            let mut own_appends_by_key: BTreeMap<u32, Vec<&Value>> = BTreeMap::new();
             for (position, mop) in txns.mops(txn).iter().enumerate() {
-                let own_appends = own_appends.entry(mop.key).or_default();
+                let own_appends = own_appends_by_key.entry(mop.key).or_default();
                 if mop.is_write {
                     own_appends.push(mop.value);
                     continue;
                 }
                 let elements = mop.list();
                 let split_list =
-                    elements.len().checked_sub(own_appends.len()).map(|split_list| elements.split_at(split_list));
+                    elements.len().checked_sub(own_appends.len()).map(|prefix_len| elements.split_at(prefix_len));
                 let foreign_prefix = if let Some((foreign_prefix, _)) =
                     split_list.filter(|(_, last)| last.iter().eq(own_appends.iter().copied()))
                 {

@@ -429,15 +429,15 @@ fn satisfies_axiom(txns: &[Txn], level: Model, order: &[usize]) -> bool {
     let position_of = |txn: usize| order.iter().position(|&other| other == txn).expect("all are ordered");
     (0..txns.len()).all(|reader| {
         (0..txns[reader].mops.len()).all(|index| {
-            let Mop::Read(key, must_be_visible) = &txns[reader].mops[index] else { return true };
-            let writer = writer_of(txns, must_be_visible);
+            let Mop::Read(key, read_value) = &txns[reader].mops[index] else { return true };
+            let writer = writer_of(txns, read_value);
             if writer == Some(reader) {
                 return true;
             }
             let was_read_earlier = |other: usize| {
-                txns[reader].mops[..index]
-                    .iter()
-                    .any(|mop| matches!(mop, Mop::Read(_, must_be_visible) if writer_of(txns, must_be_visible) == Some(other)))
+                txns[reader].mops[..index].iter().any(
+                    |mop| matches!(mop, Mop::Read(_, earlier_value) if writer_of(txns, earlier_value) == Some(other)),
+                )
             };
             let writers = (0..txns.len()).filter(|other| *other != reader && Some(*other) != writer);
             writers.filter(|&other| write_mask(&txns[other]) >> key & 1 == 1).all(|other| {

@@ -142,10 +142,10 @@ impl HistoryCase {
             (Step::Write(key), DataType::Lists) => ("append", key, value_written_by(txn_index)),
             (Step::Write(key), DataType::Registers) => ("w", key, value_written_by(txn_index)),
             (Step::Read { key, .. }, _) if !include_result => ("r", key, Value::Nil),
-            (Step::Read { key, from, saw_own_write: own_append }, DataType::Lists) => {
+            (Step::Read { key, from, saw_own_write: sees_own_write }, DataType::Lists) => {
                 let prefix_len =
                     from.map_or(0, |from| 1 + self.append_orders[key].iter().position(|txn| *txn == from).unwrap());
-                let own_append = own_append.then_some(txn_index);
+                let own_append = sees_own_write.then_some(txn_index);
                 (
                     "r",
                     key,

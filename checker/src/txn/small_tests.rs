@@ -127,7 +127,7 @@ fn possible_reads(
 ) -> Vec<Step> {
     let key = shape_set[txn][index].1;
     let has_written = shape_set[txn][..index].contains(&(true, key));
-    let read_step = |from, own_write_read| Step::Read { key, from, saw_own_write: own_write_read };
+    let read_step = |from, sees_own_write| Step::Read { key, from, saw_own_write: sees_own_write };
     let other_writers: Vec<usize> = match data_type {
         DataType::Registers => append_orders[key].iter().copied().filter(|writer| *writer != txn).collect(),
         // The transaction's own element comes after all elements that were already in the list.
@@ -137,9 +137,9 @@ fn possible_reads(
         DataType::Registers => read_step(None, true),
         DataType::Lists => read_step(other_writers.last().copied(), true),
     };
-    let other_writers =
+    let external_reads =
         [None].into_iter().chain(other_writers.into_iter().map(Some)).map(|from| read_step(from, false));
-    other_writers.chain(has_written.then_some(own_write_read)).collect()
+    external_reads.chain(has_written.then_some(own_write_read)).collect()
 }
 
 /// Calls `visit` for one out of each `stride` histories, evenly spaced. Returns the number of histories visited.

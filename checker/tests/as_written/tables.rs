@@ -66,10 +66,10 @@ fn imports_csv_from_any_spreadsheet_dialect() {
     ];
     let little_endian = ("UTF-16", encode_utf16([0xff, 0xfe], u16::to_le_bytes));
     let big_endian = ("UTF-16 BE", encode_utf16([0xfe, 0xff], u16::to_be_bytes));
-    for (name, to_bytes) in
+    for (name, encoded_csv) in
         csv_variants.into_iter().map(|(name, text)| (name, text.into_bytes())).chain([little_endian, big_endian])
     {
-        let output = check_output("register", None, &to_bytes);
+        let output = check_output("register", None, &encoded_csv);
         assert!(output.starts_with("invalid: stale-read"), "{name}: {output}");
     }
 }

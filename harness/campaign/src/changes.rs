@@ -150,7 +150,7 @@ impl EarlierCampaign {
         let unmatched_findings = earlier_findings
             .iter()
             .enumerate()
-            .filter(|(matched_index, _)| !matched_indices.contains(&Some(*matched_index)));
+            .filter(|(earlier_index, _)| !matched_indices.contains(&Some(*earlier_index)));
         for (_, earlier_finding) in unmatched_findings {
             let (first_seen_date, finding_dir) =
                 (Some(self.first_seen_date(earlier_finding)), self.finding_dir(earlier_finding));
@@ -256,18 +256,16 @@ fn carry_over_finding(finding: &Finding, source_dir: Option<&Path>, dir: &Path) 
 /// of the families and is not an exact match for another finding.
 fn match_findings(earlier_findings: &[&Finding], findings: &[Finding]) -> Vec<Option<usize>> {
     let index = |predicate: &dyn Fn(usize, &Finding) -> bool| {
-        earlier_findings.iter().enumerate().position(|(index, earlier_findings)| predicate(index, earlier_findings))
+        earlier_findings.iter().enumerate().position(|(index, candidate)| predicate(index, candidate))
     };
     let exact_match = |finding: &Finding| {
-        index(&|_, earlier_findings| {
-            earlier_findings.signature == finding.signature && earlier_findings.families == finding.families
-        })
+        index(&|_, candidate| candidate.signature == finding.signature && candidate.families == finding.families)
     };
     let exact_matches: Vec<Option<usize>> = findings.iter().map(exact_match).collect();
     let subset_match = |finding: &Finding| {
-        index(&|index, earlier_findings| {
-            let is_subset_match = earlier_findings.signature == finding.signature
-                && earlier_findings.families.is_subset(&finding.families);
+        index(&|index, candidate| {
+            let is_subset_match =
+                candidate.signature == finding.signature && candidate.families.is_subset(&finding.families);
             is_subset_match && !exact_matches.contains(&Some(index))
         })
     };

@@ -68,7 +68,7 @@ impl Finalizer<'_> {
             on_event(Event::Shrinks(pending.len()));
             let batch_result = jobs.try_map(pending, |candidate| shrinker.load_or_shrink(candidate, pending.len()));
             match batch_result {
-                Ok(batch_result) => Ok(batch_result),
+                Ok(shrunk_findings) => Ok(shrunk_findings),
                 Err(JobsError::Failed(error)) => Err(error),
                 // After a stop, no new search runs. This only loads the findings that were shrunk before the stop.
                 Err(JobsError::Stopped { .. }) => {
@@ -138,10 +138,10 @@ impl FindingShrinker<'_> {
     fn load_or_shrink(&self, pending: &PendingFinding, batch_size: usize) -> Result<Finding, CampaignError> {
         let dir_name = pending.dir_name();
         let finding_dir = self.dir.join("findings").join(&dir_name);
-        let existing_dir = self.shard_dirs.iter().map(|shard_dir| shard_dir.join("findings").join(&dir_name));
-        let existing_dir = existing_dir.into_iter().find(|shard_dir| shard_dir.join(FINDING_FILE).exists());
-        if let (Some(shard_dir), false) = (existing_dir, finding_dir.join(FINDING_FILE).exists()) {
-            directory::copy_files(&shard_dir, &finding_dir)?;
+        let candidate_dirs = self.shard_dirs.iter().map(|shard_dir| shard_dir.join("findings").join(&dir_name));
+        let existing_dir = candidate_dirs.into_iter().find(|candidate_path| candidate_path.join(FINDING_FILE).exists());
+        if let (Some(source_dir), false) = (existing_dir, finding_dir.join(FINDING_FILE).exists()) {
+            directory::copy_files(&source_dir, &finding_dir)?;
         }
         if finding_dir.join(FINDING_FILE).exists() {
             return load_saved_finding(&finding_dir.join(FINDING_FILE), pending);

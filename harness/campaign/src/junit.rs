@@ -227,8 +227,7 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
             (format!("shard {}", outcome.campaign.shard), "Run `netsplit merge` to combine the shards.".into());
         cases.push(TestCase { name, output, status: TestStatus::Passed, simulated_ms: 0 });
     }
-    let is_outside_scenarios =
-        |first_mismatch: &FirstRun| outcome.cells.iter().all(|cell| cell.cell != first_mismatch.cell);
+    let is_outside_scenarios = |first_run: &FirstRun| outcome.cells.iter().all(|cell| cell.cell != first_run.cell);
     cases.extend(outcome.unfinished.iter().filter(|entry| is_outside_scenarios(&entry.first)).map(|entry| TestCase {
         name: format!("{} in {}", entry.kind, entry.first.cell),
         output: String::new(),

@@ -154,11 +154,10 @@ impl RunRecord {
     /// their names are printed to terminals and in Markdown.
     pub fn find_invalid_name(&self) -> Option<&str> {
         let RunOutcome::Judged(summary) = &self.ended else { return None };
-        let finding_names =
-            summary.found.iter().flat_map(|finding_names| [&finding_names.checker, &finding_names.anomaly]);
+        let finding_names = summary.found.iter().flat_map(|finding| [&finding.checker, &finding.anomaly]);
         let is_valid_name = |name: &str| name.chars().all(|c| c.is_ascii_alphanumeric() || "-_/.() ".contains(c));
         finding_names
-            .chain(summary.found.iter().filter_map(|finding_names| finding_names.culprit.as_ref()))
+            .chain(summary.found.iter().filter_map(|finding| finding.culprit.as_ref()))
             .chain(&summary.families)
             .map(String::as_str)
             .find(|name| !is_valid_name(name))

@@ -108,7 +108,7 @@ fn run_and_summarize(case: Case) -> Result<Reply, String> {
     {
         send_reply(&Reply::Alive);
         let fault_free_signatures =
-            self::run_case(fault_free_case).map(|fault_free_case| fault_free_case.signatures()).unwrap_or_default();
+            self::run_case(fault_free_case).map(|fault_free_trial| fault_free_trial.signatures()).unwrap_or_default();
         for finding in &mut summary.found {
             finding.without_faults = fault_free_signatures.contains(&finding.signature(trial.case.system.name));
         }

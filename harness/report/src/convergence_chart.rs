@@ -84,9 +84,9 @@ fn build_final_reads_table(context: &ReportContext<'_>, reads: &[FinalRead<'_>])
     let headers = ["node", "agrees", "differs", "failed", "last response"];
     let mut table = CaptionedTable::new_numeric("Final reads at each node", &headers);
     for node in final_read_nodes(context) {
-        let last_response = reads.iter().filter(|read| read.node == node && read.agreement != Agreement::Unanswered);
+        let answered_reads = reads.iter().filter(|read| read.node == node && read.agreement != Agreement::Unanswered);
         let last_response =
-            last_response.map(|read| read.at).max().map_or_else(|| "never".to_owned(), formatting::format_timestamp);
+            answered_reads.map(|read| read.at).max().map_or_else(|| "never".to_owned(), formatting::format_timestamp);
         let read_counts = DOT_STYLES.map(|(agreement, ..)| count_reads(reads, node, agreement).to_string());
         table.add_row(std::iter::once(node.to_owned()).chain(read_counts).chain([last_response]));
     }

@@ -77,12 +77,11 @@ fn explain_missing_element(
     if let Some(fault) = relevant_fault {
         let other_faults = match overlapping_faults.len() - 1 {
             0 => String::new(),
-            other_faults => format!(" ({} also active)", formatting::format_count(other_faults, "other fault")),
+            other_count => format!(" ({} also active)", formatting::format_count(other_count, "other fault")),
         };
-        let (start_condition, to) =
-            (formatting::format_timestamp(fault.start_time), formatting::format_timestamp(fault.end_time));
+        let (from, to) = (formatting::format_timestamp(fault.start_time), formatting::format_timestamp(fault.end_time));
         steps.push(format!(
-            "A fault was active from {start_condition} to {to}: {}{other_faults}.",
+            "A fault was active from {from} to {to}: {}{other_faults}.",
             formatting::truncate(&fault.label)
         ));
     }

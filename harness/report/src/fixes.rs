@@ -159,8 +159,8 @@ fn describe_fix_result(context: &ReportContext<'_>, fix_result: &FixResult) -> S
         (Some((index, error)), _) => {
             format!(", but #{index} is not acknowledged there ({})", formatting::truncate(error))
         }
-        (None, Some(response_clause)) => {
-            format!(", and the operation returns {}", formatting::truncate(response_clause))
+        (None, Some(changed_response)) => {
+            format!(", and the operation returns {}", formatting::truncate(changed_response))
         }
         (None, None) => String::new(),
     };

@@ -66,11 +66,11 @@ pub(crate) fn strip_url_hosts(text: &str) -> String {
 
 /// Capitalizes the first letter of `text`, unless the first word contains a digit, as in the node name `n5`.
 pub(crate) fn capitalize(text: &str) -> String {
-    if text.split(' ').next().is_some_and(|first_part| first_part.contains(|c: char| c.is_ascii_digit())) {
+    if text.split(' ').next().is_some_and(|first_word| first_word.contains(|c: char| c.is_ascii_digit())) {
         return text.to_owned();
     }
     let mut letters = text.chars();
-    letters.next().map_or_else(String::new, |first_part| first_part.to_uppercase().chain(letters).collect())
+    letters.next().map_or_else(String::new, |first_letter| first_letter.to_uppercase().chain(letters).collect())
 }
 
 /// Returns a note that a figure omits `omitted_count` items, or an empty string if `omitted_count` is zero. `noun` is

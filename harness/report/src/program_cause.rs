@@ -166,9 +166,9 @@ fn describe_fault(context: &ReportContext<'_>, fault: &FaultWindow, nodes: &[&st
         ("amnesia", _) => format!("{hosts} {verb} killed at {from} and restarted with an empty disk at {to}."),
         ("pause", _) => format!("{hosts} {verb} paused between {from} and {to}."),
         ("power-loss", _) => {
-            let discarded_data =
+            let unsynced_bytes =
                 context.recording.impacts.get(&step.id).and_then(|impact| impact.counts.get(UNSYNCED_BYTES_KEY));
-            let discarded_data = discarded_data.filter(|bytes| **bytes > 0).map(|bytes| {
+            let discarded_data = unsynced_bytes.filter(|bytes| **bytes > 0).map(|bytes| {
                 format!(
                     " The power loss discarded {} that had not been synced to disk.",
                     formatting::format_count(*bytes, "byte")

@@ -81,10 +81,8 @@ fn legend(
     counterexample_len: usize,
 ) -> Vec<&'static str> {
     let [has_ok, has_fail, has_info] = super::rates::count_outcomes(visible_operations).map(|count| count > 0);
-    let visible_fault = |effective| {
-        context.faults().any(|visible_fault| {
-            visible_fault.is_effective == effective && axis.overlaps(visible_fault.start_time, visible_fault.end_time)
-        })
+    let has_visible_fault = |effective| {
+        context.faults().any(|fault| fault.is_effective == effective && axis.overlaps(fault.start_time, fault.end_time))
     };
     let symbols = [
         (has_ok, "A filled bar succeeded (ok)."),
@@ -97,8 +95,8 @@ fn legend(
             visible_operations.len() > counterexample_len,
             "Labeled bars belong to the counterexample. Pale bars are other operations on the same key.",
         ),
-        (visible_fault(true), "Shaded areas are faults."),
-        (visible_fault(false), "A fault with dashed edges had no effect."),
+        (has_visible_fault(true), "Shaded areas are faults."),
+        (has_visible_fault(false), "A fault with dashed edges had no effect."),
     ];
     symbols.into_iter().filter(|(is_present, _)| *is_present).map(|(_, meaning)| meaning).collect()
 }

@@ -312,12 +312,12 @@ mod tests {
     #[test]
     fn a_stopped_node_holds_no_value_until_it_reports_it_again() {
         let mut copies = ValueCopies::default();
-        let state_change = [
+        let reported_changes = [
             StateChange::Holds("a".into(), Some("x".into())),
             StateChange::Nothing,
             StateChange::Holds("b".into(), Some("x".into())),
         ];
-        let holder_counts = state_change.each_ref().map(|state_change| {
+        let holder_counts = reported_changes.each_ref().map(|state_change| {
             copies.apply_report("n1", state_change, "x");
             copies.holders().len()
         });

@@ -443,9 +443,9 @@ fn report_coverage(finished_runs: &[FinishedRun], require_coverage: bool) -> boo
         return false;
     }
     let listed_targets = missing_targets.iter().take(MAX_LISTED_TARGETS).cloned().collect::<Vec<_>>().join("; ");
-    let unlisted_targets = missing_targets.len().saturating_sub(MAX_LISTED_TARGETS);
-    let unlisted_targets = if unlisted_targets > 0 { format!("; and {unlisted_targets} more") } else { String::new() };
-    print_info(&format!("missing {listed_targets}{unlisted_targets}"));
+    let unlisted_count = missing_targets.len().saturating_sub(MAX_LISTED_TARGETS);
+    let unlisted_suffix = if unlisted_count > 0 { format!("; and {unlisted_count} more") } else { String::new() };
+    print_info(&format!("missing {listed_targets}{unlisted_suffix}"));
     print_info(
         "inconclusive: --require-coverage was not met; run more seeds or choose faults that reach the missing targets",
     );

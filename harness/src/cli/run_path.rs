@@ -70,8 +70,8 @@ mod tests {
         write_capsule("a-shrunk");
         assert_eq!(find_shrunk(&latest_run), Some(runs_dir.path().join("a-shrunk")));
         let future_time = std::time::SystemTime::UNIX_EPOCH + std::time::Duration::from_hours(1 << 20);
-        let original_capsule = std::fs::File::options().write(true).open(original_capsule).unwrap();
-        original_capsule.set_modified(future_time).unwrap();
+        let original_file = std::fs::File::options().write(true).open(original_capsule).unwrap();
+        original_file.set_modified(future_time).unwrap();
         assert_eq!(find_shrunk(&latest_run), None);
     }
 

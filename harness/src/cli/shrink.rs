@@ -137,6 +137,6 @@ fn size_table(size_before: &Size, size_after: &Size) -> Vec<String> {
         ("duration", format_seconds(size_before.length), format_seconds(size_after.length)),
     ];
     rows.iter()
-        .map(|(label, size_before, size_after)| format!("  {label:<12}{size_before:>9}{size_after:>9}"))
+        .map(|(label, before_text, after_text)| format!("  {label:<12}{before_text:>9}{after_text:>9}"))
         .collect()
 }

@@ -45,9 +45,9 @@ impl Summary<'_> {
                 print_info(&format!("the {checker} checker could not decide: {cause}"));
             }
         }
-        let (primary_failure, other_failures) = self.shrunk_runs.split_at(self.shrunk_runs.len().min(1));
-        let dir = primary_failure.first().map_or(&worst_run.dir, |primary_failure| &primary_failure.dir);
-        if let Some(primary_failure) = primary_failure.first() {
+        let (leading_failures, other_failures) = self.shrunk_runs.split_at(self.shrunk_runs.len().min(1));
+        let dir = leading_failures.first().map_or(&worst_run.dir, |primary_failure| &primary_failure.dir);
+        if let Some(primary_failure) = leading_failures.first() {
             print_failure(primary_failure);
         } else if let Some(trial) = &worst_run.trial {
             print_important(&format!("seed {}:", worst_run.case.seed));
@@ -58,7 +58,7 @@ impl Summary<'_> {
         }
         print_info(&format!("report  {}", dir.join("report.html").display()));
         print_info(&format!("replay  {}", replay_command(&worst_run.case, dir)));
-        if let Some(primary_failure) = primary_failure.first() {
+        if let Some(primary_failure) = leading_failures.first() {
             let original_run =
                 self.finished_runs.iter().find(|run| run.case.seed == primary_failure.shrunk.trial.case.seed);
             if let Some(original_run) = original_run {
@@ -70,7 +70,7 @@ impl Summary<'_> {
             print_info(&format!("also    {signature}: {}", report_path.display()));
         }
         if worst_run.results.evidence().next().is_some() {
-            print_next_steps(worst_run, primary_failure.first());
+            print_next_steps(worst_run, leading_failures.first());
         }
     }
 

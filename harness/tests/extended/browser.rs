@@ -44,9 +44,9 @@ fn clicking_an_operation_in_the_explanation_scrolls_the_timeline_to_it() {
     for _ in 0..6 {
         browser.click("section[aria-labelledby=witness] button[aria-label='Zoom in']");
     }
-    let operation_ids =
+    let ids_script =
         "[...document.querySelectorAll('section[aria-labelledby=argument] a[data-op]')].map(a => a.dataset.op)";
-    let operation_ids = browser.eval(operation_ids);
+    let operation_ids = browser.eval(ids_script);
     let (first_id, last_id) = (&operation_ids[0], &operation_ids[operation_ids.as_array().expect("a list").len() - 1]);
     for (operation, other_id) in [(first_id, last_id), (last_id, first_id)] {
         let (operation_id, other_id) = (operation.as_str().expect("a name"), other_id.as_str().expect("a name"));

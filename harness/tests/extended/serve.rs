@@ -142,9 +142,9 @@ fn kill_and_rejoin(cluster: &mut ServedCluster) {
     let restart_command = cluster.kill("n2");
     assert!(cluster.request("n2", "GET", "/UNCc6Q", "").is_none(), "n2 is dead");
     let create_response = retry_until_status(201, || cluster.request("n3", "POST", "/", "url=https://during.example"));
-    let mut restarted_node = Command::new("sh");
+    let mut shell_command = Command::new("sh");
     let mut restarted_node =
-        restarted_node.args(["-c", &format!("exec {restart_command}")]).stdout(Stdio::null()).spawn().expect("a shell");
+        shell_command.args(["-c", &format!("exec {restart_command}")]).stdout(Stdio::null()).spawn().expect("a shell");
     let redirect = retry_until_status(302, || cluster.request("n2", "GET", &format!("/{}", create_response.body), ""));
     assert_eq!(redirect.body, "https://during.example");
     let kill_status = Command::new("kill").args(["-INT", &restarted_node.id().to_string()]).status();

@@ -151,10 +151,10 @@ fn simulated_systems_have_a_wall_clock_limit_only_on_request() {
 fn shrinking_leaves_a_correct_system_enough_time_to_converge() {
     let (trial, signature) = find_failing_run("registry-unresolved", "names", "partition");
     let case = shrink_trial(&trial, &signature, 2, LONG_BUDGET).trial.case;
-    let correct_variant = Plan { system: "registry".into(), ..case.plan.clone() };
-    let correct_variant = Case::from_plan(correct_variant, &Registry::builtin())
+    let correct_plan = Plan { system: "registry".into(), ..case.plan.clone() };
+    let correct_case = Case::from_plan(correct_plan, &Registry::builtin())
         .expect("the correct implementation supports the same workload");
-    let false_positives = Trial::run(correct_variant).expect("the simulation should run").signatures();
+    let false_positives = Trial::run(correct_case).expect("the simulation should run").signatures();
     assert!(
         false_positives.is_empty(),
         "{false_positives:?} in the correct implementation under {:?}",
@@ -202,7 +202,7 @@ fn pinning_the_times_and_hosts_of_message_triggered_faults_preserves_the_run() {
     let schedule: Vec<Step> = case.schedule.iter().map(|step| original_recording.resolve_step(step)).collect();
     assert!(schedule.iter().any(|step| !step.fault.targets().is_empty()), "{schedule:?}");
     assert!(schedule.iter().flat_map(|step| step.fault.targets()).all(|target| !target.is_message_endpoint()));
-    let pinned_run = case.with_plan(Plan { schedule, ..case.plan.clone() }).expect("the plan is valid");
-    let pinned_run = Trial::run(pinned_run).expect("the simulation should run").recording;
+    let pinned_case = case.with_plan(Plan { schedule, ..case.plan.clone() }).expect("the plan is valid");
+    let pinned_run = Trial::run(pinned_case).expect("the simulation should run").recording;
     assert!(pinned_run.record == original_recording.record, "the network messages differ");
 }

@@ -149,15 +149,15 @@ fn history_in_a_run_directory_uses_the_original_checkers() {
     let (copy_path, history_path) =
         (dir.path().join("history.jsonl"), resolve_latest(&out_dir.join("latest/history.jsonl")));
     fs::copy(history_path, &copy_path).expect("the run wrote a history");
-    let (expected_exit_code, output) = run_command(netsplit().arg("check").arg(copy_path));
-    assert!(expected_exit_code == 1 && !output.contains("checkers of the original run"), "{output}");
+    let (copy_exit_code, output) = run_command(netsplit().arg("check").arg(copy_path));
+    assert!(copy_exit_code == 1 && !output.contains("checkers of the original run"), "{output}");
 }
 
 #[test]
 fn reads_a_history_from_stdin() {
-    let mut check_process = netsplit();
-    check_process.args(["check", "-", "--model", "register"]).stdin(Stdio::piped()).stdout(Stdio::piped());
-    let mut check_process = check_process.spawn().expect("the program was built");
+    let mut check_command = netsplit();
+    check_command.args(["check", "-", "--model", "register"]).stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut check_process = check_command.spawn().expect("the program was built");
     let history = WRITE_THEN_READ.replace("READ", "1");
     check_process.stdin.take().expect("stdin is piped").write_all(history.as_bytes()).expect("netsplit reads");
     let output = check_process.wait_with_output().expect("netsplit exits");

@@ -111,7 +111,7 @@ fn generic_code_does_not_import_the_maelstrom_module() {
     let exempt_paths = [root.join("src/cli"), root.join("src/compat.rs"), root.join("core/src/cluster")];
     for directory in ["src", "core/src", "report/src", "testing/src", "campaign/src", "compare/src"] {
         for path in list_files_recursively(&root.join(directory)) {
-            let is_exempt = exempt_paths.iter().any(|exempt_paths| path.starts_with(exempt_paths));
+            let is_exempt = exempt_paths.iter().any(|exempt_prefix| path.starts_with(exempt_prefix));
             let is_test = path.strip_prefix(root).is_ok_and(|path| path.iter().any(|part| part == "tests"));
             if !is_exempt && !is_test && path.extension().is_some_and(|extension| extension == "rs") {
                 let source = fs::read_to_string(&path).expect("source is text");

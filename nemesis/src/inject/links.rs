@@ -41,7 +41,7 @@ impl Links {
         previous_state
             .iter()
             .zip(&partition_state)
-            .any(|(previous_state, current)| is_dropping(previous_state) && !is_dropping(current))
+            .any(|(previous, current)| is_dropping(previous) && !is_dropping(current))
     }
 
     /// Prevents delivery of everything sent between `host_a` and `host_b` until [`Links::restore_delivery`] is called.

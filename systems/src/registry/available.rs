@@ -116,7 +116,7 @@ impl Registry {
             let earlier_peers =
                 self.roster.visible_peer_states().into_iter().filter(|(node, _)| *node < self.roster.node_id);
             let names_held_by_peers: Vec<String> =
-                earlier_peers.flat_map(|(_, names_held_by_peers)| names_held_by_peers.into_keys()).collect();
+                earlier_peers.flat_map(|(_, peer_state)| peer_state.into_keys()).collect();
             let lost_names: Vec<String> = self
                 .roster
                 .with_local(|local| names_held_by_peers.into_iter().filter(|name| local.contains_key(name)).collect());

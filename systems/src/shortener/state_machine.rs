@@ -169,12 +169,8 @@ impl StateMachine {
     /// Publishes the state of these links to `state_log`: either a target with its redirect count, or a history.
     pub(crate) fn publish<'c>(&self, codes: impl IntoIterator<Item = &'c str>, state_log: &StateLog) {
         for code in codes {
-            let link_description = self
-                .links
-                .get(code)
-                .map(|link_description| describe_link(&link_description.url, link_description.redirects));
-            let history_description =
-                self.histories.get(code).map(|history_description| format!("{history_description:?}"));
+            let link_description = self.links.get(code).map(|link| describe_link(&link.url, link.redirects));
+            let history_description = self.histories.get(code).map(|history| format!("{history:?}"));
             state_log.record_value(code, link_description.or(history_description));
         }
     }

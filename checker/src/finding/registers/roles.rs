@@ -73,7 +73,7 @@ fn find_double_update(accesses: &[TimedAccess<'_>], initial: &Value) -> Option<R
         let value =
             write.written_value().filter(|value| *value != initial && writers_of(accesses, value).len() == 1)?;
         let (_, confirming_read) =
-            accesses.iter().find(|(_, other_expected_value)| other_expected_value.observed_value() == Some(value))?;
+            accesses.iter().find(|(_, candidate_access)| candidate_access.observed_value() == Some(value))?;
         Some(AppliedWrite { write: write.clone(), observed_by: Some(confirming_read.clone()) })
     };
     let mut pairs =

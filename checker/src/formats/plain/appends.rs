@@ -170,8 +170,9 @@ impl Reader {
             return (has_no_read_results && previous_invocation.is_none()).then_some(());
         }
         let (invoked_at, invoked_steps) = self.pending_invocations[process].take()?;
-        let steps_match = |(invoked_steps, completed_step): (&Step, &Step)| {
-            (invoked_steps.key, invoked_steps.appended_element) == (completed_step.key, completed_step.appended_element)
+        let steps_match = |(requested_step, completed_step): (&Step, &Step)| {
+            (requested_step.key, requested_step.appended_element)
+                == (completed_step.key, completed_step.appended_element)
         };
         if invoked_steps.len() != self.steps.len() || !invoked_steps.iter().zip(&self.steps).all(steps_match) {
             return None;

@@ -18,7 +18,7 @@ fn expand_shorthand(operations: &str) -> String {
         let response = if response.is_empty() { request } else { response };
         format!("{process} invoke {f} {request}\n{process} {kind} {f} {response}\n")
     };
-    operations.lines().map(str::trim).filter(|expand_line| !expand_line.is_empty()).map(expand_line).collect()
+    operations.lines().map(str::trim).filter(|line| !line.is_empty()).map(expand_line).collect()
 }
 
 #[track_caller]

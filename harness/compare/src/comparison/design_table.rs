@@ -244,7 +244,7 @@ pub(super) fn summary(aggregates: &[Aggregate], registry: &Registry) -> Summary 
     let custom_systems = custom_systems
         .filter_map(|system| Some((system.to_owned(), measure_system(system, TableCell::NOT_MEASURED, &[])?)));
     let labeled_results: Vec<(String, SystemResults)> = designs.chain(custom_systems).collect();
-    Summary::new(&METRICS, labeled_results.iter().map(|(name, labeled_results)| (name.clone(), labeled_results)))
+    Summary::new(&METRICS, labeled_results.iter().map(|(name, system_results)| (name.clone(), system_results)))
 }
 
 #[cfg(test)]

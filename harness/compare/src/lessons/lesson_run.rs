@@ -78,8 +78,7 @@ impl LessonRun {
             (search_start..playback.events.len()).find(|event_index| playback.events[*event_index].says == sentence)
         };
         let missing_event_error = |sentence: &str| {
-            let actual_events: Vec<&str> =
-                playback.events.iter().map(|after_event_index| after_event_index.says.as_str()).collect();
+            let actual_events: Vec<&str> = playback.events.iter().map(|event| event.says.as_str()).collect();
             error_with_context(format!(
                 "the run has no event `{sentence}`. Its events are:\n  {}",
                 actual_events.join("\n  ")
@@ -171,7 +170,7 @@ fn node_choices(lesson: &Lesson, playback: &Playback, event_index: usize, value:
 /// Returns one choice per lesson value. The correct choice is the result of the first read that completes after the
 /// event.
 fn next_read_choices(lesson: &Lesson, playback: &Playback, event_index: usize) -> Result<Vec<Choice>, String> {
-    let read_response = playback.events[event_index..].iter().find(|event_index| event_index.read.is_some());
+    let read_response = playback.events[event_index..].iter().find(|event| event.read.is_some());
     let read_response = read_response.ok_or("no read completes after the question")?;
     let make_choice = |text: &str, values: &[usize]| {
         Choice::new(text, read_response.read.as_deref() == Some(values), &read_response.says)

@@ -72,12 +72,12 @@ pub fn client_facing_nodes(cluster: Option<&ProgramCluster>, nodes: &[String]) -
 
 /// Returns the command-line arguments that select the system named `system`.
 pub fn format_system_flags(cluster: Option<&ProgramCluster>, system: &str) -> String {
-    let Some(ProgramCluster { file, date: date_flag, real_time: real_time_flag, .. }) = cluster else {
+    let Some(ProgramCluster { file, date: start_date, real_time: uses_real_time, .. }) = cluster else {
         return system.to_owned();
     };
     let system_flag = file.as_ref().map_or_else(|| system.to_owned(), |file| format!("--config {}", shell_quote(file)));
-    let date_flag = date_flag.as_ref().map(|date_flag| format!(" --date {date_flag}"));
-    let real_time_flag = real_time_flag.then(|| " --real-time".to_owned());
+    let date_flag = start_date.as_ref().map(|date_flag| format!(" --date {date_flag}"));
+    let real_time_flag = uses_real_time.then(|| " --real-time".to_owned());
     [Some(system_flag), date_flag, real_time_flag].into_iter().flatten().collect()
 }
 

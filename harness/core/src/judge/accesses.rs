@@ -60,9 +60,9 @@ impl<'h> Accesses<'h> {
         let read_items = self.reads.iter().flat_map(|read_items| {
             read_items.value.into_iter().flat_map(list_items).map(move |item| (read_items, item))
         });
-        read_items.filter_map(move |(read_items, item)| {
-            let find_increment = || writes.get(&(read_items.key, None)).filter(|_| item.as_int() > Some(0));
-            Some((*writes.get(&(read_items.key, Some(item))).or_else(find_increment)?, read_items))
+        read_items.filter_map(move |(read, item)| {
+            let find_increment = || writes.get(&(read.key, None)).filter(|_| item.as_int() > Some(0));
+            Some((*writes.get(&(read.key, Some(item))).or_else(find_increment)?, read))
         })
     }
 

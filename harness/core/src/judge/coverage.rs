@@ -198,7 +198,7 @@ impl Coverage {
                 .filter(|step| step.fault.stops_processes())
                 .filter(|step| recording.impacts.get(&step.id).is_some_and(|impact| impact.hosts.contains(host)));
             let mut stop_times = stop_steps.map(|step| Duration::from_millis(recording.resolve_step(step).at_ms));
-            let is_covered = stop_times.any(|stop_times| has_write_in_flight(recording, host, stop_times));
+            let is_covered = stop_times.any(|stopped_at| has_write_in_flight(recording, host, stopped_at));
             self.record_goal(Goal::Crash, host.clone(), is_covered);
         }
     }

@@ -31,7 +31,7 @@ pub(super) fn find_crash_loops(case: &Case, recording: &Recording) -> Vec<NodeFa
             statuses.iter().filter(|(_, status)| *status != 0).map(|(at, _)| *at).collect();
         let at = phases.loop_detected_at(&failure_times)?;
         let node_exits = recording.exits.iter().filter(|node_exits| node_exits.host == *node);
-        let reason = &node_exits.min_by_key(|node_exits| Duration::from_millis(node_exits.at_ms).abs_diff(at))?.reason;
+        let reason = &node_exits.min_by_key(|exit| Duration::from_millis(exit.at_ms).abs_diff(at))?.reason;
         let text = format!("is in a crash loop and failed {} times: {}", failure_times.len(), sanitize(reason, 300));
         Some(NodeFailure { at, node: node.clone(), kind: "crash-loop", text })
     };

@@ -46,11 +46,8 @@ fn find_unanswered(history: &History, timeout: Duration) -> Option<Evidence> {
     let unanswered_ops: Vec<_> = operations.iter().filter(is_unanswered).collect();
     let first_unanswered = unanswered_ops.first()?;
     let (index, op_name) = (first_unanswered.index(), &first_unanswered.invocation.f);
-    let node_suffix = first_unanswered
-        .invocation
-        .node
-        .as_deref()
-        .map_or_else(String::new, |node_suffix| format!(" at {node_suffix}"));
+    let node_suffix =
+        first_unanswered.invocation.node.as_deref().map_or_else(String::new, |node_name| format!(" at {node_name}"));
     let others_suffix = if unanswered_ops.len() > 1 {
         format!(" (along with {} more)", unanswered_ops.len() - 1)
     } else {

@@ -83,7 +83,7 @@ fn plan_with_copies(search: &Search<'_>, duration_divisor: u64) -> Option<Plan> 
             ..delayed_write.clone()
         };
         for mut planned in
-            later_writes.iter().map(|to_recorded_write| to_recorded_write.planned_op.clone()).chain([early_write])
+            later_writes.iter().map(|recorded_write| recorded_write.planned_op.clone()).chain([early_write])
         {
             planned.op.key = Some(format!("{key}c{copy_number}"));
             scripts.push(vec![planned]);

@@ -161,7 +161,7 @@ fn with_link_blocked_later(
     let is_blocked = |a: &str, b: &str| step.fault.blocks(targets, a, b) || step.fault.blocks(targets, b, a);
     let host_pairs =
         hosts.iter().enumerate().flat_map(|(index, a)| hosts[..index].iter().map(move |b| (b.clone(), a.clone())));
-    let (delayed_part, other_links) =
+    let (delayed_links, other_links) =
         host_pairs.filter(|(a, b)| is_blocked(a, b)).partition(|(a, b)| link.contains(&&**a) && link.contains(&&**b));
     let partition_links = |links| Fault::CutLinks { kind, links };
     let new_step_id = plan.schedule.iter().map(|step| step.id).max().unwrap_or(0) + 1;
@@ -169,7 +169,7 @@ fn with_link_blocked_later(
         id: new_step_id,
         at_ms: from_ms,
         lasts_ms: step.ends_ms().saturating_sub(from_ms),
-        fault: partition_links(delayed_part),
+        fault: partition_links(delayed_links),
         ..step.clone()
     };
     let original_step =

@@ -33,7 +33,7 @@ impl UnknownNameError {
         name: &str,
         known_names: impl Iterator<Item = &'a str> + Clone,
     ) -> UnknownNameError {
-        let suggestion = if known_names.clone().any(|known_names| known_names == name) {
+        let suggestion = if known_names.clone().any(|candidate| candidate == name) {
             // A built-in server is never in a registry together with other systems.
             " in this context (a built-in server must be the only system of `netsplit run` or `netsplit campaign`)"
                 .to_owned()

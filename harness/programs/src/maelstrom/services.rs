@@ -190,11 +190,11 @@ fn execute_request(store: &Store, body: &Map<String, Json>, allows_create: bool)
         (json!({ "type": response_type }), Some((key.clone(), Rc::new(field(value_field)))))
     };
     match (super::message::body_type(body), current_value) {
-        ("read", Some(value_field)) => (json!({ "type": "read_ok", "value": **value_field }), None),
+        ("read", Some(stored_value)) => (json!({ "type": "read_ok", "value": **stored_value }), None),
         ("write", _) => write_result("write_ok", "value"),
-        ("cas", Some(value_field)) if **value_field == field("from") => write_result("cas_ok", "to"),
-        ("cas", Some(value_field)) => {
-            let text = format!("current value {value_field} is not {}", field("from"));
+        ("cas", Some(stored_value)) if **stored_value == field("from") => write_result("cas_ok", "to"),
+        ("cas", Some(stored_value)) => {
+            let text = format!("current value {stored_value} is not {}", field("from"));
             (json!({ "type": "error", "code": 22, "text": text }), None)
         }
         ("cas", None) if allows_create && field("create_if_not_exists") == json!(true) => write_result("cas_ok", "to"),

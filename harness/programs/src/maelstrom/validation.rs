@@ -202,21 +202,21 @@ fn validate_transaction(
             returned_count: returned_ops.len(),
         });
     }
-    let mismatch = requested_ops.iter().zip(returned_ops).find(|(requested_ops, returned_ops)| {
-        let is_read = requested_ops[0] == "r";
-        let value_matches = match &returned_ops[2] {
-            value if !is_read => *value == requested_ops[2],
+    let mismatch = requested_ops.iter().zip(returned_ops).find(|(request_step, response_step)| {
+        let is_read = request_step[0] == "r";
+        let value_matches = match &response_step[2] {
+            value if !is_read => *value == request_step[2],
             Json::Null => true,
             value => workload != WorkloadKind::TxnListAppend || value.is_array(),
         };
-        returned_ops.as_array().is_none_or(|parts| parts.len() != 3)
-            || returned_ops[0] != requested_ops[0]
-            || returned_ops[1] != requested_ops[1]
+        response_step.as_array().is_none_or(|parts| parts.len() != 3)
+            || response_step[0] != request_step[0]
+            || response_step[1] != request_step[1]
             || !value_matches
     });
-    mismatch.map(|(requested_ops, returned_ops)| ProtocolViolation::WrongOperation {
-        requested_op: requested_ops.clone(),
-        returned_op: returned_ops.clone(),
+    mismatch.map(|(request_step, response_step)| ProtocolViolation::WrongOperation {
+        requested_op: request_step.clone(),
+        returned_op: response_step.clone(),
     })
 }
 

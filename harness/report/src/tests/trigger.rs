@@ -83,8 +83,8 @@ fn slow_disks_are_blamed_only_after_a_run_with_normal_disks() {
         "{}",
         trigger_line(&shrunk_trial)
     );
-    let normal_disk_run = Plan { syncs_ms: BTreeMap::new(), ..shrunk_trial.case.plan.clone() };
-    let normal_disk_run = Trial::run(shrunk_trial.case.with_plan(normal_disk_run).expect("the plan is valid"))
+    let normal_disk_plan = Plan { syncs_ms: BTreeMap::new(), ..shrunk_trial.case.plan.clone() };
+    let normal_disk_run = Trial::run(shrunk_trial.case.with_plan(normal_disk_plan).expect("the plan is valid"))
         .expect("the run needs no external program");
     assert_eq!(normal_disk_run.signatures(), []);
 }
@@ -125,8 +125,7 @@ fn removing_a_reported_trigger_removes_the_anomaly() {
             shrink(trial, &signature, &options).expect("the run needs no external program").trial;
         let report = Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None };
         let lines = report.summary();
-        let trigger =
-            &lines.iter().find(|(fault_name, _)| *fault_name == "Trigger").expect("an invalid run has a trigger").1;
+        let trigger = &lines.iter().find(|(label, _)| *label == "Trigger").expect("an invalid run has a trigger").1;
         let reproduces = |plan| {
             let trial = Trial::run(case.with_plan(plan).expect("the smaller plan is valid"))
                 .expect("the run needs no external program");

@@ -32,9 +32,9 @@ fn escapes_values_from_the_history() {
         assert!(attribute_values(&page, "href").iter().all(is_allowed_link), "{url:?} is followed");
         for tag in ["svg", "title", "style", "a"] {
             let (open_tag, close_tag) = (format!("<{tag}"), format!("</{tag}>"));
-            let open_tag =
+            let open_count =
                 page.matches(&format!("{open_tag} ")).count() + page.matches(&format!("{open_tag}>")).count();
-            assert_eq!(open_tag, page.matches(&close_tag).count(), "{url:?} opens or closes a {tag}");
+            assert_eq!(open_count, page.matches(&close_tag).count(), "{url:?} opens or closes a {tag}");
         }
         let text = sample.report().markdown();
         assert!(!text.contains("<script") && !text.contains("<img") && !text.contains("[a](b)"), "{url:?}");

@@ -163,8 +163,7 @@ pub(in crate::cli) fn report_outcome(
 }
 
 fn sync_issues(outcome: &Outcome, options: &ReportingOptions) -> Result<(), CliError> {
-    let commit_suffix =
-        outcome.commit.as_ref().map(|commit_suffix| format!(" at commit {commit_suffix}")).unwrap_or_default();
+    let commit_suffix = outcome.commit.as_ref().map(|commit| format!(" at commit {commit}")).unwrap_or_default();
     let close_comment = format!(
         "Closed by netsplit. The failure no longer reproduces{commit_suffix}, either in the recorded run or in variations of it."
     );

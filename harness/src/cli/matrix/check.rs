@@ -179,15 +179,15 @@ impl SavedResults {
         let mut current_rows: Vec<(String, String)> =
             scope.cells().into_iter().map(|cell| (cell.system, cell.nemesis)).collect();
         current_rows.dedup();
-        let saved_rows = |row: Row<'_>| (row.text("system").to_owned(), row.text("nemesis").to_owned());
-        let saved_rows: Vec<(String, String)> = self.matrix_table.rows().map(saved_rows).collect();
-        let missing_row_messages =
-            |rows: &[(String, String)], problem: &str, other_rows: &[(String, String)]| -> Vec<String> {
-                let missing_row_messages = rows.iter().filter(|pair| !other_rows.contains(pair));
-                missing_row_messages
-                    .map(|(system, nemesis)| format!("matrix.csv: {system} under {nemesis} {problem}"))
-                    .collect()
-            };
+        let row_key = |row: Row<'_>| (row.text("system").to_owned(), row.text("nemesis").to_owned());
+        let saved_rows: Vec<(String, String)> = self.matrix_table.rows().map(row_key).collect();
+        let missing_row_messages = |rows: &[(String, String)],
+                                    problem: &str,
+                                    other_rows: &[(String, String)]|
+         -> Vec<String> {
+            let missing_rows = rows.iter().filter(|pair| !other_rows.contains(pair));
+            missing_rows.map(|(system, nemesis)| format!("matrix.csv: {system} under {nemesis} {problem}")).collect()
+        };
         let mut differences = missing_row_messages(&current_rows, "is missing", &saved_rows);
         differences.extend(missing_row_messages(&saved_rows, "is obsolete", &current_rows));
         if differences.is_empty() && current_rows != saved_rows {

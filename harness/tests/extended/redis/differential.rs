@@ -16,10 +16,10 @@ fn compare_replies(steps: &[Step], real_redis: &mut RealRedis) -> Result<(), Tes
     let mut embedded_redis = EmbeddedRedis::default();
     let mut normalizers: [(ReplyNormalizer, ReplyNormalizer); SESSION_COUNT] = Default::default();
     for (index, Step { session, request }) in steps.iter().enumerate() {
-        let (embedded_side, real_side) = &mut normalizers[*session];
-        let embedded_side = embedded_side.normalize(request, &embedded_redis.execute(*session, request));
-        let real_side = real_side.normalize(request, &real_redis.execute(*session, request));
-        prop_assert_eq!(embedded_side, real_side, "step {}: {:?}", index, request);
+        let (embedded_normalizer, real_normalizer) = &mut normalizers[*session];
+        let embedded_reply = embedded_normalizer.normalize(request, &embedded_redis.execute(*session, request));
+        let real_reply = real_normalizer.normalize(request, &real_redis.execute(*session, request));
+        prop_assert_eq!(embedded_reply, real_reply, "step {}: {:?}", index, request);
     }
     for session in 0..SESSION_COUNT {
         let reset_request = [Bytes::from("reset")];

@@ -98,7 +98,7 @@ impl Clock {
         let seals = SealFlag::F_SEAL_SHRINK | SealFlag::F_SEAL_GROW | SealFlag::F_SEAL_SEAL;
         fcntl(&memfd, FcntlArg::F_ADD_SEALS(seals)).map_err(Error::system("sealing a node's clock page"))?;
         let map_page =
-            |start_jitter| SharedPage::new(&memfd, start_jitter).map_err(Error::system("mapping a node's clock page"));
+            |page_offset| SharedPage::new(&memfd, page_offset).map_err(Error::system("mapping a node's clock page"));
         let (data_page, code_page) = (map_page(0)?, map_page(CLOCK_CODE_ADDRESS - CLOCK_PAGE_ADDRESS)?);
         for (index, calls) in [&READS_OF_FILES[..], &OTHER_TRANSFER_CALLS].into_iter().enumerate() {
             code_page.set(CALL_BITMAPS_WORD + index, calls.iter().fold(0, |bits, call| bits | 1 << call.id()));

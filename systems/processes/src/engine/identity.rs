@@ -47,13 +47,13 @@ pub(crate) fn handle_credentials(_: &mut Engine, call: &Call) -> Result<Action, 
 impl Engine {
     pub(crate) fn handle_identity(&mut self, call: &Call) -> Result<Action, CallError> {
         let caller = self.process(call);
-        let (caller_pid, parent_tid_ptr, group) = (caller.virtual_pid, caller.parent, caller.pgid);
+        let (caller_pid, parent_process, group) = (caller.virtual_pid, caller.parent, caller.pgid);
         let [arg0, arg1, arg2, arg3, ..] = call.args;
         self.check_scheduling_target(call)?;
         let result = match call.number {
             S::getpid => caller_pid,
             S::gettid => self.tasks.threads[&call.thread].virtual_tid,
-            S::getppid => parent_tid_ptr.map_or(1, |parent_tid_ptr| self.tasks.processes[&parent_tid_ptr].virtual_pid),
+            S::getppid => parent_process.map_or(1, |parent_id| self.tasks.processes[&parent_id].virtual_pid),
             S::getpgrp => group,
             S::getpgid => self.process_by_pid(call, arg0 as i32)?.pgid,
             S::getsid => self.process_by_pid(call, arg0 as i32)?.session_id,
@@ -86,8 +86,7 @@ impl Engine {
             S::pidfd_open if call.int_arg(0) <= 0 => return Err(Errno::EINVAL.into()),
             S::pidfd_open => {
                 let target = self.tasks.find_process(call.node, arg0 as i32);
-                let zombie_pid =
-                    self.process(call).zombie_children.get(&(arg0 as i32)).map(|zombie_pid| zombie_pid.pid);
+                let zombie_pid = self.process(call).zombie_children.get(&(arg0 as i32)).map(|zombie| zombie.pid);
                 let pid = zombie_pid.map_or_else(|| target.map(|id| self.tasks.processes[&id].pid), Ok)?;
                 return Ok(Action::PassToKernelThen(
                     call.with_args(|args| args[0] = pid.as_raw() as u64),

@@ -49,7 +49,7 @@ impl Engine {
             is_thread: creates_thread,
             parent_tid_ptr: parent_tid_address,
             child_tid_ptr: child_tid_address,
-            child_virtual_tid: child_process,
+            child_virtual_tid: child_tid_slot,
         }) = &mut self.thread(id).exit_action
         else {
             return Err(Error::System {
@@ -57,7 +57,7 @@ impl Engine {
                 error: std::io::ErrorKind::Other.into(),
             });
         };
-        *child_process = Some(virtual_tid);
+        *child_tid_slot = Some(virtual_tid);
         let (creates_thread, tid_addresses) =
             (*creates_thread, [(tid, *parent_tid_address), (child_tid, *child_tid_address)]);
         for (target_tid, address) in tid_addresses.into_iter().filter(|&(_, address)| address != 0) {

@@ -292,7 +292,7 @@ impl Process {
             restrictions: self.restrictions,
             seccomp_filters: self.seccomp_filters.clone(),
             ignores_child_stops: self.ignores_child_stops,
-            event_files: signalfds.map(|(&virtual_pid, file)| (virtual_pid, file.clone())).collect(),
+            event_files: signalfds.map(|(&fd, file)| (fd, file.clone())).collect(),
             call_sites: self.call_sites.clone(),
             ..Process::new(pid, virtual_pid, self.node, start_time, self.program_name.clone())
         }

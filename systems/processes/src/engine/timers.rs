@@ -65,8 +65,8 @@ impl Engine {
         match call.number {
             S::alarm => {
                 let remaining_time = self.timer_remaining(call, ITIMER_REAL_ID);
-                let arg0 = Duration::from_secs(u64::from(arg0 as u32));
-                self.set_itimer(call, ITIMER_REAL_ID, arg0, Duration::ZERO);
+                let alarm_delay = Duration::from_secs(u64::from(arg0 as u32));
+                self.set_itimer(call, ITIMER_REAL_ID, alarm_delay, Duration::ZERO);
                 Ok(Action::Return(remaining_time.as_secs() as i64 + i64::from(remaining_time.subsec_nanos() > 0)))
             }
             S::getitimer | S::setitimer => self.handle_itimer(call),

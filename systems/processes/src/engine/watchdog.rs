@@ -334,7 +334,7 @@ fn resident_bytes(pid: i32) -> u64 {
         statm
             .split(' ')
             .nth(field_index)
-            .and_then(|page_count: &str| page_count.parse::<u64>().ok())
+            .and_then(|field_text: &str| field_text.parse::<u64>().ok())
             .unwrap_or_default()
     };
     page_count(1).saturating_sub(page_count(2)) * 4096

@@ -146,8 +146,8 @@ impl Carrier {
         }
         let is_datagram =
             |step: &ScheduledStep| matches!(step, ScheduledStep::Datagram { from, to, .. } if is_on_link(from, to));
-        let late_arrivals = self.schedule.extract_if((deadline, u64::MAX).., |_, step| is_datagram(step));
-        expedited_steps.extend(late_arrivals.map(|(_, step)| step));
+        let late_datagrams = self.schedule.extract_if((deadline, u64::MAX).., |_, step| is_datagram(step));
+        expedited_steps.extend(late_datagrams.map(|(_, step)| step));
         for step in expedited_steps {
             self.schedule_step(deadline, step);
         }

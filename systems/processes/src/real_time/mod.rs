@@ -102,9 +102,9 @@ impl RealTime {
         self.addresses.add(machine.address);
         let node = NodeId(self.nodes.len());
         for &port in &self.ports {
-            let (listen_address, cluster_address) = (self.addresses.proxy_ip(node), machine.address);
+            let (listen_ip, cluster_ip) = (self.addresses.proxy_ip(node), machine.address);
             let (listen_address, cluster_address) =
-                (SocketAddrV4::new(listen_address, port), SocketAddrV4::new(cluster_address, port));
+                (SocketAddrV4::new(listen_ip, port), SocketAddrV4::new(cluster_ip, port));
             let listener = match TcpListener::bind(listen_address) {
                 // If the program needs this privileged port, it reports the error itself.
                 Err(error) if error.kind() == ErrorKind::PermissionDenied => continue,
@@ -153,9 +153,9 @@ impl RealTime {
             }
         }
         self.connections.poll(&mut events);
-        for (proxy_address, node) in self.nodes.iter_mut().enumerate() {
+        for (node_index, node) in self.nodes.iter_mut().enumerate() {
             let Some(child) = &mut node.child else { continue };
-            let node_id = NodeId(proxy_address);
+            let node_id = NodeId(node_index);
             events.extend(child.take_stdout().map(|bytes| Event::Printed { node: node_id, bytes }));
             let status = child.exit_status().map_err(Error::system("reading a program's exit status"))?;
             // Checked after the status, so that a program that was killed for its log does not look like a crash.

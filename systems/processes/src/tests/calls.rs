@@ -131,7 +131,7 @@ print(os.stat('..'), os.fstat(os.pipe()[0]), os.readlink('/proc/self/fd/3'), ope
     });
     assert!(logs[0].contains("/node/folder/inner") && !logs[0].contains("Traceback"), "{}", logs[0]);
     for other_log in &logs[1..] {
-        let first_difference = logs[0].lines().zip(other_log.lines()).find(|(line, other_log)| line != other_log);
+        let first_difference = logs[0].lines().zip(other_log.lines()).find(|(line, other_line)| line != other_line);
         assert!(logs[0] == *other_log, "{first_difference:?}");
     }
 }

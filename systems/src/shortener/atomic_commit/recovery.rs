@@ -127,9 +127,9 @@ impl Recovery {
             TerminationAction::Wait => return,
             TerminationAction::Abort | TerminationAction::Commit => {}
             TerminationAction::PreCommitFirst => {
-                let live_participants = status_replies.iter().filter(|status_replies| status_replies.status.is_some());
-                let requests = live_participants.map(|status_replies| {
-                    self.shard_router.call(&status_replies.node_id, Request::PreCommit(txn.clone()), REQUEST_TIMEOUT)
+                let live_participants = status_replies.iter().filter(|reply| reply.status.is_some());
+                let requests = live_participants.map(|reply| {
+                    self.shard_router.call(&reply.node_id, Request::PreCommit(txn.clone()), REQUEST_TIMEOUT)
                 });
                 join_all(requests).await;
             }
@@ -168,9 +168,9 @@ fn choose_termination_action(
     if any_stage(|stage| matches!(stage, ParticipantStage::Aborted | ParticipantStage::NotVoted)) {
         return TerminationAction::Abort;
     }
-    let is_live_without_restart = |status_replies: &&StatusReply| {
+    let is_live_without_restart = |reply: &&StatusReply| {
         matches!(
-            status_replies.stage(),
+            reply.stage(),
             Some(ParticipantStage::Prepared { restarted: false } | ParticipantStage::PreCommitted { restarted: false })
         )
     };
@@ -178,9 +178,8 @@ fn choose_termination_action(
         // The first live participant decides on behalf of all participants.
         Some(first_live_participant) if first_live_participant.node_id != *node_id => TerminationAction::Wait,
         Some(_) => {
-            let is_pre_committed = |status_replies: &StatusReply| {
-                status_replies.stage() == Some(ParticipantStage::PreCommitted { restarted: false })
-            };
+            let is_pre_committed =
+                |reply: &StatusReply| reply.stage() == Some(ParticipantStage::PreCommitted { restarted: false });
             if status_replies.iter().any(is_pre_committed) {
                 TerminationAction::PreCommitFirst
             } else {
@@ -188,9 +187,7 @@ fn choose_termination_action(
             }
         }
         // All reachable participants have restarted. Ruling out an earlier decision requires a reply from every node.
-        None if coordinator_decision.is_none()
-            || status_replies.iter().any(|status_replies| status_replies.status.is_none()) =>
-        {
+        None if coordinator_decision.is_none() || status_replies.iter().any(|reply| reply.status.is_none()) => {
             TerminationAction::Wait
         }
         None if any_stage(|stage| matches!(stage, ParticipantStage::PreCommitted { .. })) => TerminationAction::Commit,
@@ -207,11 +204,11 @@ mod tests {
 
     /// Returns the verdict of `n1` when `n1`, `n2`, … are in the given stages.
     fn verdict_for(stages: &[Option<ParticipantStage>], coordinator_decision: Option<Decision>) -> TerminationAction {
-        let status_replies = |(number, stage): (usize, &Option<ParticipantStage>)| StatusReply {
+        let make_reply = |(number, stage): (usize, &Option<ParticipantStage>)| StatusReply {
             node_id: format!("n{}", number + 1).into(),
             status: stage.map(|participant| TxnStatus { coordinator: Decision::NoRecord, participant }),
         };
-        let status_replies: Vec<StatusReply> = stages.iter().enumerate().map(status_replies).collect();
+        let status_replies: Vec<StatusReply> = stages.iter().enumerate().map(make_reply).collect();
         choose_termination_action(&"n1".into(), &status_replies, coordinator_decision)
     }
 

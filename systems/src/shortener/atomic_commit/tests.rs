@@ -146,10 +146,10 @@ fn two_phase_commit_can_block_but_stays_atomic_on_coordinator_crash() {
                 is_atomic(&[first_target.clone(), second_target.clone()]),
                 "at {crash_step}: {first_target:?} {second_target:?}"
             ),
-            [first_target, second_target] => {
+            [first_result, second_result] => {
                 assert!(
-                    matches!((&first_target, &second_target), (Err(CallError::Refused(_)), Err(CallError::Refused(_)))),
-                    "{first_target:?} {second_target:?}"
+                    matches!((&first_result, &second_result), (Err(CallError::Refused(_)), Err(CallError::Refused(_)))),
+                    "{first_result:?} {second_result:?}"
                 );
                 blocked_runs += 1;
             }

@@ -67,11 +67,8 @@ impl RedirectCounter {
                 Record::Followed(code) => lists.append(&incarnation, code),
             }
         }
-        let previous_incarnation_number: u64 = incarnation
-            .rsplit('/')
-            .next()
-            .and_then(|previous_incarnation_number| previous_incarnation_number.parse().ok())
-            .unwrap_or(0);
+        let previous_incarnation_number: u64 =
+            incarnation.rsplit('/').next().and_then(|number_text| number_text.parse().ok()).unwrap_or(0);
         let incarnation: Arc<str> = format!("{}/{}", node.id, previous_incarnation_number + 1).into();
         journal.write(&Record::Incarnation(incarnation.clone())).await?;
         node.board.begin_incarnation(&node.id, "redirects", previous_incarnation_number + 1);

@@ -134,7 +134,7 @@ impl Replica {
                 self.call(node, 0, Request::SendTable(txn_id.clone())).await
             && source_active_replicas == active_replicas
         {
-            let replicas_after_join = {
+            let compaction_result = {
                 let mut state = self.state();
                 state.tables = *tables;
                 state.tables.publish_all(&self.state_log());
@@ -144,7 +144,7 @@ impl Replica {
                 state.lock_manager.lock(txn_id, &LockMode::Load);
                 self.compact_log(&mut state).map(|()| state.active_replicas.clone())
             };
-            let replicas_after_join = self.ok_or_fail_stop(replicas_after_join).await;
+            let replicas_after_join = self.ok_or_fail_stop(compaction_result).await;
             self.call_all_active(&Request::AddActiveReplica(txn_id.clone())).await;
             if self.active_replicas().len() > 1 {
                 self.persist_active_replicas().await;

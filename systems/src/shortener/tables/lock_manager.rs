@@ -26,8 +26,8 @@ pub(super) enum LockMode {
 }
 
 impl LockMode {
-    fn conflicts_with(&self, other_key: &LockMode) -> bool {
-        match (self, other_key) {
+    fn conflicts_with(&self, other_mode: &LockMode) -> bool {
+        match (self, other_mode) {
             (LockMode::Load, _) | (_, LockMode::Load) => true,
             (LockMode::Dirty, _) | (_, LockMode::Dirty) | (LockMode::Read(_), LockMode::Read(_)) => false,
             (LockMode::Read(key) | LockMode::Write(key), LockMode::Read(other_key) | LockMode::Write(other_key)) => {

@@ -77,8 +77,8 @@ impl Programs {
         let address = state
             .nodes
             .iter()
-            .find(|node_index| node_index.name == **peer)
-            .map_or(CLIENTS_ADDRESS, |node_index| node_index.address);
+            .find(|peer_node| peer_node.name == **peer)
+            .map_or(CLIENTS_ADDRESS, |peer_node| peer_node.address);
         let source_address =
             SocketAddrV4::new(address, FIRST_INCOMING_PORT + stream.port().saturating_sub(FIRST_SIMULATED_PORT));
         let id = state.nodes[node_index].id;

@@ -77,11 +77,11 @@ impl ProgramsState {
     /// per run.
     pub(super) fn check_for_slowdown(&mut self, sim_time: Duration) {
         let Some(interval) = self.pace_monitor.sample(sim_time) else { return };
-        let syscall_counts = self.nodes.iter().map(|node| self.engine.take_calls(node.id)).collect::<Vec<_>>();
+        let syscall_counts_by_node = self.nodes.iter().map(|node| self.engine.take_calls(node.id)).collect::<Vec<_>>();
         let Some((real_elapsed, sim_elapsed)) = detect_slowdown(&self.pace_monitor.intervals) else { return };
         let sum_counts = |syscall_counts: &[(&str, u64)]| syscall_counts.iter().map(|(_, count)| count).sum::<u64>();
         let busiest_node =
-            self.nodes.iter().zip(&syscall_counts).max_by_key(|(_, syscall_counts)| sum_counts(syscall_counts));
+            self.nodes.iter().zip(&syscall_counts_by_node).max_by_key(|(_, syscall_counts)| sum_counts(syscall_counts));
         let Some((node, syscall_counts)) = busiest_node.filter(|(_, syscall_counts)| !syscall_counts.is_empty()) else {
             return;
         };

@@ -89,7 +89,7 @@ mod tests {
             let cluster = built_in.cluster();
             let command_words: Vec<String> = cluster
                 .all_commands()
-                .flat_map(|command_words| command_words.iter())
+                .flat_map(|command| command.iter())
                 .map(|word| word.expand(str::to_owned))
                 .collect();
             for (name, source) in built_in.scripts {

@@ -68,11 +68,11 @@ fn requested_times(
         return Ok(explicit_times);
     }
     let previous_times = previous_times.unwrap_or(explicit_times);
-    let resolve_time = |nsec_offset, explicit_times, previous_times| {
+    let resolve_time = |nsec_offset, requested_time, old_time| {
         Ok(match call.memory().read_u64(times_address + nsec_offset)? as i64 {
             libc::UTIME_NOW => now,
-            libc::UTIME_OMIT => previous_times,
-            _ => explicit_times,
+            libc::UTIME_OMIT => old_time,
+            _ => requested_time,
         })
     };
     Ok((resolve_time(8, explicit_times.0, previous_times.0)?, resolve_time(24, explicit_times.1, previous_times.1)?))

@@ -59,7 +59,7 @@ fn write_patched_library(path: &Path, directory: &Path, index: usize) -> io::Res
 fn disable_hardware_rng(library: &mut [u8]) -> bool {
     // Matches `rdrand` and `rdseed` with a register operand.
     let is_rng_instruction = |code: &[u8]| matches!(code, [0x0f, 0xc7, 0xf0..=0xff]);
-    let rng_offset: Vec<i64> = (0_i64..)
+    let rng_instruction_offsets: Vec<i64> = (0_i64..)
         .zip(library.windows(3))
         .filter(|(_, code)| is_rng_instruction(code))
         .map(|(offset, _)| offset)
@@ -67,7 +67,7 @@ fn disable_hardware_rng(library: &mut [u8]) -> bool {
     let cpuid_offsets: Vec<usize> =
         library.windows(2).enumerate().filter(|(_, code)| *code == CPUID).map(|(offset, _)| offset).collect();
     let is_near_rng_instruction = |offset: &usize| {
-        rng_offset.iter().any(|rng_offset| CPUID_SEARCH_RANGE.contains(&(*offset as i64 - rng_offset)))
+        rng_instruction_offsets.iter().any(|rng_offset| CPUID_SEARCH_RANGE.contains(&(*offset as i64 - rng_offset)))
     };
     let cpuid_offsets: Vec<usize> = cpuid_offsets.into_iter().filter(is_near_rng_instruction).collect();
     for offset in &cpuid_offsets {

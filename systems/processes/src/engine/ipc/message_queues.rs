@@ -38,7 +38,7 @@ impl MessageQueue {
 
     /// Returns the index of the message that `msgrcv` receives for this message type and these flags.
     fn find_message(&self, msgtyp: i64, flags: i32) -> Option<usize> {
-        let types = || self.messages.iter().map(|(msgtyp, _)| *msgtyp);
+        let types = || self.messages.iter().map(|(message_type, _)| *message_type);
         match msgtyp {
             0 => (!self.messages.is_empty()).then_some(0),
             1.. => types().position(|mtype| (mtype == msgtyp) == (flags & libc::MSG_EXCEPT == 0)),

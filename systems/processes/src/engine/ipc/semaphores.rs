@@ -180,11 +180,11 @@ impl Engine {
                 0
             }
             SETVAL | SETALL => {
-                let remaining_fields = object.inner.semaphores.len();
+                let semaphore_count = object.inner.semaphores.len();
                 let values: Vec<(usize, i32)> = if command == SETVAL {
                     vec![(semnum as usize, argument as i32)]
                 } else {
-                    let bytes = memory.read_bytes(argument, remaining_fields * 2)?;
+                    let bytes = memory.read_bytes(argument, semaphore_count * 2)?;
                     bytes
                         .chunks_exact(2)
                         .map(|pair| i32::from(u16::from_le_bytes([pair[0], pair[1]])))

@@ -85,9 +85,12 @@ impl Engine {
             }
             S::accept | S::accept4 => self.accept(call, inode, descriptor.nonblocking),
             S::getsockname | S::getpeername => {
-                let socket_name = self.sockets.addresses(inode);
-                let socket_name =
-                    if call.number == S::getsockname { socket_name.0 } else { socket_name.1.ok_or(Errno::ENOTCONN)? };
+                let socket_addresses = self.sockets.addresses(inode);
+                let socket_name = if call.number == S::getsockname {
+                    socket_addresses.0
+                } else {
+                    socket_addresses.1.ok_or(Errno::ENOTCONN)?
+                };
                 let socket_name =
                     if is_netlink { self.netlink_socket_address(call) } else { family.encode_sockaddr(socket_name) };
                 write_address(call.memory(), address, addrlen, call.memory().read_u32(addrlen)?, &socket_name)?;
@@ -99,9 +102,9 @@ impl Engine {
     }
 
     fn create_socket(&mut self, call: &Call) -> Result<Action, CallError> {
-        let [domain, expected_type, protocol, ..] = call.args;
+        let [domain, type_and_flags, protocol, ..] = call.args;
         let (stream_type, datagram_type) = (libc::SOCK_STREAM, libc::SOCK_DGRAM);
-        let (socket_type, flags) = (expected_type as i32 & 0xf, expected_type & !0xf);
+        let (socket_type, flags) = (type_and_flags as i32 & 0xf, type_and_flags & !0xf);
         let matches_protocol = |expected_type, expected_protocol| {
             socket_type == expected_type && [0, expected_protocol].contains(&(protocol as i32))
         };

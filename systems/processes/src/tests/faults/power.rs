@@ -41,8 +41,8 @@ def read(name): return open(name, 'rb').read().rstrip(b'\\0').decode() if os.pat
     assert_eq!(fs::read_to_string(&log_path).unwrap(), "", "the script that writes failed");
     engine.lose_power(node, torn_permille).unwrap();
     engine.set_disk_fault(node, DiskFault::default());
-    let read_script = Program::new("/usr/bin/python3").args(["-u", "-c", &format!("{PRELUDE}{read_script}")]);
-    engine.start(node, &read_script).unwrap();
+    let read_program = Program::new("/usr/bin/python3").args(["-u", "-c", &format!("{PRELUDE}{read_script}")]);
+    engine.start(node, &read_program).unwrap();
     run_until(&mut engine, Duration::from_secs(100));
     fs::read_to_string(log_path).unwrap()
 }

@@ -59,13 +59,13 @@ fn first_difference(linux_output: &ProgramResult, engine_output: &ProgramResult)
         .0
         .lines()
         .zip(engine_output.0.lines())
-        .filter(|(linux_output, engine_output)| linux_output != engine_output);
+        .filter(|(linux_line, engine_line)| linux_line != engine_line);
     let full_outputs =
         || Some((linux_output.0.as_str(), engine_output.0.as_str())).filter(|_| linux_output != engine_output);
     differing_lines
         .next()
         .or_else(full_outputs)
-        .map(|(linux_output, engine_output)| format!("Linux: {linux_output}\nengine: {engine_output}"))
+        .map(|(linux_text, engine_text)| format!("Linux: {linux_text}\nengine: {engine_text}"))
 }
 
 /// The number of native attempts. On a busy host, a native run occasionally gives a different result.

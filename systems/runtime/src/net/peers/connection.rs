@@ -138,7 +138,7 @@ impl HeldFrames {
             Some(deadline) => tokio::time::timeout_at(deadline, frames.recv()).await,
         };
         match (receive_result, due_time) {
-            (Ok(Some(receive_result)), _) => WriterEvent::Frame(receive_result),
+            (Ok(Some(next_frame)), _) => WriterEvent::Frame(next_frame),
             (Ok(None), None) => WriterEvent::Closed,
             (Ok(None), Some(due_time)) => {
                 // The sender has dropped the connection, but frames that are in flight still arrive.
