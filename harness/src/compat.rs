@@ -1,19 +1,31 @@
 //! Paths of earlier releases that are not part of the documented API. The crate root re-exports them.
 
+#[doc(hidden)]
 pub use netsplit_campaign as campaign;
+#[doc(hidden)]
 pub use netsplit_campaign::{counterexamples as gallery, statistics};
+#[doc(hidden)]
 pub use netsplit_compare::{comparison as matrix, planted_bugs as zoo, speed};
+#[doc(hidden)]
 pub use netsplit_core::judge::{convergence, coverage, effects, signature};
+#[doc(hidden)]
 pub use netsplit_core::plan::{case, default_mix as suited, schedule, seeds};
+#[doc(hidden)]
 pub use netsplit_core::recording::{digest, transcript};
+#[doc(hidden)]
 pub use netsplit_core::simulate::{direct, redis_kind, redis_server};
+#[doc(hidden)]
 pub use netsplit_programs::maelstrom;
+#[doc(hidden)]
 pub use netsplit_report::table as sheet;
+#[doc(hidden)]
 pub use netsplit_testing::explore;
 
+#[doc(hidden)]
 pub use crate::{capsule as store, cli as program, pipeline as trial};
 
 /// The modules that execute batches of runs.
+#[doc(hidden)]
 pub mod sweep {
     pub use netsplit_campaign as campaign;
     pub use netsplit_campaign::{SweepError as NotRun, cell, counterexamples, jobs, statistics};

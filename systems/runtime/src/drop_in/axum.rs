@@ -3,6 +3,7 @@
 use std::future::{Future, IntoFuture};
 use std::io;
 
+#[doc(no_inline)]
 pub use ::axum::*;
 use futures::future::LocalBoxFuture;
 

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+#[doc(no_inline)]
 pub use hyper::{Method, StatusCode, Version, header};
 use serde::Serialize;
 use serde::de::DeserializeOwned;

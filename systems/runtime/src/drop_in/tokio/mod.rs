@@ -1,5 +1,6 @@
 //! A drop-in replacement for `tokio` that uses the tasks, sockets and files of a simulated node.
 
+#[doc(no_inline)]
 pub use ::tokio::*;
 
 pub use super::spawn;
@@ -12,6 +13,7 @@ pub mod task {
     use std::future::Future;
     use std::ops::{Deref, DerefMut};
 
+    #[doc(no_inline)]
     pub use ::tokio::task::*;
 
     pub use crate::drop_in::spawn;

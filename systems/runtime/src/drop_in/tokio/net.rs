@@ -9,6 +9,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use ::tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+#[doc(no_inline)]
 pub use ::tokio::net::*;
 
 use crate::drop_in::current_context;
