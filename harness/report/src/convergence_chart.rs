@@ -2,6 +2,7 @@
 //! response.
 
 use std::fmt::Write;
+use std::time::Duration;
 
 use maud::{Markup, html};
 
@@ -32,7 +33,7 @@ pub(super) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
     let mut caption =
         "Each row is a node, and each dot is a final read at the time of its response. Green dots match the \
          most common response. Red dots differ from it. Amber reads failed and were retried. The dotted line \
-         marks the end of all faults."
+         marks the end of the main phase."
             .to_owned();
     if sample_interval > 1 {
         let _infallible = write!(caption, " The chart shows 1 in {sample_interval} reads.");
@@ -53,13 +54,16 @@ fn describe_convergence(context: &ReportContext<'_>, reads: &[FinalRead<'_>]) ->
     let divergent_nodes: Vec<&str> =
         final_read_nodes(context).filter(|node| count_reads(reads, node, Agreement::Differs) > 0).collect();
     if let Some(convergence_time) = convergence::convergence_time(context.case, reads) {
+        let agreement = match context.case.finale_nodes.as_slice() {
+            [node] => format!("Only {node} was read, so the final reads do not show whether the nodes converged."),
+            nodes => format!("The {} nodes that were read returned the same final values.", nodes.len()),
+        };
+        let quiet_period = Duration::from_millis(context.case.settled_ms() - context.case.length_ms);
         return format!(
-            "All nodes returned the same final values. The last response arrived {} after the faults ended. The \
-             final reads start {} after the faults end.",
+            "{agreement} The last response arrived {} after the main phase ended. This time includes a wait of at \
+             least {} before the first final read.",
             formatting::format_duration(convergence_time),
-            formatting::format_duration(std::time::Duration::from_millis(
-                context.case.settled_ms() - context.case.length_ms
-            ))
+            formatting::format_duration(quiet_period)
         );
     }
     if divergent_nodes.is_empty() {
@@ -104,7 +108,7 @@ fn render_chart(context: &ReportContext<'_>, reads: &[FinalRead<'_>], sample_int
             title #agreement-title { "Final reads at each node" }
             desc #agreement-desc { (axis.describe()) " The table below has the same data." }
             (axis.render_ticks(top, bottom))
-            line.heal x1=(heal_x) y1="4" x2=(heal_x) y2=(bottom) { title { "end of all faults" } }
+            line.heal x1=(heal_x) y1="4" x2=(heal_x) y2=(bottom) { title { "end of the main phase" } }
             @for (lane_index, node) in nodes.iter().enumerate() {
                 @let y = top + LANE_HEIGHT * (lane_index as u64 + 1);
                 text.lanelabel x="4" y=(y - LINE_HEIGHT / 2) { (formatting::truncate_to(node, 12)) }

@@ -168,7 +168,10 @@ fn build_table(
     let window_end = if program_cause::is_lost_until_end(evidence) { context.end } else { last_completion_time };
     let mut events: Vec<Event> = operations.iter().flat_map(|operation| operation_events(operation)).collect();
     events.extend(
-        supporting_operations(context, evidence).flat_map(operation_events).filter(|event| event.time <= window_end),
+        supporting_operations(context, evidence)
+            .filter(|supporting| operations.iter().all(|listed| listed.index() != supporting.index()))
+            .flat_map(operation_events)
+            .filter(|event| event.time <= window_end),
     );
     events.extend(fault_events(context, window_end));
     events.extend(exit_events(context, window_start, window_end));
@@ -401,6 +404,21 @@ mod tests {
             last_fault.start_time > context.end_time(write_op)
                 && events.iter().any(|event| event.time == last_fault.start_time)
         );
+    }
+
+    #[test]
+    fn an_operation_outside_the_evidence_is_listed_once() {
+        let (mut trial, _) = find_failing_run("redis-everysec", "set", "power-loss");
+        // Only a small run lists supporting operations.
+        trial.case.plan.scripts.clear();
+        let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
+        let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+        let evidence = Evidence::default();
+        let operation = supporting_operations(&context, &evidence).next().expect("the main phase has an operation");
+        let (events, _) =
+            build_table(&context, &evidence, &[operation], &BTreeSet::new()).expect("the table has an operation");
+        let row_count = events.iter().filter(|event| event.operation_index == Some(operation.index())).count();
+        assert_eq!(row_count, operation_events(operation).len());
     }
 
     #[test]

@@ -87,7 +87,7 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
             let delay = match delay {
                 Delay::Constant(ms) => format!("{ms} ms"),
                 Delay::Uniform(min, max) => format!("{min} to {max} ms"),
-                Delay::Exponential(mean) => format!("{mean} ms on average"),
+                Delay::Exponential(mean) => format!("a random time (configured mean: {mean} ms)"),
             };
             (format!("slow network at {subject}"), format!("messages to and from {subject} were delayed by {delay}"))
         }

@@ -126,10 +126,12 @@ fn summarize_messages(diagram_messages: &[DiagramMessage<'_>], context: &ReportC
     let unread_count = count_matching(|outcome| matches!(outcome, DeliveryOutcome::Unread));
     let fault_effect = match (lost_count, delayed_count) {
         (0, 0) if context.case.schedule.is_empty() => "The run has no faults.".to_owned(),
-        (0, 0) => "No fault affected them.".to_owned(),
+        (0, 0) => "The network dropped none of them.".to_owned(),
         (lost_count, 0) => format!("Faults dropped {lost_count} of them."),
-        (0, delayed_count) => format!("Faults delayed {delayed_count} of them."),
-        (lost_count, delayed_count) => format!("Faults dropped {lost_count} of them and delayed {delayed_count}."),
+        (0, delayed_count) => format!("Faults delayed at least {delayed_count} of them."),
+        (lost_count, delayed_count) => {
+            format!("Faults dropped {lost_count} of them and delayed at least {delayed_count}.")
+        }
     };
     let unread_sentence = if unread_count == 0 {
         String::new()
@@ -137,11 +139,21 @@ fn summarize_messages(diagram_messages: &[DiagramMessage<'_>], context: &ReportC
         let verb = if unread_count == 1 { "was" } else { "were" };
         format!(" Another {unread_count} {verb} never read, because the receiver timed out or the run ended.")
     };
+    let attempt_count = diagram_messages.iter().filter(|message| message.traced.is_connection_attempt()).count();
     format!(
         "The diagram shows {}, including {counterexample_count} for the counterexample and the nodes that served it. \
          {fault_effect}{unread_sentence}",
-        formatting::format_count(diagram_messages.len(), "message")
+        describe_traffic(diagram_messages.len() - attempt_count, attempt_count)
     )
+}
+
+/// Lists connection attempts separately, because the statistics of a run do not count them as messages.
+fn describe_traffic(message_count: usize, attempt_count: usize) -> String {
+    let messages = formatting::format_count(message_count, "message");
+    if attempt_count == 0 {
+        return messages;
+    }
+    format!("{messages} and {}", formatting::format_count(attempt_count, "connection attempt"))
 }
 
 /// The messages that are selected for the diagram.
@@ -421,4 +433,15 @@ fn build_message_table(context: &ReportContext<'_>, diagram_messages: &[DiagramM
         ]);
     }
     table.truncated(MAX_ROWS)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::describe_traffic;
+
+    #[test]
+    fn connection_attempts_are_not_counted_as_messages() {
+        assert_eq!(describe_traffic(16, 0), "16 messages");
+        assert_eq!(describe_traffic(16, 1), "16 messages and 1 connection attempt");
+    }
 }

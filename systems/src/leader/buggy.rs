@@ -79,12 +79,12 @@ pub const LEADER_WALL_CLOCK: System = System {
 /// A buggy variant in which a restarted voter forgets its vote and can vote again.
 pub const LEADER_DOUBLE_VOTE: System = System {
     name: "leader-double-vote",
-    about: "`leader`, but votes are not persisted, so a restarted node can vote twice for one token",
+    about: "`leader`, but a restarted node forgets its votes, so it can vote twice for one token",
     gives_up: "unique fencing tokens after voters restart",
     claims: BUGGY_CLAIMS,
     story: SystemDescription {
         mechanism: "A node becomes leader when a majority grants it a lease with a higher fencing token than the \
-                    voters have seen. Voters keep their votes only in memory.",
+                    voters have seen. A voter does not restore its votes when it restarts.",
         failures: &[FailureMode {
             anomalies: SPLIT_BRAIN_ANOMALIES,
             steps: &[
@@ -93,7 +93,7 @@ pub const LEADER_DOUBLE_VOTE: System = System {
                 "Another node requests the same token or a lower one, and these voters grant it.",
                 "Fencing can no longer tell the new leader from the old leader.",
             ],
-            remedy: "Write each vote to disk before granting it.",
+            remedy: "Write each vote to disk before granting it, and restore the vote after a restart.",
             variant: Some("leader"),
             cost: "One fsync per vote.",
         }],

@@ -55,8 +55,8 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
     bug!(
         "crdt-no-fsync",
         "shortener/crdt/store.rs",
-        "a node acknowledges a write before syncing it to disk. A power loss can erase the write unless a peer \
-         already has it"
+        "a node acknowledges a write before syncing it to disk. A power loss can erase the write from every node \
+         that has not synced it"
     ),
     bug!(
         "crdt-resurrects",

@@ -55,11 +55,12 @@ pub fn violation_to_result(violation: &Violation) -> CheckerResult {
         Invariant::Majority(majority_size) => (
             "election-safety",
             "leader-without-majority",
-            format!("{} became leader in term {} with fewer than {majority_size} votes", first.node, first.term),
+            format!("{} became leader in term {} with fewer than {majority_size} valid votes", first.node, first.term),
             [
                 format!("{} became leader in term {} at {}.", first.node, first.term, format_timestamp(first.at)),
                 format!(
-                    "At that time, fewer than {majority_size} nodes (including itself) had voted for it in that term."
+                    "At that time, fewer than {majority_size} nodes (including itself) had given it their first vote \
+                     in that term. Only a node's first vote in a term is valid."
                 ),
                 QUORUM_INTERSECTION_NOTE.to_owned(),
                 SPLIT_BRAIN_NOTE.to_owned(),
@@ -226,8 +227,10 @@ fn describe_lost_state(
         format!("{node} lost its {subject} in a restart, although another node relies on it"),
         [
             format!("By {}, {node} had told another node about its {subject}.", format_timestamp(first.at)),
-            format!("{node} restarted at {}, and this state was missing from its disk.", format_timestamp(second.at)),
-            "A node must store such state durably before it tells another node about it.".to_owned(),
+            format!("{node} restarted at {} and did not recover this state.", format_timestamp(second.at)),
+            "A node must store such state durably before it tells another node about it, and restore it after a \
+             restart."
+                .to_owned(),
             "This is a violation even if no client noticed it in this run.".to_owned(),
         ],
     )

@@ -71,7 +71,8 @@ impl ClusterView<'_> {
         };
         System {
             about: built_in_server.map_or(default_description, |config| config.about),
-            gives_up: built_in_server.map_or("not specified in the config file", |config| config.gives_up),
+            gives_up: built_in_server
+                .map_or("any guarantee that the config file does not claim", |config| config.gives_up),
             story: built_in_server.map_or(SystemDescription::NONE, |config| config.story),
             offers: self.workloads().iter().flat_map(|workload| workload.needs).copied().collect::<Vec<_>>().leak(),
             leads: self.leader.is_some(),

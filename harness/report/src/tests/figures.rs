@@ -98,7 +98,7 @@ fn reports_the_convergence_time_or_the_diverging_nodes() {
     for text in [run_with_final_reads(["x", "x"]).html(), run_with_final_reads(["x", "x"]).report().markdown()] {
         assert!(
             collapse_whitespace(&text)
-                .contains("All nodes returned the same final values. The last response arrived 900 ms after"),
+                .contains("that were read returned the same final values. The last response arrived 900 ms after"),
             "{text}"
         );
     }
@@ -109,6 +109,15 @@ fn reports_the_convergence_time_or_the_diverging_nodes() {
         !valid_run().html().contains("Final reads at each node"),
         "a run without final reads must not have the chart"
     );
+}
+
+#[test]
+fn does_not_claim_convergence_if_only_one_node_was_read() {
+    let mut sample = run_with_final_reads(["x", "x"]);
+    sample.recording.history.events.truncate(4);
+    sample.case.plan.finale_nodes = vec!["n1".into()];
+    let text = collapse_whitespace(&sample.report().markdown());
+    assert!(text.contains("Only n1 was read") && !text.contains("same final values"), "{text}");
 }
 
 #[test]

@@ -61,7 +61,7 @@ pub const CRDT_SUM: System = System {
 pub const CRDT_NO_FSYNC: System = System {
     name: "crdt-no-fsync",
     about: "`crdt`, but a node acknowledges a write before syncing it to disk",
-    gives_up: "durability: a write is lost if its node loses power before a peer has pulled it",
+    gives_up: "durability: a write is lost if every node that has it loses power before syncing it",
     claims: BUGGY_CLAIMS,
     story: SystemDescription {
         mechanism: "This variant is `crdt`, except that a node acknowledges a write as soon as the write is in memory.",
@@ -69,7 +69,7 @@ pub const CRDT_NO_FSYNC: System = System {
             anomalies: &["lost", "below-lower-bound", "inexact-final-read", "divergence"],
             steps: &[
                 "A node acknowledges a write that is only in its memory.",
-                "[if power-loss] The node loses power before any peer has pulled the write.",
+                "[if power-loss] Every node that has the write loses power before syncing it.",
                 "No replica has the write anymore.",
             ],
             remedy: "Sync the journal to disk before acknowledging a write.",
