@@ -92,8 +92,7 @@ fn acquisitions_by_lock<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value,
     for acquire in operations_named("acquire") {
         if let (Outcome::Ok(_), Some(completion)) = (acquire.outcome(), acquire.completion) {
             let release_index = release_indexes.get(&acquire.invocation.value).copied();
-            let acquisition =
-                Acquisition { invoked_at: acquire.index(), granted_at: completion.index, release_index: release_index };
+            let acquisition = Acquisition { invoked_at: acquire.index(), granted_at: completion.index, release_index };
             locks.entry(&acquire.invocation.key).or_default().push(acquisition);
         }
     }

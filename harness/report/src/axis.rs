@@ -128,14 +128,32 @@ impl Axis {
     /// Renders labeled grid lines from `top` to `bottom`. Each break is labeled with the duration that it skips.
     pub(super) fn render_ticks(&self, top: u64, bottom: u64) -> Markup {
         html! {
-            @for segment in &self.segments { (segment.render_ticks(top, bottom)) }
-            @for pair in self.segments.windows(2) {
-                rect.break x=(pair[0].right_x + 4) y=(top) width=(BREAK_WIDTH - 8) height=(bottom - top) {}
-                text.tick x=(pair[0].right_x + BREAK_WIDTH / 2) y=(bottom + LINE_HEIGHT) text-anchor="middle" {
-                    "⋯" (formatting::format_duration(pair[1].start_time.saturating_sub(pair[0].end_time))) "⋯"
-                }
+            @for tick in self.segments.iter().flat_map(Segment::ticks) {
+                line.grid x1=(tick.x) y1=(top) x2=(tick.x) y2=(bottom) {}
+            }
+            @for segment in self.segments.iter().rev().skip(1) {
+                rect.break x=(segment.right_x + 4) y=(top) width=(BREAK_WIDTH - 8) height=(bottom - top) {}
+            }
+            @for label in self.labels() {
+                text.tick x=(label.x) y=(bottom + LINE_HEIGHT) text-anchor="middle" { (label.text) }
             }
         }
+    }
+
+    /// Returns the labels below the axis. A tick has no label if the label would overlap the label of a break.
+    fn labels(&self) -> Vec<AxisLabel> {
+        let break_labels = self.segments.windows(2).map(|pair| {
+            let skipped = formatting::format_duration(pair[1].start_time.saturating_sub(pair[0].end_time));
+            AxisLabel { x: pair[0].right_x + BREAK_WIDTH / 2, text: format!("⋯{skipped}⋯") }
+        });
+        let mut labels: Vec<AxisLabel> = break_labels.collect();
+        for mut tick in self.segments.iter().flat_map(Segment::ticks) {
+            tick.x = tick.x.min(WIDTH - tick.half_width());
+            if !labels.iter().any(|label| label.overlaps(&tick)) {
+                labels.push(tick);
+            }
+        }
+        labels
     }
 
     /// Returns the number of text lines that the fault labels need.
@@ -211,20 +229,17 @@ impl Segment {
         self.left_x + u64::try_from(offset_ns * width / span_ns).expect("a point of the axis is within the width")
     }
 
-    fn render_ticks(&self, top: u64, bottom: u64) -> Markup {
+    /// Returns the position and the time of each grid line.
+    fn ticks(&self) -> impl Iterator<Item = AxisLabel> {
         let step_micros = self.tick_interval_micros();
         let first_tick_micros = self.start_time.as_micros().div_ceil(step_micros) * step_micros;
         let tick_times_micros = (0..)
-            .map(|n| first_tick_micros + n * step_micros)
+            .map(move |n| first_tick_micros + n * step_micros)
             .take_while(|&micros| micros <= self.end_time.as_micros());
-        html! {
-            @for micros in tick_times_micros {
-                @let time = Duration::from_micros(u64::try_from(micros).expect("a run is shorter than 500,000 years"));
-                @let x = self.x(time);
-                line.grid x1=(x) y1=(top) x2=(x) y2=(bottom) {}
-                text.tick x=(x) y=(bottom + LINE_HEIGHT) text-anchor="middle" { (format_tick(time, step_micros)) }
-            }
-        }
+        tick_times_micros.map(move |micros| {
+            let time = Duration::from_micros(u64::try_from(micros).expect("a run is shorter than 500,000 years"));
+            AxisLabel { x: self.x(time), text: format_tick(time, step_micros) }
+        })
     }
 
     /// Returns the smallest round tick interval, in microseconds, that leaves enough room for the labels.
@@ -240,6 +255,23 @@ impl Segment {
             }
             power_of_ten *= 10;
         }
+    }
+}
+
+/// A text below the axis, centered at `x`.
+#[derive(Debug)]
+struct AxisLabel {
+    x: u64,
+    text: String,
+}
+
+impl AxisLabel {
+    fn half_width(&self) -> u64 {
+        text_width(&self.text) / 2
+    }
+
+    fn overlaps(&self, other: &AxisLabel) -> bool {
+        self.x.abs_diff(other.x) < self.half_width() + other.half_width()
     }
 }
 
@@ -320,6 +352,18 @@ mod tests {
         assert!(x_coordinates.is_sorted(), "{x_coordinates:?}");
         assert!(x_coordinates.iter().all(|x| (PLOT_LEFT..=PLOT_RIGHT).contains(x)), "{x_coordinates:?}");
         assert!(axis.overlaps(ms(150), ms(150)) && !axis.overlaps(ms(10_000), ms(20_000)));
+    }
+
+    #[test]
+    fn labels_neither_overlap_nor_leave_the_figure() {
+        let axis = Axis::covering(vec![(ms(1000), ms(1045)), (ms(1500), ms(1545)), (ms(2700), ms(2725))]);
+        let labels = axis.labels();
+        assert_eq!(labels.iter().filter(|label| label.text.starts_with('⋯')).count(), 2);
+        assert!(labels.len() > 8, "{labels:?}");
+        for (index, label) in labels.iter().enumerate() {
+            assert!(label.x + label.half_width() <= WIDTH, "{label:?}");
+            assert!(!labels[..index].iter().any(|other| other.overlaps(label)), "{labels:?}");
+        }
     }
 
     #[test]

@@ -95,7 +95,7 @@ fn legend(
             visible_operations.len() > counterexample_len,
             "Labeled bars belong to the counterexample. Pale bars are other operations on the same key.",
         ),
-        (has_visible_fault(true), "Shaded areas are faults."),
+        (has_visible_fault(true), "Colored areas are faults."),
         (has_visible_fault(false), "A fault with dashed edges had no effect."),
     ];
     symbols.into_iter().filter(|(is_present, _)| *is_present).map(|(_, meaning)| meaning).collect()
