@@ -110,7 +110,12 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
     let system_name = context.case.system.name;
     if let Some(finding) = typed_finding(context, evidence) {
         let title = finding.title(&finding_context(context));
-        return format!("{}: {system_name} {}", title.name, title.predicate);
+        let predicate = if found_no_value_after_a_read(context, evidence) && title.name == "Stale read" {
+            "found no value after an earlier read had returned a value"
+        } else {
+            title.predicate.as_str()
+        };
+        return format!("{}: {system_name} {predicate}", title.name);
     }
     let anomaly = formatting::truncate(&evidence.anomaly);
     match TITLES.iter().chain(REGISTER_TITLES).find(|(anomaly_name, ..)| *anomaly_name == anomaly) {
@@ -124,6 +129,17 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
         }
         None => format!("{}: {system_name} failed a check", formatting::capitalize(&anomaly.replace('-', " "))),
     }
+}
+
+/// Returns whether the anomalous read found no value, although an earlier read in `evidence` returned a value.
+pub(super) fn found_no_value_after_a_read(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let read_response =
+        |index: u64| context.operation(index).filter(|read| read.f() == "read" && formatting::is_ok(read))?.completion;
+    evidence.culprit.is_some_and(|culprit| {
+        let mut responses = evidence.operations.iter().filter_map(|&index| read_response(index));
+        read_response(culprit).is_some_and(|response| response.value.is_nil())
+            && responses.any(|response| response.index < culprit && !response.value.is_nil())
+    })
 }
 
 /// Describes a violation in complete sentences, without the final period.

@@ -184,9 +184,18 @@ pub(super) fn counterexample_operations<'s, 'a>(
 ) -> Vec<&'s Operation<'a>> {
     let supporting_indices =
         anomaly::typed_finding(context, evidence).map(Finding::supporting_operations).unwrap_or_default();
-    let indices: BTreeSet<u64> =
+    let mut indices: BTreeSet<u64> =
         evidence.operations.iter().copied().chain(evidence.culprit).chain(supporting_indices).collect();
+    // The description of a torn swap names concurrent swaps that the evidence does not list.
+    if evidence.anomaly == "torn-swap" {
+        indices.extend(mentioned_indices(&anomaly::description(context, evidence)));
+    }
     indices.into_iter().filter_map(|index| context.operation(index)).collect()
+}
+
+/// Returns the indices of the operations that `text` refers to as `#index`.
+pub(super) fn mentioned_indices(text: &str) -> impl Iterator<Item = u64> {
+    text.split([' ', '(']).filter_map(|word| word.strip_prefix('#')?.trim_end_matches([',', '.', ')']).parse().ok())
 }
 
 /// Returns a table with one row for each of `operations`.

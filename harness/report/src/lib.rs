@@ -30,6 +30,7 @@ pub mod layout;
 mod anomaly;
 mod availability;
 mod axis;
+mod child_trace;
 mod clocks;
 mod compat;
 pub mod context;

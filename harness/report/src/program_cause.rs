@@ -1,7 +1,8 @@
 //! Builds the report's `Cause` line for real programs.
 //!
-//! netsplit cannot look inside a real program. The line therefore lists only recorded facts, in chronological order:
-//! which node acknowledged the write, which faults affected the nodes, and which node served the read.
+//! netsplit cannot look inside a real program. The line therefore lists recorded facts, in chronological order: which
+//! node acknowledged the write, which faults affected the nodes, and which node served the read. For a stale read
+//! during a partition, the line ends with the conclusion that follows from these facts.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -111,14 +112,78 @@ fn violation_facts(context: &ReportContext<'_>, evidence: &Evidence) -> Option<V
     facts.extend(leader.map(|(at, node)| {
         (at, format!("{node} logged at {} that it had become the leader.", formatting::format_timestamp(at)))
     }));
+    let conclusion = explain_partitioned_read(context, evidence);
     if let (Some([write, _]), &[writer, reader]) = (write_read_pair, nodes.as_slice()) {
         facts.extend(retry_fact(context, writer, write));
         let source = leader.map(|(_, node)| node).filter(|node| *node != reader).unwrap_or(writer);
-        facts.extend(
-            describe_data_flow(context, source, reader, first_start, window_end).map(|sentence| (window_end, sentence)),
-        );
+        let data_flow = describe_data_flow(context, source, reader, first_start, window_end);
+        facts.extend(data_flow.filter(|_| conclusion.is_none()).map(|sentence| (window_end, sentence)));
     }
+    facts.extend(conclusion.map(|sentence| (window_end, sentence)));
     (!facts.is_empty()).then_some(facts)
+}
+
+/// Explains a stale read at a node that was partitioned, for the whole read, from a node that had the newer value.
+fn explain_partitioned_read(context: &ReportContext<'_>, evidence: &Evidence) -> Option<String> {
+    let read = context.operation(evidence.culprit?).filter(|read| read.f() == "read")?;
+    let (reader, response) = (read.invocation.node.as_deref()?, read.completion?);
+    if evidence.anomaly != "stale-read" {
+        return None;
+    }
+    let operations = || evidence.operations.iter().filter_map(|&index| context.operation(index));
+    // The newer value is known from the acknowledgment of its write, or from a read that returned it.
+    let (source, write) = operations()
+        .filter(|source| matches!(source.f(), "read" | "write") && formatting::is_ok(source))
+        .filter_map(|source| {
+            let end = source.completion.filter(|end| end.index < read.index() && end.value != response.value)?;
+            Some((source, operations().find(|write| write.f() == "write" && write.invocation.value == end.value)?))
+        })
+        .max_by_key(|(source, _)| source.completed_at)?;
+    let source_node = source.invocation.node.as_deref().filter(|node| *node != reader)?;
+    let is_partitioned = context.faults().any(|fault| {
+        fault.start_time <= read.invocation.time
+            && response.time < fault.end_time
+            && context.case.schedule.iter().any(|step| {
+                step.id == fault.step_id
+                    && step.fault.family() == "partition"
+                    && step.fault.blocks(&message_trace::target_hosts(context, step), source_node, reader)
+            })
+    });
+    if !is_partitioned {
+        return None;
+    }
+    let verb = if source.f() == "read" { "returned" } else { "acknowledged" };
+    let conclusion = if received_no_peer_data(context, reader, write.invocation.time, response.time) {
+        format!(
+            "No data from another node had reached {reader} since write #{} started, so {reader} responded from its \
+             own outdated state",
+            write.index()
+        )
+    } else {
+        format!("{reader} responded without the newer value")
+    };
+    Some(format!(
+        "During #{}, {reader} could not reach {source_node}, which had already {verb} the newer value. {conclusion} \
+         instead of failing or waiting.",
+        read.index()
+    ))
+}
+
+/// Returns whether the message log shows that only clients delivered data to `node` between `from` and `to`.
+fn received_no_peer_data(context: &ReportContext<'_>, node: &str, from: Duration, to: Duration) -> bool {
+    let messages = &context.recording.record.messages;
+    let time = |message: &Message| Duration::from_nanos(message.time_ns);
+    let is_peer_data = |message: &Message| {
+        let [sender, receiver] = [message.from, message.to].map(|host| message_trace::host_name(context, host));
+        message.what == MessageEvent::Deliver
+            && message.size_bytes > 0
+            && (from..=to).contains(&time(message))
+            && receiver == node
+            && ![node, CLIENTS].contains(&sender)
+    };
+    // A real-time run does not record the traffic between nodes, and a message log can end early.
+    let is_recorded = !context.case.is_nondeterministic() && messages.iter().any(|message| time(message) >= to);
+    is_recorded && !messages.iter().any(is_peer_data)
 }
 
 /// If the operation blamed for the violation is a read, returns the last write acknowledged before that read started,

@@ -4,7 +4,7 @@ use netsplit_runtime::catalog::DeliberateBug;
 
 use super::context::ReportContext;
 use super::mechanism::{self, Cause};
-use super::{fault_analysis, fixes, formatting, guarantee, headline, program_cause, value_trace};
+use super::{child_trace, fault_analysis, fixes, formatting, guarantee, headline, program_cause, value_trace};
 use crate::judge::Overall;
 
 /// The label and the text of a summary line.
@@ -41,7 +41,13 @@ fn explanation_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
         }
         (None, None) => None,
     };
-    let recorded_cause = value_trace::describe_facts(context).or_else(|| program_cause::cause_line(context));
+    let recorded_facts = [
+        child_trace::describe_placement(context),
+        // An overlapping read matters only to nodes that can cache its result.
+        context.case.system.redis.and_then(|_| value_trace::describe_overlapping_read(context)),
+        value_trace::describe_facts(context).or_else(|| program_cause::cause_line(context)),
+    ];
+    let recorded_cause = recorded_facts.into_iter().flatten().reduce(|text, next| format!("{text} {next}"));
     let cause = match (design_cause, recorded_cause) {
         (Some(design_cause), Some(recorded_cause)) => Some(format!("{recorded_cause} {design_cause}")),
         (design_cause, recorded_cause) => design_cause.or(recorded_cause),

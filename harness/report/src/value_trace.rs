@@ -30,6 +30,8 @@ pub(super) struct Fact<'r> {
 pub(super) enum FactKind<'r> {
     /// Exactly these running nodes held the value when the write was acknowledged.
     Acknowledged { write: u64, holders: Vec<&'r str> },
+    /// These nodes applied the value after the acknowledgment, and held it until they stopped.
+    Replicated { nodes: Vec<&'r str> },
     /// The node reported a leading role that differs from its previous role.
     Elected { node: &'r str, role: String },
     /// The last running nodes that held the value discarded it or stopped, all at the same time. No node held it again
@@ -52,6 +54,9 @@ impl fmt::Display for Fact<'_> {
                     "At {timestamp}, when #{write} was acknowledged, {only_prefix}{} had applied it.",
                     formatting::format_list(holders)
                 )
+            }
+            FactKind::Replicated { nodes } => {
+                write!(f, "By {timestamp}, {} had also applied it.", formatting::format_list(nodes))
             }
             FactKind::Elected { node, role } => write!(f, "At {timestamp}, {node} became {role}."),
             FactKind::Dropped { nodes, has_stopped: true } => {
@@ -86,6 +91,32 @@ impl fmt::Display for Fact<'_> {
 pub(super) fn describe_facts(context: &ReportContext<'_>) -> Option<String> {
     let (_, facts) = collect_facts(context)?;
     Some(facts.iter().map(Fact::to_string).collect::<Vec<_>>().join(" "))
+}
+
+/// For a stale read, names an earlier read at the same node that overlapped the newer write and returned the old value.
+pub(super) fn describe_overlapping_read(context: &ReportContext<'_>) -> Option<String> {
+    let (_, evidence) = context.counterexample().filter(|(_, evidence)| evidence.anomaly == "stale-read")?;
+    let stale_read = context.operation(evidence.culprit?).filter(|read| read.f() == "read")?;
+    let (node, old_value) = (stale_read.invocation.node.as_deref()?, &stale_read.completion?.value);
+    let write = find_missed_write(context, evidence).filter(|_| !old_value.is_nil())?;
+    let write_end = write.completion?.index;
+    let overlapping_reads = context.operations.iter().filter(|read| {
+        read.f() == "read"
+            && formatting::is_ok(read)
+            && read.invocation.key == stale_read.invocation.key
+            && read.invocation.node.as_deref() == Some(node)
+            && read.index() < write_end
+            && read
+                .completion
+                .is_some_and(|end| (write.index()..stale_read.index()).contains(&end.index) && end.value == *old_value)
+    });
+    let read = overlapping_reads.max_by_key(|read| read.completed_at)?;
+    Some(format!(
+        "An earlier read at {node}, #{}, overlapped write #{} and returned the old value at {}.",
+        read.index(),
+        write.index(),
+        formatting::format_timestamp(context.end_time(read))
+    ))
 }
 
 /// Returns the missing value and the facts about it in chronological order.
@@ -176,6 +207,7 @@ fn trace_lost_value<'r>(
     let (ack_time, read_end) = (write.completion?.time, context.end_time(read));
     let mut copies = ValueCopies::default();
     let (mut holders, mut losses) = (BTreeSet::new(), Vec::new());
+    let mut apply_times: BTreeMap<&str, Duration> = BTreeMap::new();
     let mut roles: BTreeMap<&str, &str> = BTreeMap::new();
     let mut elections: Vec<(Duration, &str, String)> = Vec::new();
     for state in context.states().iter().filter(|state| state.at <= read_end) {
@@ -192,6 +224,8 @@ fn trace_lost_value<'r>(
             holders = copies.holders();
         } else if was_held && !copies.holders().contains(&*state.node) {
             losses.push(state);
+        } else if !was_held && copies.holders().contains(&*state.node) {
+            apply_times.insert(&state.node, state.at);
         }
     }
     let drop_fact = final_loss_fact(context, &losses).filter(|_| copies.holders().is_empty() && !holders.is_empty())?;
@@ -203,6 +237,13 @@ fn trace_lost_value<'r>(
     let recent_elections = elections.into_iter().rev();
     let mut facts: Vec<Fact<'_>> =
         recent_elections.map(|(at, node, role)| Fact { at, kind: FactKind::Elected { node, role } }).collect();
+    if let FactKind::Dropped { nodes, has_stopped: true } = &drop_fact.kind {
+        apply_times.retain(|node, _| nodes.contains(node) && !holders.contains(node));
+        if let Some(&at) = apply_times.values().max() {
+            let kind = FactKind::Replicated { nodes: apply_times.into_keys().collect() };
+            facts.insert(facts.partition_point(|fact| fact.at <= at), Fact { at, kind });
+        }
+    }
     let kind = FactKind::Acknowledged { write: write.index(), holders: holders.into_iter().collect() };
     facts.insert(facts.partition_point(|fact| fact.at <= ack_time), Fact { at: ack_time, kind });
     facts.push(drop_fact);

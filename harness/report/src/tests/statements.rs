@@ -65,6 +65,12 @@ fn check_fact(context: &ReportContext<'_>, value: &str, Fact { at, kind }: &Fact
             assert_eq!(*reported_holders, nodes_with_value(context, value, at));
             "acknowledged"
         }
+        FactKind::Replicated { nodes } => {
+            let holders = nodes_with_value(context, value, at);
+            assert!(!nodes.is_empty() && nodes.iter().all(|node| holders.contains(node)));
+            // This fact supplements the acknowledgment, and only some runs have it.
+            "acknowledged"
+        }
         FactKind::Elected { node, role } => {
             let role = role.replace(" (", ", ").replace(')', "");
             assert!(state_changes_of(node).contains(&&StateChange::Role(role)));

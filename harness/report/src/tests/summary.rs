@@ -6,7 +6,7 @@ use super::*;
 use crate::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::plan::Config;
-use crate::program_cause;
+use crate::{anomaly, counterexample, program_cause, value_trace};
 use netsplit_programs::cluster::built_in::BUILT_IN_CLUSTERS;
 
 fn summary_line(sample: &SampleRun, label: &str) -> Option<String> {
@@ -45,6 +45,80 @@ fn no_value_is_called_the_newest_after_concurrent_writes() {
     let cause = summary_line(&stale_read_after_two_writes(130), "Cause").unwrap();
     assert_eq!(cause, "At 0.200 s, when #4 started, the value of #2 was visible on n2 but not on n1.");
     assert_eq!(summary_line(&stale_read_after_two_writes(110), "Cause"), None);
+}
+
+#[test]
+fn an_earlier_read_is_named_only_if_it_overlapped_the_newer_write() {
+    let describe = |read_end_ms: u64| {
+        let mut events = vec![
+            (100, 1, Kind::Invoke, "write", Value::from("old")),
+            (120, 1, Kind::Ok, "write", Value::from("old")),
+            (122, 3, Kind::Invoke, "read", Value::Nil),
+            (read_end_ms, 3, Kind::Ok, "read", Value::from("old")),
+            (130, 2, Kind::Invoke, "write", Value::from("new")),
+            (140, 2, Kind::Ok, "write", Value::from("new")),
+            (200, 3, Kind::Invoke, "read", Value::Nil),
+            (220, 3, Kind::Ok, "read", Value::from("old")),
+        ];
+        events.sort_by_key(|event| event.0);
+        let history = build_history(&events);
+        let (operations, legal) = (vec![0, if read_end_ms < 130 { 4 } else { 3 }, 6], vec!["\"new\"".into()]);
+        let evidence = Evidence { operations, culprit: Some(6), legal, ..stale_read_evidence("a") };
+        let results = build_results(&history, Overall::Invalid, Verdict::Invalid(vec![evidence]));
+        value_trace::describe_overlapping_read(&ReportContext::new(&SampleRun::new(history, results).report()))
+    };
+    let expected = "An earlier read at n1, #2, overlapped write #3 and returned the old value at 0.150 s.";
+    assert_eq!(describe(150).as_deref(), Some(expected));
+    assert_eq!(describe(125), None);
+}
+
+#[test]
+fn operations_that_a_description_mentions_are_found() {
+    let text = "Snapshot #20 shows \"a#1\", which #12 created. Swaps #16, #17 (#18) and #19.";
+    assert_eq!(counterexample::mentioned_indices(text).collect::<Vec<_>>(), [20, 12, 16, 17, 18, 19]);
+}
+
+#[test]
+fn a_stale_read_is_blamed_on_a_partition_only_if_the_partition_spans_the_read() {
+    let cause = |end_ms: u64| {
+        let mut sample = stale_read_after_two_writes(130);
+        let etcd = BUILT_IN_CLUSTERS.iter().find(|server| server.name == "etcd").unwrap();
+        sample.case.plan.cluster = Some(etcd.cluster());
+        for event in &mut sample.recording.history.events[4..] {
+            event.node = Some("n2".into());
+        }
+        let fault = Fault::Cut { sides: vec![vec!["n1".into()], vec!["n2".into()]], kind: CutKind::Drop };
+        sample.case.plan.schedule = vec![Step { id: 1, at_ms: 125, lasts_ms: end_ms - 125, mid_sync: false, fault }];
+        sample.results.effects[0].window_ms = (125, end_ms);
+        program_cause::cause_line(&ReportContext::new(&sample.report())).unwrap()
+    };
+    let conclusion = "During #4, n2 could not reach n1, which had already acknowledged the newer value. n2 responded \
+                      without the newer value instead of failing or waiting.";
+    assert!(cause(300).ends_with(conclusion), "{}", cause(300));
+    assert!(!cause(210).contains("could not reach"), "{}", cause(210));
+}
+
+#[test]
+fn nodes_that_applied_a_write_after_its_acknowledgment_are_named() {
+    let kind = value_trace::FactKind::Replicated { nodes: vec!["n1", "n3"] };
+    let fact = value_trace::Fact { at: Duration::from_millis(685), kind };
+    assert_eq!(fact.to_string(), "By 0.685 s, n1 and n3 had also applied it.");
+}
+
+#[test]
+fn a_read_without_a_value_is_distinguished_from_a_read_of_an_old_value() {
+    for (response, expected) in [(Value::Nil, true), (Value::from("old"), false)] {
+        let history = build_history(&[
+            (100, 1, Kind::Invoke, "read", Value::Nil),
+            (120, 1, Kind::Ok, "read", Value::from("new")),
+            (130, 1, Kind::Invoke, "read", Value::Nil),
+            (140, 1, Kind::Ok, "read", response),
+        ]);
+        let evidence = Evidence { operations: vec![0, 2], culprit: Some(2), ..stale_read_evidence("a") };
+        let results = build_results(&history, Overall::Invalid, Verdict::Invalid(vec![evidence.clone()]));
+        let sample = SampleRun::new(history, results);
+        assert_eq!(anomaly::found_no_value_after_a_read(&ReportContext::new(&sample.report()), &evidence), expected);
+    }
 }
 
 #[test]
