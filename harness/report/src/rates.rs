@@ -140,7 +140,7 @@ pub(super) fn render_run_chart(
             desc id=(format!("{id}-desc")) { (axis.describe()) " The table below has the same data." }
             (axis.render_bands(context, 4, bottom))
             (axis.render_ticks(4, bottom))
-            line.heal x1=(axis.x(heal_time)) y1="4" x2=(axis.x(heal_time)) y2=(bottom) { title { "end of all faults" } }
+            line.heal x1=(axis.x(heal_time)) y1="4" x2=(axis.x(heal_time)) y2=(bottom) { title { "end of the main phase" } }
             (plot)
         }
     }

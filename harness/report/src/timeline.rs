@@ -62,7 +62,7 @@ pub(super) fn render_figure(
             (axis.render_bands(context, 4, bottom))
             (axis.render_ticks(4, bottom))
             @if axis.overlaps(heal_time, heal_time) {
-                line.heal x1=(axis.x(heal_time)) y1="4" x2=(axis.x(heal_time)) y2=(bottom) { title { "end of all faults" } }
+                line.heal x1=(axis.x(heal_time)) y1="4" x2=(axis.x(heal_time)) y2=(bottom) { title { "end of the main phase" } }
             }
             @for lane in &lanes { (render_lane(context, &axis, evidence, scope, lane)) }
         }

@@ -4,6 +4,8 @@
 //! records its meaning here. Annotations are not part of a run's digest.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
 
 /// The reason why a client's request failed, for the reasons that checks distinguish.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,6 +53,34 @@ impl Role {
     }
 }
 
+/// A change in where a supervised child process runs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PlacementChange {
+    /// The node started the child.
+    Started,
+    /// The node started the child because it considered the given node down.
+    Restarted(Arc<str>),
+    /// The node started the child with the state that the given node handed off.
+    Moved(Arc<str>),
+    /// The node was already running the child when the given node handed off its state.
+    Conflicted(Arc<str>),
+    /// The node stopped the child after a handoff.
+    Stopped,
+}
+
+/// A [`PlacementChange`] that a node reported.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PlacementEvent {
+    /// The simulated time of the change.
+    pub at: Duration,
+    /// The node that reported the change.
+    pub node: Arc<str>,
+    /// The name of the child process.
+    pub child: String,
+    /// The change.
+    pub change: PlacementChange,
+}
+
 /// The annotations of one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -61,4 +91,6 @@ pub struct Annotations {
     pub roles: BTreeMap<String, Role>,
     /// The version numbers of stored values, keyed by the index of the node state that reports the value.
     pub versions: BTreeMap<usize, u64>,
+    /// The starts, handoffs and stops of supervised child processes, in order.
+    pub placements: Vec<PlacementEvent>,
 }

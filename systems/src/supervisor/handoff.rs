@@ -10,6 +10,7 @@ use super::buggy::Rule;
 use super::children::{JobIds, MergeStrategy};
 use super::placement::{ClusterView, PlacementAction};
 use super::{JOB_LABEL, Reply, Request, Supervisor, job_key};
+use crate::annotations::PlacementChange;
 use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::node::disk::DiskError;
 use crate::node::spawn;
@@ -57,6 +58,7 @@ impl Supervisor {
     async fn restart_child(&self, child: &str, last_node: Option<&Arc<str>>) {
         let reason = last_node.map_or_else(String::new, |node| format!(" because its node {node} is down"));
         tracing::info!("starts {child}{reason}");
+        self.report_placement(child, last_node.cloned().map_or(PlacementChange::Started, PlacementChange::Restarted));
         self.ok_or_fail_stop(self.children.start(child)).await;
         self.announce_running_children();
     }
@@ -92,6 +94,7 @@ impl Supervisor {
         self.report_acknowledged_jobs(&assigned_node, &child, &jobs);
         if self.ok_or_fail_stop(self.children.stop_if_unchanged(&child, &snapshot)).await {
             tracing::info!("hands off {child} to {assigned_node} and stops it");
+            self.report_placement(&child, PlacementChange::Stopped);
             self.announce_running_children();
         }
     }
@@ -103,16 +106,28 @@ impl Supervisor {
         // Deliberate bug in `supervisor-replaces`.
         let merge_strategy =
             if self.disabled_rule == Some(Rule::MergeState) { MergeStrategy::Replace } else { MergeStrategy::Merge };
-        tracing::info!("{} {child} with the state from {sender}", if was_running { "merges" } else { "starts" });
+        let (action, change) = match (was_running, merge_strategy) {
+            (false, _) => ("starts", PlacementChange::Moved(sender.into())),
+            (true, MergeStrategy::Merge) => ("merges", PlacementChange::Conflicted(sender.into())),
+            (true, MergeStrategy::Replace) => ("overwrites", PlacementChange::Conflicted(sender.into())),
+        };
+        tracing::info!("{action} {child} with the state from {sender}");
+        self.report_placement(child, change);
         self.ok_or_fail_stop(self.children.take_over(child, jobs, merge_strategy)).await;
         self.announce_running_children();
         self.sync().await;
+    }
+
+    /// Records a change in where `child` runs, for use in reports.
+    fn report_placement(&self, child: &str, change: PlacementChange) {
+        self.monitor.report_placement(&self.node_id, child, change);
     }
 
     /// Starts a child on this node, unless it is already running somewhere.
     async fn handle_start(&self, child: &str) -> Reply {
         if self.cluster_view().locate_child(child).is_none() {
             tracing::info!("starts {child}");
+            self.report_placement(child, PlacementChange::Started);
             self.ok_or_fail_stop(self.children.start(child)).await;
             self.announce_running_children();
         }

@@ -113,7 +113,7 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     Column {
         name: "Converged",
         about: "Runs in which all nodes returned the same final values, and the longest time from the end of the faults to \
-                the last final read. The final reads start one second after the faults end.",
+                the last final read. The final reads start at least one second after the faults end.",
         text: format_convergence,
         key: Some(|aggregate| fraction(aggregate.converged.0)),
     },

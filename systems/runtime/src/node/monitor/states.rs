@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::InvariantMonitor;
-use crate::annotations::{Annotations, Role};
+use crate::annotations::{Annotations, PlacementChange, PlacementEvent, Role};
 #[doc(hidden)]
 pub use crate::compat::in_node_monitor_states::*;
 use crate::net::message_log;
@@ -73,6 +73,13 @@ impl InvariantMonitor {
         };
         self.lock_state().annotations.roles.insert(text.clone(), role);
         self.record_role(node, text);
+    }
+
+    /// Reports that `node` started, took over or stopped the supervised process `child`.
+    #[doc(hidden)]
+    pub fn report_placement(&self, node: &Arc<str>, child: &str, change: PlacementChange) {
+        let event = PlacementEvent { at: message_log::now(), node: node.clone(), child: child.to_owned(), change };
+        self.lock_state().annotations.placements.push(event);
     }
 
     fn record_change(&self, node: &Arc<str>, change: StateChange) {
