@@ -47,7 +47,10 @@ pub(super) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
 
 fn build_table(context: &ReportContext<'_>) -> CaptionedTable {
     let headings = ["fault and node", "requests", "ok", "fail", "info", "success rate"];
-    let mut table = CaptionedTable::new_numeric("Requests during each fault, by node", &headings);
+    let mut table = CaptionedTable::new_numeric(
+        "Requests that overlap each fault, including its first and last instant, by node",
+        &headings,
+    );
     for (window, fault) in context.results.stats.windows.iter().zip(context.faults()) {
         for (node, summary) in &window.per_node {
             let counts = [total_operations(summary), summary.ok, summary.fail, summary.info];

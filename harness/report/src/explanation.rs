@@ -4,6 +4,8 @@
 //! from the operations, adding timestamps and real-time ordering constraints: an operation that starts after another
 //! operation completes must take effect after it (Herlihy & Wing 1990).
 
+use std::time::Duration;
+
 use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_runtime::system::Level;
 
@@ -58,7 +60,8 @@ fn explain_missing_element(
     let (element, read_start) = (formatting::truncate(&add_op.invocation.value.to_string()), read_op.invocation.time);
     let allows_stale_reads =
         matches!(context.case.applicable_claim().level, Level::Eventual | Level::Causal | Level::Timeline);
-    let start_condition = if allows_stale_reads {
+    let has_settled = read_start >= Duration::from_millis(context.case.settled_ms());
+    let start_condition = if allows_stale_reads || has_settled {
         "starts after the cluster has settled".to_owned()
     } else {
         format!("starts after {}", formatting::format_timestamp(ack_time))
@@ -110,8 +113,8 @@ fn explain_linearizability_violation(
     steps
 }
 
-/// Describes an operation's request and outcome, for example `#2: At 0.120 s, process 4 sent write "k2" "x" to n1. The
-/// response at 0.125 s was ok.`
+/// Describes an operation's request and outcome, for example `#2: At 0.120 s, process 4 sent write "k2" "x". The
+/// response from n1 at 0.125 s was ok.`
 fn describe_operation(operation: &Operation<'_>) -> String {
     let request = formatting::truncate(&formatting::format_request(operation));
     let node = operation.invocation.node.as_deref().unwrap_or("the system");
@@ -120,15 +123,17 @@ fn describe_operation(operation: &Operation<'_>) -> String {
         (Outcome::Ok(_), Some(event)) => {
             let response = formatting::format_response(operation)
                 .map_or_else(|| "ok".to_owned(), |response| formatting::truncate(&response));
-            format!("The response at {} was {response}.", formatting::format_timestamp(event.time))
+            format!("The response from {node} at {} was {response}.", formatting::format_timestamp(event.time))
         }
         (Outcome::Fail, Some(event)) => {
             format!("It failed at {} and had no effect.", formatting::format_timestamp(event.time))
         }
         _ => "Its outcome is unknown, so it may take effect at any later time, or never.".to_owned(),
     };
+    // After a redirect, the history names the node that responded, which is not the node that was asked first.
+    let destination = if formatting::is_ok(operation) { String::new() } else { format!(" to {node}") };
     format!(
-        "#{}: At {start_time}, process {} sent {request} to {node}. {outcome_text}",
+        "#{}: At {start_time}, process {} sent {request}{destination}. {outcome_text}",
         operation.index(),
         operation.process()
     )

@@ -130,7 +130,7 @@ fn describe_outcome(context: &ReportContext<'_>, experiment: &Experiment) -> Str
         (_, Overall::Invalid | Overall::Liveness)
             if Signature::from_results(context.case, context.results).len() > 1 =>
         {
-            "one of the violations disappears".to_owned()
+            "at least one of the violations disappears".to_owned()
         }
         (_, Overall::Unknown) => "this violation is not found".to_owned(),
         // Nodes that do not respond can neither confirm nor rule out data loss.

@@ -139,17 +139,32 @@ fn explain_partitioned_read(context: &ReportContext<'_>, evidence: &Evidence) ->
             Some((source, operations().find(|write| write.f() == "write" && write.invocation.value == end.value)?))
         })
         .max_by_key(|(source, _)| source.completed_at)?;
-    let source_node = source.invocation.node.as_deref().filter(|node| *node != reader)?;
-    let is_partitioned = context.faults().any(|fault| {
-        fault.start_time <= read.invocation.time
-            && response.time < fault.end_time
-            && context.case.schedule.iter().any(|step| {
-                step.id == fault.step_id
-                    && step.fault.family() == "partition"
-                    && step.fault.blocks(&message_trace::target_hosts(context, step), source_node, reader)
-            })
-    });
-    if !is_partitioned {
+    let is_partitioned_from = |peer: &str| {
+        context.faults().any(|fault| {
+            fault.start_time <= read.invocation.time
+                && response.time < fault.end_time
+                && context.case.schedule.iter().any(|step| {
+                    step.id == fault.step_id
+                        && step.fault.family() == "partition"
+                        && step.fault.blocks(&message_trace::target_hosts(context, step), peer, reader)
+                })
+        })
+    };
+    let source_node = source.invocation.node.as_deref()?;
+    if source_node == reader {
+        let mut peers = peer_senders(context, reader, source.invocation.time, context.end_time(source));
+        let peer = peers.find(|peer| is_partitioned_from(peer))?;
+        return received_no_peer_data(context, reader, read.invocation.time, response.time).then(|| {
+            format!(
+                "{reader} received data from {peer} during #{}. During #{}, {reader} could not reach {peer} and \
+                 received no data from any other node, so {reader} responded from its own outdated state instead of \
+                 failing or waiting.",
+                source.index(),
+                read.index()
+            )
+        });
+    }
+    if !is_partitioned_from(source_node) {
         return None;
     }
     let verb = if source.f() == "read" { "returned" } else { "acknowledged" };
@@ -169,21 +184,30 @@ fn explain_partitioned_read(context: &ReportContext<'_>, evidence: &Evidence) ->
     ))
 }
 
+/// Returns the sender of each message that delivered data from another node to `node` between `from` and `to`.
+fn peer_senders<'c>(
+    context: &'c ReportContext<'_>,
+    node: &'c str,
+    from: Duration,
+    to: Duration,
+) -> impl Iterator<Item = &'c str> {
+    context.recording.record.messages.iter().filter_map(move |message| {
+        let [sender, receiver] = [message.from, message.to].map(|host| message_trace::host_name(context, host));
+        let is_peer_data = message.what == MessageEvent::Deliver
+            && message.size_bytes > 0
+            && (from..=to).contains(&Duration::from_nanos(message.time_ns))
+            && receiver == node
+            && ![node, CLIENTS].contains(&sender);
+        is_peer_data.then_some(sender)
+    })
+}
+
 /// Returns whether the message log shows that only clients delivered data to `node` between `from` and `to`.
 fn received_no_peer_data(context: &ReportContext<'_>, node: &str, from: Duration, to: Duration) -> bool {
-    let messages = &context.recording.record.messages;
-    let time = |message: &Message| Duration::from_nanos(message.time_ns);
-    let is_peer_data = |message: &Message| {
-        let [sender, receiver] = [message.from, message.to].map(|host| message_trace::host_name(context, host));
-        message.what == MessageEvent::Deliver
-            && message.size_bytes > 0
-            && (from..=to).contains(&time(message))
-            && receiver == node
-            && ![node, CLIENTS].contains(&sender)
-    };
+    let is_late = |message: &Message| Duration::from_nanos(message.time_ns) >= to;
     // A real-time run does not record the traffic between nodes, and a message log can end early.
-    let is_recorded = !context.case.is_nondeterministic() && messages.iter().any(|message| time(message) >= to);
-    is_recorded && !messages.iter().any(is_peer_data)
+    let is_recorded = !context.case.is_nondeterministic() && context.recording.record.messages.iter().any(is_late);
+    is_recorded && peer_senders(context, node, from, to).next().is_none()
 }
 
 /// If the operation blamed for the violation is a read, returns the last write acknowledged before that read started,
@@ -208,7 +232,9 @@ fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) ->
         f @ ("write" | "add" | "broadcast" | "enqueue" | "increment") => ("acknowledged", f),
         _ => ("responded to", "operation"),
     };
-    Some((at, format!("{node} {verb} {noun} #{} at {}.", operation.index(), formatting::format_timestamp(at))))
+    // The history has the time at which the client received the response, which is later than the node's action.
+    let received_at = formatting::format_timestamp(at);
+    Some((at, format!("{node} {verb} {noun} #{} (response received at {received_at}).", operation.index())))
 }
 
 /// Describes a fault. A partition is described from the perspective of the most isolated node in `nodes`.

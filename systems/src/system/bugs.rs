@@ -268,8 +268,8 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
     bug!(
         "supervisor-both-stay",
         "supervisor/handoff.rs",
-        "when two nodes run the same child process, neither node stops its instance. An instance can lack jobs that \
-         the other instance completed"
+        "when two nodes run the same child process, neither node stops its instance. A job can then go to one \
+         instance and a later read to the other instance, which lacks the job"
     ),
     bug!(
         "supervisor-no-fsync",
@@ -344,8 +344,9 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
     bug!(
         "two-phase-commit-forgetful",
         "shortener/atomic_commit/coordinator.rs",
-        "the coordinator does not save its commit decision to disk. After a restart, it can tell the remaining \
-         participants to abort a transaction that others have committed"
+        "the coordinator, which is the node that received the transaction, does not save its commit decision to disk. \
+         If a participant misses the decision and the coordinator then restarts, that participant can be told to \
+         abort while the others have committed"
     ),
     bug!(
         "two-phase-commit-impatient",

@@ -1,5 +1,6 @@
 //! Tests of the summary at the top of a report.
 
+use netsplit_runtime::net::message_log::{Message, MessageEvent, MessageLog};
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::*;
@@ -96,6 +97,36 @@ fn a_stale_read_is_blamed_on_a_partition_only_if_the_partition_spans_the_read() 
                       without the newer value instead of failing or waiting.";
     assert!(cause(300).ends_with(conclusion), "{}", cause(300));
     assert!(!cause(210).contains("could not reach"), "{}", cause(210));
+}
+
+#[test]
+fn a_node_that_relied_on_an_unreachable_peer_responded_from_its_own_state() {
+    let cause = |delivery_times_ms: &[u64]| {
+        let mut sample = stale_read_after_two_writes(130);
+        let etcd = BUILT_IN_CLUSTERS.iter().find(|server| server.name == "etcd").unwrap();
+        sample.case.plan.cluster = Some(etcd.cluster());
+        let fault = Fault::Cut { sides: vec![vec!["n1".into()], vec!["n2".into()]], kind: CutKind::Drop };
+        sample.case.plan.schedule = vec![Step { id: 1, at_ms: 150, lasts_ms: 150, mid_sync: false, fault }];
+        sample.results.effects[0].window_ms = (150, 300);
+        let delivery_from_n2 = |time_ms: &u64| Message {
+            time_ns: time_ms * 1_000_000,
+            from: 1,
+            to: 0,
+            port: 4000,
+            dialled: false,
+            what: MessageEvent::Deliver,
+            size_bytes: 10,
+        };
+        let messages = delivery_times_ms.iter().map(delivery_from_n2).collect();
+        sample.recording.record = MessageLog { hosts: vec!["n1".into(), "n2".into()], messages };
+        program_cause::cause_line(&ReportContext::new(&sample.report())).unwrap()
+    };
+    let text = cause(&[135, 310]);
+    assert!(text.contains("n1 served read #4 (response received at 0.220 s)."), "{text}");
+    assert!(text.contains("n1 received data from n2 during #2. During #4, n1 could not reach n2"), "{text}");
+    for delivery_times_ms in [&[310][..], &[135, 210, 310]] {
+        assert!(!cause(delivery_times_ms).contains("own outdated state"), "{delivery_times_ms:?}");
+    }
 }
 
 #[test]
