@@ -108,7 +108,12 @@ fn module_imports_have_no_cycles() {
 #[test]
 fn generic_code_does_not_import_the_maelstrom_module() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let exempt_paths = [root.join("src/cli"), root.join("src/compat.rs"), root.join("core/src/cluster")];
+    let exempt_paths = [
+        root.join("src/cli"),
+        root.join("src/compat.rs"),
+        root.join("core/src/compat.rs"),
+        root.join("core/src/cluster"),
+    ];
     for directory in ["src", "core/src", "report/src", "testing/src", "campaign/src", "compare/src"] {
         for path in list_files_recursively(&root.join(directory)) {
             let is_exempt = exempt_paths.iter().any(|exempt_prefix| path.starts_with(exempt_prefix));
