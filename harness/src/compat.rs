@@ -13,13 +13,13 @@ pub use netsplit_core::plan::{case, default_mix as suited, schedule, seeds};
 #[doc(hidden)]
 pub use netsplit_core::recording::{digest, transcript};
 #[doc(hidden)]
-pub use netsplit_core::simulate::{direct, redis_kind, redis_server};
+pub use netsplit_core::simulate::{redis_kind, redis_server};
 #[doc(hidden)]
 pub use netsplit_programs::maelstrom;
 #[doc(hidden)]
 pub use netsplit_report::table as sheet;
 #[doc(hidden)]
-pub use netsplit_testing::explore;
+pub use netsplit_testing::{direct, explore};
 
 #[doc(hidden)]
 pub use crate::{capsule as store, cli as program, pipeline as trial};
@@ -166,4 +166,15 @@ pub(crate) mod in_browse_index {
 /// Old names of items in `crate::serve`.
 pub(crate) mod in_serve {
     pub use crate::serve::directory as folder;
+}
+
+#[cfg(test)]
+mod tests {
+    use std::any::type_name;
+
+    #[test]
+    fn the_old_path_of_the_direct_module_has_the_old_names() {
+        assert_eq!(type_name::<crate::direct::Driven>(), type_name::<crate::simulate::direct::DriveOutcome>());
+        assert_eq!(type_name::<crate::direct::Trouble>(), type_name::<crate::simulate::direct::FaultConfig>());
+    }
 }
