@@ -130,7 +130,7 @@ fn describe_operation(operation: &Operation<'_>) -> String {
         }
         _ => "Its outcome is unknown, so it may take effect at any later time, or never.".to_owned(),
     };
-    // After a redirect, the history names the node that responded, which is not the node that was asked first.
+    // After a redirect, the history names the node that responded, not the node that first received the request.
     let destination = if formatting::is_ok(operation) { String::new() } else { format!(" to {node}") };
     format!(
         "#{}: At {start_time}, process {} sent {request}{destination}. {outcome_text}",

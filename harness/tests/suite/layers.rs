@@ -34,7 +34,7 @@ fn import_graph(directory: &str) -> ImportGraph {
             path.strip_prefix(&src_dir).expect("it is below").to_string_lossy().replace(".rs", "").replace('\\', "/");
         let is_test = relative_path.split('/').any(|part| part == "tests");
         let top_module = relative_path.split('/').next().expect("a path has a part").to_owned();
-        // `compat` holds only aliases, which the modules that it names re-export.
+        // `compat` holds only aliases. Other modules re-export these aliases, but do not depend on them.
         if !is_test && !["lib", "main", "compat"].contains(&top_module.as_str()) {
             let text = fs::read_to_string(&path).expect("source is text");
             imports.entry(top_module).or_default().extend(imported_modules(&text));
