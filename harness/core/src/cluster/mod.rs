@@ -9,6 +9,7 @@
 //! | [`template`], [`words`] | Strings and commands with placeholders |
 //! | [`request`], [`request_config`] | A request and its serialized form |
 //! | [`clients`] | The workload tables, the client program and the retry settings |
+//! | [`application`] | The services, actions and checks of an application |
 //! | [`maelstrom`] | The options for Maelstrom nodes |
 //! | [`built_in`] | The description of a built-in server |
 //! | [`nodes`], [`node_program`] | The names, addresses and programs of the nodes |
@@ -16,6 +17,7 @@
 //! | `identity` | The hashes of programs and files, which a capsule stores |
 //! | `version` | The client behavior of each plan format |
 
+pub mod application;
 pub mod built_in;
 pub mod clients;
 mod identity;
@@ -37,6 +39,7 @@ use std::time::Duration;
 use netsplit_runtime::system::Level;
 use serde::{Deserialize, Serialize};
 
+use application::Application;
 use clients::{ClientProgram, Counter, Discover, Lists, Registers, Retry, Set, Transactions};
 pub use identity::{
     ProgramDigests, describe_program_changes, file_digest, file_digests, find_installed_program, list_recursively,
@@ -182,6 +185,9 @@ pub struct ProgramCluster {
     /// request tables above.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub maelstrom: Option<Maelstrom>,
+    /// The services, actions and checks of an application. A config file has these keys at its top level.
+    #[serde(default, skip_serializing_if = "Application::is_empty")]
+    pub application: Application,
 }
 
 impl ProgramCluster {

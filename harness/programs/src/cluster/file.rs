@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use netsplit_checker::txn::Model;
+use netsplit_core::cluster::application::Application;
 use serde::Deserialize;
 use toml::de::{DeTable, DeValue, Deserializer, ValueDeserializer};
 
@@ -100,7 +101,9 @@ pub(crate) fn parse(text: &str) -> Result<ProgramCluster, (usize, String)> {
     let document = table.get_ref().clone();
     check_top_level(&document).map_err(|(offset, reason)| (line_at(offset), reason))?;
     let login = take_login(table.get_mut()).map_err(locate_error)?;
+    let application = crate::application::take_keys(&mut table).map_err(locate_error)?;
     let mut cluster = ProgramCluster::deserialize(Deserializer::from(table)).map_err(locate_error)?;
+    cluster.application = application;
     for family in cluster.tolerates.iter_mut().flatten() {
         *family = resolve_fault_alias(family).to_owned();
     }
@@ -142,6 +145,9 @@ fn check_top_level(document: &DeTable<'_>) -> Result<(), (usize, String)> {
     }
     if let Some(offset) = offset("file") {
         return Err((offset, "unknown key `file` (did you mean `files`?)".into()));
+    }
+    if let Some(offset) = offset("application") {
+        return Err((offset, "unknown key `application`; put its keys at the top level of the file".into()));
     }
     match document.get("timeouts") {
         Some(value) if !value.get_ref().is_array() => {
@@ -190,7 +196,8 @@ fn explain_parse_error(message: &str) -> String {
     match NameError::parse(message) {
         // Only the top level has the field `file`, which netsplit sets itself.
         Some(NameError::UnknownKey { name, valid_names: mut valid_keys }) if valid_keys.contains(&"file") => {
-            valid_keys.retain(|key| *key != "file");
+            valid_keys.retain(|key| !["file", "application"].contains(key));
+            valid_keys.extend(Application::KEYS);
             valid_keys.extend(LOGIN_KEYS);
             unknown_name_message(("key", "keys"), name, &valid_keys)
         }

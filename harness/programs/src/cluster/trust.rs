@@ -103,6 +103,7 @@ impl ClusterView<'_> {
             port,
             copy,
             share,
+            application,
             // Only the config file's directory matters, and it is hashed below as `self.config_dir()`.
             file: _,
             // These keys change how often and when the programs run, but not which programs run.
@@ -137,6 +138,8 @@ impl ClusterView<'_> {
         // Hash `copy` and `share` only when they are set, so that stored approvals without these keys stay valid.
         let hash_input = if copy.is_empty() { hash_input } else { json!([hash_input, copy]) };
         let hash_input = if share.is_empty() { hash_input } else { json!([hash_input, { "share": share }]) };
+        let hash_input =
+            if application.is_empty() { hash_input } else { json!([hash_input, { "application": application }]) };
         format!("{:x}", Sha256::digest(hash_input.to_string()))
     }
 

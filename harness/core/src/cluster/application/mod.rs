@@ -1,0 +1,37 @@
+//! The part of a config that describes an application: its services, its users' actions and its rules.
+//!
+//! These keys are top-level keys of a config file. A plan stores them together under the key `application`.
+
+pub mod service;
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use service::Service;
+
+/// The services, actions and checks of an application.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Application {
+    /// The services of the Compose file, keyed by name. netsplit fills this in; it is not written in the config file.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub services: BTreeMap<String, Service>,
+    /// The services whose processes no generated fault stops.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub never_crash: Vec<String>,
+}
+
+impl Application {
+    /// The top-level keys of a config file that are stored in this struct.
+    pub const KEYS: &[&str] = &[
+        // Keep this list sorted.
+        "never_crash",
+    ];
+
+    /// Returns whether the config sets none of the keys.
+    pub fn is_empty(&self) -> bool {
+        *self == Application::default()
+    }
+}
