@@ -26,6 +26,7 @@ mod cluster;
 mod compat;
 mod error;
 mod event;
+mod exec;
 mod network;
 mod output_limits;
 mod platform;
@@ -45,6 +46,10 @@ pub use affinity::run_pinned_to_cpu;
 pub use cluster::Cluster;
 pub use error::Error;
 pub use event::{End, Event, Refusal, Timeouts};
+pub use exec::{
+    CAPTURE_DIRECTORY, CapturedWrite, ExecEnd, ExecId, ExecOutcome, InputFile, MAX_EXEC_STDERR_BYTES,
+    MAX_EXEC_STDOUT_BYTES,
+};
 pub use network::{Carrier, Client, Hosts, Links, Network, NetworkEvent, Packet, PacketKind, Way};
 pub use platform::{Emulator, Engine, Platform};
 pub use program::{Bounds, DiskFault, DiskUse, Machine, NodeId, PROJECT_DIRECTORY, Program};

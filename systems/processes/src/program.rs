@@ -1,6 +1,6 @@
 //! Describes the programs to run and the simulated machines that they run on.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -39,11 +39,15 @@ pub struct Program {
     /// The host directory to mount at [`PROJECT_DIRECTORY`], if any.
     pub(crate) project: Option<PathBuf>,
     pub(crate) shared_directories: Vec<PathBuf>,
+    /// The directory in which the program starts, as the node sees it. The default is the node's directory.
+    pub(crate) working_directory: Option<PathBuf>,
 }
 
 impl Program {
-    /// Creates a program from an absolute `path`. The program does not inherit this process's environment. It starts
-    /// with fixed values for `PATH`, `HOME`, `LANG` and `TZ`.
+    /// Creates a program from its `path` on the node. A name without a slash is searched on the program's `PATH`.
+    ///
+    /// The program does not inherit this process's environment. It starts with fixed values for `PATH`, `HOME`, `LANG`
+    /// and `TZ`.
     pub fn new(path: impl Into<PathBuf>) -> Program {
         let default_env =
             [("PATH", "/usr/local/bin:/usr/bin:/bin"), ("HOME", NODE_DIR_PATH), ("LANG", "C.UTF-8"), ("TZ", "UTC")];
@@ -55,7 +59,31 @@ impl Program {
             has_piped_stdio: false,
             project: None,
             shared_directories: Vec::new(),
+            working_directory: None,
         }
+    }
+
+    /// Returns another program with the environment, mounts and working directory of this program.
+    #[must_use]
+    pub fn with_command(
+        &self,
+        path: impl Into<PathBuf>,
+        arguments: impl IntoIterator<Item = impl Into<OsString>>,
+    ) -> Program {
+        Program { path: path.into(), arguments: Vec::new(), ..self.clone() }.args(arguments)
+    }
+
+    /// Sets the directory in which the program starts, as the node sees it. [`RealTime`](crate::RealTime) ignores this
+    /// setting.
+    #[must_use]
+    pub fn current_dir(mut self, directory: impl Into<PathBuf>) -> Program {
+        self.working_directory = Some(directory.into());
+        self
+    }
+
+    /// Returns the value of an environment variable.
+    pub fn variable(&self, name: &str) -> Option<&OsStr> {
+        self.environment.iter().find(|(existing_name, _)| existing_name == name).map(|(_, value)| value.as_os_str())
     }
 
     /// Applies `transform` to each argument and environment value. Values that are not valid UTF-8 are left unchanged.

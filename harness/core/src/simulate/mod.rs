@@ -13,9 +13,11 @@
 //! | `panics` | Catches panics in node code and reports them as findings |
 //! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
 //! | [`processes`] | Nodes that are real Linux programs |
+//! | [`exec`] | Runs additional commands, such as the checks of an application |
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
 
 pub mod direct;
+pub mod exec;
 pub mod processes;
 pub mod redis_kind;
 pub mod redis_server;

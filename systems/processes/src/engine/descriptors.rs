@@ -77,7 +77,8 @@ pub(crate) enum DescriptorKind {
     Random,
     Socket,
     Pipe,
-    /// The standard output pipe of a program that communicates over standard input and output.
+    /// The standard output pipe of a program that communicates over standard input and output, or an output pipe of an
+    /// additional command.
     StdoutPipe,
     /// Any other descriptor, such as an eventfd, an epoll instance or `/dev/null`.
     Other,
@@ -92,11 +93,12 @@ impl Engine {
         }
         let metadata = fs::metadata(format!("/proc/{}/fd/{fd}", call.tid)).map_err(|_| Errno::EBADF)?;
         let (inode, device) = (metadata.ino(), metadata.rdev());
-        let output_inode = self.node(call).stdio_pipes.as_ref().map(|stdio| stdio.output_inode);
+        let node = self.node(call);
+        let is_output_pipe = || node.is_stdout_pipe(inode) || node.execs.is_output_pipe(inode);
         let kind = match metadata.file_type() {
             file_type if file_type.is_file() || file_type.is_dir() => DescriptorKind::File,
             file_type if file_type.is_socket() => DescriptorKind::Socket,
-            file_type if file_type.is_fifo() && Some(inode) == output_inode => DescriptorKind::StdoutPipe,
+            file_type if file_type.is_fifo() && is_output_pipe() => DescriptorKind::StdoutPipe,
             file_type if file_type.is_fifo() => DescriptorKind::Pipe,
             file_type
                 if file_type.is_char_device() && (device == libc::makedev(1, 8) || device == libc::makedev(1, 9)) =>

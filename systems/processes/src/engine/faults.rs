@@ -7,6 +7,7 @@ use crate::program::NodeId;
 impl Engine {
     /// Kills every process on a node with `SIGKILL`. The node's files are unchanged, and its connections break.
     pub fn kill(&mut self, node: NodeId) -> Result<(), Error> {
+        self.nodes[node.0].execs.record_node_kill();
         self.kill_all(|process| process.node == node)?;
         self.events.discard_exits(node);
         Ok(())

@@ -179,6 +179,7 @@ impl Engine {
         let node = &mut self.nodes[process.node.0];
         node.exited_pids.insert(process.pid.as_raw(), process.virtual_pid);
         node.needs_readiness_check = true;
+        node.execs.record_exit(id, exit.status());
         self.signals.remove_io_owner(id);
         self.resume_vfork_parents(id);
         self.reparent_children(id, &process);
@@ -219,7 +220,10 @@ impl Engine {
     /// process.
     fn handle_main_exit(&mut self, process: &Process, exit: Exit) {
         let is_daemon = |candidate: &Process| {
-            candidate.node == process.node && candidate.parent.is_none() && candidate.session_id != process.session_id
+            candidate.node == process.node
+                && candidate.exec_number.is_none()
+                && candidate.parent.is_none()
+                && candidate.session_id != process.session_id
         };
         let daemon = self.tasks.processes.iter().find(|(_, candidate)| is_daemon(candidate)).map(|(&id, _)| id);
         let node = &mut self.nodes[process.node.0];
@@ -228,11 +232,7 @@ impl Engine {
             return;
         }
         self.collect_stdout();
-        let status = match exit {
-            Exit::Code(code) => code,
-            Exit::Signal(signal) => -signal,
-        };
-        self.events.push(Event::Exited { node: process.node, status });
+        self.events.push(Event::Exited { node: process.node, status: exit.status() });
     }
 
     /// Kills and reaps every process that matches the predicate.

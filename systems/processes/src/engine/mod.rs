@@ -33,6 +33,8 @@
 //! | Each node's private file system | `vfs`, `paths` |
 //! | Generated system files, such as those in `/proc` | `system_files`, `process_files`, `network_files` |
 //! | Standard input and output | `stdio`, `output`, `output_counters`, `terminals` |
+//! | Starting programs, and additional commands on a node | `start`, `program_lookup`, `exec` |
+//! | Files that the engine's caller provides or captures | `memory_files`, `captured_file` |
 //! | Signals and their delivery | `signals`, `delivery`, `siginfo`, `signalfd` |
 //! | Programs that install seccomp filters | `seccomp`, `seccomp_filters` |
 //! | Interpreter scripts | `scripts` |
@@ -45,6 +47,7 @@ mod approval;
 mod arch;
 mod breakpoints;
 mod calls;
+mod captured_file;
 mod children;
 mod clock;
 mod connect;
@@ -60,6 +63,7 @@ mod endless_loops;
 mod entry;
 mod event_files;
 mod event_log;
+mod exec;
 mod faults;
 mod fd_table;
 mod files;
@@ -71,6 +75,7 @@ mod interleave;
 mod ipc;
 mod lifecycle;
 mod memory;
+mod memory_files;
 mod network_files;
 mod node;
 mod output;
@@ -80,6 +85,7 @@ mod paths;
 mod poll;
 mod process_files;
 mod program_code;
+mod program_lookup;
 mod random;
 mod reset;
 mod robust_futex;
@@ -124,6 +130,7 @@ use std::time::Duration;
 
 use crate::engine::breakpoints::Breakpoints;
 use crate::engine::calls::{Call, CallError};
+use crate::engine::captured_file::CapturedFile;
 use crate::engine::clock::Clock;
 use crate::engine::connections::Sockets;
 use crate::engine::cpu_affinity::CpuPin;
@@ -176,6 +183,8 @@ pub struct Engine {
     pub(crate) direct_calls_disabled: bool,
     /// The system call handlers, indexed by system call number.
     handlers: Vec<Option<Handler>>,
+    /// The environment variables that are added to every program.
+    variables: Vec<(String, String)>,
 
     // The subsystems. `Engine::drop` kills every program before any field is dropped, so no program outlives the
     // clock pages, shared memory segments and descriptors that these fields own.
@@ -194,6 +203,7 @@ pub struct Engine {
     vdso: Vdso,
     events: EventLog,
     output_counters: OutputCounters,
+    captured_file: Option<CapturedFile>,
     pub(crate) watchdog: Watchdog,
     // Created after `watchdog`, so that the watchdog's thread does not share a CPU with a spinning program.
     _cpu_pin: CpuPin,
@@ -212,6 +222,7 @@ impl Engine {
             limits: bounds,
             direct_calls_disabled: false,
             handlers: crate::engine::dispatch::build_handler_table(),
+            variables: Vec::new(),
             time: Timeline::new(),
             nodes: Vec::new(),
             tasks: TaskTable::default(),
@@ -225,6 +236,7 @@ impl Engine {
             vdso: Vdso::default(),
             events: EventLog::default(),
             output_counters: OutputCounters::default(),
+            captured_file: None,
             watchdog: Watchdog::new(bounds),
             _cpu_pin: CpuPin::new(),
             _not_send: PhantomData,

@@ -9,6 +9,7 @@ use rand_chacha::rand_core::RngCore;
 use crate::engine::clock::Clock;
 use crate::engine::direct_calls::DirectCallBudget;
 use crate::engine::disk::Disk;
+use crate::engine::exec::Execs;
 use crate::engine::interleave::Interleaving;
 use crate::engine::ipc::Ipc;
 use crate::engine::sockets::unix::UnixNames;
@@ -53,6 +54,10 @@ pub(crate) struct Node {
     pub(crate) unsupported_features: Vec<&'static str>,
     /// The pipes to the main program's standard input and output, if the engine's caller uses them.
     pub(crate) stdio_pipes: Option<StdioPipes>,
+    /// The additional commands that run on the node.
+    pub(crate) execs: Execs,
+    /// The inode of the file whose writes the engine captures, once the file exists.
+    pub(crate) captured_inode: Option<u64>,
     /// The randomized scheduler, if thread interleaving is enabled.
     pub(crate) interleaving: Option<Interleaving>,
     /// The number of times that each system call was made, indexed by system call number.
@@ -87,9 +92,16 @@ impl Node {
             written_bytes: 0,
             unsupported_features: Vec::new(),
             stdio_pipes: None,
+            execs: Execs::default(),
+            captured_inode: None,
             interleaving: None,
             call_counts: Vec::new(),
         }
+    }
+
+    /// Returns whether `inode` is the pipe for the main program's standard output.
+    pub(crate) fn is_stdout_pipe(&self, inode: u64) -> bool {
+        self.stdio_pipes.as_ref().is_some_and(|pipes| pipes.output_inode == inode)
     }
 
     /// Allocates the ephemeral port for an outgoing connection.

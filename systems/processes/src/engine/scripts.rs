@@ -13,13 +13,13 @@ use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
 use nix::libc;
-use nix::unistd::{AccessFlags, Pid, access};
+use nix::unistd::{AccessFlags, access};
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::node::Node;
 use crate::engine::tasks::ExitAction;
-use crate::engine::vfs::{Caller, FinalLink, ResolvedPath, SYSTEM_DIR, to_errno};
+use crate::engine::vfs::{FinalLink, ResolvedPath, SYSTEM_DIR, to_errno};
 use crate::program::NODE_DIR_PATH;
 
 /// The kernel reads this many bytes of a script's first line.
@@ -94,12 +94,9 @@ fn encode_exec_arguments(exec_plan: &ExecPlan, original_arguments: &[u64], base_
 }
 
 impl Node {
-    /// Plans the launch of the first program of a node, which starts in the node's directory.
-    pub(crate) fn plan_initial_exec(&self, path: &Path) -> Result<Option<ExecPlan>, Errno> {
-        // The process does not exist yet, and `/proc/0` never does.
-        let caller = Caller { pid: Pid::from_raw(0), tid: Pid::from_raw(0), to_host_tid: &|_| None };
-        let resolve = |path: &[u8]| self.files.resolve(caller, &self.dir, path, FinalLink::Follow);
-        self.plan_exec(path.as_os_str().as_bytes(), resolve)
+    /// Plans the launch of a program that the engine starts. `start_dir` is the real path of its working directory.
+    pub(crate) fn plan_initial_exec(&self, path: &Path, start_dir: &Path) -> Result<Option<ExecPlan>, Errno> {
+        self.plan_exec(path.as_os_str().as_bytes(), |path| self.resolve_before_start(start_dir, path))
     }
 
     /// Resolves a program and its interpreters. Returns `None` if the kernel can find all of them without help.

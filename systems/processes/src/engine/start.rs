@@ -40,28 +40,49 @@ impl Engine {
         can_disable
     }
 
-    /// Starts a program on a node, with the node's directory as its working directory. Events from before this call are
-    /// returned by the next [`Engine::run`].
+    /// Starts the main program of a node. Events from before this call are returned by the next [`Engine::run`].
     pub fn start(&mut self, node: NodeId, program: &Program) -> Result<(), Error> {
-        let name = program.host_path().display().to_string();
-        let start_error = |errno: io::Error| Error::NotStarted { program: name.clone(), error: errno };
+        let start_error = start_error(program);
         let log = self.open_output(node).map_err(start_error)?;
         let node_state = &mut self.nodes[node.0];
-        node_state.files.mount_directories_of(program).map_err(start_error)?;
-        let exec_plan = node_state.plan_initial_exec(&program.path).map_err(|errno| start_error(errno.into()))?;
-        let landlock = node_state.files.landlock_ruleset();
         node_state.rng = crate::engine::random::node_rng(self.seed, node.0, node_state.start_count);
         node_state.start_count += 1;
-        let mut command = Command::new(&program.path);
-        command.current_dir(&node_state.dir).stderr(log.try_clone().map_err(start_error)?);
-        node_state.stdio_pipes = if program.has_piped_stdio {
+        let stderr = log.try_clone().map_err(start_error)?;
+        let (stdin, stdout, pipes) = if program.has_piped_stdio {
             let (stdin, stdout, pipes) = create_stdio_pipes().map_err(start_error)?;
-            command.stdin(stdin).stdout(stdout);
-            Some(pipes)
+            (stdin.into(), stdout.into(), Some(pipes))
         } else {
-            command.stdin(Stdio::null()).stdout(log);
-            None
+            (Stdio::null(), log.into(), None)
         };
+        node_state.stdio_pipes = pipes;
+        self.nodes[node.0].main = Some(self.spawn(node, program, [stdin, stdout, stderr.into()])?);
+        Ok(())
+    }
+
+    /// Sets an environment variable for every program that starts from now on.
+    pub fn set_variable(&mut self, name: &str, value: &str) {
+        self.variables.push((name.to_owned(), value.to_owned()));
+    }
+
+    /// Creates a process on a node. The process first runs in the next [`Engine::run`].
+    pub(crate) fn spawn(
+        &mut self,
+        node: NodeId,
+        program: &Program,
+        [stdin, stdout, stderr]: [Stdio; 3],
+    ) -> Result<ProcessId, Error> {
+        let start_error = start_error(program);
+        self.create_captured_file(node).map_err(start_error)?;
+        let node_state = &mut self.nodes[node.0];
+        node_state.files.mount_directories_of(program).map_err(start_error)?;
+        let start_dir = node_state.find_working_directory(program).map_err(start_error)?;
+        let path = node_state.find_executable(program, &start_dir).map_err(start_error)?;
+        let exec_plan = node_state.plan_initial_exec(&path, &start_dir).map_err(|errno| start_error(errno.into()))?;
+        let program = Program { path, ..program.clone() };
+        let program = &self.variables.iter().fold(program, |program, (name, value)| program.env(name, value));
+        let landlock = node_state.files.landlock_ruleset();
+        let mut command = Command::new(&program.path);
+        command.current_dir(start_dir).stdin(stdin).stdout(stdout).stderr(stderr);
         let (page_fd, channel_sender, file_size_bytes) =
             (node_state.clock.page_fd(), self.descriptor_channel.sender(), self.limits.written_bytes);
         let image = ExecImage::new(program, exec_plan).map_err(start_error)?;
@@ -96,7 +117,7 @@ impl Engine {
     }
 
     /// Registers a new process with the engine. The program has been loaded and is stopped at its first instruction.
-    fn register_started_process(&mut self, node: NodeId, pid: Pid, program: &Program) -> Result<(), Error> {
+    fn register_started_process(&mut self, node: NodeId, pid: Pid, program: &Program) -> Result<ProcessId, Error> {
         let options = Options::PTRACE_O_EXITKILL
             | Options::PTRACE_O_TRACESECCOMP
             | Options::PTRACE_O_TRACESYSGOOD
@@ -110,7 +131,6 @@ impl Engine {
         let process = ProcessId(id.0);
         let node_state = &mut self.nodes[node.0];
         node_state.last_tid += 2;
-        node_state.main = Some(process);
         let (virtual_pid, file_name) =
             (node_state.last_tid, program.path.file_name().unwrap_or_default().to_string_lossy().into_owned());
         self.watchdog.watch(pid, node, &file_name);
@@ -118,7 +138,7 @@ impl Engine {
         self.tasks.insert_thread(id, Thread::new(pid, virtual_pid, process, node, entry_registers));
         self.run_queue.insert(id);
 
-        self.prepare_loaded_program(id)
+        self.prepare_loaded_program(id).map(|()| process)
     }
 
     /// Maps the clock pages into a newly loaded program, redirects its vDSO clock functions, and replaces its
@@ -148,6 +168,11 @@ impl Engine {
         }
         Ok(())
     }
+}
+
+/// Returns a function for `map_err` that names the program that failed to start.
+pub(crate) fn start_error(program: &Program) -> impl Fn(io::Error) -> Error + Copy {
+    |error| Error::NotStarted { program: program.host_path().display().to_string(), error }
 }
 
 /// Creates the pipes for a program's standard input and output. Returns the program's stdin, the program's stdout and

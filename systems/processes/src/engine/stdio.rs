@@ -46,6 +46,7 @@ impl Engine {
     /// Reports the programs' new standard output as events.
     pub(crate) fn collect_stdout(&mut self) {
         for (index, node) in self.nodes.iter_mut().enumerate().filter(|(_, node)| node.needs_readiness_check) {
+            node.execs.drain_pipes();
             let Some(pipes) = &mut node.stdio_pipes else { continue };
             pipes.flush();
             // The pipe holds only output that bypassed the engine through `sendfile`. An error means that the pipe is

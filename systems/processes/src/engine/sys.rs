@@ -201,6 +201,16 @@ pub(crate) enum Exit {
     Signal(i32),
 }
 
+impl Exit {
+    /// Returns the exit code, or the negated number of the signal.
+    pub(crate) fn status(self) -> i32 {
+        match self {
+            Exit::Code(code) => code,
+            Exit::Signal(signal) => -signal,
+        }
+    }
+}
+
 /// Waits for a tracee of the calling thread to stop. Waits for any tracee if `target` is `None`.
 pub(crate) fn wait(target: Option<Pid>) -> Result<(Pid, StopReason), Errno> {
     let mut status = 0;

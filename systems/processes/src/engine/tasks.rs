@@ -189,6 +189,8 @@ pub(crate) struct Process {
     pub(crate) virtual_pid: i32,
     pub(crate) node: NodeId,
     pub(crate) parent: Option<ProcessId>,
+    /// The number of the additional command that the process belongs to, or `None` for the node's own processes.
+    pub(crate) exec_number: Option<u64>,
     /// The virtual PID of the process group leader.
     pub(crate) pgid: i32,
     /// The virtual PID of the session leader.
@@ -257,6 +259,7 @@ impl Process {
             virtual_pid,
             node,
             parent: None,
+            exec_number: None,
             pgid: virtual_pid - 1,
             session_id: virtual_pid - 1,
             start_time,
@@ -287,6 +290,7 @@ impl Process {
         let signalfds = self.event_files.iter().filter(|(_, file)| file.signal_mask.is_some());
         Process {
             parent: Some(id),
+            exec_number: self.exec_number,
             pgid: self.pgid,
             session_id: self.session_id,
             restrictions: self.restrictions,

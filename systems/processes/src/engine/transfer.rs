@@ -20,7 +20,7 @@ use crate::engine::tasks::{ExitAction, Wait, WatchedFd};
 
 /// The simulated cost of a write to standard output, in clock reads (20 µs). This makes time advance for a program that
 /// prints in a loop.
-const STDOUT_WRITE_COST: u64 = 640;
+pub(crate) const STDOUT_WRITE_COST: u64 = 640;
 
 /// The `preadv2` flag that restricts a read to data in the page cache.
 const RWF_NOWAIT: u64 = 8;
@@ -114,7 +114,9 @@ impl Engine {
     fn handle_write(&mut self, call: &Call) -> Result<Action, CallError> {
         let Descriptor { kind, nonblocking, inode, .. } = self.descriptor(call, call.int_arg(0))?;
         match kind {
-            DescriptorKind::StdoutPipe => self.write_stdout(call),
+            DescriptorKind::StdoutPipe if self.node(call).is_stdout_pipe(inode) => self.write_stdout(call),
+            DescriptorKind::StdoutPipe => self.write_exec_output(call, inode),
+            DescriptorKind::File if self.node(call).captured_inode == Some(inode) => self.capture_write(call),
             DescriptorKind::File => self.handle_file_write(call, inode),
             _ if nonblocking => Ok(Action::PassToKernel),
             _ => self.write_when_ready(call),
@@ -124,16 +126,8 @@ impl Engine {
     /// Handles a write to standard output by copying the bytes from the program's memory. A full pipe would block the
     /// program in the kernel.
     fn write_stdout(&mut self, call: &Call) -> Result<Action, CallError> {
-        let [_, address, count, ..] = call.args;
-        let iovecs =
-            if call.number == S::write { vec![(address, count)] } else { read_iovecs(call.memory(), address, count)? };
-        self.enforce_burst_limit(call, iovecs.iter().fold(0, |sum, iovec| iovec.1.saturating_add(sum)))?;
-        let mut bytes = Vec::new();
-        for (start, length) in iovecs {
-            bytes.extend(call.memory().read_bytes(start, length as usize)?);
-        }
+        let bytes = self.read_written_bytes(call)?;
         let count = bytes.len();
-        self.count_written_by_call(call, count as u64)?;
         let node = self.node(call);
         node.clock.charge_reads(STDOUT_WRITE_COST);
         node.stdio_pipes
@@ -143,6 +137,25 @@ impl Engine {
             .extend(bytes);
         Ok(Action::Return(count as i64))
     }
+
+    /// Copies the data of a write from the program's memory, and counts it against the output limits.
+    pub(crate) fn read_written_bytes(&mut self, call: &Call) -> Result<Vec<u8>, CallError> {
+        let iovecs = write_buffers(call)?;
+        self.enforce_burst_limit(call, iovecs.iter().fold(0, |sum, iovec| iovec.1.saturating_add(sum)))?;
+        let mut bytes = Vec::new();
+        for (start, length) in iovecs {
+            bytes.extend(call.memory().read_bytes(start, length as usize)?);
+        }
+        self.count_written_by_call(call, bytes.len() as u64)?;
+        Ok(bytes)
+    }
+}
+
+/// Returns the address and length of each buffer of a call in the `write` family.
+pub(crate) fn write_buffers(call: &Call) -> Result<Vec<(u64, u64)>, Errno> {
+    let [_, address, count, ..] = call.args;
+    let is_single_buffer = matches!(call.number, S::write | S::pwrite64);
+    if is_single_buffer { Ok(vec![(address, count)]) } else { read_iovecs(call.memory(), address, count) }
 }
 
 /// Returns whether the kernel completes a call without blocking even though its descriptor is not ready. This happens

@@ -6,7 +6,10 @@ use std::net::SocketAddrV4;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::{Bounds, DiskFault, DiskUse, End, Error, Event, Machine, NodeId, Platform, Program, Refusal, Timeouts};
+use crate::{
+    Bounds, CapturedWrite, DiskFault, DiskUse, End, Error, Event, ExecId, ExecOutcome, InputFile, Machine, NodeId,
+    Platform, Program, Refusal, Timeouts,
+};
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 type Backend = crate::engine::Engine;
@@ -118,6 +121,26 @@ impl Engine {
         fn write_input(&mut Engine, node: NodeId, bytes: &[u8]);
         /// Closes the standard input of a node's program.
         fn end_input(&mut Engine, node: NodeId);
+    }
+
+    // Additional commands and captured files.
+    forward! {
+        /// Starts an additional program on a node, as `docker exec` does. The command shares the node's files, network,
+        /// clock and faults, but has its own output. Its exit does not cause an [`Event::Exited`].
+        fn exec(&mut Engine, node: NodeId, program: &Program, input_files: &[InputFile]) -> Result<ExecId, Error>;
+        /// Returns whether a command is still running.
+        fn is_exec_running(&Engine, id: &ExecId) -> bool;
+        /// Returns the outcome of a command, and removes its input files. A command that is still running is killed
+        /// with all its processes. The background processes of a command that has exited keep running.
+        fn finish_exec(&mut Engine, id: ExecId) -> Result<ExecOutcome, Error>;
+        /// Sets an environment variable for every program that starts from now on. The value takes precedence over the
+        /// program's own value.
+        fn set_variable(&mut Engine, name: &str, value: &str);
+        /// Captures the writes to the file `file_name` in [`CAPTURE_DIRECTORY`](crate::CAPTURE_DIRECTORY) on all nodes.
+        /// The file always looks empty to programs. Call this before starting any program.
+        fn capture_file(&mut Engine, file_name: &str);
+        /// Returns the writes to the captured file since the last call, in order. Call it after each [`Engine::run`].
+        fn take_captured_writes(&mut Engine) -> Vec<CapturedWrite>;
     }
 
     // Time.

@@ -4,6 +4,7 @@ mod bounds;
 mod busy;
 mod calls;
 mod direct;
+mod exec;
 mod faults;
 mod interleave;
 mod isolation;

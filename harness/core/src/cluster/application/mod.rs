@@ -2,6 +2,7 @@
 //!
 //! These keys are top-level keys of a config file. A plan stores them together under the key `application`.
 
+pub mod command;
 pub mod service;
 
 use std::collections::BTreeMap;

@@ -14,6 +14,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::ProgramError;
 use super::client::ResponseTracker;
+use super::commands::Commands;
 use super::connection::{Connection, ConnectionEvent};
 use super::files::{self, CopiedFiles, RunDir};
 use super::host::HostCommand;
@@ -49,6 +50,7 @@ pub(super) struct ProgramsState {
     pub(super) links: SimulatedLinks,
     /// The protocol that the programs use on their standard input and output, if any.
     pub(super) protocol: Option<Rc<dyn StdioProtocol>>,
+    pub(super) commands: Commands,
     /// The port that clients connect to.
     pub(super) port: u16,
     /// The operation types that client programs have responded to.
@@ -160,6 +162,7 @@ impl Programs {
         }
         let (client_responses, error) = (ResponseTracker::default(), None);
         let state = ProgramsState {
+            commands: Commands::new(case, &engine, &mounts),
             engine,
             nodes,
             connections: BTreeMap::new(),
@@ -227,7 +230,7 @@ impl Programs {
 
 impl ProgramNode {
     /// Creates a node from its host name, directory name and address.
-    fn new(
+    pub(super) fn new(
         engine: &mut Cluster,
         (name, dir_name, address): (&str, &str, Ipv4Addr),
         program: NodeProgram,
@@ -339,6 +342,7 @@ impl ProgramsState {
     }
 
     fn advance_to(&mut self, time: Duration) -> Result<(), Error> {
+        self.start_commands();
         for node in &mut self.nodes {
             node.machine.apply_to_engine(&mut self.engine, node.id, node.is_preparing)?;
         }
@@ -358,6 +362,7 @@ impl ProgramsState {
             self.transport.deliver_due(next_event_time, &mut self.engine, &mut self.links)?;
         }
         self.engine.advance_to(time);
+        self.finish_commands()?;
         for node in &mut self.nodes {
             if self.engine.take_ran(node.id) {
                 node.log.copy_new_lines(&node.name);

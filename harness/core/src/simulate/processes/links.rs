@@ -11,6 +11,7 @@ use netsplit_runtime::net::packets::{self, Passage};
 
 use super::engine::{Programs, ProgramsState};
 use crate::plan::{CLIENTS, Plan};
+use crate::simulate::exec::COMMAND_HOST;
 
 /// The latency of a packet that stays within a node.
 const LOOPBACK_LATENCY: Duration = Duration::from_micros(20);
@@ -93,7 +94,8 @@ impl Programs {
 impl Links for SimulatedLinks {
     fn send(&mut self, _now: Duration, packet: &Packet<'_>) -> Vec<Duration> {
         let Some((net, sim_packet)) = self.to_sim_packet(packet) else { return vec![LOOPBACK_LATENCY] };
-        if **sim_packet.from != *CLIENTS && **sim_packet.to != *CLIENTS && !sim_packet.is_repeated {
+        let is_node = |host: &str| host != CLIENTS && host != COMMAND_HOST;
+        if is_node(sim_packet.from) && is_node(sim_packet.to) && !sim_packet.is_repeated {
             net.expose_to_faults(&sim_packet);
         }
         net.send_packet(self.step_end, &sim_packet, self.latency(sim_packet.from, sim_packet.to))

@@ -9,6 +9,7 @@
 //! | `engine` | Creates the programs of a run and advances them in simulated time |
 //! | `host` | Starts a node's program and accepts client connections for it |
 //! | `client` | Clients that are external programs |
+//! | `commands` | Runs additional commands on the nodes, or on a separate machine |
 //! | `connection` | Forwards the bytes of a client connection in both directions |
 //! | `links` | Routes packets between programs, subject to network faults |
 //! | `machine` | Applies clock faults, disk faults, pauses and crashes |
@@ -22,6 +23,7 @@
 //! | `platform_support` | Checks whether this machine can run real programs |
 
 mod client;
+mod commands;
 mod connection;
 mod engine;
 mod files;

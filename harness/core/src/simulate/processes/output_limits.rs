@@ -11,6 +11,7 @@ use super::ProgramError;
 use super::engine::{Programs, ProgramsState};
 use crate::plan::CLIENTS;
 use crate::program_output::{MAX_BYTES_PER_SECOND, MAX_LINE_BYTES, RateLimit};
+use crate::simulate::exec::COMMAND_HOST;
 
 /// The maximum number of lines that one program prints in a second of simulated time.
 const MAX_LINES_PER_SECOND: usize = 25_000;
@@ -114,6 +115,9 @@ pub(super) fn to_program_error(error: Error) -> ProgramError {
     match error {
         Error::Excess { node, excess, .. } if is_client(&node) => {
             ProgramError::Client(format!("a client program {excess}"))
+        }
+        Error::Excess { node, program, excess } if node == COMMAND_HOST => {
+            ProgramError::Client(format!("the command `{program}` {excess}"))
         }
         error => error.into(),
     }

@@ -12,6 +12,7 @@ use super::ProgramError;
 use super::engine::{ProgramNode, Programs, ProgramsState};
 use super::health_checks::startup_advice;
 use crate::plan::CLIENTS;
+use crate::simulate::exec::COMMAND_HOST;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -34,7 +35,7 @@ impl Programs {
             sleep(POLL_INTERVAL).await;
             let state = &mut *self.0.borrow_mut();
             let now = state.engine.now();
-            let nodes = state.nodes.iter().filter(|node| node.name != CLIENTS);
+            let nodes = state.nodes.iter().filter(|node| node.name != CLIENTS && node.name != COMMAND_HOST);
             let (failing_nodes, healthy_nodes): (Vec<&ProgramNode>, Vec<&ProgramNode>) =
                 nodes.partition(|node| count_failures(state, node, now.saturating_sub(HEALTHY_AFTER)) > 0);
             let current_activity: Vec<_> =

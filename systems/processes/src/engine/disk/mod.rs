@@ -87,6 +87,12 @@ impl Disk {
         self.files.remove(&copy.ino());
     }
 
+    /// Records the creation of a file whose content is durable from the start.
+    pub(crate) fn record_durable_file(&mut self, device: u64, inode: u64, wall_time: Duration) {
+        self.inodes.record_created(device, inode, wall_time);
+        self.files.remove(&inode);
+    }
+
     /// Records the creation of an unnamed file.
     pub(crate) fn record_unnamed_file(&mut self, metadata: &Metadata, wall_time: Duration) {
         self.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);

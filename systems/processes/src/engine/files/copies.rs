@@ -38,6 +38,10 @@ impl Engine {
             // The data would come from the host's random number generator.
             return Err(Errno::EINVAL.into());
         }
+        if target.kind == DescriptorKind::File && self.node(call).captured_inode == Some(target.inode) {
+            // The engine would not see the data. Programs fall back to `read` and `write`.
+            return Err(Errno::EINVAL.into());
+        }
         let mut call = *call;
         if matches!(call.number, S::splice | S::tee) {
             let flags_index = if call.number == S::splice { 5 } else { 3 };

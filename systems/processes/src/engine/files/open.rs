@@ -43,6 +43,9 @@ impl Engine {
                 return Ok(action);
             }
         }
+        if let Some(captured_path) = self.captured_file_path(call.node, &file) {
+            return self.redirect_open(call, path_arg.index, &captured_path, ExitAction::Restore);
+        }
         let flags = open_flags(call)?;
         if flags & libc::O_PATH == 0 {
             self.check_device(call, &file)?;
