@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::cluster::nodes::CLIENT_FACING_PREFIX;
 use crate::deployment::RunSelection;
 use crate::plan::case::Case;
 use crate::plan::{Config, LinkLatency};
@@ -39,6 +40,12 @@ pub(super) fn reconstruct_command(case: &Case, system: &str, seeds: &str) -> Opt
     Some((command_match, launcher.run_command(&format!("{base_command}{flags}"), seeds)))
 }
 
+/// Returns the value of `--nodes` that generates the nodes of `case`.
+fn count_scalable_nodes(case: &Case) -> usize {
+    let Some(cluster) = &case.plan.cluster else { return case.nodes.len() };
+    if cluster.has_command_nodes() { cluster.service_nodes(CLIENT_FACING_PREFIX, &case.nodes).len() } else { 1 }
+}
+
 /// Infers the config from which the plan was generated. Returns `None` if no candidate config regenerates the same
 /// plan.
 fn infer_config(case: &Case) -> Option<Config> {
@@ -49,7 +56,7 @@ fn infer_config(case: &Case) -> Option<Config> {
         system: case.system.name.into(),
         workload: case.workload.name.into(),
         nemesis: case.nemesis.clone(),
-        nodes: case.client_facing_nodes().len(),
+        nodes: count_scalable_nodes(case),
         clients: case.scripts.len(),
         time_limit: Duration::from_millis(length_ms),
         rate: rate_for(gap_count)?,

@@ -72,6 +72,10 @@ impl Case {
         if let Some(reason) = registry.deployment().validation_error() {
             return Err(BadConfig::Inconsistent(reason));
         }
+        if config.nodes != 1 && registry.cluster().is_some_and(|cluster| !cluster.has_command_nodes()) {
+            let reason = "`--nodes` does not apply to a Compose file; set the `replicas` of a service instead";
+            return Err(BadConfig::Inconsistent(reason.into()));
+        }
         let step_count = operation_count * registry.cluster().map_or(1, ProgramCluster::max_steps_per_operation);
         check_range("operations × the maximum transaction length", step_count, 0, MAX_MICRO_OPS)?;
         let system = registry.system(&config.system)?;
@@ -103,7 +107,7 @@ impl Case {
             planned_op.at_ms = planned_op.at_ms.saturating_add(start_ms);
         }
         let GeneratedFaults { swarm, mut schedule, dead_nodes: dead, fsync_latencies_ms: syncs_ms } =
-            GeneratedFaults::generate(seed, config, system, &cluster, registry)?;
+            GeneratedFaults::generate(seed, config, system, &without_jobs(&cluster, registry), registry)?;
         for step in &mut schedule {
             step.at_ms = step.at_ms.saturating_add(start_ms);
         }
@@ -301,4 +305,11 @@ impl Case {
 
 fn build_cluster(system: &System, nodes: &[String]) -> Cluster {
     Cluster { nodes: nodes.to_vec(), redis: system.redis.map(|_| REDIS_HOST.to_owned()), leads: system.leads }
+}
+
+/// Removes the nodes of one-shot jobs, which have finished before the first fault begins.
+fn without_jobs(cluster: &Cluster, registry: &Registry) -> Cluster {
+    let mut cluster = cluster.clone();
+    cluster.nodes.retain(|node| !registry.cluster().is_some_and(|config| config.is_job_node(node)));
+    cluster
 }

@@ -256,13 +256,19 @@ impl Plan {
         (self.settled_ms() + self.recovery_ms).saturating_add(timeouts_ms).saturating_add(retries_ms)
     }
 
+    /// Returns whether the config has the services, actions or checks of an application.
+    pub(crate) fn is_application(&self) -> bool {
+        self.cluster.as_ref().is_some_and(|cluster| !cluster.application.is_empty())
+    }
+
     /// Checks that every host name in the plan is valid, unambiguous and part of `cluster`.
     pub(crate) fn validate_hosts(&self, cluster: &Cluster) -> Result<(), BadConfig> {
         let inconsistency_error = |message: String| Err(BadConfig::Inconsistent(message));
         let hosts = cluster.hosts();
         for (index, node) in self.nodes.iter().enumerate() {
-            let is_valid_name =
-                node.len() <= 32 && node.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
+            // The config's own validation covers the names of its services.
+            let is_valid_name = self.cluster.as_ref().is_some_and(|config| config.service_definition(node).is_some())
+                || node.len() <= 32 && node.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
             if node.is_empty()
                 || !is_valid_name
                 || [CLIENTS, LEADER, NEXT_LEADER, SENDER, RECEIVER].contains(&node.as_str())

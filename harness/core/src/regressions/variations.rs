@@ -100,7 +100,7 @@ fn tolerates_late_messages(case: &Case) -> bool {
 /// Maps each node to the node that takes its role in variation `variation_number`.
 ///
 /// About half of the variations use the identity mapping. So do all plans whose operations mention node names, because
-/// those operations refer to specific nodes.
+/// those operations refer to specific nodes, and all plans of an application, whose services are not interchangeable.
 pub(super) fn node_permutation(plan: &Plan, variation_number: u64) -> BTreeMap<String, String> {
     let mut rng = labeled_rng(variation_number, "names of a kept plan's nodes");
     let mut shuffled_nodes = plan.nodes.clone();
@@ -109,6 +109,7 @@ pub(super) fn node_permutation(plan: &Plan, variation_number: u64) -> BTreeMap<S
     let op_mentions_node =
         |op: &Op| mentions_node(op.key()) || op.args.iter().any(|arg| mentions_node(&arg.to_string()));
     if variation_number > 0
+        && !plan.is_application()
         && rng.random_bool(0.5)
         && !scripted_ops.chain(&plan.setup).chain(&plan.finale).any(op_mentions_node)
     {

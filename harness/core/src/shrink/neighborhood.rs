@@ -104,7 +104,12 @@ pub(super) fn try_fault_windows(search: &mut Search<'_>) -> Result<(), NoRedis> 
         )
     });
     let plans: Vec<Plan> = plans.collect();
-    let permutations = nodes::node_permutations(&pinned.nodes);
+    let permutations = if pinned.is_application() {
+        // The services of an application are not interchangeable.
+        vec![pinned.nodes.clone()]
+    } else {
+        nodes::node_permutations(&pinned.nodes)
+    };
     for plan in &plans {
         for permutations in permutations.chunks(CANDIDATES_PER_BUDGET_CHECK) {
             // This pass is speculative, so save half of the budget for the more reliable passes.

@@ -29,6 +29,7 @@ pub(super) fn drop_nodes(search: &mut Search<'_>) -> Result<(), NoRedis> {
             .nodes
             .iter()
             .rev()
+            .filter(|node| find_replacement(&plan, node).is_some())
             .flat_map(|node| [without_node(&plan, node), without_node_reassigning_requests(&plan, node)]);
         if search.try_candidates(candidates)?.is_none() {
             return Ok(());
@@ -109,11 +110,17 @@ fn without_node(plan: &Plan, node: &str) -> Plan {
     plan
 }
 
+/// Returns a node that can take over from `node`. In an application, only another replica of the same service can.
+fn find_replacement<'p>(plan: &'p Plan, node: &str) -> Option<&'p String> {
+    let application = plan.cluster.as_ref().filter(|_| plan.is_application());
+    let service_of = |node: &str| application.and_then(|cluster| cluster.service_name_of(node));
+    plan.nodes.iter().find(|other| *other != node && service_of(other) == service_of(node))
+}
+
 /// Returns the plan without `node`, with its requests sent to another node.
 fn without_node_reassigning_requests(plan: &Plan, node: &str) -> Plan {
+    let replacement_node = find_replacement(plan, node).expect("only replaceable nodes are removed").clone();
     let mut plan = plan.clone();
-    let replacement_node =
-        plan.nodes.iter().find(|name| *name != node).expect("the last node is never removed").clone();
     for planned_op in plan.scripts.iter_mut().flatten().filter(|planned_op| planned_op.node == node) {
         planned_op.node.clone_from(&replacement_node);
     }

@@ -1,5 +1,7 @@
 //! Reads, validates and runs the parts of a config that describe an application.
 
+pub(crate) mod services;
+
 use netsplit_core::cluster::application::Application;
 use serde::Deserialize;
 use toml::Spanned;

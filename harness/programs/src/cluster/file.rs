@@ -102,8 +102,11 @@ pub(crate) fn parse(text: &str) -> Result<ProgramCluster, (usize, String)> {
     check_top_level(&document).map_err(|(offset, reason)| (line_at(offset), reason))?;
     let login = take_login(table.get_mut()).map_err(locate_error)?;
     let application = crate::application::take_keys(&mut table).map_err(locate_error)?;
+    crate::application::services::insert_defaults(&mut table, &document);
     let mut cluster = ProgramCluster::deserialize(Deserializer::from(table)).map_err(locate_error)?;
     cluster.application = application;
+    crate::application::services::complete(&mut cluster, &document)
+        .map_err(|(offset, reason)| (line_at(offset), sanitize(&reason, MAX_REASON_CHARS)))?;
     for family in cluster.tolerates.iter_mut().flatten() {
         *family = resolve_fault_alias(family).to_owned();
     }

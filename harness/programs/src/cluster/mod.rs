@@ -61,7 +61,7 @@ mod system;
 #[cfg(test)]
 mod tests;
 mod trust;
-mod validation;
+pub(crate) mod validation;
 mod values;
 mod version_manager;
 pub mod workloads;

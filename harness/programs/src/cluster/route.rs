@@ -92,7 +92,7 @@ impl Routes {
             (to_shared_names(&cluster.client_facing_nodes(nodes)), to_shared_names(nodes));
         let discovery = cluster.discover.as_ref().map(|Discover { at, ask }| {
             let nodes_of_kind =
-                |kind: &str| nodes.iter().filter(|node| split_node_name(node).0 == kind).cloned().collect();
+                |kind: &str| nodes.iter().filter(|node| cluster.service_name_of(node) == Some(kind)).cloned().collect();
             (ask.clone(), at.as_deref().map_or_else(|| client_facing_nodes.clone(), nodes_of_kind))
         });
         let default_retry = if version == ClientVersion::Format4Undated { Retry::Never } else { Retry::AnyNode };

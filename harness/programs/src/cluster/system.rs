@@ -21,12 +21,14 @@ static SYSTEM_CACHE: Mutex<BTreeMap<(String, String), &'static System>> = Mutex:
 
 impl ClusterView<'_> {
     /// Returns the cluster's name for reports. The default is the file stem of the first `{here}/` file in the command,
-    /// or the file stem of the program if the command has no such file.
+    /// or the file stem of the program if the command has no such file. Without a command, the default is the name of
+    /// the service that receives client requests.
     pub(crate) fn display_name(&self) -> String {
         let first_user_file = || self.command.iter().find_map(|word| word.as_str().strip_prefix("{here}/"));
         let program_path = || first_user_file().or(self.command.first().map(Template::as_str)).unwrap_or_default();
         let program_stem = || Path::new(program_path()).file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let name = self.name.clone().unwrap_or_else(program_stem);
+        let main_service = || self.client_service().filter(|_| !self.has_command_nodes()).map(str::to_owned);
+        let name = self.name.clone().or_else(main_service).unwrap_or_else(program_stem);
         let sanitized_name: String =
             name.chars().map(|c| if c.is_ascii_alphanumeric() { c } else { '-' }).take(64).collect();
         if sanitized_name.is_empty() { "cluster".into() } else { sanitized_name }

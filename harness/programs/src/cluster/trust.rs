@@ -152,7 +152,9 @@ impl ClusterView<'_> {
                 .map(|word: &super::template::Template<_>| shell_quote(&word.as_str().replace("{here}", &config_dir)));
             quoted_words.collect::<Vec<_>>().join(" ")
         };
-        self.all_commands().map(format_command).collect()
+        let format_literal =
+            |words: Vec<String>| words.iter().map(|word| shell_quote(word)).collect::<Vec<_>>().join(" ");
+        self.all_commands().map(format_command).chain(self.literal_commands().into_iter().map(format_literal)).collect()
     }
 }
 

@@ -20,14 +20,17 @@ pub(crate) struct ValidationError {
     pub(crate) reason: String,
 }
 
-fn new_error(search_text: &str, reason: String) -> ValidationError {
+/// Creates an error that `search_text` locates in the config file.
+pub(crate) fn new_error(search_text: &str, reason: String) -> ValidationError {
     ValidationError { search_text: search_text.to_owned(), reason }
 }
 
 impl ClusterView<'_> {
     /// Returns the first validation error, or `None` if the config is valid.
     pub(crate) fn validation_error(&self) -> Option<ValidationError> {
-        self.find_workload_error()
+        // The services come first, because the other checks look up their nodes.
+        self.find_service_error()
+            .or_else(|| self.find_workload_error())
             .or_else(|| self.find_node_error())
             .or_else(|| self.find_env_or_path_error())
             .or_else(|| self.find_fault_family_error())
@@ -48,11 +51,10 @@ impl ClusterView<'_> {
                 format!("the workload `{name}` is defined twice; remove it from `does` or remove its table"),
             ));
         }
-        if let Some(service_name) = self
-            .discover
-            .iter()
-            .filter_map(|discovery| discovery.at.as_ref())
-            .find(|service_name| !self.also.contains_key(*service_name))
+        if let Some(service_name) =
+            self.discover.iter().filter_map(|discovery| discovery.at.as_ref()).find(|service_name| {
+                !self.also.contains_key(*service_name) && !self.application.services.contains_key(*service_name)
+            })
         {
             return Some(new_error(
                 "discover",
@@ -78,7 +80,7 @@ impl ClusterView<'_> {
     }
 
     fn find_node_error(&self) -> Option<ValidationError> {
-        if !(1..=128).contains(&self.nodes) {
+        if self.has_command_nodes() && !(1..=128).contains(&self.nodes) {
             return Some(new_error("nodes", format!("`nodes` is {}; it must be from 1 to 128", self.nodes)));
         }
         for name in self.also.keys() {
@@ -97,6 +99,10 @@ impl ClusterView<'_> {
         }
         let nodes = self.node_names(self.nodes);
         let unknown_node_message = |name: &str| format!("unknown node `{name}`; valid nodes: {}", nodes.join(", "));
+        if let Some(name) = self.node.keys().find(|name| self.service_definition(name).is_some()) {
+            let reason = format!("`[node.{name}]` applies only to `command`; change the service `{name}` instead");
+            return Some(new_error(&format!("node.{name}"), reason));
+        }
         if let Some(name) = self.node.keys().find(|name| !nodes.contains(name)) {
             return Some(new_error(&format!("node.{name}"), unknown_node_message(name)));
         }

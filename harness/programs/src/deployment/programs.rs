@@ -21,7 +21,7 @@ pub(super) struct ProgramDeployment<'c>(pub(super) ClusterView<'c>);
 impl Deployment for ProgramDeployment<'_> {
     fn settings(&self) -> Settings {
         Settings {
-            default_nodes: self.0.nodes,
+            default_nodes: self.0.default_node_count(),
             nemesis_overrides: &[],
             fault_gap_permille: 1000,
             uses_server_fault_mix: true,

@@ -3,6 +3,8 @@
 //! These keys are top-level keys of a config file. A plan stores them together under the key `application`.
 
 pub mod command;
+mod known_servers;
+pub mod lookup;
 pub mod service;
 
 use std::collections::BTreeMap;
@@ -19,6 +21,14 @@ pub struct Application {
     /// The services of the Compose file, keyed by name. netsplit fills this in; it is not written in the config file.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub services: BTreeMap<String, Service>,
+    /// Whether the start of the main phase still has to be measured, because the config has services and does not set
+    /// `startup_timeout`. netsplit fills this in.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub measure_startup: bool,
+    /// The service that receives the requests of workloads such as `[set]`. Defaults to the service that publishes
+    /// `port`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_service: Option<String>,
     /// The services whose processes no generated fault stops.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub never_crash: Vec<String>,
@@ -28,6 +38,7 @@ impl Application {
     /// The top-level keys of a config file that are stored in this struct.
     pub const KEYS: &[&str] = &[
         // Keep this list sorted.
+        "client_service",
         "never_crash",
     ];
 

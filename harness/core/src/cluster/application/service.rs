@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 ///
 /// The strings contain no placeholders and no variables. Paths in the project are relative to the project directory, so
 /// that a plan does not depend on the location of the checkout.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Service {
     /// The number of nodes that run the service.
@@ -26,6 +26,8 @@ pub struct Service {
     pub working_dir: Option<String>,
     /// The project files and directories that the service sees, keyed by the absolute path at which it sees them.
     pub mounts: BTreeMap<String, String>,
+    /// The absolute paths of the directories to create if they do not exist, such as the targets of named volumes.
+    pub directories: Vec<String>,
     /// The host names that resolve to the service, in addition to its own name.
     pub aliases: Vec<String>,
     /// The fixed IP addresses at which the service can also be reached.
@@ -38,10 +40,65 @@ pub struct Service {
     pub health_check: Option<HealthCheck>,
     /// Whether the program is restarted after it exits on its own.
     pub restart: RestartPolicy,
+    /// The Linux number of the signal that stops the program gracefully. Defaults to `SIGTERM`.
+    pub stop_signal: Option<i32>,
+    /// The time between the stop signal and `SIGKILL`, in milliseconds. Defaults to 10 seconds.
+    pub stop_grace_ms: Option<u64>,
+    /// Whether the service is known to be a one-shot job, even if no other service waits for its completion.
+    pub job: bool,
     /// The container image that a locally installed program replaces, such as `postgres:16`.
     pub image: Option<String>,
     /// The settings with which netsplit connects to the service if the service is a database.
     pub database: Option<DatabaseAccess>,
+}
+
+impl Default for Service {
+    fn default() -> Service {
+        Service {
+            replicas: 1,
+            command: Vec::new(),
+            prepare: Vec::new(),
+            environment: BTreeMap::new(),
+            files: BTreeMap::new(),
+            working_dir: None,
+            mounts: BTreeMap::new(),
+            directories: Vec::new(),
+            aliases: Vec::new(),
+            addresses: Vec::new(),
+            ports: Vec::new(),
+            depends_on: BTreeMap::new(),
+            health_check: None,
+            restart: RestartPolicy::No,
+            stop_signal: None,
+            stop_grace_ms: None,
+            job: false,
+            image: None,
+            database: None,
+        }
+    }
+}
+
+impl Service {
+    /// Returns the names of the nodes that run the service called `name`: the name itself for a single replica, and
+    /// otherwise `NAME-1`, `NAME-2` and so on.
+    pub fn node_names(&self, name: &str) -> Vec<String> {
+        if self.replicas == 1 {
+            return vec![name.to_owned()];
+        }
+        (1..=self.replicas).map(|number| format!("{name}-{number}")).collect()
+    }
+
+    /// Returns the port that requests use by default: the database's port, the first published port or the first port.
+    pub fn default_port(&self) -> Option<u16> {
+        let declared_port = self.ports.iter().find(|port| port.published.is_some()).or(self.ports.first());
+        self.database.as_ref().map(|database| database.port).or(declared_port.map(|port| port.target))
+    }
+
+    /// Returns the commands that the service runs on this machine.
+    pub fn commands(&self) -> impl Iterator<Item = &Vec<String>> {
+        let health_check = self.health_check.as_ref().map(|check| &check.command);
+        [&self.command, &self.prepare].into_iter().chain(health_check).filter(|command| !command.is_empty())
+    }
 }
 
 /// A TCP port of a service.
