@@ -3,6 +3,8 @@
 //! Histories store errors as text, and nodes describe their state as text. The code that writes such a text also
 //! records its meaning here. Annotations are not part of a run's digest.
 
+pub mod checks;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -93,4 +95,6 @@ pub struct Annotations {
     pub versions: BTreeMap<usize, u64>,
     /// The starts, handoffs and stops of supervised child processes, in order.
     pub placements: Vec<PlacementEvent>,
+    /// The results of an application's checks and assertions.
+    pub checks: checks::CheckLog,
 }

@@ -1,6 +1,8 @@
 //! The plain data recorded during a run. The simulation produces it, and verdicts, capsules and reports are computed
 //! from it.
 
+#[doc(hidden)]
+pub mod checks;
 pub mod digest;
 pub mod error_kinds;
 pub mod log;

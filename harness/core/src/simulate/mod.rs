@@ -121,6 +121,7 @@ fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording
     let (message_log, mut contents) = recorder.take_with_contents();
     contents.annotations = monitor.take_annotations();
     contents.annotations.errors = error_kinds::take_error_kinds();
+    contents.annotations.checks = crate::recording::checks::take(Duration::from_millis(case.length_ms));
     let mut recording = Recording {
         history: history_writer.take(),
         record: message_log,

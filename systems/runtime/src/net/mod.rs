@@ -50,6 +50,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
+use crate::annotations::checks::CHECKS_HOST;
 use crate::net::call::CallError;
 use crate::net::conditions::{DeliveryOutcome, LinkConditions, RETRANSMISSION_TIMEOUT};
 use crate::net::message_log::{Connection, MessageEvent, Recorder};
@@ -175,7 +176,10 @@ impl Net {
     }
 
     fn record_event(&self, from: &Arc<str>, to: &Arc<str>, connection: Connection, event: MessageEvent, bytes: &[u8]) {
-        if let Backend::Simulated { recorder, .. } = &self.backend {
+        // Checks observe the system and are not part of it, so their traffic must not count as the effect of a fault.
+        if let Backend::Simulated { recorder, .. } = &self.backend
+            && ![&**from, &**to].contains(&CHECKS_HOST)
+        {
             recorder.record(from, to, connection, event, bytes);
         }
     }

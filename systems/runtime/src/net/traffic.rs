@@ -13,6 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use super::frame::HEADER_BYTES;
 #[doc(hidden)]
 pub use crate::compat::in_net_traffic::*;
+use crate::annotations::checks::CHECKS_HOST;
 use crate::node::REDIS_HOST;
 
 /// The maximum number of names in a message kind.
@@ -76,7 +77,7 @@ impl TrafficTracker {
     /// Records a segment of an unframed stream if it contains commands and is addressed to Redis. The receiver is
     /// checked because a response to a client can look like a command: a short link's code can be six capital letters.
     pub(crate) fn record_segment(&self, from: &Arc<str>, to: &Arc<str>, segment: &[u8]) {
-        if **to == *REDIS_HOST && self.is_tracking.load(Ordering::Relaxed) {
+        if **to == *REDIS_HOST && **from != *CHECKS_HOST && self.is_tracking.load(Ordering::Relaxed) {
             let commands = extract_redis_commands(&segment[..segment.len().min(MAX_SCAN_BYTES)]);
             if !commands.is_empty() {
                 self.record_message(from, to, &commands);
