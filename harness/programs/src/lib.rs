@@ -9,7 +9,7 @@
 //! | [`maelstrom`] | Implements the Maelstrom protocol, services and workloads. |
 //! | `deployment` | Implements [`netsplit_core::cluster::plugin`] and [`netsplit_core::deployment`]. |
 
-mod application;
+pub mod application;
 pub mod cluster;
 mod compat;
 mod deployment;

@@ -13,6 +13,7 @@ use super::{
     CliError, EXIT_HARNESS_FAILURE, auto_shrink, cpu_count, create_output_dir, interrupt, print_evidence,
     worst_exit_code, write_error,
 };
+use netsplit_programs::application::images;
 use serde_json::json;
 
 use crate::capsule::{self, Capsule, Reports};
@@ -129,8 +130,15 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, CliE
     .run()
 }
 
-/// Fails with the install command if the system is a built-in server that is not installed.
+/// Fails with the install command if a built-in server or the server of an image is not installed. Prints the server
+/// that replaces each image.
 pub(super) fn require_server_installed(registry: &Registry) -> Result<(), CliError> {
+    let services = registry.cluster().into_iter().flat_map(|cluster| cluster.application.services.values());
+    for image in services.filter_map(|service| service.image.as_deref()).collect::<BTreeSet<_>>() {
+        if let Some(server) = images::describe_installed(image).map_err(CliError::internal)? {
+            print_info(&format!("{image} runs as {server}"));
+        }
+    }
     let hint = registry.cluster().and_then(|cluster| cluster.built_in_server()?.install_hint());
     hint.map_or(Ok(()), |hint| Err(CliError::internal(hint)))
 }

@@ -11,9 +11,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use super::frame::HEADER_BYTES;
+use crate::annotations::checks::CHECKS_HOST;
 #[doc(hidden)]
 pub use crate::compat::in_net_traffic::*;
-use crate::annotations::checks::CHECKS_HOST;
 use crate::node::REDIS_HOST;
 
 /// The maximum number of names in a message kind.
