@@ -7,7 +7,7 @@ use netsplit_nemesis::NONE;
 use netsplit_systems::system::System;
 
 use super::CliError;
-use crate::cluster::{self, ProgramCluster, Timeout};
+use crate::cluster::{self, ProgramCluster};
 use crate::date;
 use crate::plan::case::Case;
 use crate::plan::default_mix::{self, choose_workload_and_nemeses};
@@ -119,6 +119,8 @@ impl PlanArguments {
         }
         if self.schedule.is_none() && self.nemesis.as_deref() != Some(NONE.name) {
             registry = with_observed_timeouts(registry);
+        } else {
+            registry = with_measured_startup(registry);
         }
         let registry = &registry;
         let system = self.system(registry)?;
@@ -202,14 +204,21 @@ pub(super) fn resolve_registry(
     Ok(registry.with_cluster(&config_file.with_default_date(&date::today())))
 }
 
-/// Fills in the cluster's timeouts by observing a run without faults. Does nothing if there is no cluster, if the
-/// config file lists timeouts, or in real-time mode.
+/// Fills in the cluster's timeouts and the startup time of its services by observing a run without faults. The timeouts
+/// are not observed if the config file lists them, or in real-time mode.
 pub(super) fn with_observed_timeouts(registry: Registry) -> Registry {
     let cluster_without_timeouts =
         registry.cluster().filter(|cluster| cluster.timeouts.is_none() && !cluster.real_time);
-    let Some(cluster) = cluster_without_timeouts.cloned() else { return registry };
-    let timeouts = Some(timeouts::infer_timeouts(&registry).into_iter().map(Timeout).collect());
-    registry.with_cluster(&ProgramCluster { timeouts, ..cluster })
+    let Some(cluster) = cluster_without_timeouts.cloned() else { return with_measured_startup(registry) };
+    registry
+        .with_cluster(&timeouts::observe(&registry).unwrap_or(ProgramCluster { timeouts: Some(Vec::new()), ..cluster }))
+}
+
+/// Fills in the startup time of the cluster's services, unless the config file sets it.
+fn with_measured_startup(registry: Registry) -> Registry {
+    let needs_probe = registry.cluster().is_some_and(|cluster| cluster.application.measure_startup);
+    let measured_cluster = needs_probe.then(|| timeouts::measure_startup(&registry)).flatten();
+    measured_cluster.map(|cluster| registry.with_cluster(&cluster)).unwrap_or(registry)
 }
 
 /// Validates the value of `--date`.

@@ -1,11 +1,14 @@
 //! A common interface to virtual-time and real-time clusters, for the code that relays their connections.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::net::SocketAddrV4;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::{DiskFault, DiskUse, End, Engine, Error, Event, Machine, NodeId, Program, RealTime, Refusal, Timeouts};
+use crate::{
+    DiskFault, DiskUse, End, Engine, Error, Event, InitialEntry, Machine, NodeId, Program, RealTime, Refusal, Timeouts,
+};
 
 /// A cluster of programs that runs either in virtual time or in real time.
 #[derive(Debug)]
@@ -74,6 +77,10 @@ impl Cluster {
     }
 
     engine_only! {
+        add_host_alias(&mut Cluster, node: NodeId, alias: &str) = ();
+        create_entry(&mut Cluster, node: NodeId, program: &Program, path: &Path, entry: &InitialEntry)
+            -> io::Result<()> = Ok(());
+        find_program(&mut Cluster, node: NodeId, program: &Program) -> Option<PathBuf> = None;
         enable_flow_control(&mut Cluster, end: End) = ();
         lose_power(&mut Cluster, node: NodeId, torn_permille: u16) -> Result<u64, Error> = Ok(0);
         sync_disk(&mut Cluster, node: NodeId) = ();

@@ -52,5 +52,5 @@ pub use exec::{
 };
 pub use network::{Carrier, Client, Hosts, Links, Network, NetworkEvent, Packet, PacketKind, Way};
 pub use platform::{Emulator, Engine, Platform};
-pub use program::{Bounds, DiskFault, DiskUse, Machine, NodeId, PROJECT_DIRECTORY, Program};
+pub use program::{Bounds, DiskFault, DiskUse, InitialEntry, Machine, NodeId, PROJECT_DIRECTORY, Program};
 pub use real_time::{RealTime, listen_address};

@@ -155,6 +155,21 @@ impl Program {
     }
 }
 
+/// An entry of a node's file system that exists before the node's first program starts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum InitialEntry {
+    /// A directory. An existing directory keeps its contents.
+    Directory,
+    /// A file with these contents, which replaces any existing entry. The file is executable if it starts with `#!`.
+    File(String),
+    /// A symbolic link to this absolute path, which replaces any existing entry. A directory that the node cannot do
+    /// without, such as `/usr/bin`, instead gets a link to each entry of the target directory.
+    Link(PathBuf),
+    /// An existing file that is made executable. Nothing happens if the file does not exist.
+    Executable,
+}
+
 /// The resource limits for all programs on one node combined. A program that exceeds a limit is killed, and the run
 /// ends with an error that names the program.
 #[derive(Clone, Copy, Debug)]

@@ -254,4 +254,6 @@ pub struct InstalledPrograms {
     pub protocol: Option<Rc<dyn StdioProtocol>>,
     /// The host directories that are mounted specially for the programs.
     pub mounts: Mounts,
+    /// The `PATH` of the commands that do not run on a node of the cluster, if the config can have such commands.
+    pub command_search_path: Option<String>,
 }

@@ -60,6 +60,7 @@ impl Deployment for RustNodes {
             real_time_ports: None,
             initial_clock_time: None,
             protocol: None,
+            command_search_path: None,
             mounts: Mounts::default(),
         }))
     }

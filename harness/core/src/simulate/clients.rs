@@ -90,10 +90,11 @@ pub(crate) fn start_clients(
     let (history_writer, tracker) = (history_writer.clone(), tracker.clone());
     let leader_tracker = case.settings().infers_leader.then(|| hosts.leader_tracker.clone());
     sim.client(CLIENTS, async move {
-        let start_time = Instant::now();
+        let mut start_time = Instant::now();
         if let Some(programs) = &programs {
             programs.start_health_checks(&case, &net);
             programs.start_polling_counters(&case, &net);
+            start_time = programs.wait_for_services(&plan, start_time).await;
         }
         if let Some(leader_tracker) = leader_tracker.clone().filter(|_| case.system.leads) {
             tokio::task::spawn_local(leader_tracker.poll_for_leader(case.clone(), net.clone()));

@@ -48,7 +48,9 @@ pub(super) fn run_main_loop(
             injector.mark_exited(sim, &exit.host);
         }
         for host in supervisor.take_due_restarts(now_ms) {
-            injector.restart_exited(sim, &host);
+            if !programs.is_some_and(|programs| programs.stays_down(&host)) {
+                injector.restart_exited(sim, &host);
+            }
         }
         apply_due_faults(sim, &mut fault_queue, now_ms, &mut injector, history_writer);
         if now_ms >= plan.length_ms {

@@ -8,6 +8,7 @@
 //! | `main_loop` | Steps the simulation, and starts and ends faults between steps |
 //! | `supervisor` | Restarts processes that exit on their own |
 //! | `leader` | Tracks the leader among real programs |
+//! | `startup_probe` | Measures how long the services of an application need to start |
 //! | `timeouts` | Infers a server's timeouts from a fault-free run |
 //! | `oversized_results` | Limits the total size of oversized results from real programs |
 //! | `panics` | Catches panics in node code and reports them as findings |
@@ -29,6 +30,7 @@ pub(crate) mod main_loop;
 mod oversized_results;
 pub mod panics;
 pub(crate) mod shared_history;
+mod startup_probe;
 mod supervisor;
 pub mod timeouts;
 
@@ -77,13 +79,17 @@ pub fn run(case: &Case) -> Result<Recording, SimulationError> {
 
 /// Like [`run`], but the error includes the log of a run that did not finish.
 pub(crate) fn run_with_log(case: &Case) -> Result<Recording, UnfinishedRun> {
+    on_run_thread(|| {
+        let log_buffer = log::Log::default();
+        run_on_current_thread(case, &log_buffer).map_err(|reason| UnfinishedRun { reason, log: log_buffer.take() })
+    })
+}
+
+/// Calls `work` on a new thread that is suitable for a run.
+fn on_run_thread<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     let thread_builder = std::thread::Builder::new().name("run".into()).stack_size(16 << 20);
     std::thread::scope(|scope| {
-        let run_case = || {
-            let log_buffer = log::Log::default();
-            run_on_current_thread(case, &log_buffer).map_err(|reason| UnfinishedRun { reason, log: log_buffer.take() })
-        };
-        let handle = thread_builder.spawn_scoped(scope, run_case).expect("a thread can be spawned");
+        let handle = thread_builder.spawn_scoped(scope, work).expect("a thread can be spawned");
         handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })
 }

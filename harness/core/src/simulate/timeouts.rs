@@ -7,6 +7,8 @@ use std::time::Duration;
 use netsplit_nemesis::NONE;
 use netsplit_runtime::net::message_log::{MessageEvent, MessageLog};
 
+use super::{Recording, startup_probe};
+use crate::cluster::{ProgramCluster, Timeout};
 use crate::plan::case::Case;
 use crate::plan::{Config, Plan};
 use crate::registry::Registry;
@@ -24,11 +26,21 @@ const MISSED_HEARTBEAT_COUNTS: [u32; 2] = [4, 10];
 /// The number of timer durations that are considered, starting with the most frequently set.
 const MAX_TIMERS: usize = 3;
 
-/// Returns the likely timeouts of the first system in `registry`, in ascending order. The result is empty if the system
+/// Returns the registry's config with its likely timeouts and its measured startup time. Returns `None` if the system
 /// cannot run, in which case its first real run reports the error.
-pub fn infer_timeouts(registry: &Registry) -> Vec<Duration> {
-    let Some(case) = idle_case(registry) else { return Vec::new() };
-    let Ok(recording) = super::run(&case) else { return Vec::new() };
+pub fn observe(registry: &Registry) -> Option<ProgramCluster> {
+    let (case, recording) = startup_probe::run(&idle_case(registry, OBSERVATION_TIME)?).ok()?;
+    let timeouts = Some(infer_timeouts(&case, &recording).into_iter().map(Timeout).collect());
+    Some(ProgramCluster { timeouts, ..case.plan.cluster? })
+}
+
+/// Like [`observe`], but only measures the startup time.
+pub fn measure_startup(registry: &Registry) -> Option<ProgramCluster> {
+    startup_probe::run(&idle_case(registry, Duration::from_millis(100))?).ok()?.0.plan.cluster
+}
+
+/// Returns the likely timeouts of the system in an idle run, in ascending order.
+fn infer_timeouts(case: &Case, recording: &Recording) -> Vec<Duration> {
     let mut timers = Vec::from_iter(&recording.timers);
     timers.sort_by_key(|(_, count)| Reverse(**count));
     let timers = timers.into_iter().take(MAX_TIMERS).map(|(timer, _)| *timer);
@@ -41,9 +53,8 @@ pub fn infer_timeouts(registry: &Registry) -> Vec<Duration> {
     timeouts.into_iter().collect()
 }
 
-fn idle_case(registry: &Registry) -> Option<Case> {
-    let config =
-        Config { nemesis: NONE.name.into(), time_limit: OBSERVATION_TIME, ..Config::for_first_system(registry)? };
+fn idle_case(registry: &Registry, time_limit: Duration) -> Option<Case> {
+    let config = Config { nemesis: NONE.name.into(), time_limit, ..Config::for_first_system(registry)? };
     let case = Case::generate(0, &config, registry).ok()?;
     case.with_plan(Plan { scripts: vec![Vec::new()], finale: Vec::new(), quiet_ms: 0, ..case.plan.clone() }).ok()
 }

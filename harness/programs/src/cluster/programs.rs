@@ -1,20 +1,24 @@
 //! Builds the program that each node runs by expanding the placeholders in the config's templates.
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 use std::path::Path;
 
 use netsplit_nemesis::CLIENTS;
 use netsplit_workloads::Workload;
 
-use super::node_program::{CLIENTS_ADDRESS, NodeProgram, address, listening_address};
-use super::nodes::{CLIENT_FACING_PREFIX, split_node_name};
+use super::node_program::{CLIENTS_ADDRESS, NodeProgram, listening_address};
+use super::nodes::split_node_name;
 use super::template::{NodeContext, Template};
 use super::words::Words;
 use super::workloads::implements_workload;
-use super::{ClusterView, ExtraNodes, NodeOverride, ProgramCluster};
+use super::{ClusterView, ExtraNodes, NodeOverride, PROGRAMS_FORMAT, ProgramCluster};
 
 /// The value of the `{folder}` placeholder. A program starts in its node's directory.
 const NODE_DIR: &str = ".";
+
+/// The address of a node that was removed from the plan. No host responds at this address.
+const UNUSED_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 255, 255, 1);
 
 /// The default flags for the Erlang VM if the config does not set the `ERL_FLAGS` environment variable. A node has a
 /// single CPU, so busy waiting only wastes time.
@@ -59,6 +63,9 @@ impl ClusterView<'_> {
     }
 
     fn build_program(&self, run: RunContext<'_>, node: &str) -> NodeProgram {
+        if let Some(service) = self.service_definition(node) {
+            return self.service_program(service, &self.mounts(PROGRAMS_FORMAT));
+        }
         let ProgramTemplates { command, prepare, environment, files } = self.templates_for(node);
         let no_overrides = NodeOverride::default();
         let overrides = self.node.get(node).unwrap_or(&no_overrides);
@@ -162,19 +169,16 @@ impl ClusterView<'_> {
             }
             "advertised" => self.node_attribute(nodes, node, "address"),
             "name" | "number" | "address" | "port" => self.node_attribute(nodes, node, name),
-            // A node that was removed from the plan expands to an address at which no host responds.
-            node_name if nodes.iter().any(|node| node == node_name) => address(nodes, node_name).to_string(),
-            _ => "10.255.255.1".to_owned(),
+            node_name => self.node_attribute(nodes, node_name, "address"),
         }
     }
 
-    /// Returns the nodes of the same kind as `node`, each formatted with the `peer` template. A `peers` list excludes
-    /// `node` itself.
+    /// Returns the nodes of the same service as `node`, each formatted with the `peer` template. A `peers` list
+    /// excludes `node` itself. For a client, the list contains the nodes that receive its requests.
     fn format_node_list(&self, nodes: &[String], node: &str, list_placeholder: &str) -> Vec<String> {
-        let name_prefix =
-            if split_node_name(node).0 == CLIENTS { CLIENT_FACING_PREFIX } else { split_node_name(node).0 };
+        let service = self.service_name_of(node).or(self.client_service());
         let members = nodes.iter().filter(|other_node| {
-            split_node_name(other_node).0 == name_prefix
+            self.service_name_of(other_node) == service
                 && (*other_node != node || list_placeholder.starts_with("cluster"))
         });
         members.map(|node| self.peer.expand(|name| self.node_attribute(nodes, node, name))).collect()
@@ -186,7 +190,7 @@ impl ClusterView<'_> {
             "name" => node.to_owned(),
             "number" => split_node_name(node).1.to_owned(),
             "address" if split_node_name(node).0 == CLIENTS => CLIENTS_ADDRESS.to_string(),
-            "address" => address(nodes, node).to_string(),
+            "address" => self.node_ip(nodes, node).unwrap_or(UNUSED_ADDRESS).to_string(),
             _ => self.port.to_string(),
         }
     }

@@ -22,7 +22,7 @@ static RESOLVED_PATHS: Mutex<ResolvedPaths> = Mutex::new(BTreeMap::new());
 
 impl ClusterView<'_> {
     /// Returns the real path of the program `name` if a version manager installed it.
-    pub(super) fn resolve_managed_program(&self, name: &str) -> Option<PathBuf> {
+    pub(crate) fn resolve_managed_program(&self, name: &str) -> Option<PathBuf> {
         let path = find_installed_program(name).filter(|_| !name.contains('/'))?;
         if !path.parent()?.ends_with("shims") {
             // nvm does not use shims, but its `npm` looks for `node` on the `PATH`.

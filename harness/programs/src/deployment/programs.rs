@@ -99,6 +99,7 @@ impl Deployment for ProgramDeployment<'_> {
             real_time_ports: cluster.real_time.then(|| cluster.candidate_ports(&node_programs)),
             initial_clock_time: cluster.initial_clock_time(),
             protocol: None,
+            command_search_path: (!cluster.application.is_empty()).then(|| cluster.project_search_path(&mounts)),
             mounts,
             node_programs,
         }))

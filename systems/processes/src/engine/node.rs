@@ -22,6 +22,8 @@ use crate::program::Machine;
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) machine: Machine,
+    /// The host names that resolve to the node, in addition to the name of its machine.
+    pub(crate) aliases: Vec<String>,
     pub(crate) dir: PathBuf,
     pub(crate) files: FileSystem,
     pub(crate) unix_names: UnixNames,
@@ -71,6 +73,7 @@ impl Node {
         let last_tid = 100 + (rng.next_u32() % 20_000) as i32;
         Node {
             machine,
+            aliases: Vec::new(),
             dir,
             files,
             unix_names: UnixNames::default(),
@@ -102,6 +105,12 @@ impl Node {
     /// Returns whether `inode` is the pipe for the main program's standard output.
     pub(crate) fn is_stdout_pipe(&self, inode: u64) -> bool {
         self.stdio_pipes.as_ref().is_some_and(|pipes| pipes.output_inode == inode)
+    }
+
+    /// Returns the node's line in `/etc/hosts`.
+    pub(crate) fn hosts_line(&self) -> String {
+        let line = format!("{} {}", self.machine.address, self.machine.name);
+        self.aliases.iter().fold(line, |line, alias| line + " " + alias) + "\n"
     }
 
     /// Allocates the ephemeral port for an outgoing connection.

@@ -7,9 +7,19 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 use nix::unistd::{AccessFlags, Pid, access};
 
+use crate::engine::Engine;
 use crate::engine::node::Node;
 use crate::engine::vfs::{Caller, FinalLink, ResolvedPath};
-use crate::program::Program;
+use crate::program::{NodeId, Program};
+
+impl Engine {
+    /// Returns the path at which a node finds `program`, or `None` if the program is not on its `PATH`.
+    pub fn find_program(&mut self, node: NodeId, program: &Program) -> Option<PathBuf> {
+        let node = &mut self.nodes[node.0];
+        node.files.mount_directories_of(program).ok()?;
+        node.find_executable(program, &node.find_working_directory(program).ok()?).ok()
+    }
+}
 
 impl Node {
     /// Resolves a path for a process that does not exist yet. `start_dir` is the real path of its working directory.

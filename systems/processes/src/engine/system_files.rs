@@ -10,9 +10,10 @@ use nix::libc;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::identity::VIRTUAL_UID;
+use crate::engine::node::Node;
 use crate::engine::stable_hash::hash_name;
 use crate::engine::time::to_clock_ticks;
-use crate::program::NODE_DIR_PATH;
+use crate::program::{NODE_DIR_PATH, NodeId};
 
 /// The kernel release that `uname` reports. This release has every feature that the engine offers to programs.
 const KERNEL_RELEASE: &str = "6.1.0";
@@ -60,6 +61,11 @@ SwapCached: 0 kB\nActive: 0 kB\nInactive: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\
 SReclaimable: 0 kB\nSUnreclaim: 0 kB\nCommitLimit: 4194304 kB\nCommitted_AS: 0 kB\n";
 
 impl Engine {
+    /// Adds a host name for a node to `/etc/hosts` on all nodes.
+    pub fn add_host_alias(&mut self, node: NodeId, alias: &str) {
+        self.nodes[node.0].aliases.push(alias.to_owned());
+    }
+
     /// Returns the simulated contents of a system file, or `None` if the engine does not replace this path.
     pub(crate) fn simulated_file_contents(&mut self, call: &Call, path: &str) -> Option<String> {
         if let Some((_, content)) = STATIC_FILES.iter().find(|(name, _)| *name == path) {
@@ -67,8 +73,7 @@ impl Engine {
         }
         Some(match path {
             "/etc/hosts" => {
-                let host_lines =
-                    self.nodes.iter().map(|node| format!("{} {}\n", node.machine.address, node.machine.name));
+                let host_lines = self.nodes.iter().map(Node::hosts_line);
                 host_lines.fold("127.0.0.1 localhost\n".to_owned(), |contents, line| contents + &line)
             }
             "/etc/hostname" | "/proc/sys/kernel/hostname" => format!("{}\n", self.node(call).machine.name),

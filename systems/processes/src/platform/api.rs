@@ -1,14 +1,15 @@
 //! The public API of the engine, which is the same on every platform.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::marker::PhantomData;
 use std::net::SocketAddrV4;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::{
-    Bounds, CapturedWrite, DiskFault, DiskUse, End, Error, Event, ExecId, ExecOutcome, InputFile, Machine, NodeId,
-    Platform, Program, Refusal, Timeouts,
+    Bounds, CapturedWrite, DiskFault, DiskUse, End, Error, Event, ExecId, ExecOutcome, InitialEntry, InputFile,
+    Machine, NodeId, Platform, Program, Refusal, Timeouts,
 };
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
@@ -106,6 +107,14 @@ impl Engine {
         fn add_node(&mut Engine, machine: Machine) -> Result<NodeId, Error>;
         /// Starts a program in a node's directory. The next [`Engine::run`] returns its first events.
         fn start(&mut Engine, node: NodeId, program: &Program) -> Result<(), Error>;
+        /// Adds a host name for a node to `/etc/hosts` on all nodes. Several nodes can have the same alias.
+        fn add_host_alias(&mut Engine, node: NodeId, alias: &str);
+        /// Creates an entry at the absolute `path`, with its missing parent directories, in the file system that
+        /// `program` will see on a node. The host's files do not change. No program may be running on the node.
+        fn create_entry(&mut Engine, node: NodeId, program: &Program, path: &Path, entry: &InitialEntry)
+            -> io::Result<()>;
+        /// Returns the path at which a node finds `program`, or `None` if the program is not on its `PATH`.
+        fn find_program(&mut Engine, node: NodeId, program: &Program) -> Option<PathBuf>;
         /// Runs the programs until all threads are blocked, and returns their events in order.
         fn run(&mut Engine) -> Result<Vec<Event>, Error>;
         /// Returns whether the program that was started on a node is still running.

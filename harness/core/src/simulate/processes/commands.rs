@@ -10,7 +10,6 @@ use tokio::sync::oneshot;
 
 use super::ProgramError;
 use super::engine::{ProgramNode, ProgramsState};
-use super::files;
 use super::machine::MachineState;
 use crate::cluster::Mounts;
 use crate::cluster::node_program::NodeProgram;
@@ -29,6 +28,8 @@ pub(super) struct Commands {
     mounts: Mounts,
     /// The project directory as the nodes see it.
     project_dir: Option<PathBuf>,
+    /// The `PATH` on [`COMMAND_HOST`].
+    search_path: Option<String>,
     /// The index of [`COMMAND_HOST`] among the nodes. The machine is added on first use, because programs can see it in
     /// `/etc/hosts`.
     host_index: Option<usize>,
@@ -44,12 +45,12 @@ struct RunningCommand {
 
 impl Commands {
     /// Creates the state for a run of `case`, which must run on the current thread.
-    pub(super) fn new(case: &Case, engine: &Cluster, mounts: &Mounts) -> Commands {
+    pub(super) fn new(case: &Case, engine: &Cluster, mounts: &Mounts, search_path: Option<String>) -> Commands {
         if matches!(engine, Cluster::Virtual(_)) {
             exec::open_queue();
         }
         let project_dir = case.plan.cluster.as_ref().map(|cluster| mounts.path_in_node(cluster.config_dir()));
-        Commands { running: Vec::new(), mounts: mounts.clone(), project_dir, host_index: None }
+        Commands { running: Vec::new(), mounts: mounts.clone(), project_dir, search_path, host_index: None }
     }
 }
 
@@ -153,21 +154,20 @@ impl ProgramsState {
         let identity = (COMMAND_HOST, COMMAND_HOST, COMMAND_HOST_ADDRESS);
         let machine = MachineState::new(Machine::default(), Duration::ZERO, Duration::ZERO);
         // The main program never starts. It only provides the environment and the mounts.
-        let program = NodeProgram { command: vec!["/bin/sh".to_owned()], ..NodeProgram::default() };
+        let environment = self.commands.search_path.iter().map(|path| ("PATH".to_owned(), path.clone())).collect();
+        let program = NodeProgram { command: vec!["/bin/sh".to_owned()], environment, ..NodeProgram::default() };
         let node = ProgramNode::new(&mut self.engine, identity, program, &self.commands.mounts, machine)?;
         self.transport.add_host(node.address, node.id);
         self.transport.allow_loopback_access(node.address);
         self.links.add_host(node.address, COMMAND_HOST);
         self.nodes.push(node);
+        self.provide_python(self.nodes.len() - 1);
         Ok(*self.commands.host_index.insert(self.nodes.len() - 1))
     }
 
     /// Returns the program for a command on [`COMMAND_HOST`].
     fn command_host_program(&self, node_index: usize, path: &str, arguments: &[String]) -> Program {
-        let mut program = self.nodes[node_index].program.with_command(path, arguments);
-        if let Some(search_path) = files::search_path_for(path, &self.commands.mounts) {
-            program = program.env("PATH", search_path);
-        }
+        let program = self.nodes[node_index].program.with_command(path, arguments);
         self.commands.project_dir.iter().fold(program, Program::current_dir)
     }
 }

@@ -9,7 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_nemesis::inject::Machine;
-use netsplit_processes::{Bounds, Carrier, Cluster, End, Engine, Error, Event, Program, RealTime, Refusal};
+use netsplit_processes::{
+    Bounds, Carrier, Cluster, End, Engine, Error, Event, InitialEntry, Program, RealTime, Refusal,
+};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::ProgramError;
@@ -23,6 +25,7 @@ use super::log::LogFile;
 use super::machine::MachineState;
 use super::output_limits::{self, StdoutMeter};
 use super::platform_support;
+use super::services::{Container, Services};
 use super::slowdown::SlowdownMonitor;
 use crate::cluster::Mounts;
 use crate::cluster::node_program::{NodeProgram, client_address, node_address};
@@ -51,6 +54,7 @@ pub(super) struct ProgramsState {
     /// The protocol that the programs use on their standard input and output, if any.
     pub(super) protocol: Option<Rc<dyn StdioProtocol>>,
     pub(super) commands: Commands,
+    pub(super) services: Services,
     /// The port that clients connect to.
     pub(super) port: u16,
     /// The operation types that client programs have responded to.
@@ -79,6 +83,8 @@ pub(super) struct ProgramNode {
     prepare_program: Option<Program>,
     pub(super) is_preparing: bool,
     initial_files: BTreeMap<String, String>,
+    /// The mounts, directories and files of the node's service.
+    pub(super) initial_entries: Vec<(PathBuf, InitialEntry)>,
     /// Whether the node's directory is fresh, so that its initial files still have to be written.
     pub(super) needs_initial_files: bool,
     /// The number of times that the host has started a process.
@@ -115,6 +121,7 @@ impl Programs {
             initial_clock_time: clock_start_time,
             protocol,
             mounts,
+            command_search_path,
         } = installed_programs;
         if ports_in_real_time.is_some() {
             platform_support::require_real_time()
@@ -132,10 +139,15 @@ impl Programs {
             Cluster::Virtual(engine.into())
         };
         let (mut nodes, main_phase_start) = (Vec::new(), Duration::from_millis(case.start_ms));
+        let config = case.plan.cluster.as_ref();
         for (index, name) in case.cluster().hosts().iter().enumerate() {
             let Some(program) = programs.remove(name) else { continue };
             let machine = MachineState::new(machines[name].clone(), case.sync_latency(name), main_phase_start);
-            let node = ProgramNode::new(&mut engine, (name, name, node_address(index)), program, &mounts, machine)?;
+            let address = config.and_then(|config| config.node_ip(&case.nodes, name)).unwrap_or(node_address(index));
+            let node = match config.and_then(|config| Container::new(config, name, &program, &mounts)) {
+                Some(container) => ProgramNode::for_service(&mut engine, (name, address), container, machine)?,
+                None => ProgramNode::new(&mut engine, (name, name, address), program, &mounts, machine)?,
+            };
             nodes.push(if protocol.is_some() { node.with_stdio() } else { node });
         }
         for (client_index, command) in clients.into_iter().enumerate() {
@@ -161,8 +173,9 @@ impl Programs {
             }
         }
         let (client_responses, error) = (ResponseTracker::default(), None);
-        let state = ProgramsState {
-            commands: Commands::new(case, &engine, &mounts),
+        let mut state = ProgramsState {
+            commands: Commands::new(case, &engine, &mounts, command_search_path),
+            services: Services::new(case),
             engine,
             nodes,
             connections: BTreeMap::new(),
@@ -179,6 +192,10 @@ impl Programs {
             output_rate_limit: RateLimit::new(MAX_BYTES_PER_SECOND),
             _dir: dir,
         };
+        // Other configs keep the `/etc/hosts` with which their capsules were recorded.
+        if let Some(config) = config.filter(|_| case.is_application()) {
+            state.register_host_names(config);
+        }
         Ok(Some(Programs(Rc::new(RefCell::new(state)))))
     }
 
@@ -252,6 +269,7 @@ impl ProgramNode {
             prepare_program: build_program(&prepare, &environment, mounts)?,
             is_preparing: false,
             initial_files: files,
+            initial_entries: Vec::new(),
             needs_initial_files: true,
             start_count: 0,
             commands_tx: None,
@@ -261,6 +279,18 @@ impl ProgramNode {
             stdout_meter: StdoutMeter::new(),
             machine,
         })
+    }
+
+    /// Creates the node of a service from its host name and address.
+    fn for_service(
+        engine: &mut Cluster,
+        (name, address): (&str, Ipv4Addr),
+        Container { program, prepare_program, entries }: Container,
+        machine: MachineState,
+    ) -> Result<ProgramNode, ProgramError> {
+        let placeholder = NodeProgram { command: vec!["/bin/sh".to_owned()], ..NodeProgram::default() };
+        let node = ProgramNode::new(engine, (name, name, address), placeholder, &Mounts::default(), machine)?;
+        Ok(ProgramNode { program, prepare_program, initial_entries: entries, ..node })
     }
 
     /// Connects the program's standard input and output to netsplit.
@@ -294,43 +324,50 @@ impl ProgramsState {
     }
 
     fn try_start(&mut self, node_index: usize) -> Result<(), ProgramError> {
-        let ProgramNode {
-            name,
-            id,
-            program,
-            prepare_program: prepare,
-            is_preparing,
-            initial_files: files,
-            needs_initial_files: is_new,
-            listening_ports: ports,
-            ..
-        } = &mut self.nodes[node_index];
-        ports.clear();
-        if std::mem::take(is_preparing) {
+        let node = &mut self.nodes[node_index];
+        node.listening_ports.clear();
+        if std::mem::take(&mut node.is_preparing) {
             // The preparation program was interrupted and may have left partial files, so start over with a new disk.
-            self.engine.replace_disk(*id)?;
-            *is_new = true;
+            self.engine.replace_disk(node.id)?;
+            node.needs_initial_files = true;
         }
-        if !std::mem::take(is_new) {
-            return Ok(self.engine.start(*id, program)?);
+        if std::mem::take(&mut node.needs_initial_files) {
+            node.is_preparing = node.prepare_program.is_some();
+            self.create_initial_files(node_index)?;
         }
+        self.start_current_program(node_index)
+    }
+
+    /// Puts a node's files on its new disk.
+    fn create_initial_files(&mut self, node_index: usize) -> Result<(), ProgramError> {
+        let ProgramNode { name, id, initial_files: files, .. } = &self.nodes[node_index];
         let file_contents = files.iter().map(|(name, text)| (name.clone(), self.engine.real_addresses(text))).collect();
         self.copied_files.copy_into(self.engine.node_dir(*id), name)?;
         files::write_initial_files(self.engine.node_dir(*id), name, &file_contents)?;
-        *is_preparing = prepare.is_some();
-        Ok(self.engine.start(*id, prepare.as_ref().unwrap_or(program))?)
+        self.create_service_files(node_index)
+    }
+
+    /// Starts the preparation program if the node is being prepared, and otherwise the main program.
+    fn start_current_program(&mut self, node_index: usize) -> Result<(), ProgramError> {
+        let ProgramNode { id, program, prepare_program, is_preparing, .. } = &self.nodes[node_index];
+        self.services.record_start(node_index, *is_preparing, self.engine.now());
+        let result = self.engine.start(*id, prepare_program.as_ref().filter(|_| *is_preparing).unwrap_or(program));
+        result.map_err(|error| self.start_error(node_index, error))
     }
 
     /// Handles a program that exited on its own. If the preparation program succeeded, the node's main program starts.
-    /// Otherwise the host's task ends.
+    /// Otherwise the host's task ends, unless the program was a one-shot job.
     fn handle_exit(&mut self, node_index: usize, status: i32) {
-        let ProgramNode { name, id, program, is_preparing, log, .. } = &mut self.nodes[node_index];
-        if status == 0 && std::mem::take(is_preparing) {
-            if let Err(error) = self.engine.start(*id, program) {
+        if status == 0 && std::mem::take(&mut self.nodes[node_index].is_preparing) {
+            if let Err(error) = self.start_current_program(node_index) {
                 self.fail(error);
             }
             return;
         }
+        if self.handle_service_exit(node_index, status) {
+            return;
+        }
+        let ProgramNode { name, log, .. } = &mut self.nodes[node_index];
         self.exit_statuses.entry(name.clone()).or_default().push((self.engine.now(), status));
         let reason = log.describe_exit(name, status);
         self.send_command(node_index, HostCommand::Exit(status, reason));
@@ -388,7 +425,9 @@ impl ProgramsState {
             Event::Reset { end } if self.connections.contains_key(&end) => {
                 self.notify_connection(end, ConnectionEvent::Reset);
             }
-            Event::Dials { end, node, to, .. } if !self.nodes.iter().any(|peer| peer.address == *to.ip()) => {
+            Event::Dials { end, node, to, .. }
+                if !self.nodes.iter().any(|peer| peer.address == *to.ip()) && !self.is_extra_address(*to.ip()) =>
+            {
                 let name = &self.nodes[node.0].name;
                 with_host(name, || tracing::warn!("{to} is not in the cluster, so the connection fails"));
                 self.engine.refuse(end, Refusal::Unreachable);

@@ -11,6 +11,7 @@ use tokio::time::{Instant, sleep};
 
 use super::ProgramError;
 use super::engine::Programs;
+use crate::cluster::ProgramCluster;
 use crate::plan::case::Case;
 
 /// The delay before a failed health check is retried.
@@ -21,10 +22,13 @@ impl Programs {
     /// starts. Does nothing if the main phase starts immediately.
     pub(crate) fn start_health_checks(&self, case: &Case, net: &Net) {
         if case.start_ms > 0 {
-            if case.settings().checks_exits {
+            // Services have their own detection of crash loops.
+            if case.settings().checks_exits && case.plan.cluster.as_ref().is_none_or(ProgramCluster::has_command_nodes)
+            {
                 spawn_local(self.clone().watch_startup_loops(Duration::from_millis(case.start_ms)));
             }
-            for node in case.client_facing_nodes() {
+            for node in nodes_to_poll(case) {
+                self.0.borrow_mut().services.pending_request_checks += 1;
                 spawn_local(self.clone().wait_until_ready(case.clone(), net.clone(), node));
             }
         }
@@ -40,7 +44,7 @@ impl Programs {
             let remaining_time = startup_timeout.saturating_sub(start_time.elapsed());
             let attempt =
                 server.probe_readiness(&net, &host, remaining_time.min(Duration::from_millis(case.deadline_ms)));
-            let Err(error) = attempt.await else { return };
+            let Err(error) = attempt.await else { return self.0.borrow_mut().record_passed_request_check() };
             if start_time.elapsed() + RETRY_DELAY >= startup_timeout {
                 let state = &mut *self.0.borrow_mut();
                 let node_state =
@@ -73,6 +77,15 @@ impl Programs {
             sleep(RETRY_DELAY).await;
         }
     }
+}
+
+/// Returns the nodes that must accept connections on the config's `port`, or respond to its `health_check` request.
+fn nodes_to_poll(case: &Case) -> Vec<String> {
+    let Some(cluster) = &case.plan.cluster else { return case.client_facing_nodes() };
+    let Some(service) = cluster.client_service() else { return Vec::new() };
+    // Actions have their own ports, so `port` may not apply to any service.
+    let uses_port = cluster.has_command_nodes() || cluster.ready.is_some() || case.workload.name != "actions";
+    if uses_port { cluster.service_nodes(service, &case.nodes) } else { Vec::new() }
 }
 
 /// Suggests a change to the config file, given the program's last exit, the ports it listens on, and the port that was

@@ -35,6 +35,7 @@ const SYN_RETRY_DELAY: Duration = Duration::from_secs(1);
 impl Programs {
     /// Runs the program of a node until it exits. The error describes the exit.
     pub(crate) async fn run_node(self, node_index: usize, net: Net) -> Result<(), NodeError> {
+        self.wait_for_dependencies(node_index).await;
         let commands = self.0.borrow_mut().start(node_index);
         let protocol = self.0.borrow().protocol.clone();
         let session = match protocol {

@@ -25,6 +25,9 @@ pub(super) struct SimulatedLinks {
     latencies: BTreeMap<(String, String), Duration>,
     /// The latency of links that the plan does not list.
     default_latency: Duration,
+    /// The time until which all links have the default latency. Services then need about the same time to start with
+    /// every seed.
+    uniform_until: Duration,
     /// The end time of the current simulation step. Packets are logged with this time, because the hosts have already
     /// logged their messages for the step.
     pub(super) step_end: Duration,
@@ -37,11 +40,13 @@ impl SimulatedLinks {
         let latencies = plan.latencies.iter().flat_map(|link| {
             both_directions(&link.a, &link.b).into_iter().map(|hosts| (hosts, Duration::from_millis(link.ms)))
         });
+        let has_services = plan.cluster.as_ref().is_some_and(|cluster| !cluster.application.services.is_empty());
         SimulatedLinks {
             net: None,
             host_by_address: BTreeMap::new(),
             latencies: latencies.collect(),
             default_latency: Duration::from_millis(plan.tick_ms),
+            uniform_until: Duration::from_millis(if has_services { plan.start_ms } else { 0 }),
             step_end: Duration::ZERO,
         }
     }
@@ -57,6 +62,9 @@ impl SimulatedLinks {
     }
 
     fn latency(&self, from: &str, to: &str) -> Duration {
+        if self.step_end < self.uniform_until {
+            return self.default_latency;
+        }
         self.latencies.get(&(from.to_owned(), to.to_owned())).copied().unwrap_or(self.default_latency)
     }
 

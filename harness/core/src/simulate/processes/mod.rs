@@ -17,6 +17,7 @@
 //! | `files` | Creates the run's directory and the programs' initial files |
 //! | `log` | Copies program output to the run's log |
 //! | `output_limits` | Limits the output of programs |
+//! | `services` | Starts and restarts the services of an application |
 //! | `health_checks` | Waits until the nodes pass their health checks |
 //! | `startup_loops` | Ends a run whose programs keep failing during startup |
 //! | `monotonic` | Polls nodes for counters that must never decrease |
@@ -35,6 +36,7 @@ mod machine;
 mod monotonic;
 mod output_limits;
 mod platform_support;
+mod services;
 mod slowdown;
 mod startup_loops;
 

@@ -3,8 +3,12 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | This module | Fills in the keys that a config with services can omit |
+//! | `programs` | Builds the program of a service's node |
+//! | `search_path` | Builds the `PATH` of services and commands |
 //! | `validation` | Rejects services that cannot run |
 
+mod programs;
+mod search_path;
 mod validation;
 
 use std::time::Duration;

@@ -126,7 +126,7 @@ impl FileSystem {
 
     /// Returns whether a directory must stay in place because it is or contains a mount point, the project or the
     /// cluster.
-    fn is_pinned_directory(&self, logical_path: &Path) -> bool {
+    pub(super) fn is_pinned_directory(&self, logical_path: &Path) -> bool {
         let mut pinned_paths =
             self.mounts.iter().map(|mount| &mount.target).chain(&self.project_dir).chain([&self.cluster_dir]);
         pinned_paths.any(|path| path_contains(logical_path, path))
@@ -136,7 +136,7 @@ impl FileSystem {
         Ok(self.list_merged(logical_path, entry).map_err(|error| to_errno(&error))?.is_empty())
     }
 
-    fn copy_parent(&self, logical_path: &Path, copies: &mut CopiedFiles) -> Result<(), Errno> {
+    pub(super) fn copy_parent(&self, logical_path: &Path, copies: &mut CopiedFiles) -> Result<(), Errno> {
         logical_path.parent().map_or(Ok(()), |parent| self.copy_directory(parent, copies))
     }
 

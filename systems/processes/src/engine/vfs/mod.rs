@@ -18,9 +18,11 @@
 //! | `lookup` | Finds the layer that holds a directory entry, and merges directory listings. |
 //! | `resolve` | Walks a path as described in `path_resolution(7)`. |
 //! | `copy_up` | Makes a file private before it is modified. |
+//! | `initial_entries` | Creates the files and links that exist before the first program starts. |
 //! | `landlock` | Makes the kernel refuse any write to the host that the engine misses. |
 
 mod copy_up;
+mod initial_entries;
 mod landlock;
 mod lookup;
 mod resolve;
