@@ -12,6 +12,7 @@ mod keys;
 mod protocols;
 mod responses;
 mod routes;
+mod services;
 mod shrinking;
 mod verdicts;
 
