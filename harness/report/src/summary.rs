@@ -15,7 +15,9 @@ pub(super) const CODE_LABEL: &str = "Code";
 
 /// Returns all summary lines that apply to the run.
 pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
-    let observed_text = format!("{}.", formatting::capitalize(&headline::observed_line(context)));
+    let observed = headline::observed_line(context);
+    let starts_with_node = context.case.nodes.iter().any(|node| observed.split([' ', '\'']).next() == Some(node));
+    let observed_text = format!("{}.", if starts_with_node { observed } else { formatting::capitalize(&observed) });
     let mut lines = vec![("Expected", guarantee::expected_line(context)), ("Observed", observed_text)];
     match context.results.overall {
         Overall::Valid if !context.case.applicable_claim().weakened => {

@@ -78,7 +78,8 @@ pub struct Coverage {
 impl Coverage {
     /// Computes the coverage of a single run.
     pub fn from_run(case: &Case, recording: &Recording) -> Coverage {
-        let hosts = case.cluster().hosts();
+        let mut hosts = case.cluster().hosts();
+        hosts.retain(|host| !case.plan.cluster.as_ref().is_some_and(|cluster| cluster.is_job_node(host)));
         let mut coverage = Coverage { host_count: hosts.len(), goals: BTreeMap::new() };
         let families: BTreeSet<&str> = case.families().into_iter().collect();
         let has_any_family = |names: &[&str]| names.iter().any(|name| families.contains(name));
@@ -198,7 +199,9 @@ impl Coverage {
                 .filter(|step| step.fault.stops_processes())
                 .filter(|step| recording.impacts.get(&step.id).is_some_and(|impact| impact.hosts.contains(host)));
             let mut stop_times = stop_steps.map(|step| Duration::from_millis(recording.resolve_step(step).at_ms));
-            let is_covered = stop_times.any(|stopped_at| has_write_in_flight(recording, host, stopped_at));
+            // Any service of an application can take part in a write, as the Redis host does.
+            let receiver = Some(host.as_str()).filter(|host| *host != REDIS_HOST && !plan.is_application());
+            let is_covered = stop_times.any(|stopped_at| has_write_in_flight(recording, receiver, stopped_at));
             self.record_goal(Goal::Crash, host.clone(), is_covered);
         }
     }
@@ -218,7 +221,9 @@ impl Coverage {
                 read_after_fault.insert(node);
             }
         }
-        for node in plan.nodes.iter().filter(|node| !plan.dead.contains(node)) {
+        let application = plan.cluster.as_ref().filter(|_| plan.is_application());
+        let nodes = crate::deployment::client_facing_nodes(application, &plan.nodes);
+        for node in nodes.iter().filter(|node| !plan.dead.contains(node)) {
             self.record_goal(Goal::ReadDuring, node.clone(), read_during_fault.contains(node.as_str()));
             self.record_goal(Goal::ReadAfter, node.clone(), read_after_fault.contains(node.as_str()));
         }
@@ -238,13 +243,13 @@ fn partitions_needed(goal_count: usize, probability: f64) -> f64 {
     ((goal_count / MISS_PROBABILITY).ln() / -(1.0 - probability).ln()).ceil()
 }
 
-/// Returns whether `host` was processing a client's write at time `time`. The Redis host takes part in every write.
-fn has_write_in_flight(recording: &Recording, host: &str, time: Duration) -> bool {
+/// Returns whether a client's write was open at time `time`. If `receiver` is set, only writes to that node count.
+fn has_write_in_flight(recording: &Recording, receiver: Option<&str>, time: Duration) -> bool {
     let earlier_events = recording.history.events.iter().take_while(|event| event.time < time);
     let mut has_pending_write = BTreeMap::new();
     for event in earlier_events.filter(|event| matches!(event.process, Actor::Process(_))) {
         let Actor::Process(process) = event.process else { continue };
-        let involves_host = host == REDIS_HOST || event.node.as_deref() == Some(host);
+        let involves_host = receiver.is_none() || event.node.as_deref() == receiver;
         has_pending_write.insert(process, event.kind == Kind::Invoke && &*event.f != "read" && involves_host);
     }
     has_pending_write.values().any(|write| *write)

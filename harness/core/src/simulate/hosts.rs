@@ -60,7 +60,8 @@ impl Hosts {
         };
         let mut machines: BTreeMap<String, Machine> =
             case.cluster().hosts().into_iter().map(|host| (host.clone(), machine(&host))).collect();
-        if let Some(machine) = machines.get_mut(REDIS_HOST) {
+        // A service of an application can also be called `redis`, but that is an ordinary node.
+        if let Some(machine) = machines.get_mut(REDIS_HOST).filter(|_| case.system.redis.is_some()) {
             machine.disk = redis.disk.clone();
         }
         let programs = Programs::new(case, &machines)?;
@@ -85,7 +86,7 @@ impl Hosts {
     /// Registers every host with the simulation, which starts it now and again after every crash.
     pub(crate) fn start(&self, sim: &mut Sim<'_>, case: &Case) {
         let system = case.system;
-        if let Some((programs, node_index)) = self.find_program(REDIS_HOST) {
+        if let Some((programs, node_index)) = self.find_program(REDIS_HOST).filter(|_| system.redis.is_some()) {
             self.start_program(sim, programs, node_index, REDIS_HOST);
         } else if let Some(fsync) = system.redis {
             let (net, redis, gate) =

@@ -38,9 +38,6 @@ const FAILED_RESTART_WINDOW: Duration = Duration::from_secs(10);
 /// The number of failures during startup after which a service with a restart policy is in a crash loop.
 const MAX_STARTUP_FAILURES: usize = 5;
 
-/// The exit statuses of a program that `SIGKILL` has ended, and of a shell whose child it has ended.
-const KILLED_STATUSES: [i32; 2] = [-9, 137];
-
 /// The services of a run. It is empty for a config that has no Compose file and no images.
 #[derive(Default)]
 pub(super) struct Services {
@@ -216,7 +213,7 @@ impl ProgramsState {
         let is_failed_restart = program.start_count > 1
             && (node.uptime(now) < FAILED_RESTART_WINDOW || node.is_server && program.listening_ports.is_empty());
         node.running_since = None;
-        node.stays_down = !node.restarts_after(status) && !is_failed_restart && !KILLED_STATUSES.contains(&status);
+        node.stays_down = !node.restarts_after(status) && !is_failed_restart;
         if !is_startup {
             return false;
         }
