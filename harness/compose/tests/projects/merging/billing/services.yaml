@@ -1,0 +1,5 @@
+services:
+  billing:
+    build: { dockerfile: Dockerfile.billing }
+    environment: [CURRENCY, SOURCE=$FROM_SHELL]
+    volumes: ["./rates:/rates"]
