@@ -44,7 +44,7 @@ pub use diagnostic::{Diagnostic, Location};
 pub use dockerfile::BuildOutput;
 pub use health_check::HealthCheck;
 pub use keys::UnusedSetting;
-pub use loader::{DEFAULT_FILE_NAMES, default_files, with_override_file};
+pub use loader::{default_files, discover_files, with_override_file};
 pub use mounts::Mounts;
 pub use ports::Port;
 pub use project::{Options, Project};

@@ -8,16 +8,29 @@ use crate::interpolation::interpolate_tree;
 use crate::merge::{apply_tags, expand_short_forms, merge, wrap_text};
 use crate::node::{Mapping, MergeMode, Node, Source, Value};
 use crate::session::Session;
-use crate::{Location, Result, Variables, dotenv, keys, yaml};
+use crate::{Location, Result, Variables, dotenv, keys, paths, yaml};
 
 /// The names under which Docker Compose looks for a Compose file, in order of preference.
-pub const DEFAULT_FILE_NAMES: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
+const DEFAULT_FILE_NAMES: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
 const OVERRIDE_FILE_NAMES: [&str; 4] =
     ["compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"];
 
 /// The maximum length of a chain of `include` or `extends` references.
 const MAX_CHAIN_LENGTH: usize = 32;
+
+/// Returns the files that Docker Compose uses in `directory`: those in the variable `COMPOSE_FILE`, which can be set in
+/// `variables` or in `.env`, or else the [default files](default_files).
+pub fn discover_files(directory: &Path, variables: &Variables) -> Result<Vec<PathBuf>> {
+    let mut loader = Loader { session: &mut Session::default(), open_files: Vec::new() };
+    let variables = loader.read_variables(variables, directory, Vec::new())?;
+    let get = |name: &str| variables.get(name).map(String::as_str).filter(|value| !value.is_empty());
+    let separator = get("COMPOSE_PATH_SEPARATOR").unwrap_or(if cfg!(windows) { ";" } else { ":" });
+    Ok(match get("COMPOSE_FILE") {
+        Some(list) => list.split(separator).map(|name| paths::join(directory, name)).collect(),
+        None => default_files(directory),
+    })
+}
 
 /// Returns the Compose file in `directory` and its override file. The result is empty if there is no Compose file.
 pub fn default_files(directory: &Path) -> Vec<PathBuf> {

@@ -199,7 +199,10 @@ pub(super) fn resolve_registry(
             |server| registry.with_cluster(&server.cluster().with_default_date(&date::today())),
         ));
     };
-    let config_file = cluster::read(file).map_err(CliError::usage)?;
+    let (config_file, warnings) = cluster::read_with_warnings(file).map_err(CliError::usage)?;
+    for warning in warnings {
+        super::output::print_progress(&format!("note: {warning}"));
+    }
     config_file.allow();
     Ok(registry.with_cluster(&config_file.with_default_date(&date::today())))
 }

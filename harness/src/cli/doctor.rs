@@ -73,7 +73,7 @@ fn print_check(check_name: &str, status: &str) {
 }
 
 /// Returns the output of `program --version`, or `None` if the program is missing or fails.
-fn program_version(program: &str) -> Option<String> {
+pub(super) fn program_version(program: &str) -> Option<String> {
     let output = Command::new(program).arg("--version").stdin(Stdio::null()).stderr(Stdio::null()).output().ok()?;
     let version = String::from_utf8_lossy(&output.stdout).trim().to_owned();
     (output.status.success() && !version.is_empty()).then_some(version)

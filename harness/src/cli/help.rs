@@ -10,7 +10,7 @@ const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
     ("Investigate a run", &["explain", "view", "replay", "shrink", "plan", "check-determinism"]),
     ("Run in CI", &["campaign", "merge", "bisect"]),
     ("Explore and measure", &["serve", "matrix", "planted-bugs", "bench"]),
-    ("Set up", &["new", "doctor", "schema", "completions", "man"]),
+    ("Set up", &["init", "new", "doctor", "schema", "completions", "man"]),
 ];
 
 /// The text at the end of `netsplit --help`.

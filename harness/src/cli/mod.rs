@@ -14,6 +14,7 @@ mod explain;
 mod fast_path;
 mod help;
 mod history_source;
+mod init;
 mod interrupt;
 mod limits;
 mod list;
@@ -139,10 +140,15 @@ enum Command {
     Check(check::Arguments),
     /// List the available systems, workloads, faults and models
     List(list::Arguments),
+    /// Write a starting netsplit.toml for your application
+    ///
+    /// netsplit reads the Docker Compose file in the current directory, if there is one. It prints the local program
+    /// that will run each service. An existing netsplit.toml is never overwritten.
+    Init(init::Arguments),
     /// Create a Rust test project or a config file
     ///
     /// With a NAME, this command creates a Rust crate that contains an example system and a test. With --compose, it
-    /// converts a Docker Compose file to a netsplit.toml.
+    /// does the same as `netsplit init`.
     New(new::Arguments),
     /// Check which netsplit features work on this machine
     Doctor,
@@ -251,6 +257,7 @@ fn run_command(registry: &Registry) -> ExitCode {
         Command::Explain(arguments) => explain::explain(&arguments, registry),
         Command::Check(arguments) => check::check(&arguments),
         Command::List(arguments) => list::list(&arguments, registry),
+        Command::Init(arguments) => init::init(&arguments),
         Command::New(arguments) => new::new(&arguments),
         Command::Doctor => doctor::doctor(registry),
         Command::Bench(arguments) => bench::bench(&arguments, registry),

@@ -1,9 +1,5 @@
 //! `netsplit new`: generates a starter crate for the user's own system from the files in `harness/template`.
 
-mod compose;
-mod service;
-mod yaml;
-
 use std::path::{Path, PathBuf};
 
 use super::dependency::{Dependency, SOURCE_FLAG};
@@ -18,7 +14,7 @@ pub(super) struct Arguments {
     /// Name of the new crate and of its directory
     #[arg(required_unless_present = "compose")]
     name: Option<String>,
-    /// Convert this Docker Compose file instead of creating a crate. netsplit.toml is written next to the Compose file
+    /// Write a netsplit.toml for this Docker Compose file instead of creating a crate, like `netsplit init --compose`
     #[arg(long, value_name = "FILE", conflicts_with_all = ["name", "netsplit"])]
     compose: Option<PathBuf>,
     /// Source of the new crate's netsplit dependency. Pass either a Git URL or the path to the `netsplit` crate
@@ -97,7 +93,7 @@ const TEMPLATE_FILES: [(&str, &str); 7] = [
 
 pub(super) fn new(arguments: &Arguments) -> Result<u8, CliError> {
     if let Some(file) = &arguments.compose {
-        return compose::convert(file);
+        return super::init::create_config(Some(file));
     }
     let name = arguments.name.as_ref().expect("clap requires a name or a compose file");
     let is_valid_name = name.starts_with(|c: char| c.is_ascii_lowercase())

@@ -62,7 +62,7 @@ fn each_crate_depends_only_on_the_layers_below_it() {
         ("../nemesis", &[]),
         ("../workloads", &[]),
         ("core", &[]),
-        ("programs", &["core"]),
+        ("programs", &["core", "compose"]),
         ("report", &["core"]),
         ("testing", &["core", "programs", "report"]),
         ("campaign", &["core", "programs", "report"]),

@@ -128,7 +128,10 @@ impl<'a> Copy<'a> {
             let target = self.file_target(path, image);
             image.mounts.copy(&target, &program);
         } else if !stage.mounts.iter().any(|(nested, _)| nested_target(nested).is_some()) {
-            self.add_missing(path, local_path, image);
+            // A compiled program is usually written to a directory outside the sources, and has no extension.
+            let is_program = !file_name(path).contains('.') && !is_package_directory(path);
+            let program_path = is_program.then(|| self.context.join(file_name(path)));
+            self.add_missing(path, local_path.or(program_path), image);
         }
         for (nested, source) in stage.mounts.iter() {
             if let Some(target) = nested_target(nested) {
@@ -149,6 +152,13 @@ impl<'a> Copy<'a> {
 /// Returns a locally built program that can replace the program `name` of a build stage.
 fn find_local_program(context: &Path, name: &str) -> Option<PathBuf> {
     PROGRAM_DIRECTORIES.iter().map(|directory| join(&context.join(directory), name)).find(|path| path.is_file())
+}
+
+/// Returns whether `path` is a directory into which package managers install, such as `/usr/local` or `/opt/venv`. The
+/// locally installed packages replace its contents.
+fn is_package_directory(path: &str) -> bool {
+    const NAMES: &str = "bundle certs env install node_modules site-packages venv wheels zoneinfo";
+    is_system_directory(path) || path.starts_with("/etc/") || NAMES.split(' ').any(|name| name == file_name(path))
 }
 
 fn has_wildcard(text: &str) -> bool {

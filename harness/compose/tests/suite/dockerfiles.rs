@@ -123,7 +123,7 @@ fn a_build_output_is_used_if_it_exists_locally() {
     let dockerfile = "FROM golang AS build\nWORKDIR /src\nCOPY . .\nRUN go build -o /out/server\n\
                       FROM scratch\nCOPY --from=build /out/server /server\nCOPY --from=build /src/dist /static";
     let (container, mounts) = try_container(BUILD, dockerfile, &[]).unwrap();
-    assert!(mounts.is_empty() && container.missing_outputs["/server"].local_path.is_none());
+    assert!(mounts.is_empty() && container.missing_outputs["/server"].local_path.as_ref().unwrap().ends_with("server"));
     assert!(container.missing_outputs["/static"].local_path.as_ref().unwrap().ends_with("dist"));
     let (container, mounts) = try_container(BUILD, dockerfile, &["bin/server", "dist/index.html"]).unwrap();
     assert!(container.missing_outputs.is_empty());

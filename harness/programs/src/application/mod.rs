@@ -1,5 +1,6 @@
 //! Reads, validates and runs the parts of a config that describe an application.
 
+pub mod compose;
 pub mod images;
 pub(crate) mod services;
 

@@ -1,9 +1,11 @@
 //! Reads and validates a config file. Errors include the line number and a suggested fix.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use netsplit_checker::txn::Model;
 use netsplit_core::cluster::application::Application;
+use netsplit_core::cluster::application::service::Service;
 use serde::Deserialize;
 use toml::de::{DeTable, DeValue, Deserializer, ValueDeserializer};
 
@@ -12,6 +14,7 @@ use super::request_config::Login;
 use super::template::{NodeContext, Template};
 use super::words::Words;
 use super::{ClusterView, ProgramCluster};
+use crate::application::compose::{self, ComposeServices, Diagnostic};
 use crate::suggestions::{
     NameError, RENAMED_KEYS, explain_toml_error, find_equivalent, find_line_with_string, resolve_fault_alias,
     unknown_name_message,
@@ -26,6 +29,8 @@ const MAX_REASON_CHARS: usize = 600;
 
 /// Top-level keys that are often written below a table header, where TOML makes them keys of that table.
 const OFTEN_MISPLACED_KEYS: &[&str] = &[
+    "compose",
+    "profiles",
     "nodes",
     "command",
     "port",
@@ -58,9 +63,18 @@ pub struct ConfigFileError {
 /// Reads the config file at `path`. A command argument that names a file in the same directory resolves to that file,
 /// regardless of the node's working directory.
 pub fn read(path: &Path) -> Result<ProgramCluster, ConfigFileError> {
+    read_with_warnings(path).map(|(cluster, _)| cluster)
+}
+
+/// Reads a config file like [`read`], and also returns the warnings about its Compose project.
+#[doc(hidden)]
+pub fn read_with_warnings(path: &Path) -> Result<(ProgramCluster, Vec<Diagnostic>), ConfigFileError> {
     let make_error = |line, reason| ConfigFileError { path: path.to_owned(), line, reason };
     let text = untrusted::read_text(path, MAX_FILE_BYTES).map_err(|error| make_error(None, error.to_string()))?;
-    let mut cluster = parse(&text).map_err(|(line, reason)| make_error(Some(line), reason))?;
+    let project = compose::load(path, &text).and_then(ComposeServices::require_all).map_err(|error| {
+        ConfigFileError { path: error.location.file, line: error.location.line, reason: error.message }
+    })?;
+    let mut cluster = parse_with(&text, project.services).map_err(|(line, reason)| make_error(Some(line), reason))?;
     cluster.file = Some(path.display().to_string());
     let dir = path.parent().unwrap_or(Path::new(""));
     let resolve_paths = |words: Words<NodeContext>| words.map(|word| resolve_relative_path(word, dir));
@@ -76,7 +90,7 @@ pub fn read(path: &Path) -> Result<ProgramCluster, ConfigFileError> {
     for command in cluster.node.values_mut().flat_map(|node| node.command.iter_mut().chain(&mut node.prepare)) {
         *command = resolve_paths(command.clone());
     }
-    Ok(cluster)
+    Ok((cluster, project.warnings))
 }
 
 /// Rewrites `word` as a `{here}` path if it names a file in `dir`. Otherwise, returns `word` unchanged.
@@ -90,6 +104,11 @@ fn resolve_relative_path(word: Template<NodeContext>, dir: &Path) -> Template<No
 
 /// Parses and validates the text of a config file. An error contains a line number and a message.
 pub(crate) fn parse(text: &str) -> Result<ProgramCluster, (usize, String)> {
+    parse_with(text, BTreeMap::new())
+}
+
+/// Parses a config file like [`parse`], and adds the services of its Compose project.
+fn parse_with(text: &str, compose_services: BTreeMap<String, Service>) -> Result<ProgramCluster, (usize, String)> {
     let line_at = |byte_offset: usize| 1 + text.get(..byte_offset).unwrap_or_default().matches('\n').count();
     let locate_error = |error: toml::de::Error| {
         (
@@ -100,11 +119,15 @@ pub(crate) fn parse(text: &str) -> Result<ProgramCluster, (usize, String)> {
     let mut table = DeTable::parse(text).map_err(locate_error)?;
     let document = table.get_ref().clone();
     check_top_level(&document).map_err(|(offset, reason)| (line_at(offset), reason))?;
+    for key in compose::KEYS {
+        table.get_mut().remove(key);
+    }
     let login = take_login(table.get_mut()).map_err(locate_error)?;
     let application = crate::application::take_keys(&mut table).map_err(locate_error)?;
     crate::application::services::insert_defaults(&mut table, &document);
     let mut cluster = ProgramCluster::deserialize(Deserializer::from(table)).map_err(locate_error)?;
     cluster.application = application;
+    cluster.application.services.extend(compose_services);
     crate::application::services::complete(&mut cluster, &document)
         .map_err(|(offset, reason)| (line_at(offset), sanitize(&reason, MAX_REASON_CHARS)))?;
     for family in cluster.tolerates.iter_mut().flatten() {
@@ -201,6 +224,7 @@ fn explain_parse_error(message: &str) -> String {
         Some(NameError::UnknownKey { name, valid_names: mut valid_keys }) if valid_keys.contains(&"file") => {
             valid_keys.retain(|key| !["file", "application"].contains(key));
             valid_keys.extend(Application::KEYS);
+            valid_keys.extend(compose::KEYS);
             valid_keys.extend(LOGIN_KEYS);
             unknown_name_message(("key", "keys"), name, &valid_keys)
         }

@@ -70,7 +70,7 @@ use std::ops::Deref;
 
 pub use client::by_requests;
 pub(crate) use file::parse;
-pub use file::{ConfigFileError, read};
+pub use file::{ConfigFileError, read, read_with_warnings};
 pub use netsplit_core::cluster::*;
 pub(crate) use programs::RunContext;
 pub use real_time::NO_REPLAY_REASON;

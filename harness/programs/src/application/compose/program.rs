@@ -1,0 +1,242 @@
+//! Finds the local program that runs the command of a container.
+//!
+//! The command was written for an image, so it can name a program at a path that exists only in that image. Such a
+//! program is replaced with the local program of the same name.
+
+use std::io::{BufRead as _, BufReader, Read as _};
+use std::path::{Path, PathBuf};
+
+use netsplit_compose::Container;
+use netsplit_compose::paths::{file_name, join_in_container};
+use netsplit_core::cluster::find_installed_program;
+
+use crate::untrusted;
+
+/// The directories on the `PATH` of a container if its Dockerfile does not change the variable.
+const DEFAULT_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+/// The directories of a package that contain its programs, relative to the package.
+const PACKAGE_BIN_DIRS: [&str; 4] = ["node_modules/.bin", ".venv/bin", "venv/bin", "vendor/bin"];
+
+/// The programs that only start another program and forward signals to it. A node does not need them.
+const INIT_PROGRAMS: [&str; 4] = ["tini", "tini-static", "dumb-init", "catatonit"];
+
+/// The images that provide a language or an operating system instead of an application, each with its main program.
+const RUNTIME_IMAGES: [(&str, &str); 20] = [
+    ("alpine", "sh"),
+    ("amazoncorretto", "java"),
+    ("bun", "bun"),
+    ("busybox", "sh"),
+    ("debian", "sh"),
+    ("deno", "deno"),
+    ("eclipse-temurin", "java"),
+    ("elixir", "elixir"),
+    ("golang", "go"),
+    ("gradle", "java"),
+    ("maven", "java"),
+    ("node", "node"),
+    ("openjdk", "java"),
+    ("perl", "perl"),
+    ("php", "php"),
+    ("python", "python3"),
+    ("ruby", "ruby"),
+    ("rust", "cargo"),
+    ("ubuntu", "sh"),
+    ("uv", "python3"),
+];
+
+/// The prefixes of the names of Google's distroless images, each with the entrypoint of those images.
+const DISTROLESS_ENTRYPOINTS: [(&str, &[&str]); 3] =
+    [("nodejs", &["node"]), ("python3", &["python3"]), ("java", &["java", "-jar"])];
+
+/// The maximum length of a script's `#!` line on Linux, in bytes.
+const MAX_INTERPRETER_LINE_BYTES: u64 = 256;
+
+/// The program that runs a service on this machine.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct LocalProgram {
+    /// The path of the program. For a script that the project defines inline, this is its path on the node.
+    pub path: PathBuf,
+    /// The image that the service is based on.
+    pub base_image: String,
+    /// The interpreter that replaces the one in the base image, such as `python3`.
+    pub interpreter: Option<PathBuf>,
+}
+
+/// The reason why a command cannot run.
+pub(super) struct MissingProgram {
+    /// The first word of the command, or `None` if there is no command.
+    pub(super) program: Option<String>,
+    /// The local path at which the program is expected, if the Docker build creates the program.
+    pub(super) build_output: Option<PathBuf>,
+    /// Whether the base image provides only a language or an operating system.
+    pub(super) is_runtime_image: bool,
+}
+
+pub(super) struct ProgramFinder<'a> {
+    pub(super) container: &'a mut Container,
+    pub(super) config_dir: &'a Path,
+}
+
+impl ProgramFinder<'_> {
+    /// Returns the command line that starts the container's program on a node.
+    pub(super) fn resolve_command(&mut self) -> Result<(Vec<String>, LocalProgram), MissingProgram> {
+        let runtime = RUNTIME_IMAGES.iter().find(|(name, _)| *name == self.image_name()).map(|(_, program)| *program);
+        if runtime == Some("python3") && self.find_installed("python").is_none() {
+            // Debian has no program named `python`, but the image does.
+            let script = "#!/bin/sh\nexec python3 \"$@\"\n".to_owned();
+            self.container.files.entry("/usr/local/bin/python".to_owned()).or_insert(script);
+        }
+        let mut words = self.command_line();
+        let Some(path) = self.resolve(&mut words) else {
+            let build_output = words.first().and_then(|program| self.expected_build_output(program));
+            return Err(MissingProgram {
+                program: words.first().cloned(),
+                build_output,
+                is_runtime_image: runtime.is_some(),
+            });
+        };
+        let interpreter =
+            runtime.filter(|name| !["sh", "go", "cargo"].contains(name)).and_then(|name| self.find_installed(name));
+        Ok((words, LocalProgram { path, base_image: self.container.base_image.clone(), interpreter }))
+    }
+
+    /// Adapts the container's health check to this machine. If its program is missing, removes the health check and
+    /// returns the name of the program.
+    pub(super) fn resolve_health_check(&mut self) -> Result<(), String> {
+        let Some(mut words) = self.container.health_check.command.take() else { return Ok(()) };
+        if let [_, option, script] = &words[..]
+            && option == "-c"
+            && let Some(program) = script.split_whitespace().next().filter(|name| ["curl", "wget", "nc"].contains(name))
+        {
+            self.find_installed(program).ok_or(program)?;
+        }
+        if self.resolve(&mut words).is_none() && !words.is_empty() {
+            return Err(words.swap_remove(0));
+        }
+        self.container.health_check.command = Some(words);
+        Ok(())
+    }
+
+    /// Returns the name of the base image without its registry, its tag and its digest.
+    fn image_name(&self) -> &str {
+        file_name(&self.container.base_image).split([':', '@']).next().unwrap_or_default()
+    }
+
+    /// Returns the entrypoint followed by the command, including the entrypoints of well-known base images.
+    fn command_line(&self) -> Vec<String> {
+        let container = &self.container;
+        let mut words: Vec<String> = container.entrypoint.iter().chain(&container.command).flatten().cloned().collect();
+        let Some(first_word) = words.first().cloned() else { return words };
+        let is_found = self.resolve(&mut words.clone()).is_some();
+        if INIT_PROGRAMS.contains(&file_name(&first_word)) {
+            let option_count = words[1..].iter().take_while(|word| word.starts_with('-')).count();
+            words.drain(..words.iter().take(4).position(|word| word == "--").unwrap_or(option_count) + 1);
+        } else if ["docker-entrypoint.sh", "docker-php-entrypoint"].contains(&file_name(&first_word)) && !is_found {
+            words.remove(0);
+        } else if container.entrypoint.is_none() {
+            let is_script =
+                Path::new(&first_word).extension().is_some_and(|end| ["js", "mjs", "cjs"].iter().any(|js| end == *js));
+            let distroless = DISTROLESS_ENTRYPOINTS.iter().find(|(prefix, _)| self.image_name().starts_with(prefix));
+            let entrypoint = match distroless {
+                Some((_, entrypoint)) if container.base_image.contains("distroless/") && (is_script || !is_found) => {
+                    *entrypoint
+                }
+                _ if self.image_name() == "node" && (is_script || first_word.starts_with('-')) => &["node"],
+                _ => &[],
+            };
+            words.splice(..0, entrypoint.iter().map(|word| (*word).to_owned()));
+        }
+        words
+    }
+
+    /// Returns the paths in the container at which Docker looks for `program`.
+    fn container_paths(&self, program: &str) -> Vec<String> {
+        let working_dir = self.container.working_dir.as_deref().unwrap_or("/");
+        if program.contains('/') {
+            return vec![join_in_container(working_dir, program)];
+        }
+        let own_path = self.container.environment.get("PATH").map_or("", String::as_str);
+        let directories = own_path.split(':').chain(DEFAULT_PATH.split(':')).filter(|directory| !directory.is_empty());
+        directories.map(|directory| join_in_container(working_dir, &format!("{directory}/{program}"))).collect()
+    }
+
+    /// Rewrites the start of `words` so that the command runs on this machine, and returns the path of the program.
+    fn resolve(&self, words: &mut Vec<String>) -> Option<PathBuf> {
+        let program = words.first()?.clone();
+        for path in self.container_paths(&program) {
+            if self.container.files.contains_key(&path) {
+                return Some(path.into());
+            }
+            if let Some(local_path) = self.container.mounts.resolve(&path).filter(|local_path| local_path.is_file()) {
+                // A Dockerfile often makes a script executable with `RUN chmod +x`.
+                if !is_executable(&local_path) {
+                    words.splice(..1, read_interpreter(&local_path)?.into_iter().chain([path]));
+                }
+                return Some(local_path);
+            }
+        }
+        let (name, is_absolute) = (file_name(&program), program.starts_with('/'));
+        // Images install their interpreter in `/usr/local`, but the project's virtualenv must take precedence.
+        if is_absolute && !program.starts_with("/usr/local/") && Path::new(&program).is_file() {
+            return Some(program.into());
+        }
+        let is_in_bin_dir = |(directory, _)| {
+            (is_absolute && file_name(directory).ends_with("bin"))
+                || file_name(directory) == ".bin"
+                || directory.ends_with("venv/bin")
+        };
+        let is_built_program = self
+            .container_paths(&program)
+            .iter()
+            .any(|path| self.container.missing_outputs.get(path).is_some_and(|output| output.local_path.is_some()));
+        if is_built_program || !program.rsplit_once('/').is_none_or(is_in_bin_dir) {
+            return None;
+        }
+        let local_path = self.find_installed(name)?;
+        name.clone_into(&mut words[0]);
+        Some(local_path)
+    }
+
+    /// Searches the project's packages, the active virtualenv and the `PATH`, in the same order as a node does.
+    fn find_installed(&self, name: &str) -> Option<PathBuf> {
+        let working_dir = self.container.mounts.resolve(self.container.working_dir.as_deref().unwrap_or("/"));
+        let packages =
+            working_dir.iter().flat_map(|path| path.ancestors()).take_while(|path| !self.config_dir.starts_with(path));
+        let bin_dirs = |package: &Path| PACKAGE_BIN_DIRS.map(|directory| package.join(directory));
+        let virtualenv = std::env::var_os("VIRTUAL_ENV").map(|directory| Path::new(&directory).join("bin"));
+        let directories = packages.flat_map(bin_dirs).chain(virtualenv).chain(bin_dirs(self.config_dir));
+        directories
+            .map(|directory| directory.join(name))
+            .find(|path| path.is_file())
+            .or_else(|| find_installed_program(name))
+    }
+
+    /// Returns the local path at which the user can provide a program that the Docker build creates.
+    fn expected_build_output(&self, program: &str) -> Option<PathBuf> {
+        let paths = self.container_paths(program);
+        match paths.iter().find_map(|path| self.container.missing_outputs.get(path)) {
+            Some(output) => output.local_path.clone(),
+            None => self.container.mounts.resolve(paths.first().filter(|_| program.contains('/'))?),
+        }
+    }
+}
+
+#[cfg(unix)]
+fn is_executable(path: &Path) -> bool {
+    use std::os::unix::fs::PermissionsExt as _;
+    path.metadata().is_ok_and(|metadata| metadata.permissions().mode() & 0o111 != 0)
+}
+
+#[cfg(not(unix))]
+fn is_executable(_path: &Path) -> bool {
+    true
+}
+
+/// Returns the interpreter in the `#!` line of a script, and its argument if there is one.
+fn read_interpreter(script: &Path) -> Option<Vec<String>> {
+    let mut line = String::new();
+    BufReader::new(untrusted::open(script).ok()?.take(MAX_INTERPRETER_LINE_BYTES)).read_line(&mut line).ok()?;
+    Some(line.strip_prefix("#!")?.trim().splitn(2, ' ').map(|word| word.trim().to_owned()).collect())
+}

@@ -1,0 +1,135 @@
+//! `netsplit init`: writes a starting config for an application, and prints the programs that will run its services.
+
+mod config_text;
+
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use netsplit_programs::application::compose::{self, ComposeServices, LocalProgram, override_header};
+use netsplit_programs::application::images;
+
+use super::{CliError, doctor, print_info};
+use crate::untrusted::shell_quote;
+
+const CONFIG_FILE_NAME: &str = "netsplit.toml";
+
+/// Arguments of `init`.
+#[derive(clap::Args)]
+#[command(after_help = "Examples:
+  netsplit init
+  netsplit init --compose deploy/compose.yaml")]
+pub(super) struct Arguments {
+    /// The Docker Compose file. netsplit.toml is written next to it [default: the Compose file in the current
+    /// directory, if there is one]
+    #[arg(long, value_name = "FILE")]
+    compose: Option<PathBuf>,
+}
+
+pub(super) fn init(arguments: &Arguments) -> Result<u8, CliError> {
+    create_config(arguments.compose.as_deref())
+}
+
+/// Writes a config next to `compose_file`, or in the current directory if no file is given.
+pub(super) fn create_config(compose_file: Option<&Path>) -> Result<u8, CliError> {
+    if let Some(file) = compose_file.filter(|file| !file.is_file()) {
+        return Err(CliError::usage(format!("{} is not a file; give the path of a Compose file", file.display())));
+    }
+    let path = compose_file.map_or_else(|| CONFIG_FILE_NAME.into(), |file| file.with_file_name(CONFIG_FILE_NAME));
+    if path.symlink_metadata().is_ok() {
+        return Err(CliError::usage(format!("{} already exists; rename or delete it first", path.display())));
+    }
+    let compose_value = match compose_file.and_then(Path::file_name) {
+        Some(name) => Some(name.to_string_lossy().into_owned()),
+        None => find_compose_file()?,
+    };
+    if let Some(value) = compose_value {
+        let first_line = format!("compose = {}\n", toml::Value::from(value));
+        let project = compose::load(&path, &first_line).map_err(CliError::usage)?;
+        write_new_file(&path, &(first_line + &config_text::for_compose(&project)))?;
+        print_services(&project);
+    } else {
+        write_new_file(&path, &config_text::without_compose(Path::new(".")))?;
+        print_info("to do   there is no Compose file here, so check `command` and `port` in the config");
+    }
+    let is_default_path = path == Path::new(CONFIG_FILE_NAME);
+    let option =
+        if is_default_path { String::new() } else { format!(" --config {}", shell_quote(&path.display().to_string())) };
+    print_info(&format!("next    netsplit run{option} --nemesis none"));
+    print_info(&format!("then    add your own actions and checks, and run: netsplit run{option} --seed 0..20"));
+    Ok(0)
+}
+
+/// Returns the value of `compose` for the current directory, or `None` if the directory has no Compose file.
+fn find_compose_file() -> Result<Option<String>, CliError> {
+    let directory = std::env::current_dir().map_err(CliError::internal)?;
+    let files = compose::discover_files(&directory).map_err(CliError::usage)?;
+    if let Some(first_file) = files.first() {
+        // The variable `COMPOSE_FILE` can select other files. The directory then stands for all of them.
+        let is_default = netsplit_compose::default_files(&directory) == files;
+        let name = first_file.file_name().filter(|_| is_default).map_or(".".into(), |name| name.to_string_lossy());
+        return Ok(Some(name.into_owned()));
+    }
+    let entries = std::fs::read_dir(&directory).map_err(CliError::internal)?.flatten();
+    let mut names: Vec<String> = entries.filter_map(|entry| entry.file_name().into_string().ok()).collect();
+    names.retain(|name| {
+        name.contains("compose") && Path::new(name).extension().is_some_and(|end| end == "yml" || end == "yaml")
+    });
+    names.sort_unstable();
+    if names.len() > 1 {
+        let names = names.join(", ");
+        return Err(CliError::usage(format!(
+            "there are several Compose files ({names}); choose one with --compose FILE"
+        )));
+    }
+    Ok(names.pop())
+}
+
+fn write_new_file(path: &Path, text: &str) -> Result<(), CliError> {
+    std::fs::File::create_new(path)
+        .and_then(|mut file| file.write_all(text.as_bytes()))
+        .map_err(|error| CliError::internal(format!("cannot write {}: {error}", path.display())))?;
+    print_info(&format!("created {}", path.display()));
+    Ok(())
+}
+
+/// Prints the program that runs each service, the warnings, and the steps that are needed before the first run.
+fn print_services(project: &ComposeServices) {
+    let mut steps = Vec::new();
+    for (name, service) in &project.services {
+        let image = service.image.as_deref().unwrap_or_default();
+        match (project.programs.get(name), images::describe_installed(image)) {
+            (Some(program), _) => print_info(&format!("service {name}: {}", describe_program(program))),
+            (None, Ok(server)) => {
+                print_info(&format!("service {name}: {} instead of {image}", server.unwrap_or_default()))
+            }
+            (None, Err(error)) => steps.push(format!("service `{name}`: {error}")),
+        }
+    }
+    for (name, failure) in &project.failures {
+        match config_text::skipped_image(project, name) {
+            Some(image) => print_info(&format!(
+                "service {name}: left out by {}, because no local program replaces {image}",
+                override_header(name)
+            )),
+            None => steps.push(failure.error.to_string()),
+        }
+    }
+    for warning in &project.warnings {
+        print_info(&format!("note    {warning}"));
+    }
+    for step in steps {
+        print_info(&format!("to do   {step}"));
+    }
+}
+
+fn describe_program(program: &LocalProgram) -> String {
+    let directory = std::env::current_dir().unwrap_or_default();
+    let path = program.path.strip_prefix(directory).unwrap_or(&program.path).display();
+    let version = program.interpreter.as_ref().and_then(|interpreter| {
+        let output = doctor::program_version(interpreter.to_str()?)?;
+        let version =
+            output.split_whitespace().find(|word| word.contains(|character: char| character.is_ascii_digit()))?;
+        Some(format!(" with {} {version}", interpreter.file_name()?.display()))
+    });
+    format!("{path}{} instead of {}", version.unwrap_or_default(), program.base_image)
+}

@@ -1,0 +1,135 @@
+//! Generates the text of a starting config: one action that works as it is, and commented examples.
+
+use std::fmt::Write as _;
+use std::path::Path;
+
+use netsplit_core::cluster::application::service::{DatabaseProtocol, Service};
+use netsplit_programs::application::compose::{ComposeServices, override_header};
+
+/// Returns the part of the config that follows the key `compose`.
+pub(super) fn for_compose(project: &ComposeServices) -> String {
+    let find_database = |is_redis: bool| {
+        let matches = |service: &Service| {
+            service.database.as_ref().is_some_and(|access| (access.protocol == DatabaseProtocol::Redis) == is_redis)
+        };
+        project.services.iter().find(|(_, service)| matches(service)).map(|(name, _)| name.as_str())
+    };
+    let (sql_service, redis_service) = (find_database(false), find_database(true));
+    let web_server = find_web_server(project);
+    let first_request = match (&web_server, sql_service, redis_service) {
+        (Some((origin, path)), ..) => format!("get = \"{origin}{path}\""),
+        (None, Some(name), _) => format!("service = \"{name}\"\nsql = \"SELECT 1\""),
+        (None, None, Some(name)) => format!("service = \"{name}\"\nredis = \"SET key:{{unique}} 1\""),
+        (None, None, None) => "run = \"true\"".to_owned(),
+    };
+    let origin = web_server.map_or_else(|| "http://SERVICE:PORT".to_owned(), |(origin, _)| origin);
+    let mut text = "# never_crash = [\"SERVICE\"]  # Services that faults must not stop, such as mocks.\n".to_owned();
+    if !project.profiles.is_empty() {
+        let profiles = toml::Value::from(project.profiles.iter().cloned().collect::<Vec<_>>());
+        text.extend(format!("profiles = {profiles}").lines().map(|line| format!("# {line}\n")));
+    }
+    for name in project.failures.keys() {
+        let header = override_header(name);
+        let table = match skipped_image(project, name) {
+            Some(_) => format!("# No local program replaces this service's image.\n{header}\nskip = true"),
+            None => format!(
+                "# This service cannot run here yet.\n# {header}\n# command = \"LOCAL COMMAND\"  # Or: skip = true"
+            ),
+        };
+        writeln!(text, "\n{table}").expect("writing to a string succeeds");
+    }
+    text + &actions_and_checks(&first_request, &origin, sql_service, redis_service)
+}
+
+/// Returns the image of a service that the config leaves out. Such a service runs only an unsupported image, and no
+/// other service depends on it. Administration tools are typical examples.
+pub(super) fn skipped_image<'p>(project: &'p ComposeServices, name: &str) -> Option<&'p str> {
+    let failure = project.failures.get(name).filter(|failure| !failure.is_dependency)?;
+    failure.unsupported_image.as_deref().filter(|_| !project.services.is_empty())
+}
+
+/// Returns a config for a project without a Compose file.
+pub(super) fn without_compose(directory: &Path) -> String {
+    let (command, port) = if directory.join("package.json").is_file() {
+        ("npm start --prefix {here}", 3000)
+    } else if directory.join("manage.py").is_file() {
+        ("python3 manage.py runserver --noreload 0.0.0.0:{port}", 8000)
+    } else {
+        ("python3 -m http.server {port}", 8000)
+    };
+    let services = format!(
+        "nodes = 1
+command = \"{command}\"  # The command that starts your application.
+port = {port}
+# environment = {{ DATABASE_URL = \"postgres://postgres:secret@db/postgres\" }}
+
+# [services.db]
+# image = \"postgres\"
+# environment = {{ POSTGRES_PASSWORD = \"secret\" }}
+"
+    );
+    services + &actions_and_checks("get = \"/\"", "", Some("db"), None)
+}
+
+fn actions_and_checks(
+    first_request: &str,
+    origin: &str,
+    sql_service: Option<&str>,
+    redis_service: Option<&str>,
+) -> String {
+    let (always, eventually) = match (sql_service, redis_service) {
+        (Some(name), _) => (
+            format!("{{ service = \"{name}\", no_rows = \"SELECT * FROM orders WHERE amount < 0\" }}"),
+            format!("{{ service = \"{name}\", sql = \"SELECT key FROM orders\", contains = \"create\" }}"),
+        ),
+        (None, Some(name)) => (
+            "{ run = \"./check-amounts.sh\" }".to_owned(),
+            format!("{{ service = \"{name}\", redis = \"SMEMBERS orders\", contains = \"create\" }}"),
+        ),
+        (None, None) => (
+            "{ run = \"./check-amounts.sh\" }".to_owned(),
+            format!("{{ get = \"{origin}/orders\", contains = \"create\" }}"),
+        ),
+    };
+    format!(
+        "
+# Actions are the requests that clients send while netsplit injects faults.
+[actions.first]
+{first_request}
+
+# [actions.create]
+# post = \"{origin}/orders\"
+# json = {{ key = \"{{unique}}\", amount = \"{{1..100}}\" }}
+
+# These checks must hold throughout the run.
+# [always]
+# \"no amount is negative\" = {always}
+
+# These checks must hold after the faults have ended.
+# [eventually]
+# \"accepted orders are stored\" = {eventually}
+"
+    )
+}
+
+/// Returns the origin of the service that most likely receives the users' requests, and a path that it serves.
+fn find_web_server(project: &ComposeServices) -> Option<(String, &str)> {
+    let is_web_server = |service: &Service| service.image.as_ref().is_none_or(|image| image.contains("nginx"));
+    let candidates = project.services.iter().filter(|(_, service)| is_web_server(service));
+    let (name, service, port) = candidates
+        .filter_map(|(name, service)| Some((name, service, service.default_port()?)))
+        .min_by_key(|(name, service, _)| {
+            let is_backend = project.services.values().any(|other| other.depends_on.contains_key(*name));
+            (service.ports.iter().all(|port| port.published.is_none()), is_backend, service.health_check.is_none())
+        })?;
+    Some((format!("http://{name}:{port}"), health_check_path(service).unwrap_or("/")))
+}
+
+/// Returns the path of the URL that the service's health check requests.
+fn health_check_path(service: &Service) -> Option<&str> {
+    let words = &service.health_check.as_ref()?.command;
+    let address = words.iter().find_map(|word| Some(word.split_once("http://")?.1))?;
+    let is_plain = |character: char| character.is_ascii_alphanumeric() || ":/._-".contains(character);
+    let address = address.split(|character| !is_plain(character)).next()?;
+    address.find('/').map(|start| &address[start..])
+}
