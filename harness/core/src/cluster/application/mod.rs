@@ -2,9 +2,11 @@
 //!
 //! These keys are top-level keys of a config file. A plan stores them together under the key `application`.
 
+pub mod action_record;
 pub mod command;
 mod known_servers;
 pub mod lookup;
+pub mod request;
 pub mod service;
 
 use std::collections::BTreeMap;
