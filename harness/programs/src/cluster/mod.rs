@@ -50,7 +50,7 @@ mod membership;
 mod monotonic;
 mod outcome;
 mod programs;
-mod protocol;
+pub(crate) mod protocol;
 mod real_time;
 mod request_checks;
 mod requester;
@@ -62,7 +62,7 @@ mod system;
 mod tests;
 mod trust;
 pub(crate) mod validation;
-mod values;
+pub(crate) mod values;
 mod version_manager;
 pub mod workloads;
 

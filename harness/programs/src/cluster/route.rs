@@ -16,7 +16,7 @@ use super::{ClientVersion, ProgramCluster};
 
 /// A failed attempt to send a request, classified by whether and where the request can be retried.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum AttemptError {
+pub(crate) enum AttemptError {
     /// The request must not be retried, because it may have taken effect or because every node would reject it.
     Final(CallError),
     /// The request had no effect, and another node may accept it.
@@ -30,7 +30,7 @@ pub(super) enum AttemptError {
 
 /// The target of a redirect. A field that is `None` keeps its value from the previous attempt.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct RedirectTarget {
+pub(crate) struct RedirectTarget {
     pub(super) host: Option<String>,
     pub(super) port: Option<u16>,
     pub(super) path: Option<String>,

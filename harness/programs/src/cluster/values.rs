@@ -30,7 +30,7 @@ pub(super) fn unreadable_response_error(reason: impl std::fmt::Display) -> CallE
 }
 
 /// Builds the error for a response that could not be decoded or that exceeded a limit.
-pub(super) fn undecodable_response_error(error: &WireError) -> CallError {
+pub(crate) fn undecodable_response_error(error: &WireError) -> CallError {
     let exceeds_limit = matches!(error, WireError::TooLarge | WireError::TooDeep | WireError::TooManyElements);
     indeterminate_response_error(if exceeds_limit { ErrorKind::Oversized } else { ErrorKind::Unreadable }, error)
 }
@@ -40,12 +40,12 @@ fn indeterminate_response_error(kind: ErrorKind, reason: &dyn std::fmt::Display)
 }
 
 /// Truncates a response to at most `MAX_EXCERPT_CHARS` characters, for use in an error message.
-pub(super) fn excerpt(text: &str) -> String {
+pub(crate) fn excerpt(text: &str) -> String {
     text.trim_end().chars().take(MAX_EXCERPT_CHARS).collect()
 }
 
 /// Formats a value as text, without quotes around a string.
-pub(super) fn to_plain_text(json: &Json) -> String {
+pub(crate) fn to_plain_text(json: &Json) -> String {
     json.as_str().map_or_else(|| json.to_string(), str::to_owned)
 }
 

@@ -14,7 +14,7 @@ use crate::cluster::values::excerpt;
 const MAX_CODINGS: usize = 4;
 
 /// Removes all content and transfer codings from a body whose chunked framing has already been removed.
-pub(super) fn decode_body(headers: &HeaderMap, mut body: Bytes) -> Result<Bytes, WireError> {
+pub(crate) fn decode_body(headers: &HeaderMap, mut body: Bytes) -> Result<Bytes, WireError> {
     let header_values = headers.get_all(CONTENT_ENCODING).iter().chain(headers.get_all(TRANSFER_ENCODING));
     let codings: Vec<String> = header_values
         .flat_map(|value| value.as_bytes().split(|byte| *byte == b','))

@@ -3,15 +3,15 @@
 //! Each protocol has one place that classifies its statuses or error codes. The rules that all protocols share are in
 //! `outcome`.
 
-mod compression;
-pub(super) mod framing;
+pub(crate) mod compression;
+pub(crate) mod framing;
 pub(super) mod http;
 mod mysql;
 mod postgres;
-pub(super) mod redis;
+pub(crate) mod redis;
 mod resp;
 mod scram;
-pub(super) mod sql;
+pub(crate) mod sql;
 pub(super) mod statements;
 #[cfg(test)]
 mod tests;

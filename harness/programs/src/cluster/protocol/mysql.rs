@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 use sha1::{Digest, Sha1};
 
 use super::framing::{BufferedConnection, Transport, WireError};
-use super::sql::{ErrorClass, QueryError, QueryResult};
+use super::sql::{Columns, ErrorClass, QueryError, QueryResult, to_number_if_exact};
 use super::statements::leading_keywords;
 use crate::cluster::request_config::Login;
 use crate::cluster::values::excerpt;
@@ -25,6 +25,8 @@ const STATUS_MORE_RESULTS: u16 = 1 << 3;
 const CHARSET_UTF8MB4: u8 = 45;
 const COM_QUERY: u8 = 3;
 const COLUMN_TYPE_BIT: u8 = 16;
+/// The column types for integers, floating-point numbers and decimals.
+const NUMBER_COLUMN_TYPES: [u8; 9] = [0, 1, 2, 3, 4, 5, 8, 9, 246];
 const NATIVE_PASSWORD_PLUGIN: &[u8] = b"mysql_native_password";
 
 /// A packet of this length is continued in the next packet.
@@ -88,7 +90,7 @@ pub(super) async fn log_in(
         return Err(QueryError::Client(format!("unsupported authentication plugin for `{user}`; {hint}")));
     }
     if parse_ok_packet(response).ok_or_else(|| malformed_error("OK packet"))?.1 & STATUS_AUTOCOMMIT == 0 {
-        query(connection, "SET autocommit = 1").await?;
+        query(connection, "SET autocommit = 1", Columns::First).await?;
     }
     Ok(())
 }
@@ -113,12 +115,13 @@ fn native_password_proof(password: &str, salt: &[u8]) -> Vec<u8> {
 pub(super) async fn query(
     connection: &mut BufferedConnection<impl Transport>,
     sql: &str,
+    columns: Columns,
 ) -> Result<QueryResult, QueryError> {
     send_packet(connection, 0, &[&[COM_QUERY], sql.as_bytes()].concat()).await?;
     let mut verbs = leading_keywords(sql).into_iter().peekable();
     let (mut result, mut may_have_committed) = (QueryResult::default(), false);
     loop {
-        let (content, status) = match read_result(connection).await {
+        let (content, status) = match read_result(connection, columns, &mut result).await {
             // Unlike PostgreSQL, MySQL commits each statement of a query separately.
             Err(QueryError::Server(message, _)) if may_have_committed => {
                 return Err(QueryError::Server(message, ErrorClass::Unknown));
@@ -152,27 +155,44 @@ enum ResultContent {
     Rows(Vec<Json>),
 }
 
-/// Reads one result and the status flags that follow it.
-async fn read_result(connection: &mut BufferedConnection<impl Transport>) -> Result<(ResultContent, u16), QueryError> {
+/// Reads one result and the status flags that follow it. With [`Columns::All`], a result set also replaces the rows in
+/// `result`.
+async fn read_result(
+    connection: &mut BufferedConnection<impl Transport>,
+    columns: Columns,
+    result: &mut QueryResult,
+) -> Result<(ResultContent, u16), QueryError> {
     let mut first_packet = receive_packet(connection).await?;
     if first_packet.starts_with(&[OK_MARKER]) {
         let (affected_rows, status) = parse_ok_packet(first_packet).ok_or_else(|| malformed_error("OK packet"))?;
         return Ok((ResultContent::AffectedRows(affected_rows), status));
     }
     let column_count = take_integer(&mut first_packet).ok_or_else(|| malformed_error("column count"))?;
-    let column_type =
-        parse_column_type(receive_packet(connection).await?).ok_or_else(|| malformed_error("column definition"))?;
-    // Skip the remaining column definitions and the EOF packet that follows them.
-    for _ in 0..column_count {
-        receive_packet(connection).await?;
+    let parse_definition = |packet| parse_column(packet).ok_or_else(|| malformed_error("column definition"));
+    let (first_name, first_type) = parse_definition(receive_packet(connection).await?)?;
+    let (mut names, mut types) = (vec![first_name], vec![first_type]);
+    // The last of these packets is the EOF packet that follows the column definitions.
+    for remaining_count in (0..column_count).rev() {
+        let packet = receive_packet(connection).await?;
+        if columns == Columns::All && remaining_count > 0 {
+            let (name, column_type) = parse_definition(packet)?;
+            names.push(name);
+            types.push(column_type);
+        }
+    }
+    if columns == Columns::All {
+        (result.column_names, result.rows) = (names, Vec::new());
     }
     let mut rows = Vec::new();
     loop {
-        let packet = receive_packet(connection).await?;
+        let mut packet = receive_packet(connection).await?;
         if let [EOF_MARKER, _, _, low, high] = *packet {
             return Ok((ResultContent::Rows(rows), u16::from_le_bytes([low, high])));
         }
-        rows.push(parse_first_column(packet, column_type).ok_or_else(|| malformed_error("row"))?);
+        if columns == Columns::All {
+            result.push_row(parse_row(packet.clone(), &types).ok_or_else(|| malformed_error("row"))?)?;
+        }
+        rows.push(take_value(&mut packet, first_type).ok_or_else(|| malformed_error("row"))?);
     }
 }
 
@@ -222,19 +242,29 @@ fn take_string(bytes: &mut Bytes) -> Option<Bytes> {
     (length <= bytes.len()).then(|| bytes.split_to(length))
 }
 
-/// Returns the type in a column definition. It follows six names, the character set and the column length.
-fn parse_column_type(mut definition: Bytes) -> Option<u8> {
-    for _ in 0..6 {
-        take_string(&mut definition)?;
-    }
-    definition.get(7).copied()
+/// Returns the name and the type in a column definition. The name is the fifth of six names. The type follows the
+/// names, the character set and the column length.
+fn parse_column(mut definition: Bytes) -> Option<(String, u8)> {
+    let names: Vec<Bytes> = (0..6).map(|_| take_string(&mut definition)).collect::<Option<_>>()?;
+    Some((String::from_utf8_lossy(&names[4]).into_owned(), *definition.get(7)?))
 }
 
-fn parse_first_column(mut row: Bytes, column_type: u8) -> Option<Json> {
+/// Decodes every column of a row. Numeric columns become JSON numbers.
+fn parse_row(mut row: Bytes, column_types: &[u8]) -> Option<Vec<Json>> {
+    let decode_next = |column_type: &u8| {
+        let value = take_value(&mut row, *column_type)?;
+        Some(if NUMBER_COLUMN_TYPES.contains(column_type) { to_number_if_exact(value) } else { value })
+    };
+    column_types.iter().map(decode_next).collect()
+}
+
+/// Consumes one column of a row.
+fn take_value(row: &mut Bytes, column_type: u8) -> Option<Json> {
     if row.starts_with(&[NULL_MARKER]) {
+        row.advance(1);
         return Some(Json::Null);
     }
-    let mut value = take_string(&mut row)?;
+    let mut value = take_string(row)?;
     Some(match value.len() {
         length @ 1..=8 if column_type == COLUMN_TYPE_BIT => value.get_uint(length).into(),
         _ => String::from_utf8_lossy(&value).into(),

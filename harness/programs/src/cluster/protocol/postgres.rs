@@ -14,7 +14,7 @@ use serde_json::Value as Json;
 
 use super::framing::{BufferedConnection, Transport, WireError};
 use super::scram;
-use super::sql::{ErrorClass, QueryError, QueryResult};
+use super::sql::{Columns, ErrorClass, QueryError, QueryResult, to_number_if_exact};
 use crate::cluster::request_config::Login;
 use crate::cluster::values::excerpt;
 
@@ -31,6 +31,9 @@ const ROLLBACK_SQLSTATE_CLASSES: &[&str] =
 const BOOL_OID: u32 = 16;
 const BYTEA_OID: u32 = 17;
 const VOID_OID: u32 = 2278;
+
+/// The OIDs of `bigint`, `smallint`, `integer`, `real`, `double precision` and `numeric`.
+const NUMBER_OIDS: [u32; 6] = [20, 21, 23, 700, 701, 1700];
 
 /// Classifies an error that does not end the connection.
 fn classify_error(sqlstate: &str) -> ErrorClass {
@@ -59,7 +62,7 @@ pub(super) async fn log_in(
     for _ in 0..3 {
         match receive(connection).await? {
             Message::AuthenticationOk | Message::AuthenticationSaslFinal(_) => {
-                return read_results(connection).await.map(drop);
+                return read_results(connection, Columns::First).await.map(drop);
             }
             Message::AuthenticationCleartextPassword => {
                 let password = password()?;
@@ -90,9 +93,10 @@ pub(super) async fn log_in(
 pub(super) async fn query(
     connection: &mut BufferedConnection<impl Transport>,
     sql: &str,
+    columns: Columns,
 ) -> Result<QueryResult, QueryError> {
     send(connection, |out| frontend::query(sql, out)).await?;
-    read_results(connection).await
+    read_results(connection, columns).await
 }
 
 /// Encodes a frontend message with `encode` and sends the message.
@@ -118,19 +122,31 @@ fn invalid_message(error: impl std::fmt::Display) -> WireError {
 }
 
 /// Reads messages until the server is ready for the next query.
-async fn read_results(connection: &mut BufferedConnection<impl Transport>) -> Result<QueryResult, QueryError> {
+async fn read_results(
+    connection: &mut BufferedConnection<impl Transport>,
+    columns: Columns,
+) -> Result<QueryResult, QueryError> {
     let (mut result, mut statement_error) = (QueryResult::default(), None);
     // The type OID of the first column and the rows read so far, if the current statement returns rows.
     let mut current_result_set: Option<(u32, Vec<Json>)> = None;
+    let mut type_oids: Vec<u32> = Vec::new();
     loop {
         match receive(connection).await? {
             Message::RowDescription(body) => {
                 let first_field = body.fields().next().map_err(invalid_message)?;
                 current_result_set = Some((first_field.map_or(0, |field| field.type_oid()), Vec::new()));
+                if columns == Columns::All {
+                    let fields = body.fields().map(|field| Ok((field.name().to_owned(), field.type_oid())));
+                    (result.column_names, type_oids) = fields.unzip().map_err(invalid_message)?;
+                    result.rows.clear();
+                }
             }
             Message::DataRow(row) => {
                 let (type_oid, rows) = current_result_set.get_or_insert_default();
                 rows.push(first_column(&row, *type_oid)?);
+                if columns == Columns::All {
+                    result.push_row(all_columns(&row, &type_oids)?)?;
+                }
             }
             Message::CommandComplete(body) => {
                 let tag = body.tag().map_err(invalid_message)?;
@@ -158,17 +174,32 @@ async fn read_results(connection: &mut BufferedConnection<impl Transport>) -> Re
 
 /// Decodes the first column of a row. A row without columns is an empty value.
 fn first_column(row: &DataRowBody, type_oid: u32) -> Result<Json, WireError> {
-    let text = match row.ranges().next().map_err(invalid_message)? {
-        None => return Ok("".into()),
-        Some(None) => return Ok(Json::Null),
-        Some(Some(range)) => String::from_utf8_lossy(&row.buffer()[range]),
+    Ok(match row.ranges().next().map_err(invalid_message)? {
+        None => "".into(),
+        Some(None) => Json::Null,
+        Some(Some(range)) => decode_value(&row.buffer()[range], type_oid),
+    })
+}
+
+/// Decodes every column of a row. Numeric columns become JSON numbers.
+fn all_columns(row: &DataRowBody, type_oids: &[u32]) -> Result<Vec<Json>, WireError> {
+    let mut ranges = row.ranges();
+    let decode_next = |type_oid: &u32| {
+        let range = ranges.next().map_err(invalid_message)?.flatten();
+        let value = range.map_or(Json::Null, |range| decode_value(&row.buffer()[range], *type_oid));
+        Ok(if NUMBER_OIDS.contains(type_oid) { to_number_if_exact(value) } else { value })
     };
+    type_oids.iter().map(decode_next).collect()
+}
+
+fn decode_value(bytes: &[u8], type_oid: u32) -> Json {
+    let text = String::from_utf8_lossy(bytes);
     let decoded_value = match type_oid {
         BOOL_OID => Some(Json::Bool(text.starts_with('t'))),
         BYTEA_OID => text.strip_prefix("\\x").and_then(decode_hex).map(|bytes| String::from_utf8_lossy(&bytes).into()),
         _ => None,
     };
-    Ok(decoded_value.unwrap_or_else(|| text.into()))
+    decoded_value.unwrap_or_else(|| text.into())
 }
 
 fn decode_hex(hex: &str) -> Option<Vec<u8>> {

@@ -45,7 +45,7 @@ const REJECTION_ERROR_PREFIXES: &[&str] = &[
 ];
 
 /// Classifies an error reply. A script is not rolled back, so its writes before the error remain.
-fn classify_error(command: &str, error: &str) -> AttemptError {
+pub(crate) fn classify_error(command: &str, error: &str) -> AttemptError {
     let is_script = ["EVAL", "EVALSHA", "FCALL"].iter().any(|name| command.eq_ignore_ascii_case(name));
     let is_rejected = REJECTION_ERROR_PREFIXES.iter().any(|prefix| error.starts_with(prefix));
     match *error.splitn(4, ' ').collect::<Vec<_>>() {
@@ -64,7 +64,7 @@ fn classify_error(command: &str, error: &str) -> AttemptError {
 }
 
 /// Determines the outcome of a command from its reply. `command_words` holds the command name and its arguments.
-pub(crate) fn interpret(
+pub(in crate::cluster) fn interpret(
     interpreter: &ResponseInterpreter<'_>,
     command_words: &[String],
     reply: Reply,

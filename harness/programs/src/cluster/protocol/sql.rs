@@ -10,7 +10,7 @@ use netsplit_runtime::net::{Net, Stream};
 use serde_json::Value as Json;
 use tokio::time::timeout;
 
-use super::framing::{BufferedConnection, WireError};
+use super::framing::{BufferedConnection, MAX_ELEMENTS, WireError};
 use super::statements::may_commit_before_failing;
 use super::{mysql, postgres};
 use crate::cluster::outcome::{AttemptResult, RequestPurpose, ResponseInterpreter, WriteEffect};
@@ -25,11 +25,42 @@ pub(crate) struct QueryResult {
     /// The first column of each result set.
     pub(super) result_sets: Vec<Vec<Json>>,
     /// The number of rows that each `INSERT`, `UPDATE`, `DELETE` or similar statement changed.
-    pub(super) row_counts: Vec<u64>,
+    pub(crate) row_counts: Vec<u64>,
     /// Whether a transaction is still open.
-    pub(super) in_transaction: bool,
+    pub(crate) in_transaction: bool,
     /// Whether the last statement was a rollback.
-    pub(super) rolled_back: bool,
+    pub(crate) rolled_back: bool,
+    /// The column names of the last result set. They are read only with [`Columns::All`].
+    pub(crate) column_names: Vec<String>,
+    /// The rows of the last result set. They are read only with [`Columns::All`].
+    pub(crate) rows: Vec<Vec<Json>>,
+}
+
+/// The columns that a client reads.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Columns {
+    /// Only the first column of each result set.
+    First,
+    /// The first column of each result set, and all columns of the last result set.
+    All,
+}
+
+impl QueryResult {
+    /// Adds a row to the last result set. Fails if the result set has too many values.
+    pub(super) fn push_row(&mut self, row: Vec<Json>) -> Result<(), WireError> {
+        if self.rows.len().saturating_mul(row.len()) >= MAX_ELEMENTS {
+            return Err(WireError::TooManyElements);
+        }
+        self.rows.push(row);
+        Ok(())
+    }
+}
+
+/// Converts the text of a numeric column to a JSON number, unless the conversion would change its digits.
+pub(super) fn to_number_if_exact(value: Json) -> Json {
+    let text = value.as_str().unwrap_or_default();
+    let number = text.parse::<serde_json::Number>().ok().filter(|number| number.to_string() == text);
+    number.map_or(value, Json::Number)
 }
 
 /// The reason why a query failed.
@@ -71,12 +102,18 @@ pub(crate) struct Client {
     port: u16,
     login: Login,
     request_timeout: Duration,
+    columns: Columns,
     connections: BTreeMap<Arc<str>, BufferedConnection<Stream>>,
 }
 
 impl Client {
     pub(crate) fn new(net: Net, port: u16, login: Login, request_timeout: Duration) -> Client {
-        Client { net, port, login, request_timeout, connections: BTreeMap::new() }
+        Client { net, port, login, request_timeout, columns: Columns::First, connections: BTreeMap::new() }
+    }
+
+    /// Makes the client read all columns of each query's last result set.
+    pub(crate) fn with_all_columns(self) -> Client {
+        Client { columns: Columns::All, ..self }
     }
 
     /// Runs a single query, or a transaction whose last query is the commit.
@@ -106,12 +143,12 @@ impl Client {
             let mut results = Vec::new();
             for query in queries {
                 sent_count.set(sent_count.get() + 1);
-                match run_query(dialect, &mut connection, query).await {
+                match run_query(dialect, &mut connection, query, self.columns).await {
                     Ok(result) => results.push(result),
                     // Roll back and keep the connection. Conflicts are frequent, and PostgreSQL starts a process for
                     // each new connection.
                     Err(error @ QueryError::Server(_, ErrorClass::RolledBack)) if queries.len() > 1 => {
-                        let is_usable = run_query(dialect, &mut connection, "ROLLBACK").await.is_ok();
+                        let is_usable = run_query(dialect, &mut connection, "ROLLBACK", self.columns).await.is_ok();
                         return Ok((is_usable.then_some(connection), Err(to_failure(error))));
                     }
                     Err(error) => return Err(to_failure(error)),
@@ -145,10 +182,11 @@ async fn run_query(
     dialect: Dialect,
     connection: &mut BufferedConnection<Stream>,
     sql: &str,
+    columns: Columns,
 ) -> Result<QueryResult, QueryError> {
     match dialect {
-        Dialect::Postgres => postgres::query(connection, sql).await,
-        Dialect::Mysql => mysql::query(connection, sql).await,
+        Dialect::Postgres => postgres::query(connection, sql, columns).await,
+        Dialect::Mysql => mysql::query(connection, sql, columns).await,
     }
 }
 
@@ -179,7 +217,7 @@ impl QueryError {
 }
 
 /// Decides the outcome of a request that consists of one query.
-pub(crate) fn interpret(
+pub(in crate::cluster) fn interpret(
     interpreter: &ResponseInterpreter<'_>,
     result: Result<QueryResult, QueryFailure>,
 ) -> AttemptResult {
@@ -196,7 +234,10 @@ pub(crate) fn interpret(
 }
 
 /// Decides the outcome of a successful query or transaction step.
-pub(crate) fn interpret_result(interpreter: &ResponseInterpreter<'_>, result: QueryResult) -> AttemptResult {
+pub(in crate::cluster) fn interpret_result(
+    interpreter: &ResponseInterpreter<'_>,
+    result: QueryResult,
+) -> AttemptResult {
     let ResponseInterpreter { request, purpose: intent, .. } = *interpreter;
     let to_value = |mut rows: Vec<Json>| match rows.len() {
         0 | 1 if intent != RequestPurpose::ReadList => rows.pop().unwrap_or_default(),

@@ -1,7 +1,7 @@
 //! Tests for interpreting PostgreSQL and MySQL results. The test messages follow each protocol's documentation.
 
 use super::super::framing::WireError;
-use super::super::sql::{Dialect, QueryError, QueryResult, interpret};
+use super::super::sql::{Columns, Dialect, QueryError, QueryResult, interpret};
 use super::super::{mysql, postgres};
 use super::*;
 
@@ -64,8 +64,8 @@ pub(super) fn run_scripted_query(
 ) -> Result<QueryResult, QueryError> {
     let connection = &mut scripted_connection(bytes, segment_size);
     match dialect {
-        Dialect::Postgres => poll_once(postgres::query(connection, sql)),
-        Dialect::Mysql => poll_once(mysql::query(connection, sql)),
+        Dialect::Postgres => poll_once(postgres::query(connection, sql, Columns::First)),
+        Dialect::Mysql => poll_once(mysql::query(connection, sql, Columns::First)),
     }
 }
 
