@@ -35,6 +35,24 @@ pub trait Client {
         Box::pin(std::future::ready(true))
     }
 
+    /// Returns whether a final operation applies to `node`.
+    #[doc(hidden)]
+    fn can_send(&self, _node: &str, _op: &Op) -> bool {
+        true
+    }
+
+    /// Returns the value to record for the invocation of `op`.
+    #[doc(hidden)]
+    fn invocation_value(&mut self, op: &Op) -> Value {
+        op.value()
+    }
+
+    /// Returns the value to record for `op`, which has just ended with an error.
+    #[doc(hidden)]
+    fn failure_value(&self, op: &Op) -> Value {
+        op.value()
+    }
+
     /// Returns the node that handled the last operation, if it can differ from the node that the script specified.
     fn ended_at(&self) -> Option<Arc<str>> {
         None

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use netsplit_checker::{Operation, Outcome};
+use netsplit_checker::{Event, Operation, Outcome};
+use netsplit_core::cluster::application::action_record::{ActionRecord, is_response};
 pub use netsplit_core::text::format_count;
 use netsplit_runtime::clients::shortener::UNEXPECTED_RESPONSE;
 
@@ -96,6 +97,7 @@ pub(crate) fn outcome(operation: &Operation<'_>) -> &'static str {
     match operation.outcome() {
         Outcome::Ok(response) if response.as_refused().is_some() => "ok (rejected)",
         Outcome::Ok(_) => "ok",
+        Outcome::Fail if operation.completion.is_some_and(is_response) => "fail (refused)",
         Outcome::Fail => "fail",
         Outcome::Info => "info",
     }
@@ -115,8 +117,12 @@ pub fn outcome_class(operation: &Operation<'_>) -> &'static str {
     }
 }
 
-/// Formats an operation's request, such as `read "k2"`, `write "k2" "a"` or `cas "k2" from "a" to "b"`.
+/// Formats an operation's request, such as `read "k2"`, `write "k2" "a"` or `cas "k2" from "a" to "b"`. An
+/// action shows its last step, such as `checkout: POST /orders {"amount":17}`.
 pub fn format_request(operation: &Operation<'_>) -> String {
+    if let Some(record) = ActionRecord::from_event(operation.completion.unwrap_or(operation.invocation)) {
+        return format!("{}: {}", operation.f(), record.request);
+    }
     let (function, key, value) = (operation.f(), &operation.invocation.key, &operation.invocation.value);
     match (function, key.is_nil(), value.is_nil(), value.as_list()) {
         (_, true, true, _) => function.to_owned(),
@@ -141,6 +147,11 @@ pub(crate) fn format_request_and_response(operation: &Operation<'_>) -> String {
 /// Formats an operation's result or error. Returns `None` if the response is only an acknowledgment, or if no error was
 /// recorded.
 pub fn format_response(operation: &Operation<'_>) -> Option<String> {
+    if let Some(completion) = operation.completion
+        && let Some(record) = ActionRecord::from_event(completion)
+    {
+        return format_action_response(completion, &record);
+    }
     let Outcome::Ok(result) = operation.outcome() else {
         let error = operation.completion.and_then(|event| event.error.as_deref());
         return error.map(str::to_owned);
@@ -159,6 +170,12 @@ pub fn format_response(operation: &Operation<'_>) -> Option<String> {
             _ => Some(result.to_string()),
         },
     }
+}
+
+/// Formats the status and the body of an action's response, or else its error.
+fn format_action_response(completion: &Event, record: &ActionRecord) -> Option<String> {
+    let response = record.format_response().or_else(|| completion.error.as_deref().map(str::to_owned))?;
+    Some(if record.attempts > 1 { format!("{response} (attempt {})", record.attempts) } else { response })
 }
 
 #[cfg(test)]

@@ -91,6 +91,7 @@ impl ProgramCluster {
     pub fn literal_commands(&self) -> Vec<Vec<String>> {
         let mut commands = Vec::new();
         commands.extend(self.application.services.values().flat_map(Service::commands).cloned());
+        commands.extend(self.application.action_commands());
         commands
     }
 

@@ -24,7 +24,7 @@ use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::FsyncPolicy;
 use netsplit_workloads::load::KeyDistribution;
-use netsplit_workloads::{Client, ConsistencyGuarantee, Script, Workload, WorkloadShape};
+use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Workload, WorkloadShape};
 use turmoil::Sim;
 
 use crate::cluster::node_program::NodeProgram;
@@ -101,6 +101,16 @@ pub trait Deployment {
     /// Generates the script of operations for each client.
     fn generate_scripts(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Vec<Script> {
         (workload.generate)(&mut labeled_rng(seed, workload.name), shape)
+    }
+
+    /// Generates the operations before and after the main phase if `workload` performs the actions of a config.
+    fn generate_action_phases(&self, _workload: &Workload, _seed: u64, _shape: &WorkloadShape) -> Option<ActionPhases> {
+        None
+    }
+
+    /// Creates a client if `workload` performs the actions of a config.
+    fn create_action_client(&self, _workload: &Workload, _run: &ActionRun<'_>, _net: &Net) -> Option<Box<dyn Client>> {
+        None
     }
 
     /// Creates a client that applies the timeout `timeout` to each call.
@@ -184,6 +194,29 @@ pub trait MessageProtocol {
 
     /// Returns whether a log line only repeats a message that was also sent over the network.
     fn is_message_echo(&self, log_line: &str) -> bool;
+}
+
+/// The operations of the `actions` workload outside the main phase.
+#[derive(Default)]
+pub struct ActionPhases {
+    /// The operations of `[setup]`, followed by one operation of `[client_setup]` for each client.
+    pub setup: Vec<Op>,
+    /// One operation of each action, which shows whether the action works again after the faults.
+    pub finale: Vec<Op>,
+    /// The nodes that can receive an operation of `finale`.
+    pub finale_nodes: Vec<String>,
+}
+
+/// The parts of a plan that the clients of the `actions` workload need.
+pub struct ActionRun<'p> {
+    /// The names of all nodes.
+    pub nodes: &'p [String],
+    /// The operations before the main phase.
+    pub setup: &'p [Op],
+    /// The time at which the main phase starts.
+    pub start_time: Duration,
+    /// The timeout of a step that sets none.
+    pub request_timeout: Duration,
 }
 
 /// A future for a single attempt to call a node.

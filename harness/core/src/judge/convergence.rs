@@ -39,6 +39,10 @@ pub struct FinalRead<'a> {
 
 /// Returns the final reads of a run, in invocation order.
 pub fn final_reads<'a>(plan: &Plan, operations: &[Operation<'a>]) -> Vec<FinalRead<'a>> {
+    // The final operations of the `actions` workload only show that the services respond.
+    if plan.runs_actions() {
+        return Vec::new();
+    }
     let settle_time = Duration::from_millis(plan.settled_ms());
     let final_ops: Vec<&Operation<'a>> =
         operations.iter().filter(|operation| operation.invocation.time >= settle_time).collect();

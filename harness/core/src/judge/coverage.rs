@@ -8,10 +8,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_checker::{Actor, Kind};
+use netsplit_checker::{Actor, Event, Kind};
 use netsplit_nemesis::Fault;
 use netsplit_runtime::node::REDIS_HOST;
 
+use crate::cluster::application::action_record::is_response;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::recording::Recording;
@@ -213,7 +214,8 @@ impl Coverage {
         };
         let first_heal_ms = plan.schedule.iter().map(|step| step.ends_ms().min(plan.length_ms)).min();
         let (mut read_during_fault, mut read_after_fault) = (BTreeSet::new(), BTreeSet::new());
-        for event in recording.history.events.iter().filter(|event| event.kind == Kind::Ok && is_read(&event.f)) {
+        let shows_state = |event: &&Event| is_response(event) && (is_read(&event.f) || plan.runs_actions());
+        for event in recording.history.events.iter().filter(shows_state) {
             let Some(node) = event.node.as_deref() else { continue };
             if is_during_fault(event.time) {
                 read_during_fault.insert(node);

@@ -6,9 +6,8 @@
 
 use std::time::Duration;
 
-use netsplit_checker::Kind;
-
 use super::disturbances::Disturbances;
+use crate::cluster::application::action_record::is_response;
 use crate::plan::case::Case;
 use crate::recording::node_errors::{CRASH_ERROR_KIND, describe_crash};
 use crate::recording::{Exit, NodeFailure, Recording, log};
@@ -44,7 +43,7 @@ pub fn find_crashes(case: &Case, recording: &Recording) -> Vec<NodeFailure> {
     for Exit { at_ms, host, .. } in recording.exits.iter().filter(|exit| exit.at_ms >= case.start_ms) {
         let exited_at = Duration::from_millis(*at_ms);
         let has_responded_since = |start_time| {
-            let mut responses = recording.history.events.iter().filter(|event| event.kind == Kind::Ok);
+            let mut responses = recording.history.events.iter().filter(|event| is_response(event));
             responses.any(|event| event.node.as_deref() == Some(host) && (start_time..=exited_at).contains(&event.time))
         };
         let had_started = || {

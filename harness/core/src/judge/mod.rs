@@ -2,6 +2,7 @@
 //! recovered.
 
 mod accesses;
+mod actions;
 mod availability;
 pub mod convergence;
 pub mod coverage;
@@ -25,11 +26,12 @@ use netsplit_checker::finding::Finding;
 use netsplit_checker::history::lint;
 use netsplit_checker::history::stats::{Stats, Summary};
 use netsplit_checker::verdict::catch_panic;
-use netsplit_checker::{Cause, Checker, Evidence, History, Kind, Verdict};
+use netsplit_checker::{Cause, Checker, Evidence, History, Verdict};
 use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_workloads::ConsistencyGuarantee;
 use serde::{Deserialize, Serialize};
 
+use crate::cluster::application::action_record::is_response;
 pub use crate::judge::effects::Effect;
 use crate::judge::effects::measure_effects;
 use crate::judge::experiment::Experiment;
@@ -168,12 +170,13 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
     let crash_loops = if settings.checks_exits { crash_loops::find_crash_loops(case, recording) } else { Vec::new() };
     let oversized_response_reason =
         settings.diagnoses_config.then(|| misconfiguration::find_oversized_response(case, recording)).flatten();
+    let action_outcomes = actions::ActionOutcomes::from_run(case, recording);
     let setup_error = oversized_response_reason
         .clone()
+        .or_else(|| action_outcomes.as_ref()?.setup_error())
         .or_else(|| no_success_reason(case, recording))
         .or_else(|| {
-            settings
-                .diagnoses_config
+            (settings.diagnoses_config && action_outcomes.is_none())
                 .then(|| misconfiguration::find_misconfiguration(case, recording, has_violation))?
         })
         .map(|reason| match crash_loops.first() {
@@ -232,7 +235,10 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
     let worst_checker_verdict = all.max().unwrap_or(Overall::Valid);
     let liveness_verdict = if stuck_nodes.is_empty() { Overall::Valid } else { Overall::Liveness };
     let vacuous_reason = vacuous_reason.or_else(|| {
-        main_phase.inconclusive_reason().filter(|_| worst_checker_verdict.max(liveness_verdict) == Overall::Valid)
+        let action_reason = action_outcomes.and_then(|outcomes| outcomes.inconclusive_reason());
+        action_reason
+            .or_else(|| main_phase.inconclusive_reason())
+            .filter(|_| worst_checker_verdict.max(liveness_verdict) == Overall::Valid)
     });
     let vacuity_verdict = if vacuous_reason.is_some() { Overall::Vacuous } else { Overall::Valid };
     let fault_windows: Vec<(Duration, Duration)> = fault_effects
@@ -311,7 +317,7 @@ pub fn overall_verdict(verdict: &Verdict) -> Overall {
 /// misconfigured.
 #[doc(hidden)]
 pub fn no_success_reason(case: &Case, recording: &Recording) -> Option<String> {
-    let any_succeeded = recording.history.events.iter().any(|event| event.kind == Kind::Ok);
+    let any_succeeded = recording.history.events.iter().any(is_response);
     let last_stuck_node = recording.stuck.last().filter(|_| case.settings().may_be_misconfigured && !any_succeeded)?;
     Some(format!(
         "no request succeeded. The last request to {} failed: {}. Look for errors in log.txt, then check the \

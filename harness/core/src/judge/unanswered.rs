@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use netsplit_checker::{Event, Evidence, History, Operation, Outcome, Verdict};
 
+use crate::cluster::application::action_record::is_response;
 use crate::judge::CheckerResult;
 use crate::plan::LinkLatency;
 use crate::plan::case::Case;
@@ -35,7 +36,7 @@ pub(super) fn has_fast_links(case: &Case) -> bool {
 /// `fail`.
 pub(super) fn timed_out(operation: &Operation<'_>, timeout: Duration) -> bool {
     let reached_deadline = |completion: &Event| completion.time.saturating_sub(operation.invocation.time) >= timeout;
-    !matches!(operation.outcome(), Outcome::Ok(_)) && operation.completion.is_none_or(reached_deadline)
+    !operation.completion.is_some_and(is_response) && operation.completion.is_none_or(reached_deadline)
 }
 
 fn find_unanswered(history: &History, timeout: Duration) -> Option<Evidence> {

@@ -18,7 +18,7 @@ use netsplit_runtime::system::{Claim, System};
 use netsplit_workloads::{Client, ConsistencyGuarantee, PlannedOp, Workload, WorkloadShape};
 
 use crate::cluster::{PROGRAMS_FORMAT, ProgramCluster};
-use crate::deployment::{self, Deployment, Settings};
+use crate::deployment::{self, ActionPhases, ActionRun, Deployment, Settings};
 use crate::plan::DEFAULT_SYNC_LATENCY;
 use crate::plan::faults::GeneratedFaults;
 use crate::plan::limits::{self, MAX_CLIENTS, MAX_LENGTH_MS, MAX_MICRO_OPS, MAX_NODES, MAX_OPERATIONS, check_range};
@@ -100,7 +100,12 @@ impl Case {
                 script.retain(is_outside_idle_periods);
             }
         }
-        let setup_ops = (workload.setup)(&scripts);
+        let ActionPhases { setup: setup_ops, finale, finale_nodes } =
+            deployment.generate_action_phases(workload, seed, &shape).unwrap_or_else(|| ActionPhases {
+                setup: (workload.setup)(&scripts),
+                finale: (workload.finale)(&scripts),
+                finale_nodes: target_nodes,
+            });
         let timing = deployment.timing(config.rate, config.clients, !setup_ops.is_empty());
         let start_ms = to_millis(timing.startup_time);
         for planned_op in scripts.iter_mut().flatten() {
@@ -136,9 +141,9 @@ impl Case {
             deadline_ms: to_millis(timing.request_timeout),
             swarm,
             schedule,
-            finale_nodes: target_nodes.into_iter().filter(|node| !dead.contains(node)).collect(),
+            finale_nodes: finale_nodes.into_iter().filter(|node| !dead.contains(node)).collect(),
             dead,
-            finale: (workload.finale)(&scripts),
+            finale,
             scripts,
             nodes,
         };
@@ -196,6 +201,15 @@ impl Case {
     /// Creates a client for the workload. Each request uses the plan's timeout.
     #[doc(hidden)]
     pub fn create_client(&self, net: Net) -> Box<dyn Client> {
+        let run = ActionRun {
+            nodes: &self.nodes,
+            setup: &self.setup,
+            start_time: Duration::from_millis(self.start_ms),
+            request_timeout: Duration::from_millis(self.deadline_ms),
+        };
+        if let Some(client) = self.deployment().create_action_client(self.workload, &run, &net) {
+            return client;
+        }
         self.deployment().create_client(
             self.workload,
             &self.nodes,

@@ -20,6 +20,7 @@ use netsplit_workloads::{Op, Script};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::ProgramCluster;
+use crate::cluster::application::action_record::ACTIONS_WORKLOAD;
 use crate::deployment::Settings;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 pub use latency::LinkLatency;
@@ -251,14 +252,28 @@ impl Plan {
     pub(crate) fn latest_end_ms(&self) -> u64 {
         let reads_per_client = self.finale.len() * self.finale_nodes.len() / self.scripts.len().max(1);
         let timeouts_ms = (EXTRA_TIMEOUTS + reads_per_client as u64).saturating_mul(self.deadline_ms);
+        let timeouts_ms = timeouts_ms.saturating_add(self.max_action_ms().saturating_mul(3 + reads_per_client as u64));
         let retries_ms =
             (self.finale_nodes.len() as u64).saturating_mul(self.deadline_ms.saturating_add(FINAL_READ_RETRY_MS));
         (self.settled_ms() + self.recovery_ms).saturating_add(timeouts_ms).saturating_add(retries_ms)
     }
 
+    /// Returns whether the clients perform the actions of a config.
+    #[doc(hidden)]
+    pub fn runs_actions(&self) -> bool {
+        self.cluster.is_some() && self.workload == ACTIONS_WORKLOAD
+    }
+
     /// Returns whether the config has the services, actions or checks of an application.
     pub(crate) fn is_application(&self) -> bool {
         self.cluster.as_ref().is_some_and(|cluster| !cluster.application.is_empty())
+    }
+
+    /// Returns the longest time that one action can take, or 0 if the config has no actions.
+    fn max_action_ms(&self) -> u64 {
+        let timeout = Duration::from_millis(self.deadline_ms);
+        let time = self.cluster.as_ref().map(|cluster| cluster.application.max_action_time(timeout));
+        u64::try_from(time.unwrap_or_default().as_millis()).unwrap_or(u64::MAX)
     }
 
     /// Checks that every host name in the plan is valid, unambiguous and part of `cluster`.

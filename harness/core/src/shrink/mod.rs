@@ -20,6 +20,7 @@
 //! individual fault and operation. The result is therefore *1-minimal*: removing any single fault or operation makes
 //! the anomaly disappear.
 
+mod actions;
 mod ddmin;
 mod delayed_writes;
 mod experiments;

@@ -6,7 +6,7 @@ use netsplit_checker::{Actor, Event, Evidence, Kind};
 use netsplit_workloads::{Op, Script, Workload};
 
 use super::ddmin::ddmin;
-use super::{Search, delayed_writes, heuristics, merge_faults, neighborhood, nodes, retiming, times};
+use super::{Search, actions, delayed_writes, heuristics, merge_faults, neighborhood, nodes, retiming, times};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
@@ -302,6 +302,9 @@ pub(super) fn without_operations(plan: &Plan, removed_ops: &[OpPosition], worklo
 /// Updates the setup operations and final reads to those that the workload generates for the current scripts, and drops
 /// the rest. A read that checks for fewer values than were written would report a false data loss.
 fn update_setup_and_final_reads(plan: &mut Plan, workload: &Workload) {
+    if plan.runs_actions() {
+        return actions::remove_unused_client_setups(plan);
+    }
     plan.setup = match_operations(&plan.setup, (workload.setup)(&plan.scripts));
     plan.finale = match_operations(&plan.finale, (workload.finale)(&plan.scripts));
 }
@@ -370,6 +373,9 @@ fn evidence_end_ms(trial: &Trial, evidence: &Evidence) -> Option<u64> {
 
 /// Returns the positions of the script operations that were invoked, keyed by the history index of the invocation.
 pub(super) fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
+    if trial.case.runs_actions() {
+        return actions::invoked_op_positions(trial);
+    }
     let scripts = &trial.case.scripts;
     let (may_redirect, length_ms) = (trial.case.settings().may_redirect_requests, u128::from(trial.case.length_ms));
     let may_be_redirected = |event: &Event| may_redirect && event.time.as_millis() < length_ms;

@@ -14,6 +14,7 @@ use super::StuckNode;
 use super::hosts::Hosts;
 use super::leader::LeaderTracker;
 use super::shared_history::{ClientEvent, SharedHistory};
+use crate::cluster::application::action_record::ActionRecord;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
 
@@ -157,6 +158,7 @@ impl ClientTask {
             let mut nodes = plan.nodes.iter().cycle().skip(op_index);
             while let Some(node) = nodes.next()
                 && Instant::now() + RETRY_DELAY < self.instant_at(plan.start_ms)
+                && (!plan.runs_actions() || self.client.prepare(op).await)
                 && self.invoke(&node.as_str().into(), op).await.is_err()
             {
                 sleep(RETRY_DELAY).await;
@@ -192,7 +194,9 @@ impl ClientTask {
         for (node, op) in reads.skip(client_index).step_by(plan.scripts.len()) {
             let node: Arc<str> = node.as_str().into();
             let mut is_retry = false;
-            while let Err(reason) = self.invoke(&node, op).await {
+            while self.client.can_send(&node, op)
+                && let Err(reason) = self.invoke(&node, op).await
+            {
                 if Instant::now() + RETRY_DELAY >= recovery_deadline && (is_retry || self.tracker.is_stuck(&node)) {
                     self.tracker.record_abandoned_read(&node, reason);
                     break;
@@ -207,10 +211,12 @@ impl ClientTask {
     }
 
     /// Performs one operation, and records its invocation and completion. Returns the error text if it did not succeed.
+    /// A refused action counts as a success here, because the refusal is a response.
     async fn invoke(&mut self, node: &Arc<str>, op: &Op) -> Result<(), String> {
         let op_name: Arc<str> = op.f.as_str().into();
         let invocation_index = self.history_writer.next_index();
-        self.record_event(node, &op_name, op, Kind::Invoke, op.value(), None);
+        let invocation_value = self.client.invocation_value(op);
+        self.record_event(node, &op_name, op, Kind::Invoke, invocation_value, None);
         let result = self.client.invoke(node, op).await;
         let responder = self
             .client
@@ -218,6 +224,11 @@ impl ClientTask {
             .inspect(|responding_node| self.history_writer.set_invocation_node(invocation_index, responding_node));
         let node = responder.as_ref().unwrap_or(node);
         let error = result.as_ref().err().map(ToString::to_string);
+        let failure_value = if result.is_err() { self.client.failure_value(op) } else { Value::Nil };
+        let is_refusal = ActionRecord::from_value(&failure_value).is_some_and(|record| record.refused);
+        if is_refusal {
+            self.tracker.record_response(node);
+        }
         match outcome(&result, (self.workload.pure)(op)) {
             Outcome::Ok(value) => {
                 self.tracker.record_response(node);
@@ -226,15 +237,15 @@ impl ClientTask {
                 }
                 self.record_event(node, &op_name, op, Kind::Ok, value.clone(), None);
             }
-            Outcome::Fail => self.record_event(node, &op_name, op, Kind::Fail, op.value(), error.clone()),
+            Outcome::Fail => self.record_event(node, &op_name, op, Kind::Fail, failure_value, error.clone()),
             Outcome::Info => {
-                self.record_event(node, &op_name, op, Kind::Info, op.value(), error.clone());
+                self.record_event(node, &op_name, op, Kind::Info, failure_value, error.clone());
                 // The operation may still take effect, so its process stays open and the client continues under a new
                 // process ID.
                 self.process_id += self.client_count;
             }
         }
-        error.map_or(Ok(()), Err)
+        error.filter(|_| !is_refusal).map_or(Ok(()), Err)
     }
 
     fn record_event(

@@ -1,7 +1,9 @@
 //! Reads, validates and runs the parts of a config that describe an application.
 
+pub(crate) mod actions;
 pub mod compose;
 pub mod images;
+pub(crate) mod requests;
 pub(crate) mod services;
 
 use netsplit_core::cluster::application::Application;

@@ -128,6 +128,7 @@ fn parse_with(text: &str, compose_services: BTreeMap<String, Service>) -> Result
     let mut cluster = ProgramCluster::deserialize(Deserializer::from(table)).map_err(locate_error)?;
     cluster.application = application;
     cluster.application.services.extend(compose_services);
+    crate::application::actions::declare_ports(&mut cluster);
     crate::application::services::complete(&mut cluster, &document)
         .map_err(|(offset, reason)| (line_at(offset), sanitize(&reason, MAX_REASON_CHARS)))?;
     for family in cluster.tolerates.iter_mut().flatten() {
@@ -148,6 +149,7 @@ fn parse_with(text: &str, compose_services: BTreeMap<String, Service>) -> Result
         let offset = find_key_offset(&document, &path).or_else(|| text.find(&validation_error.search_text));
         return Err((line_at(offset.unwrap_or_default()), sanitize(&validation_error.reason, MAX_REASON_CHARS)));
     }
+    crate::application::actions::apply_defaults(&mut cluster, &document);
     ClusterView(&cluster).validate_requests().map_err(|error| {
         (
             line_at(find_key_offset(&document, &error.path).unwrap_or_default()),
@@ -213,6 +215,10 @@ fn find_key_offset(table: &DeTable<'_>, path: &[String]) -> Option<usize> {
     let (key, value) = table.get_key_value(name).or_else(|| table.get_key_value(old_name))?;
     match value.get_ref() {
         DeValue::Table(nested_table) if path.len() > 1 => find_key_offset(nested_table, &path[1..]),
+        DeValue::Array(items) if path.len() > 1 => {
+            let item = items.get(path[1].parse::<usize>().ok()?)?;
+            item.get_ref().as_table().and_then(|step| find_key_offset(step, &path[2..])).or(Some(item.span().start))
+        }
         _ => Some(key.span().start),
     }
 }

@@ -32,14 +32,14 @@ impl ClusterView<'_> {
         self.find_service_error()
             .or_else(|| self.find_workload_error())
             .or_else(|| self.find_node_error())
+            .or_else(|| crate::application::actions::find_error(self))
             .or_else(|| self.find_env_or_path_error())
             .or_else(|| self.find_fault_family_error())
     }
 
     fn find_workload_error(&self) -> Option<ValidationError> {
         if self.workloads().is_empty() {
-            let hint =
-                "add [registers] with `read` and `write`, or [set], [counter], [lists], [transactions] or [client]";
+            let hint = "add [actions.NAME], [registers] with `read` and `write`, or [set], [counter], [lists], [transactions] or [client]";
             return Some(new_error("", format!("the config defines no workload; {hint}")));
         }
         let names: Vec<&str> = self.workloads().iter().map(|workload| workload.name).collect();

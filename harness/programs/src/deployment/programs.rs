@@ -10,9 +10,11 @@ use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Client, Script, Workload, WorkloadShape};
 
+use crate::application::actions::{self, ACTIONS};
 use crate::cluster::{ClusterView, NO_REPLAY_REASON, ProgramCluster, ProgramsNotAllowedError, RunContext};
 use netsplit_core::deployment::{
-    CallAttempt, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams, Server, Settings, Timing,
+    ActionPhases, ActionRun, CallAttempt, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams,
+    Server, Settings, Timing,
 };
 
 /// A deployment of the programs in a cluster config.
@@ -67,12 +69,23 @@ impl Deployment for ProgramDeployment<'_> {
     }
 
     fn generate_scripts(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Vec<Script> {
+        if workload.name == ACTIONS.name {
+            return actions::generate_scripts(&self.0, seed, shape);
+        }
         let rng = &mut labeled_rng(seed, workload.name);
         let scripts = match self.0.key_distribution(workload, seed) {
             Some((keys, generate_scripts)) => generate_scripts(rng, shape, keys),
             None => (workload.generate)(rng, shape),
         };
         self.0.adapt_scripts(workload.name, scripts)
+    }
+
+    fn generate_action_phases(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Option<ActionPhases> {
+        (workload.name == ACTIONS.name).then(|| actions::generate_phases(&self.0, seed, shape))
+    }
+
+    fn create_action_client(&self, workload: &Workload, run: &ActionRun<'_>, net: &Net) -> Option<Box<dyn Client>> {
+        (workload.name == ACTIONS.name).then(|| actions::create_client(&self.0, run, net.clone()))
     }
 
     fn create_client(

@@ -91,8 +91,13 @@ fn is_zero(count: &u32) -> bool {
 impl ActionRecord {
     /// Reads the value of an event. Returns `None` if the event does not belong to an action.
     pub fn from_event(event: &Event) -> Option<ActionRecord> {
-        event.value.as_map().filter(|fields| fields.contains_key(&Value::from("request")))?;
-        ActionRecord::deserialize(&to_json(&event.value)).ok()
+        ActionRecord::from_value(&event.value)
+    }
+
+    /// Reads a value that [`ActionRecord::to_value`] created. Returns `None` for any other value.
+    pub fn from_value(value: &Value) -> Option<ActionRecord> {
+        value.as_map().filter(|fields| fields.contains_key(&Value::from("request")))?;
+        ActionRecord::deserialize(&to_json(value)).ok()
     }
 
     /// Converts the record to the value of an event.

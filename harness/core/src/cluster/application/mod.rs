@@ -3,6 +3,7 @@
 //! These keys are top-level keys of a config file. A plan stores them together under the key `application`.
 
 pub mod action_record;
+pub mod actions;
 pub mod command;
 mod known_servers;
 pub mod lookup;
@@ -13,6 +14,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use actions::Action;
 use service::Service;
 
 /// The services, actions and checks of an application.
@@ -31,6 +33,18 @@ pub struct Application {
     /// `port`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_service: Option<String>,
+    /// The things that users of the application do, keyed by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub actions: BTreeMap<String, Action>,
+    /// The action that runs before all others, for example to create test data.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub setup: Option<Box<Action>>,
+    /// The action that each client performs before its other actions, for example to log in.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_setup: Option<Box<Action>>,
+    /// The named values that all actions can use.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub values: BTreeMap<String, serde_json::Value>,
     /// The services whose processes no generated fault stops.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub never_crash: Vec<String>,
@@ -40,8 +54,12 @@ impl Application {
     /// The top-level keys of a config file that are stored in this struct.
     pub const KEYS: &[&str] = &[
         // Keep this list sorted.
+        "actions",
         "client_service",
+        "client_setup",
         "never_crash",
+        "setup",
+        "values",
     ];
 
     /// Returns whether the config sets none of the keys.

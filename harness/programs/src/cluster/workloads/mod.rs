@@ -132,7 +132,7 @@ impl Client for PlaceholderClient {
     }
 }
 
-fn placeholder_client(_: Net, _: Duration) -> Box<dyn Client> {
+pub(crate) fn placeholder_client(_: Net, _: Duration) -> Box<dyn Client> {
     Box::new(PlaceholderClient)
 }
 
@@ -176,7 +176,8 @@ impl ClusterView<'_> {
         if let Some(maelstrom) = &self.maelstrom {
             return vec![crate::maelstrom::workloads::for_kind(maelstrom.workload)];
         }
-        self.definitions().map(|definition| &definition.workload).collect()
+        let actions = (!self.application.actions.is_empty()).then_some(&crate::application::actions::ACTIONS);
+        actions.into_iter().chain(self.definitions().map(|definition| &definition.workload)).collect()
     }
 
     /// Returns the definition of a workload, or `None` if the config does not enable a workload with this name.

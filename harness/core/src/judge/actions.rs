@@ -1,0 +1,161 @@
+//! Detects actions that do not work as configured, such as a request with the wrong path or without a login.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use netsplit_checker::{Event, Kind};
+
+use super::disturbances::Disturbances;
+use crate::cluster::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
+use crate::plan::case::Case;
+use crate::recording::Recording;
+use crate::untrusted::sanitize;
+
+/// The minimum number of operations of one action that is needed to rule out a coincidence.
+const MIN_OPERATIONS: usize = 3;
+
+/// The maximum length of the description of a request and its response.
+const MAX_DESCRIPTION_CHARS: usize = 500;
+
+/// A completed action.
+struct Completion<'r> {
+    event: &'r Event,
+    record: ActionRecord,
+    /// Whether the action completed before the first fault began and before any program exited.
+    is_undisturbed: bool,
+}
+
+impl Completion<'_> {
+    fn is_ok(&self) -> bool {
+        self.event.kind == Kind::Ok
+    }
+
+    fn is_response(&self) -> bool {
+        self.is_ok() || self.record.refused
+    }
+
+    /// Formats the request and its result, such as `POST /orders -> 404 Not Found`.
+    fn describe(&self) -> String {
+        let result = self.record.format_response().or_else(|| self.event.error.as_deref().map(str::to_owned));
+        sanitize(&format!("{} -> {}", self.record.request, result.unwrap_or_default()), MAX_DESCRIPTION_CHARS)
+    }
+
+    /// Suggests what to change in the config.
+    fn advice(&self) -> &'static str {
+        match self.record.status {
+            _ if self.record.missing_capture.is_some() => "Check `capture`",
+            Some(401 | 403) => "Log in with `[client_setup]`, or send credentials in `headers`",
+            Some(404 | 405) => "Check the method and the URL, or create the data with `[setup]`",
+            Some(400 | 411 | 415 | 422) => "Check the body and the headers against the response",
+            Some(429) => "Lower `rate`, or raise the application's rate limit",
+            Some(500..) => "Look for the error in log.txt",
+            None if !self.record.refused && self.event.kind == Kind::Fail => {
+                "Check the service, the port and the login"
+            }
+            None if !self.record.refused => "Check the request, or raise `timeout` if it needs more time",
+            _ => "Check the request against the response",
+        }
+    }
+}
+
+/// The completed actions of a run, grouped by name.
+pub(super) struct ActionOutcomes<'r> {
+    case: &'r Case,
+    has_stuck_nodes: bool,
+    completions: BTreeMap<&'r str, Vec<Completion<'r>>>,
+}
+
+impl<'r> ActionOutcomes<'r> {
+    /// Returns `None` if the run has another workload.
+    pub(super) fn from_run(case: &'r Case, recording: &'r Recording) -> Option<ActionOutcomes<'r>> {
+        let disturbances = case.runs_actions().then(|| Disturbances::from_run(case, recording))?;
+        let mut completions: BTreeMap<&str, Vec<Completion<'_>>> = BTreeMap::new();
+        for event in recording.history.events.iter().filter(|event| event.kind != Kind::Invoke) {
+            if let Some(record) = ActionRecord::from_event(event) {
+                let is_undisturbed = disturbances.is_undisturbed_until(event.time);
+                completions.entry(&event.f).or_default().push(Completion { event, record, is_undisturbed });
+            }
+        }
+        Some(ActionOutcomes { case, has_stuck_nodes: !recording.stuck.is_empty(), completions })
+    }
+
+    /// Returns the reason if the config is so wrong that the run's findings would be misleading.
+    pub(super) fn setup_error(&self) -> Option<String> {
+        self.find_failed_setup().or_else(|| {
+            let is_anything_ok = self.actions().any(|(_, completions)| completions.iter().any(Completion::is_ok));
+            self.actions().find_map(|(name, completions)| {
+                // An action that fails without any fault also fails after the faults, which is not a failure to recover.
+                let is_broken = (self.has_stuck_nodes || !is_anything_ok)
+                    && !completions.iter().any(Completion::is_response)
+                    && completions.first()?.is_undisturbed;
+                let is_rejected = !is_anything_ok && is_always_rejected(completions);
+                (is_broken || is_rejected).then(|| describe_failures(name, completions))?
+            })
+        })
+    }
+
+    /// Returns the reason if some actions did not work, so that a pass would prove little.
+    pub(super) fn inconclusive_reason(&self) -> Option<String> {
+        let is_anything_ok = self.actions().any(|(_, completions)| completions.iter().any(Completion::is_ok));
+        self.actions().filter(|(_, completions)| completions.len() >= MIN_OPERATIONS).find_map(|(name, completions)| {
+            let never_responds = completions[0].is_undisturbed && !completions.iter().any(Completion::is_response);
+            if never_responds || !is_anything_ok || is_always_rejected(completions) {
+                return describe_failures(name, completions);
+            }
+            let mut responses = completions.iter().filter(|completion| completion.is_response());
+            let first_response = responses.next()?;
+            let value_name = first_response.record.missing_capture.as_ref()?;
+            responses.all(|completion| !completion.record.captured.contains_key(value_name)).then(|| {
+                format!(
+                    "no response to the action `{name}` contained `{value_name}`: {}. Check `capture.{value_name}`",
+                    first_response.describe()
+                )
+            })
+        })
+    }
+
+    fn actions(&self) -> impl Iterator<Item = (&str, &[Completion<'r>])> {
+        let actions = self.completions.iter().filter(|(name, _)| ![SETUP, CLIENT_SETUP].contains(name));
+        actions.map(|(name, completions)| (*name, completions.as_slice()))
+    }
+
+    /// Reports the first setup operation that did not succeed. A client that had no time to log in does so later.
+    fn find_failed_setup(&self) -> Option<String> {
+        let start_time = Duration::from_millis(self.case.start_ms);
+        self.case.setup.iter().find_map(|op| {
+            let number = PlannedAction::from_op(op)?.number;
+            let mut completions = self.completions.get(op.f.as_str()).into_iter().flatten();
+            match completions.find(|completion| completion.record.number == number) {
+                Some(completion) if completion.is_ok() && completion.record.missing_capture.is_none() => None,
+                Some(completion) if completion.event.time <= start_time || completion.is_undisturbed => {
+                    Some(format!("`[{}]` failed: {}. {}", op.f, completion.describe(), completion.advice()))
+                }
+                _ if op.f == SETUP => Some(format!(
+                    "`[setup]` did not finish within {}. Raise `startup_timeout`",
+                    humantime::format_duration(start_time)
+                )),
+                _ => None,
+            }
+        })
+    }
+}
+
+/// Returns whether there are several responses, and the config expects none of them.
+fn is_always_rejected(completions: &[Completion<'_>]) -> bool {
+    let responses: Vec<&Completion<'_>> = completions.iter().filter(|completion| completion.is_response()).collect();
+    responses.len() >= MIN_OPERATIONS && responses.iter().all(|completion| completion.record.unexpected)
+}
+
+/// Describes an action that never succeeded, with its first response as the example.
+fn describe_failures(name: &str, completions: &[Completion<'_>]) -> Option<String> {
+    let example = completions.iter().find(|completion| completion.is_response()).or(completions.first())?;
+    let status =
+        example.record.status.filter(|_| example.record.unexpected && example.record.missing_capture.is_none());
+    let alternative = status.map(|status| format!(". If this response is expected, add `refused = {status}`"));
+    Some(format!(
+        "the action `{name}` never succeeded: {}. {}{}",
+        example.describe(),
+        example.advice(),
+        alternative.unwrap_or_default()
+    ))
+}

@@ -1,0 +1,34 @@
+//! The parts of shrinking that differ for the `actions` workload.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use netsplit_checker::Kind;
+
+use super::passes::OpPosition;
+use crate::cluster::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction};
+use crate::pipeline::Trial;
+use crate::plan::Plan;
+
+/// Returns the positions of the script operations that were invoked, keyed by the history index of the invocation.
+///
+/// The operations are matched by number, because a client skips an action whose values were never captured.
+pub(super) fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
+    let mut positions_by_number = BTreeMap::new();
+    for (client, script) in trial.case.scripts.iter().enumerate() {
+        for (index, planned_op) in script.iter().enumerate() {
+            positions_by_number.extend(PlannedAction::from_op(&planned_op.op).map(|op| (op.number, (client, index))));
+        }
+    }
+    let invocations = trial.recording.history.events.iter().filter(|event| event.kind == Kind::Invoke);
+    invocations
+        .filter_map(|event| Some((event.index, positions_by_number.remove(&ActionRecord::from_event(event)?.number)?)))
+        .collect()
+}
+
+/// Removes the setup of the clients that have no actions left.
+pub(super) fn remove_unused_client_setups(plan: &mut Plan) {
+    let ops = plan.scripts.iter().flatten().map(|planned_op| &planned_op.op).chain(&plan.finale);
+    let clients: BTreeSet<u32> = ops.filter_map(PlannedAction::from_op).map(|op| op.client).collect();
+    plan.setup
+        .retain(|op| op.f != CLIENT_SETUP || PlannedAction::from_op(op).is_some_and(|op| clients.contains(&op.client)));
+}

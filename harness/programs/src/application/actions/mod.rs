@@ -1,0 +1,89 @@
+//! The `actions` workload, which performs the `[actions.*]` tables of a config.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `definition`, `step` | Validate the config, and determine the origin of each placeholder's value. |
+//! | `generate`, `random_values` | Generate the operations of a plan. |
+//! | `client`, `run_state` | Perform the operations, and keep the logins and the captured values. |
+//! | `outcome`, `capture` | Interpret a response. |
+
+mod capture;
+mod client;
+mod definition;
+mod generate;
+mod outcome;
+mod random_values;
+mod run_state;
+mod step;
+#[cfg(test)]
+mod tests;
+
+use std::time::Duration;
+
+use netsplit_core::cluster::application::action_record::ACTIONS_WORKLOAD;
+use netsplit_core::cluster::application::request::split_url;
+use netsplit_core::cluster::application::service::Port;
+use netsplit_workloads::Workload;
+use toml::de::DeTable;
+
+pub(crate) use client::create_client;
+use definition::Definitions;
+pub(crate) use generate::{clients_and_rate, generate_phases, generate_scripts};
+
+use crate::cluster::ProgramCluster;
+use crate::cluster::validation::ValidationError;
+use crate::cluster::workloads::placeholder_client;
+
+/// The default of `request_timeout` for a config with actions. A web request often makes several calls in sequence.
+const DEFAULT_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The `actions` workload. Its operations depend on the config, so the deployment generates them. It has no checkers,
+/// because the config's checks decide whether the application is correct.
+pub(crate) static ACTIONS: Workload = Workload {
+    name: ACTIONS_WORKLOAD,
+    about: "performs the actions that the config file defines",
+    needs: &[],
+    generate: |_, shape| vec![Vec::new(); shape.clients],
+    setup: |_| Vec::new(),
+    finale: |_| Vec::new(),
+    client: placeholder_client,
+    checkers: |_| Vec::new(),
+    pure: |_| false,
+};
+
+/// Returns the first error in the actions of a config.
+pub(crate) fn find_error(cluster: &ProgramCluster) -> Option<ValidationError> {
+    Definitions::parse(cluster, &cluster.all_nodes()).err()
+}
+
+/// Declares the port in an action's URL for a service that declares none, so that the run waits until it listens.
+pub(crate) fn declare_ports(cluster: &mut ProgramCluster) {
+    let steps = cluster.application.all_actions().flat_map(|(_, action)| action.all_steps());
+    let find_port = |url: &str| {
+        let (host, port) = split_url(url).0?.split_once(':')?;
+        Some((cluster.find_service(host)?.name, port.parse().ok()?))
+    };
+    let ports: Vec<(String, u16)> = steps.filter_map(|step| find_port(step.request().urls().next()?.1)).collect();
+    for (name, target) in ports {
+        if let Some(service) = cluster.application.services.get_mut(&name).filter(|service| service.ports.is_empty()) {
+            service.ports.push(Port { target, published: None });
+        }
+    }
+}
+
+/// Fills in the request timeout and the ids of the actions, unless the config file `document` sets them. The config
+/// must be valid.
+pub(crate) fn apply_defaults(cluster: &mut ProgramCluster, document: &DeTable<'_>) {
+    if cluster.application.actions.is_empty() {
+        return;
+    }
+    if !document.contains_key("request_timeout") && !document.contains_key("deadline") {
+        cluster.deadline = DEFAULT_REQUEST_TIMEOUT;
+    }
+    let definitions = Definitions::parse(cluster, &cluster.all_nodes()).ok().expect("the config was validated");
+    for (name, action) in &mut cluster.application.actions {
+        let built_in_values = &definitions.actions[name].built_in_values;
+        let default_id = ["unique", "uuid"].into_iter().find(|name| built_in_values.contains(name));
+        action.id = action.id.take().or(default_id.map(|name| format!("{{{name}}}")));
+    }
+}
