@@ -21,20 +21,25 @@ pub enum FaultClass {
     Clock,
     /// Makes disk operations fail or slow down while the process keeps running.
     Disk,
+    /// Signals real programs to exit, and keeps them down once they have exited.
+    Stop,
+    /// Acts on individual connections, requests or processes of real programs.
+    Program,
 }
 
 impl FaultClass {
     /// Returns whether the fault's hosts are down until the fault ends.
     pub fn stops_processes(self) -> bool {
         match self {
-            FaultClass::Kill | FaultClass::PowerOff => true,
+            FaultClass::Kill | FaultClass::PowerOff | FaultClass::Stop => true,
             FaultClass::Partition
             | FaultClass::Latency
             | FaultClass::Messages
             | FaultClass::Pause
             | FaultClass::ThreadOrder
             | FaultClass::Clock
-            | FaultClass::Disk => false,
+            | FaultClass::Disk
+            | FaultClass::Program => false,
         }
     }
 
@@ -47,7 +52,9 @@ impl FaultClass {
             | FaultClass::Pause
             | FaultClass::ThreadOrder
             | FaultClass::Clock
-            | FaultClass::Disk => false,
+            | FaultClass::Disk
+            | FaultClass::Stop
+            | FaultClass::Program => false,
         }
     }
 
@@ -61,7 +68,9 @@ impl FaultClass {
             | FaultClass::Pause
             | FaultClass::ThreadOrder
             | FaultClass::Clock
-            | FaultClass::Disk => false,
+            | FaultClass::Disk
+            | FaultClass::Stop
+            | FaultClass::Program => false,
         }
     }
 }

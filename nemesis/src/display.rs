@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew, Target};
+use crate::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew, Target, program_fault};
 
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -43,6 +43,7 @@ impl fmt::Display for Fault {
             Fault::FlipBit { hosts, at_permille, bit } => {
                 write!(f, "a bit of the disk of {} flips (bit {bit} at {at_permille} ‰)", format_targets(hosts))
             }
+            program_fault!() => f.write_str(&self.describe_program_fault(&format_targets(self.targets()))),
         }
     }
 }

@@ -7,6 +7,7 @@ use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
+use crate::application::{KILL_CHILD, RESET, ROLLING_DEPLOY};
 #[doc(hidden)]
 pub use crate::compat::in_lengths::*;
 use crate::crash::{FAST_RESTART, STAGGERED_RESTART};
@@ -18,7 +19,15 @@ use crate::{Nemesis, Schedule, Step};
 const DURATION_BOUNDARIES_MS: [u64; 9] = [100, 200, 400, 800, 1600, 3500, 7000, 15_000, 30_000];
 
 /// The nemeses whose timing is essential and must not be changed.
-const FIXED_TIMING_NEMESES: [&str; 4] = [FAST_RESTART.name, STAGGERED_RESTART.name, BLACKOUT.name, INTERLEAVE.name];
+const FIXED_TIMING_NEMESES: [&str; 7] = [
+    RESET.name,
+    KILL_CHILD.name,
+    ROLLING_DEPLOY.name,
+    FAST_RESTART.name,
+    STAGGERED_RESTART.name,
+    BLACKOUT.name,
+    INTERLEAVE.name,
+];
 
 /// Varies the fault durations in a schedule that `nemesis` generated for a main phase of `phase_length`.
 ///

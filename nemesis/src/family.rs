@@ -46,6 +46,24 @@ pub enum Family {
     SlowDisk,
     /// Flipped bits on disk.
     BitFlip,
+    /// Connections that are reset or silently dropped while both ends keep running.
+    Connection,
+    /// Graceful stops.
+    Stop,
+    /// The death of one child process.
+    KillChild,
+    /// Individual requests or responses that fail.
+    Call,
+    /// Crashes of a caller during a specific call.
+    CallCrash,
+    /// Commands that the config defines as faults.
+    Command,
+    /// Restarts into another version.
+    Upgrade,
+    /// Failed host name lookups.
+    Dns,
+    /// Restarts at a new IP address.
+    NewAddress,
 }
 
 impl Family {
@@ -76,7 +94,34 @@ impl Family {
             Family::LyingSync => "lying-sync",
             Family::SlowDisk => "slow-disk",
             Family::BitFlip => "bit-flip",
+            Family::Connection => "connection",
+            Family::Stop => "stop",
+            Family::KillChild => "kill-child",
+            Family::Call => "call",
+            Family::CallCrash => "call-crash",
+            Family::Command => "command",
+            Family::Upgrade => "upgrade",
+            Family::Dns => "dns",
+            Family::NewAddress => "new-address",
         }
+    }
+
+    /// The families whose faults exist only for real programs that communicate over TCP.
+    pub const PROGRAM_ONLY: [Family; 9] = [
+        Family::Connection,
+        Family::Stop,
+        Family::KillChild,
+        Family::Call,
+        Family::CallCrash,
+        Family::Command,
+        Family::Upgrade,
+        Family::Dns,
+        Family::NewAddress,
+    ];
+
+    /// Returns whether `name` is the name of one of the [`Family::PROGRAM_ONLY`] families.
+    pub fn is_program_only(name: &str) -> bool {
+        Family::PROGRAM_ONLY.iter().any(|family| family.name() == name)
     }
 }
 

@@ -5,6 +5,8 @@ use serde::{Deserialize, Serialize};
 use crate::CLIENTS;
 use crate::class::FaultClass;
 use crate::family::Family;
+use crate::program_fault;
+use crate::program_faults::{CallEffect, CallPhase};
 use crate::target::Target;
 
 #[doc(hidden)]
@@ -215,6 +217,91 @@ pub enum Fault {
         /// The index of the bit within the byte, from 0 to 7.
         bit: u8,
     },
+    /// Open TCP connections between real programs are reset, and both programs keep running. If no connection is open,
+    /// the fault waits for a connection until the end of the step.
+    Reset {
+        /// The nodes at one end of the connections.
+        hosts: Vec<Target>,
+        /// The nodes at the other end. An empty list selects every node.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        peers: Vec<String>,
+        /// The index of a single connection, starting with the most recently used. The index wraps around. `None`
+        /// selects all connections.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        connection: Option<u32>,
+    },
+    /// Open TCP connections between real programs silently drop all packets, and are reset at the end of the step. New
+    /// connections work.
+    BlackHole {
+        /// The nodes at one end of the connections.
+        hosts: Vec<Target>,
+        /// The nodes at the other end. An empty list selects every node.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        peers: Vec<String>,
+        /// The index of a single connection, as in [`Fault::Reset`].
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        connection: Option<u32>,
+    },
+    /// Real programs receive their stop signal, and are killed if they do not exit within a grace period. They restart
+    /// at the end of the step. The step is extended while a program is still shutting down.
+    Stop {
+        /// The nodes whose programs are stopped.
+        hosts: Vec<Target>,
+        /// The grace period in milliseconds. `None` selects the service's own grace period.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        grace_ms: Option<u64>,
+        /// The name of the version that the nodes run from now on. The config defines the versions.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        version: Option<String>,
+        /// Whether the nodes have a new IP address from now on.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        new_address: bool,
+    },
+    /// One child process of a real program is killed. If the program exits as a result, it is restarted.
+    KillChild {
+        /// The nodes that each lose one process.
+        hosts: Vec<Target>,
+        /// The index of the process among the descendants that have no children, starting with the oldest. The index
+        /// wraps around.
+        #[serde(default)]
+        child: u32,
+    },
+    /// One request from a real program to another node fails, or the response to that request fails.
+    Call {
+        /// The nodes that may send the request.
+        hosts: Vec<Target>,
+        /// The nodes that may receive the request. An empty list selects every node.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        to: Vec<String>,
+        /// The name of the request or its first word, such as `COMMIT` or `POST /charges`. An empty string matches
+        /// every request.
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        request: String,
+        /// The position of the request among the matching requests of the step, starting at 1.
+        #[serde(default = "first_request")]
+        nth: u32,
+        /// The message that the fault affects.
+        on: CallPhase,
+        /// The way in which the call fails.
+        effect: CallEffect,
+    },
+    /// A command from the config runs on real nodes. Its `heal` command, if there is one, runs at the end of the step.
+    Exec {
+        /// The nodes on which the command runs.
+        hosts: Vec<Target>,
+        /// The name of the command in the config.
+        command: String,
+    },
+    /// Real programs cannot resolve the host names of other nodes.
+    Dns {
+        /// The nodes whose lookups fail.
+        hosts: Vec<Target>,
+    },
+}
+
+/// Returns the default of `nth` in [`Fault::Call`].
+const fn first_request() -> u32 {
+    1
 }
 
 /// How often a slow link's random delay is resampled, in milliseconds.
@@ -237,7 +324,14 @@ macro_rules! hosts_of {
             | Fault::Weather { hosts, .. }
             | Fault::Throttle { hosts, .. }
             | Fault::Disk { hosts, .. }
-            | Fault::FlipBit { hosts, .. } => Some(hosts),
+            | Fault::FlipBit { hosts, .. }
+            | Fault::Reset { hosts, .. }
+            | Fault::BlackHole { hosts, .. }
+            | Fault::Stop { hosts, .. }
+            | Fault::KillChild { hosts, .. }
+            | Fault::Call { hosts, .. }
+            | Fault::Exec { hosts, .. }
+            | Fault::Dns { hosts } => Some(hosts),
         }
     };
 }
@@ -249,7 +343,7 @@ impl Fault {
     }
 
     /// Returns the family of the fault.
-    fn typed_family(&self) -> Family {
+    pub(crate) fn typed_family(&self) -> Family {
         match self {
             Fault::Cut { .. } | Fault::CutLinks { .. } | Fault::Isolate { .. } => Family::Partition,
             Fault::OneWay { .. } => Family::OneWay,
@@ -272,6 +366,15 @@ impl Fault {
             Fault::Disk { trouble: DiskFaultKind::SyncLies, .. } => Family::LyingSync,
             Fault::Disk { trouble: DiskFaultKind::Slow(_), .. } => Family::SlowDisk,
             Fault::FlipBit { .. } => Family::BitFlip,
+            Fault::Reset { .. } | Fault::BlackHole { .. } => Family::Connection,
+            Fault::Stop { new_address: true, .. } => Family::NewAddress,
+            Fault::Stop { version: Some(_), .. } => Family::Upgrade,
+            Fault::Stop { .. } => Family::Stop,
+            Fault::KillChild { .. } => Family::KillChild,
+            Fault::Call { effect: CallEffect::Crash, .. } => Family::CallCrash,
+            Fault::Call { .. } => Family::Call,
+            Fault::Exec { .. } => Family::Command,
+            Fault::Dns { .. } => Family::Dns,
         }
     }
 
@@ -292,6 +395,13 @@ impl Fault {
             Fault::Interleave { .. } => FaultClass::ThreadOrder,
             Fault::Skew { .. } => FaultClass::Clock,
             Fault::Disk { .. } => FaultClass::Disk,
+            Fault::Stop { .. } => FaultClass::Stop,
+            Fault::Reset { .. }
+            | Fault::BlackHole { .. }
+            | Fault::KillChild { .. }
+            | Fault::Call { .. }
+            | Fault::Exec { .. }
+            | Fault::Dns { .. } => FaultClass::Program,
         }
     }
 
@@ -361,7 +471,8 @@ impl Fault {
             | Fault::Weather { .. }
             | Fault::Throttle { .. }
             | Fault::Disk { .. }
-            | Fault::FlipBit { .. } => false,
+            | Fault::FlipBit { .. }
+            | program_fault!() => false,
         }
     }
 
@@ -385,7 +496,8 @@ impl Fault {
             | Fault::Weather { .. }
             | Fault::Throttle { .. }
             | Fault::Disk { .. }
-            | Fault::FlipBit { .. } => self.targets().is_empty(),
+            | Fault::FlipBit { .. }
+            | program_fault!() => self.targets().is_empty(),
         }
     }
 
@@ -418,7 +530,8 @@ impl Fault {
             | Fault::Weather { .. }
             | Fault::Throttle { .. }
             | Fault::Disk { .. }
-            | Fault::FlipBit { .. } => None,
+            | Fault::FlipBit { .. }
+            | program_fault!() => None,
         }
     }
 
@@ -447,7 +560,8 @@ impl Fault {
             | Fault::Weather { .. }
             | Fault::Throttle { .. }
             | Fault::Disk { .. }
-            | Fault::FlipBit { .. } => None,
+            | Fault::FlipBit { .. }
+            | program_fault!() => None,
         }
     }
 }

@@ -16,6 +16,7 @@
 //! | [`crash`], [`power`], [`pause`], [`leader`] | Kill or pause processes, and power off machines. |
 //! | [`depose`] | Deposes one leader after another. |
 //! | [`interleave`] | Varies the thread schedule of real programs. |
+//! | [`program_faults`], [`application`] | Describe and generate the faults that only real programs can have. |
 //! | [`skew`], [`slow`], [`message_faults`], [`disk`] | Inject clock skew, latency, message faults and disk faults. |
 //! | [`uneven_disks`], [`idle_periods`] | Vary disk speeds and add idle periods. These conditions are not faults. |
 //! | [`durations`] | Stretches faults so that real servers have time to react. |
@@ -27,6 +28,8 @@
 //! **Architecture invariant:** the nemesis sees only the state that a node publishes to its `InvariantMonitor`. Every
 //! step heals its own fault when it ends.
 
+#[doc(hidden)]
+pub mod application;
 // Modules that handle faults may not use wildcard arms, so a new kind of fault is a compile error in each `match`.
 #[deny(clippy::wildcard_enum_match_arm)]
 #[doc(hidden)]
@@ -78,6 +81,9 @@ pub mod pause;
 pub mod power;
 #[deny(clippy::wildcard_enum_match_arm)]
 #[doc(hidden)]
+pub mod program_faults;
+#[deny(clippy::wildcard_enum_match_arm)]
+#[doc(hidden)]
 pub mod single_host;
 #[doc(hidden)]
 pub mod skew;
@@ -100,6 +106,8 @@ use rand_chacha::ChaCha8Rng;
 
 #[doc(inline)]
 pub use fault::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew};
+#[doc(inline)]
+pub use program_faults::{CallEffect, CallPhase};
 #[doc(inline)]
 pub use step::{Schedule, Step};
 #[doc(inline)]

@@ -1,6 +1,6 @@
 //! Validates faults. A schedule can come from an untrusted file, so it must be checked before it is injected.
 
-use crate::{CLIENTS, Cluster, Delay, DiskFaultKind, Fault, Skew, Target};
+use crate::{CLIENTS, Cluster, Delay, DiskFaultKind, Fault, Skew, Target, program_fault};
 
 /// The maximum period or clock offset in a fault, in milliseconds (one day).
 const MAX_TIME_MS: u64 = 24 * 60 * 60 * 1000;
@@ -14,7 +14,7 @@ const MAX_DELAY_MS: u64 = 60_000;
 impl Fault {
     /// Returns the reason why the fault cannot be injected into `cluster`, or `None` if the fault is valid.
     pub fn validation_error(&self, cluster: &Cluster) -> Option<String> {
-        self.host_error(cluster).or_else(|| self.range_error())
+        self.host_error(cluster).or_else(|| self.range_error()).or_else(|| self.program_fault_error(cluster))
     }
 
     fn host_error(&self, cluster: &Cluster) -> Option<String> {
@@ -59,7 +59,8 @@ impl Fault {
             | Fault::Weather { .. }
             | Fault::Throttle { .. }
             | Fault::Disk { .. }
-            | Fault::FlipBit { .. } => None,
+            | Fault::FlipBit { .. }
+            | program_fault!() => None,
         }
     }
 
@@ -80,7 +81,8 @@ impl Fault {
             | Fault::Weather { .. }
             | Fault::Throttle { .. }
             | Fault::Disk { .. }
-            | Fault::FlipBit { .. } => Vec::new(),
+            | Fault::FlipBit { .. }
+            | program_fault!() => Vec::new(),
         }
     }
 
@@ -119,7 +121,8 @@ impl Fault {
             | Fault::Crash { .. }
             | Fault::Amnesia { .. }
             | Fault::Pause { .. }
-            | Fault::Interleave { .. } => return None,
+            | Fault::Interleave { .. }
+            | program_fault!() => return None,
         };
         let is_in_range = (min..=max).contains(&value);
         (!is_in_range).then(|| format!("sets {parameter} to {value}; it must be between {min} and {max}"))

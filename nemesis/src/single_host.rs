@@ -5,7 +5,7 @@
 
 #[doc(hidden)]
 pub use crate::compat::in_lone_host::*;
-use crate::{CLIENTS, Fault, Schedule, Step};
+use crate::{CLIENTS, Fault, Schedule, Step, program_fault};
 
 /// Replaces every partition in `schedule` with a partition between the clients and `host`, the cluster's only host.
 pub fn partition_from_clients(schedule: Schedule, host: &str) -> Schedule {
@@ -38,7 +38,8 @@ fn client_partition(host: &str, fault: &Fault) -> Option<Fault> {
         | Fault::Weather { .. }
         | Fault::Throttle { .. }
         | Fault::Disk { .. }
-        | Fault::FlipBit { .. } => return None,
+        | Fault::FlipBit { .. }
+        | program_fault!() => return None,
     })
 }
 

@@ -60,6 +60,14 @@ pub(crate) const ALL_NEMESES: &[Nemesis] = &[
     crate::mid_write::MID_WRITE,
     crate::depose::DEPOSE,
     crate::power::BLACKOUT,
+    crate::application::RESET,
+    crate::application::BLACK_HOLE,
+    crate::application::STOP,
+    crate::application::ROLLING_DEPLOY,
+    crate::application::KILL_CHILD,
+    crate::application::CLOCK_STEP,
+    crate::application::DNS,
+    crate::application::NEW_ADDRESS,
 ];
 
 #[test]

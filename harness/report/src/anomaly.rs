@@ -49,6 +49,7 @@ const TITLES: &[(&str, &str, &str)] = &[
     ("crash-loop", "Crash loop", "kept exiting after restarts"),
     ("crashed", "Crash", "exited unexpectedly"),
     ("excess", "Limit exceeded", "exceeded a limit of the simulation"),
+    ("exited-successfully", "Failure reported as success", "exited with status 0 after a child process was killed"),
     ("never-answered", "No response", "never completed one type of request"),
     ("panic", "Node failure", "ended the run early"),
     ("unanswered", "No response", "left requests unanswered without any fault"),

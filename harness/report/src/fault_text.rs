@@ -69,6 +69,9 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
         Fault::FlipBit { .. } => {
             (format!("disk corruption on {subject}"), format!("{subject} {verb} down while a bit on disk was flipped"))
         }
+        netsplit_nemesis::program_fault!() => {
+            (fault.describe_program_fault(subject), program_fault_clause(fault, subject, verb))
+        }
         Fault::Pause { .. } => (format!("pause of {subject}"), format!("{subject} {verb} paused")),
         Fault::Interleave { .. } => {
             (format!("thread reordering on {subject}"), format!("the threads on {subject} ran in a different order"))
@@ -119,6 +122,22 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
             ),
             DiskFaultKind::Slow(ms) => (format!("slow disk on {subject}"), format!("fsync on {subject} took {ms} ms")),
         },
+    }
+}
+
+/// Returns the clause for a fault that only real programs can have.
+fn program_fault_clause(fault: &Fault, subject: &str, verb: &str) -> String {
+    match fault {
+        Fault::Stop { .. } => format!("{subject} {verb} shutting down or down after a stop signal"),
+        Fault::KillChild { .. } => format!("{subject} had just lost a child process"),
+        Fault::Dns { .. } => format!("host name lookups on {subject} failed"),
+        Fault::Reset { .. }
+        | Fault::BlackHole { .. }
+        | Fault::Call { .. }
+        | Fault::Exec { .. }
+        | netsplit_nemesis::machine_fault!() => {
+            format!("netsplit injected a fault ({})", fault.describe_program_fault(subject))
+        }
     }
 }
 

@@ -255,6 +255,11 @@ fn describe_fault(context: &ReportContext<'_>, fault: &FaultWindow, nodes: &[&st
         }
         ("crash", _) => format!("{hosts} {verb} killed at {from} and restarted at {to}."),
         ("amnesia", _) => format!("{hosts} {verb} killed at {from} and restarted with an empty disk at {to}."),
+        ("stop", _) => format!("{hosts} received a stop signal at {from} and restarted at {to}."),
+        ("kill-child", _) => format!("A child process on {hosts} was killed at {from}."),
+        _ if step.fault.needs_programs() => {
+            format!("Between {from} and {to}, netsplit injected a fault: {}.", fault.label)
+        }
         ("pause", _) => format!("{hosts} {verb} paused between {from} and {to}."),
         ("power-loss", _) => {
             let unsynced_bytes =

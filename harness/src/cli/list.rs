@@ -178,7 +178,11 @@ fn print_system(system: &System) {
 fn format_families(claim: &Claim) -> String {
     let join_names =
         |families: &mut dyn Iterator<Item = &&'static str>| families.copied().collect::<Vec<_>>().join(", ");
-    let faults = claim.under.iter().filter(|family| **family != "none");
+    // The families that only real programs can have follow from the other families.
+    let faults = claim
+        .under
+        .iter()
+        .filter(|family| **family != "none" && !netsplit_nemesis::family::Family::is_program_only(family));
     if faults.clone().next().is_none() {
         return "without faults".into();
     }

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use crate::{DiskFaultKind, Fault, MessageFault};
+use crate::{DiskFaultKind, Fault, MessageFault, program_fault};
 
 /// The observed effect of one step of a schedule.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -65,7 +65,8 @@ pub(super) fn message_fault_label(fault: &Fault) -> Option<&'static str> {
         | Fault::Skew { .. }
         | Fault::Slow { .. }
         | Fault::Disk { .. }
-        | Fault::FlipBit { .. } => None,
+        | Fault::FlipBit { .. }
+        | program_fault!() => None,
     }
 }
 

@@ -9,6 +9,8 @@ use netsplit_runtime::node::clock::Clock;
 use netsplit_runtime::node::disk::SimulatedDisk;
 use netsplit_runtime::node::pause::PauseGate;
 
+use crate::Step;
+
 /// The parts of a host that outlive its process.
 #[derive(Clone, Debug, Default)]
 pub struct Machine {
@@ -49,6 +51,26 @@ impl ThreadControl {
     }
 }
 
+/// A result of a program fault that the injector must act on.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ProgramFaultEvent {
+    /// The fault had an effect.
+    Effect {
+        /// The ID of the fault's step.
+        step_id: u32,
+        /// The label under which the effect is counted.
+        label: &'static str,
+    },
+    /// The processes on a host must be killed. They restart when the step ends, or now if it has already ended.
+    Down {
+        /// The ID of the fault's step.
+        step_id: u32,
+        /// The name of the host.
+        host: String,
+    },
+}
+
 /// The machines of a run, as seen by the injector.
 pub trait Machines {
     /// Returns the machine of `host`, or `None` if the host is not part of the system under test.
@@ -75,4 +97,16 @@ pub trait Machines {
     /// Called when the bandwidth limit from one host to another is lifted. Queued messages are sent now, with `_delay`
     /// of extra latency.
     fn widened(&mut self, _from: &str, _to: &str, _delay: Duration) {}
+    /// Starts a fault that only real programs can have. `_hosts` are the resolved targets.
+    fn begin_program_fault(&mut self, _step: &Step, _hosts: &[String]) {}
+    /// Ends a fault that [`Machines::begin_program_fault`] started.
+    fn end_program_fault(&mut self, _step_id: u32) {}
+    /// Returns whether a program that the step has signaled is still shutting down.
+    fn is_shutting_down(&self, _step_id: u32) -> bool {
+        false
+    }
+    /// Advances the program faults, and returns their results since the previous call.
+    fn poll_program_faults(&mut self) -> Vec<ProgramFaultEvent> {
+        Vec::new()
+    }
 }

@@ -8,6 +8,7 @@
 mod impact;
 mod links;
 mod machines;
+mod programs;
 mod state;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,10 +16,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use turmoil::Sim;
 
 use crate::class::FaultClass;
-use crate::{Cluster, Fault, Step, Target};
+use crate::{Cluster, Fault, Step, Target, program_fault};
 pub use impact::{FaultImpact, FaultImpacts};
 use links::Links;
-pub use machines::{Machine, Machines, ThreadControl};
+pub use machines::{Machine, Machines, ProgramFaultEvent, ThreadControl};
+#[doc(hidden)]
+pub use programs::OVERRUN_LABEL;
 use state::{ActiveFault, FaultState};
 
 #[doc(hidden)]
@@ -33,6 +36,8 @@ pub struct Injector<M> {
     links: Links,
     state: FaultState,
     impacts: FaultImpacts,
+    /// The IDs of the steps that are active beyond their scheduled end.
+    extended_steps: BTreeSet<u32>,
 }
 
 impl<M: Machines> Injector<M> {
@@ -44,7 +49,8 @@ impl<M: Machines> Injector<M> {
         machines: M,
         impacts: FaultImpacts,
     ) -> Injector<M> {
-        Injector { machines, cluster, links: Links::new(base_latencies_ms), state: FaultState::default(), impacts }
+        let links = Links::new(base_latencies_ms);
+        Injector { machines, cluster, links, state: FaultState::default(), impacts, extended_steps: BTreeSet::new() }
     }
 
     /// Returns `true` if the trigger of a `mid_sync` step is met: either a target host is in the middle of a sync, or
@@ -99,12 +105,19 @@ impl<M: Machines> Injector<M> {
         let previously_down_hosts = self.state.down_hosts();
         let fault = ActiveFault::new(step, hosts, sim.elapsed(), self.machines.link_conditions());
         self.state.faults.insert(step.id, fault);
+        if step.fault.needs_programs() {
+            self.machines.begin_program_fault(step, &self.impacts.get(step.id).hosts);
+            return self.poll_program_faults(sim);
+        }
         self.stop_processes(sim, step, &previously_down_hosts);
         self.apply_step(sim, step.id);
     }
 
     /// Heals `step`. Effects that another active fault also causes remain in place.
     pub fn heal(&mut self, sim: &mut Sim<'_>, step: &Step) {
+        if step.fault.needs_programs() {
+            self.end_program_fault(sim, step);
+        }
         let previously_down_hosts = self.state.down_hosts();
         let active_fault = self.state.faults.get(&step.id).cloned();
         let Some(active_fault) = active_fault else { return };
@@ -177,7 +190,8 @@ impl<M: Machines> Injector<M> {
                 | Fault::Flap { .. }
                 | Fault::Slow { .. }
                 | Fault::Weather { .. }
-                | Fault::Throttle { .. } => {}
+                | Fault::Throttle { .. }
+                | program_fault!() => {}
             }
         }
     }
@@ -258,7 +272,8 @@ impl<M: Machines> Injector<M> {
                 | Fault::Crash { .. }
                 | Fault::PowerLoss { .. }
                 | Fault::Amnesia { .. }
-                | Fault::FlipBit { .. } => {}
+                | Fault::FlipBit { .. }
+                | program_fault!() => {}
             }
         }
     }

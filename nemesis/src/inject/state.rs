@@ -11,7 +11,7 @@ use netsplit_runtime::node::rng::labeled_rng;
 use rand::Rng;
 
 use crate::class::FaultClass;
-use crate::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew, Step};
+use crate::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew, Step, program_fault};
 
 /// How a link treats messages in the forward and backward directions. `None` means that messages pass.
 pub(super) type PartitionState = [Option<CutKind>; 2];
@@ -30,6 +30,8 @@ pub(super) struct ActiveFault {
     pub(super) fault: Fault,
     /// The resolved target hosts. Empty for partitions that are defined by sides or links.
     pub(super) hosts: Vec<String>,
+    /// The hosts that the fault keeps down. A program fault adds a host when its program has ended.
+    pub(super) down_hosts: Vec<String>,
     started_at: Duration,
     /// The extra latency that this fault currently adds, in milliseconds.
     delay_ms: u64,
@@ -50,9 +52,9 @@ pub(super) struct FaultState {
 impl FaultState {
     /// Returns the hosts whose process must not be running.
     pub(super) fn down_hosts(&self) -> BTreeSet<String> {
-        let stopping_faults = self.faults.values().filter(|fault| fault.fault.stops_processes());
-        stopping_faults
-            .flat_map(|fault| fault.hosts.iter().cloned())
+        self.faults
+            .values()
+            .flat_map(|fault| fault.down_hosts.iter().cloned())
             .chain(self.exited_hosts.union(&self.dead_hosts).cloned())
             .collect()
     }
@@ -164,10 +166,13 @@ impl ActiveFault {
             | Fault::Weather { .. }
             | Fault::Throttle { .. }
             | Fault::Disk { .. }
-            | Fault::FlipBit { .. } => 0,
+            | Fault::FlipBit { .. }
+            | program_fault!() => 0,
         };
+        let kills_immediately = step.fault.stops_processes() && !step.fault.needs_programs();
         let mut fault = ActiveFault {
             id: step.id,
+            down_hosts: if kills_immediately { hosts.clone() } else { Vec::new() },
             fault: step.fault.clone(),
             hosts,
             started_at: now,
@@ -230,7 +235,8 @@ impl ActiveFault {
                     | Fault::Skew { .. }
                     | Fault::Slow { .. }
                     | Fault::Disk { .. }
-                    | Fault::FlipBit { .. } => 0,
+                    | Fault::FlipBit { .. }
+                    | program_fault!() => 0,
                 }
             })
             .sum();

@@ -83,6 +83,12 @@ impl Cluster {
         find_program(&mut Cluster, node: NodeId, program: &Program) -> Option<PathBuf> = None;
         enable_flow_control(&mut Cluster, end: End) = ();
         lose_power(&mut Cluster, node: NodeId, torn_permille: u16) -> Result<u64, Error> = Ok(0);
+        signal_main(&mut Cluster, node: NodeId, signal: i32) -> Result<bool, Error> = Ok(false);
+        kill_child(&mut Cluster, node: NodeId, index: usize) -> Result<Option<String>, Error> = Ok(None);
+        is_running(&Cluster, node: NodeId) -> bool = true;
+        set_name_resolution(&mut Cluster, node: NodeId, is_enabled: bool) = ();
+        take_failed_lookup(&mut Cluster, node: NodeId) -> bool = false;
+        set_address(&mut Cluster, node: NodeId, address: std::net::Ipv4Addr) = ();
         sync_disk(&mut Cluster, node: NodeId) = ();
         set_disk_fault(&mut Cluster, node: NodeId, fault: DiskFault) = ();
         take_disk_use(&mut Cluster, node: NodeId) -> DiskUse = DiskUse::default();

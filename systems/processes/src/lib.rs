@@ -50,7 +50,7 @@ pub use exec::{
     CAPTURE_DIRECTORY, CapturedWrite, ExecEnd, ExecId, ExecOutcome, InputFile, MAX_EXEC_STDERR_BYTES,
     MAX_EXEC_STDOUT_BYTES,
 };
-pub use network::{Carrier, Client, Hosts, Links, Network, NetworkEvent, Packet, PacketKind, Way};
+pub use network::{Carrier, Client, Hosts, Links, Network, NetworkEvent, OpenConnection, Packet, PacketKind, Way};
 pub use platform::{Emulator, Engine, Platform};
 pub use program::{Bounds, DiskFault, DiskUse, InitialEntry, Machine, NodeId, PROJECT_DIRECTORY, Program};
 pub use real_time::{RealTime, listen_address};

@@ -6,6 +6,7 @@ use netsplit_workloads::Workload;
 
 pub use nemeses::NEMESES;
 pub(crate) use nemeses::{NEMESIS_ENTRIES, NemesisEntry};
+use netsplit_nemesis::family::Family;
 
 /// The built-in workloads. A system's default workload is the first entry that the system supports.
 pub const WORKLOADS: &[Workload] = &[
@@ -38,6 +39,7 @@ pub const WORKLOADS: &[Workload] = &[
 /// Returns the fault families of the built-in nemeses, in alphabetical order.
 pub fn fault_families() -> Vec<&'static str> {
     let mut families: Vec<&str> = NEMESES.iter().flat_map(|nemesis| nemesis.families.iter().copied()).collect();
+    families.extend(Family::PROGRAM_ONLY.map(Family::name));
     families.sort_unstable();
     families.dedup();
     families

@@ -47,6 +47,17 @@ pub(crate) const NEMESIS_ENTRIES: &[NemesisEntry] = &[
     standalone_entry(netsplit_nemesis::uneven_disks::UNEVEN_DISKS),
     standalone_entry(netsplit_nemesis::uneven_disks::BUSY_DISKS),
     standalone_entry(netsplit_nemesis::idle_periods::IDLE_PERIODS),
+    standalone_entry(netsplit_nemesis::application::RESET),
+    standalone_entry(netsplit_nemesis::application::BLACK_HOLE),
+    standalone_entry(netsplit_nemesis::application::STOP),
+    standalone_entry(netsplit_nemesis::application::ROLLING_DEPLOY),
+    standalone_entry(netsplit_nemesis::application::KILL_CHILD),
+    standalone_entry(netsplit_nemesis::application::CALLS),
+    standalone_entry(netsplit_nemesis::application::CLOCK_STEP),
+    standalone_entry(netsplit_nemesis::application::COMMAND),
+    standalone_entry(netsplit_nemesis::application::UPGRADE),
+    standalone_entry(netsplit_nemesis::application::DNS),
+    standalone_entry(netsplit_nemesis::application::NEW_ADDRESS),
 ];
 
 /// The built-in nemeses.

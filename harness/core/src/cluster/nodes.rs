@@ -92,6 +92,10 @@ impl ProgramCluster {
         let mut commands = Vec::new();
         commands.extend(self.application.services.values().flat_map(Service::commands).cloned());
         commands.extend(self.application.action_commands());
+        let fault_commands = self.application.fault_commands.values();
+        let fault_commands = fault_commands.flat_map(|command| [&command.run].into_iter().chain(&command.heal));
+        let version_commands = self.application.versions.values().flat_map(|version| &version.command);
+        commands.extend(fault_commands.chain(version_commands).map(super::application::command::UserCommand::argv));
         commands
     }
 

@@ -27,6 +27,7 @@ use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Workload, WorkloadShape};
 use turmoil::Sim;
 
+use crate::cluster::application::calls::ObservedCall;
 use crate::cluster::node_program::NodeProgram;
 use crate::cluster::{Mounts, ProgramCluster, ProgramsNotAllowedError};
 use crate::recording::error_kinds::ErrorKinds;
@@ -154,6 +155,9 @@ pub trait Deployment {
 pub trait Server {
     /// Returns the timeouts after which the nodes react to a fault. Many faults last slightly longer than one of them.
     fn timeouts(&self) -> Vec<Duration>;
+
+    /// Returns the kinds of calls between the nodes in a run without faults.
+    fn observed_calls(&self) -> Vec<ObservedCall>;
 
     /// Returns the number of clients and the request rate to use for this seed when the user specifies neither.
     fn clients_and_rate(&self, seed: u64, defaults: (usize, u32)) -> (usize, u32);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use netsplit_nemesis::family::Family;
 use netsplit_nemesis::interleave::INTERLEAVE;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::{REDIS_HOST, REDIS_PORT};
@@ -25,6 +26,9 @@ impl Deployment for RustNodes {
     }
 
     fn unsupported_reason(&self, family: &str) -> Option<String> {
+        if Family::is_program_only(family) {
+            return Some(format!("`{family}` faults only apply to real programs; choose another nemesis or fault"));
+        }
         let is_interleave = INTERLEAVE.families.contains(&family);
         is_interleave.then(|| {
             "`interleave` only applies to real programs, because a simulated node has a single thread".to_owned()

@@ -22,7 +22,7 @@ struct Disturbance {
 
 impl Disturbance {
     fn ends_processes(&self) -> bool {
-        self.fault.as_ref().is_none_or(Fault::stops_processes)
+        self.fault.as_ref().is_none_or(Fault::kills_processes)
     }
 }
 
@@ -62,7 +62,12 @@ impl Disturbances {
         let exits = self.started_before(time).filter(|disturbance| {
             disturbance.ends_processes() && disturbance.hosts.iter().any(|target| target == host)
         });
-        exits.map(|disturbance| disturbance.start).max()
+        // A program fault ends its process at some time during the step.
+        let exit_time = |disturbance: &Disturbance| match &disturbance.fault {
+            Some(fault) if fault.needs_programs() => disturbance.end.min(time),
+            _ => disturbance.start,
+        };
+        exits.map(exit_time).max()
     }
 
     /// Returns whether `host` may have encountered failed or corrupted storage by `time`. A peer's storage also counts,
@@ -87,7 +92,8 @@ impl Disturbances {
                 | Fault::Skew { .. }
                 | Fault::Slow { .. }
                 | Fault::Weather { .. }
-                | Fault::Throttle { .. },
+                | Fault::Throttle { .. }
+                | netsplit_nemesis::program_fault!(),
             ) => false,
         })
     }

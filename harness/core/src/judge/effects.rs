@@ -92,6 +92,7 @@ impl StepContext<'_> {
                     add_count("processes killed", self.impact.hosts.len() as u64);
                 }
             }
+            FaultClass::Stop => add_count("operations in flight", self.count_in_flight()),
             FaultClass::Pause => {
                 add_count("operations interrupted", self.count_in_flight());
                 add_count("messages kept waiting", self.count_sent(|_| true, is_to_target));
@@ -102,7 +103,7 @@ impl StepContext<'_> {
             }
             FaultClass::Clock => add_count("operations under a wrong clock", self.count_overlapping()),
             // The simulation has already counted the effects of the remaining faults.
-            FaultClass::Messages | FaultClass::ThreadOrder | FaultClass::Disk => {}
+            FaultClass::Messages | FaultClass::ThreadOrder | FaultClass::Disk | FaultClass::Program => {}
         }
         effect_counts
     }

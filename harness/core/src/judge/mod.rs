@@ -4,6 +4,7 @@
 mod accesses;
 mod actions;
 mod availability;
+mod child_exits;
 pub mod convergence;
 pub mod coverage;
 mod crash_loops;
@@ -194,6 +195,9 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
     }
     if settings.checks_exits && oversized_response_reason.is_none() {
         let mut crashes = if case.has_unclaimed_faults() { Vec::new() } else { crashes::find_crashes(case, recording) };
+        if !case.has_unclaimed_faults() {
+            crashes.extend(child_exits::find_successful_exits(recording));
+        }
         // The report of a crash or of a stuck node already shows why the program exits.
         if crashes.is_empty() && setup_error.is_none() && recording.stuck.is_empty() {
             crashes = crash_loops;

@@ -22,7 +22,7 @@ use crate::deployment::{self, ActionPhases, ActionRun, Deployment, Settings};
 use crate::plan::DEFAULT_SYNC_LATENCY;
 use crate::plan::faults::GeneratedFaults;
 use crate::plan::limits::{self, MAX_CLIENTS, MAX_LENGTH_MS, MAX_MICRO_OPS, MAX_NODES, MAX_OPERATIONS, check_range};
-use crate::plan::{BadConfig, Config, FORMAT, Plan};
+use crate::plan::{BadConfig, Config, FORMAT, Plan, program_faults};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
 
@@ -113,6 +113,9 @@ impl Case {
         }
         let GeneratedFaults { swarm, mut schedule, dead_nodes: dead, fsync_latencies_ms: syncs_ms } =
             GeneratedFaults::generate(seed, config, system, &without_jobs(&cluster, registry), registry)?;
+        let nemeses = registry.parse_nemesis_list(&config.nemesis)?;
+        program_faults::add_configured(&mut schedule, seed, &nemeses, config.time_limit, registry, &nodes)
+            .map_err(BadConfig::Inconsistent)?;
         for step in &mut schedule {
             step.at_ms = step.at_ms.saturating_add(start_ms);
         }
@@ -162,7 +165,9 @@ impl Case {
         limits::check_plan(&plan)?;
         let unsupported_reason =
             |step: &Step| deployment::for_cluster(plan.cluster.as_ref()).unsupported_reason(step.fault.family());
-        if let Some(reason) = plan.schedule.iter().find_map(unsupported_reason) {
+        if let Some(reason) =
+            plan.schedule.iter().find_map(unsupported_reason).or_else(|| program_faults::find_undefined_name(&plan))
+        {
             return Err(BadConfig::Inconsistent(reason));
         }
         plan.validate_hosts(&build_cluster(system, &plan.nodes))?;

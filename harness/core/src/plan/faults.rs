@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use netsplit_nemesis::family::Family;
 use netsplit_nemesis::leader::LEADER;
 use netsplit_nemesis::message_faults::{DUPLICATION, LOSS, REORDERING};
 use netsplit_nemesis::single_host::partition_from_clients;
@@ -74,7 +75,9 @@ fn generate_swarm(seed: u64, system: &System, include_unclaimed: bool, registry:
         let claim = system.claims.choose(&mut rng);
         claim.into_iter().flat_map(|claim| claim.under.iter().copied()).collect()
     };
-    let allowed_families: BTreeSet<&str> = allowed_families.into_iter().filter(|family| *family != "none").collect();
+    // Swarms have no nemeses for the families that only real programs can have.
+    let is_in_swarms = |family: &&str| *family != "none" && !Family::is_program_only(family);
+    let allowed_families: BTreeSet<&str> = allowed_families.into_iter().filter(is_in_swarms).collect();
     let mut members = swarm::generate_mix(&mut rng, &allowed_families, &registry.swarm_nemeses());
     let is_hidden_by_tcp = |member: &SwarmMember| HIDDEN_BY_TCP.iter().any(|nemesis| nemesis.name == member.nemesis);
     if system.redis.is_some()

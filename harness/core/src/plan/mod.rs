@@ -7,6 +7,7 @@ pub mod default_mix;
 pub(crate) mod faults;
 pub mod latency;
 pub(crate) mod limits;
+pub(crate) mod program_faults;
 pub mod schedule;
 pub mod seeds;
 

@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use netsplit_checker::{Event, History};
-use netsplit_nemesis::inject::FaultImpact;
+use netsplit_nemesis::inject::{FaultImpact, OVERRUN_LABEL};
 use netsplit_nemesis::{Step, Target};
 use netsplit_runtime::annotations::{ErrorDetails, Role};
 use netsplit_runtime::net::contents::MessageContents;
@@ -102,13 +102,14 @@ impl Recording {
         self.contents.annotations.roles.get(role_name)
     }
 
-    /// Returns `step` with its actual start time. A target that refers to a message's sender or receiver is replaced
+    /// Returns `step` with its actual times. A target that refers to a message's sender or receiver is replaced
     /// with the actual host, because removing another fault could change which host that is.
     #[doc(hidden)]
     pub fn resolve_step(&self, step: &Step) -> Step {
         let Some(impact) = self.impacts.get(&step.id) else { return step.clone() };
         let Some(at_ms) = impact.begun_ms else { return step.clone() };
-        let started_step = step.with_actual_start(at_ms);
+        let mut started_step = step.with_actual_start(at_ms);
+        started_step.lasts_ms += impact.counts.get(OVERRUN_LABEL).unwrap_or(&0);
         if !step.fault.targets().iter().any(Target::is_message_endpoint) {
             return started_step;
         }

@@ -9,6 +9,9 @@ use super::NodeFailure;
 /// The error kind for a node that exited on its own.
 pub const CRASH_ERROR_KIND: &str = "crashed";
 
+/// The label under which a fault counts the programs that exited with status 0 after it killed a child process.
+pub(crate) const SUCCESSFUL_EXIT_LABEL: &str = "programs that exited with status 0";
+
 thread_local! {
     /// The errors of the current run. Each run has its own thread.
     static ERRORS: RefCell<Vec<NodeFailure>> = const { RefCell::new(Vec::new()) };

@@ -98,7 +98,8 @@ fn message_delivery_variations(trial: &Trial, step: &Step) -> Vec<ExperimentSpec
         | Fault::Weather { .. }
         | Fault::Throttle { .. }
         | Fault::Disk { .. }
-        | Fault::FlipBit { .. } => false,
+        | Fault::FlipBit { .. }
+        | netsplit_nemesis::program_fault!() => false,
     };
     let Some(kind) = step.fault.partition_kind().filter(|_| is_steady_partition) else { return Vec::new() };
     let Some(impact) = trial.recording.impacts.get(&step.id) else { return Vec::new() };

@@ -74,7 +74,8 @@ fn stopped_hosts_mut(fault: &mut Fault) -> Option<&mut Vec<Target>> {
         | Fault::Weather { .. }
         | Fault::Throttle { .. }
         | Fault::Disk { .. }
-        | Fault::FlipBit { .. } => None,
+        | Fault::FlipBit { .. }
+        | netsplit_nemesis::program_fault!() => None,
     }
 }
 

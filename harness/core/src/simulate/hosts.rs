@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_nemesis::inject::{Machine, Machines, ThreadControl};
+use netsplit_nemesis::Step;
+use netsplit_nemesis::inject::{Machine, Machines, ProgramFaultEvent, ThreadControl};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_runtime::net::message_log::Recorder;
@@ -204,6 +205,26 @@ impl Machines for Hosts {
         if let Some(programs) = &self.programs {
             programs.flush_throttled_link(from, to, delay);
         }
+    }
+
+    fn begin_program_fault(&mut self, step: &Step, hosts: &[String]) {
+        if let Some(programs) = &self.programs {
+            programs.begin_fault(step, hosts);
+        }
+    }
+
+    fn end_program_fault(&mut self, step_id: u32) {
+        if let Some(programs) = &self.programs {
+            programs.end_fault(step_id);
+        }
+    }
+
+    fn is_shutting_down(&self, step_id: u32) -> bool {
+        self.programs.as_ref().is_some_and(|programs| programs.is_shutting_down(step_id))
+    }
+
+    fn poll_program_faults(&mut self) -> Vec<ProgramFaultEvent> {
+        self.programs.as_ref().map(Programs::poll_faults).unwrap_or_default()
     }
 
     fn link_conditions(&self) -> &LinkConditions {

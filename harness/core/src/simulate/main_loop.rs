@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_nemesis::inject::{Injector, Machines};
-use netsplit_nemesis::{Step, Target};
+use netsplit_nemesis::{Fault, Step, Target};
 use turmoil::Sim;
 
 use super::hosts::Hosts;
@@ -87,11 +87,13 @@ pub(crate) fn apply_due_faults(
     injector: &mut Injector<impl Machines>,
     history_writer: &SharedHistory,
 ) {
+    injector.poll_program_faults(sim);
     while let Some(FaultEvent { transition, step, deadline_ms }) = fault_queue.pop_due(now_ms) {
         let is_ready = match transition {
             // The targets were resolved by the `Begin` transition, which runs earlier at the same instant.
             Transition::Apply => injector.has_begun(step),
-            _ => injector.is_trigger_met(step),
+            Transition::Begin => injector.is_trigger_met(step),
+            Transition::Heal | Transition::End => injector.try_finish(step),
         };
         if now_ms < deadline_ms && !is_ready {
             fault_queue.push(now_ms + 1, FaultEvent { transition, step, deadline_ms });
@@ -141,15 +143,21 @@ impl<'p> FaultQueue<'p> {
         let mut fault_queue = FaultQueue { events: BTreeMap::new(), targets_messages };
         for step in schedule.iter().filter(|step| step.at_ms < length_ms) {
             let max_delay_ms = step.latest_start_ms(length_ms) - step.at_ms;
+            // A graceful stop is extended until its programs have exited.
+            let max_overrun_ms = if matches!(step.fault, Fault::Stop { .. }) {
+                length_ms.saturating_sub(step.ends_ms().max(step.at_ms + 1))
+            } else {
+                0
+            };
             let mut enqueue = |at_ms, transition, max_delay_ms| {
                 fault_queue.push(at_ms, FaultEvent { transition, step, deadline_ms: at_ms + max_delay_ms });
             };
             enqueue(step.at_ms, Transition::Begin, max_delay_ms);
             for (from_ms, to_ms) in step.active_intervals(length_ms) {
                 enqueue(from_ms, Transition::Apply, if from_ms == step.at_ms { max_delay_ms } else { 0 });
-                enqueue(to_ms, Transition::Heal, 0);
+                enqueue(to_ms, Transition::Heal, max_overrun_ms);
             }
-            enqueue(step.ends_ms().clamp(step.at_ms + 1, length_ms), Transition::End, 0);
+            enqueue(step.ends_ms().clamp(step.at_ms + 1, length_ms), Transition::End, max_overrun_ms);
         }
         fault_queue
     }

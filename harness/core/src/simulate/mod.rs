@@ -10,6 +10,7 @@
 //! | `leader` | Tracks the leader among real programs |
 //! | `startup_probe` | Measures how long the services of an application need to start |
 //! | `timeouts` | Infers a server's timeouts from a fault-free run |
+//! | [`observed_calls`] | Lists the calls between services in a fault-free run |
 //! | `oversized_results` | Limits the total size of oversized results from real programs |
 //! | `panics` | Catches panics in node code and reports them as findings |
 //! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
@@ -19,6 +20,7 @@
 
 pub mod direct;
 pub mod exec;
+pub mod observed_calls;
 pub mod processes;
 pub mod redis_kind;
 pub mod redis_server;

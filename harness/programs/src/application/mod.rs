@@ -2,6 +2,7 @@
 
 pub(crate) mod actions;
 pub mod compose;
+pub(crate) mod faults;
 pub mod images;
 pub(crate) mod requests;
 pub(crate) mod services;

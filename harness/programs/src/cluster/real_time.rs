@@ -7,7 +7,7 @@ use netsplit_nemesis::family::Family;
 use super::ClusterView;
 use super::node_program::NodeProgram;
 
-/// Returns whether a fault family needs the engine, which controls clocks and tracks unsynced writes.
+/// Returns whether a fault family needs the engine, which controls clocks, disks, processes and host names.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn needs_engine(family: Family) -> bool {
     match family {
@@ -18,7 +18,13 @@ fn needs_engine(family: Family) -> bool {
         | Family::LyingSync
         | Family::SlowDisk
         | Family::BitFlip
-        | Family::Interleave => true,
+        | Family::Interleave
+        | Family::Stop
+        | Family::KillChild
+        | Family::Command
+        | Family::Upgrade
+        | Family::Dns
+        | Family::NewAddress => true,
         Family::Partition
         | Family::OneWay
         | Family::Flapping
@@ -29,7 +35,10 @@ fn needs_engine(family: Family) -> bool {
         | Family::Loss
         | Family::Duplication
         | Family::Reordering
-        | Family::Corruption => false,
+        | Family::Corruption
+        | Family::Connection
+        | Family::Call
+        | Family::CallCrash => false,
     }
 }
 

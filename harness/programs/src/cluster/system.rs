@@ -10,6 +10,7 @@ use netsplit_runtime::system::{BASELINE_FAULTS, Claim, System};
 
 use super::ClusterView;
 use super::template::Template;
+use crate::application::faults::implied_families;
 use crate::maelstrom::Maelstrom;
 use crate::maelstrom::options::TOLERATED_FAMILIES;
 
@@ -59,6 +60,12 @@ impl ClusterView<'_> {
             None => BASELINE_FAULTS.to_vec(),
             Some(families) => families.iter().map(|family| &*family.clone().leak()).chain(["none"]).collect(),
         };
+        let implied_faults = if self.maelstrom.is_some() {
+            Vec::new()
+        } else {
+            implied_families(&tolerated_faults, self.tolerates.is_none())
+        };
+        let tolerated_faults = [tolerated_faults, implied_faults].concat();
         // Every program must tolerate interleaving faults, because a program cannot control how the kernel schedules
         // its threads.
         let tolerated_faults = tolerated_faults.into_iter().chain(INTERLEAVE.families.iter().copied());

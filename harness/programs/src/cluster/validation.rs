@@ -35,6 +35,7 @@ impl ClusterView<'_> {
             .or_else(|| crate::application::actions::find_error(self))
             .or_else(|| self.find_env_or_path_error())
             .or_else(|| self.find_fault_family_error())
+            .or_else(|| crate::application::faults::find_error(self.0).map(|(key, reason)| new_error(&key, reason)))
     }
 
     fn find_workload_error(&self) -> Option<ValidationError> {

@@ -54,6 +54,9 @@ impl Deployment for MaelstromDeployment<'_> {
     }
 
     fn unsupported_reason(&self, family: &str) -> Option<String> {
+        if netsplit_nemesis::family::Family::is_program_only(family) {
+            return Some(format!("`{family}` faults do not apply to Maelstrom nodes; choose another nemesis or fault"));
+        }
         self.base_deployment().unsupported_reason(family)
     }
 

@@ -12,6 +12,7 @@ use netsplit_workloads::{Client, Script, Workload, WorkloadShape};
 
 use crate::application::actions::{self, ACTIONS};
 use crate::cluster::{ClusterView, NO_REPLAY_REASON, ProgramCluster, ProgramsNotAllowedError, RunContext};
+use netsplit_core::cluster::application::calls::ObservedCall;
 use netsplit_core::deployment::{
     ActionPhases, ActionRun, CallAttempt, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams,
     Server, Settings, Timing,
@@ -126,6 +127,10 @@ impl Deployment for ProgramDeployment<'_> {
 impl Server for ProgramDeployment<'_> {
     fn timeouts(&self) -> Vec<Duration> {
         self.0.timeouts.iter().flatten().map(|timeout| timeout.0).collect()
+    }
+
+    fn observed_calls(&self) -> Vec<ObservedCall> {
+        netsplit_core::simulate::observed_calls::observe_calls(&self.0)
     }
 
     fn clients_and_rate(&self, seed: u64, defaults: (usize, u32)) -> (usize, u32) {

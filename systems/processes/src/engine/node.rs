@@ -40,6 +40,8 @@ pub(crate) struct Node {
     /// The virtual PID of each exited process, by host PID.
     pub(crate) exited_pids: BTreeMap<i32, i32>,
     pub(crate) is_paused: bool,
+    /// The state of a DNS failure: `None` if lookups work, and otherwise whether a lookup has failed.
+    pub(crate) has_failed_lookup: Option<bool>,
     /// Whether something has happened that may have made a descriptor ready.
     pub(crate) needs_readiness_check: bool,
     /// Whether any thread has run since the last call to [`Engine::take_ran`](crate::Engine::take_ran).
@@ -86,6 +88,7 @@ impl Node {
             main: None,
             exited_pids: BTreeMap::new(),
             is_paused: false,
+            has_failed_lookup: None,
             needs_readiness_check: false,
             has_run: false,
             last_tid,

@@ -72,6 +72,11 @@ impl Engine {
             return Some((*content).to_owned());
         }
         Some(match path {
+            "/etc/hosts" if self.node(call).has_failed_lookup.is_some() => {
+                let node = self.node(call);
+                node.has_failed_lookup = Some(true);
+                format!("127.0.0.1 localhost\n{}", node.hosts_line())
+            }
             "/etc/hosts" => {
                 let host_lines = self.nodes.iter().map(Node::hosts_line);
                 host_lines.fold("127.0.0.1 localhost\n".to_owned(), |contents, line| contents + &line)

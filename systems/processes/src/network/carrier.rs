@@ -216,7 +216,7 @@ impl Carrier {
                 Side::Program(end) => hosts.timeouts(end).unacknowledged,
                 _ => None,
             };
-            match links.way(now, *flow.local_address.ip(), *flow.remote_address.ip()) {
+            match flow.way(now, links) {
                 Way::Open => {}
                 Way::Held => {
                     self.schedule_step(now + HELD_POLL_INTERVAL, ScheduledStep::Arrival(side));

@@ -36,7 +36,7 @@ pub(super) struct Flow {
     pub(super) local_address: SocketAddrV4,
     pub(super) remote_address: SocketAddrV4,
     /// Whether this side opened the connection.
-    is_initiator: bool,
+    pub(super) is_initiator: bool,
     /// Whether the connection is established.
     pub(super) is_established: bool,
     /// Whether this side's final segment has arrived.
@@ -50,6 +50,8 @@ pub(super) struct Flow {
     pub(super) unacknowledged_since: Option<Duration>,
     /// The last time that anything was received from the peer.
     pub(super) last_received_at: Duration,
+    /// The treatment of this flow's segments by a fault that affects only this connection.
+    pub(super) forced_way: Way,
 }
 
 /// A segment that has been sent but has not arrived.
@@ -76,6 +78,7 @@ impl Flow {
             loss_count: 0,
             unacknowledged_since: None,
             last_received_at: now,
+            forced_way: Way::Open,
         }
     }
 
@@ -102,6 +105,14 @@ impl Flow {
             .front()
             .and_then(|in_flight| in_flight.arrives_at)
             .is_some_and(|arrival_time| arrival_time <= now)
+    }
+
+    /// Returns the state of the path that this flow's segments take at `now`.
+    pub(super) fn way(&self, now: Duration, links: &impl Links) -> Way {
+        match self.forced_way {
+            Way::Open => links.way(now, *self.local_address.ip(), *self.remote_address.ip()),
+            forced_way => forced_way,
+        }
     }
 
     /// Returns whether the reverse link can carry an acknowledgment at `now`.

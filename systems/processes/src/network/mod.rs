@@ -5,6 +5,7 @@
 //! because segments are retransmitted with exponential backoff.
 
 mod carrier;
+mod connection_faults;
 mod flow;
 mod hosts;
 mod links;
@@ -15,6 +16,7 @@ use std::time::Duration;
 
 use crate::{Engine, Error, Event, Machine, NodeId, Refusal};
 pub use carrier::Carrier;
+pub use connection_faults::OpenConnection;
 use flow::{Segment, Side};
 pub use hosts::Hosts;
 pub use links::{Links, Packet, PacketKind, Way};

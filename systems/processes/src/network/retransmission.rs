@@ -120,7 +120,7 @@ impl Carrier {
             };
             let is_peer_off =
                 self.nodes_by_address.get(flow.remote_address.ip()).is_some_and(|&node| hosts.is_off(node));
-            let is_link_open = links.way(now, *flow.local_address.ip(), *flow.remote_address.ip()) == Way::Open;
+            let is_link_open = flow.way(now, links) == Way::Open;
             if !is_peer_off && is_link_open && flow.can_receive_ack(now, links) {
                 flow.last_received_at = now;
             } else if now >= flow.last_received_at + idle_timeout + probe_timeout {

@@ -207,10 +207,21 @@ impl Engine {
     forward! {
         /// Kills all processes of a node with `SIGKILL`. Its files are kept and its connections break.
         fn kill(&mut Engine, node: NodeId) -> Result<(), Error>;
+        /// Sends a signal to a node's main process. Returns `false` if the node's program is not running.
+        fn signal_main(&mut Engine, node: NodeId, signal: i32) -> Result<bool, Error>;
+        /// Kills one descendant of a node's main process that has no children, and returns its program name. `index`
+        /// counts from the oldest such process and wraps around. Returns `None` if there is no descendant.
+        fn kill_child(&mut Engine, node: NodeId, index: usize) -> Result<Option<String>, Error>;
         /// Pauses all processes of a node. Bytes still arrive and its clock keeps running.
         fn pause(&mut Engine, node: NodeId);
         /// Resumes a paused node.
         fn resume(&mut Engine, node: NodeId);
+        /// Sets whether a node's programs can resolve the names of other nodes.
+        fn set_name_resolution(&mut Engine, node: NodeId, is_enabled: bool);
+        /// Returns whether a node's programs have looked up a name without name resolution since the last call.
+        fn take_failed_lookup(&mut Engine, node: NodeId) -> bool;
+        /// Changes the IP address of a node whose programs are about to be restarted. Its names follow the node.
+        fn set_address(&mut Engine, node: NodeId, address: std::net::Ipv4Addr);
         /// Offsets a node's wall clock from the true time. A negative offset sets the clock back.
         fn set_clock(&mut Engine, node: NodeId, ahead_ms: i64);
         /// Schedules a node's threads in a random order seeded by `seed`, and delays some of them, as a kernel might.

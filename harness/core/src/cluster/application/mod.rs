@@ -4,7 +4,9 @@
 
 pub mod action_record;
 pub mod actions;
+pub mod calls;
 pub mod command;
+pub mod faults;
 mod known_servers;
 pub mod lookup;
 pub mod request;
@@ -48,6 +50,12 @@ pub struct Application {
     /// The services whose processes no generated fault stops.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub never_crash: Vec<String>,
+    /// The commands that can run as faults, keyed by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub fault_commands: BTreeMap<String, faults::FaultCommand>,
+    /// The other versions that services can restart into, keyed by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub versions: BTreeMap<String, faults::Version>,
 }
 
 impl Application {
@@ -57,9 +65,11 @@ impl Application {
         "actions",
         "client_service",
         "client_setup",
+        "fault_commands",
         "never_crash",
         "setup",
         "values",
+        "versions",
     ];
 
     /// Returns whether the config sets none of the keys.

@@ -44,7 +44,7 @@ const DISKS_TABLE: &str = "disks";
 
 /// The fault fields that contain host names. The first of these that a fault has is written under the fault's name, as
 /// in `crash = ["n1"]`.
-const HOST_FIELDS: [&str; 5] = ["sides", "links", "hosts", "from", "to"];
+const HOST_FIELDS: [&str; 6] = ["sides", "links", "hosts", "from", "to", "peers"];
 
 /// The suffix of fields that are written as durations. The suffix is omitted in the file.
 const MS_SUFFIX: &str = "_ms";

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_nemesis::interleave::INTERLEAVE;
 use netsplit_nemesis::{Cluster, CutKind, Delay, Fault, Step, Target};
 use proptest::prelude::*;
 
@@ -167,11 +166,30 @@ fn interleave_fault_round_trips() {
     assert_eq!(read(&write(&schedule_file), &test_cluster(), MAIN_PHASE_LENGTH), Ok(schedule_file));
 }
 
+#[test]
+fn program_faults_round_trip() {
+    let faults = [
+        "reset = 'n1'",
+        "black-hole = 'n1'\npeers = 'n2'\nconnection = 1",
+        "stop = 'n1'\ngrace = '2s'\nversion = 'v2'\nnew_address = true",
+        "kill-child = 'n1'\nchild = 2",
+        "call = 'n1'\nto = 'n2'\nrequest = 'POST /charges'\nnth = 2\non = 'response'\neffect = 'crash'",
+        "exec = 'n1'\ncommand = 'failover'",
+        "dns = ['n1', 'n2']",
+    ];
+    let text = faults.map(|fault| format!("[[fault]]\nat = '1s'\nfor = '1s'\n{fault}\n")).concat();
+    let schedule_file = read(&text, &test_cluster(), MAIN_PHASE_LENGTH).expect("the faults are valid");
+    assert!(schedule_file.schedule.iter().all(|step| step.fault.needs_programs()));
+    assert_eq!(read(&write(&schedule_file), &test_cluster(), MAIN_PHASE_LENGTH), Ok(schedule_file));
+}
+
 proptest! {
     #[test]
     fn generated_schedules_round_trip(seed in any::<u64>()) {
         // Use only every second nemesis, because all names together would exceed the length limit of a plan.
-        let rust_node_nemeses = NEMESES.iter().filter(|nemesis| nemesis.name != INTERLEAVE.name);
+        let rust_nodes = crate::deployment::for_cluster(None);
+        let is_supported = |family: &&str| rust_nodes.unsupported_reason(family).is_none();
+        let rust_node_nemeses = NEMESES.iter().filter(|nemesis| nemesis.families.iter().all(is_supported));
         let alternate_nemeses = rust_node_nemeses.skip((seed % 2) as usize).step_by(2);
         let nemesis = alternate_nemeses.map(|nemesis| nemesis.name).collect::<Vec<_>>().join(",");
         let config = Config { nemesis, ..Config::default() };

@@ -18,6 +18,7 @@ use super::ProgramError;
 use super::client::ResponseTracker;
 use super::commands::Commands;
 use super::connection::{Connection, ConnectionEvent};
+use super::faults::ProgramFaults;
 use super::files::{self, CopiedFiles, RunDir};
 use super::host::HostCommand;
 use super::links::SimulatedLinks;
@@ -51,6 +52,7 @@ pub(super) struct ProgramsState {
     /// Transports the traffic between programs.
     pub(super) transport: Carrier,
     pub(super) links: SimulatedLinks,
+    pub(super) faults: ProgramFaults,
     /// The protocol that the programs use on their standard input and output, if any.
     pub(super) protocol: Option<Rc<dyn StdioProtocol>>,
     pub(super) commands: Commands,
@@ -181,6 +183,7 @@ impl Programs {
             connections: BTreeMap::new(),
             transport: carrier,
             links,
+            faults: ProgramFaults::new(case, &mounts),
             protocol,
             port,
             client_responses,
@@ -411,6 +414,7 @@ impl ProgramsState {
     }
 
     fn route_event(&mut self, event: Event) {
+        let Some(event) = self.filter_event(event) else { return };
         match event {
             Event::Listens { node, port } => {
                 self.nodes[node.0].listening_ports.insert(port);

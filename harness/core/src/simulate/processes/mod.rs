@@ -13,6 +13,7 @@
 //! | `connection` | Forwards the bytes of a client connection in both directions |
 //! | `links` | Routes packets between programs, subject to network faults |
 //! | `machine` | Applies clock faults, disk faults, pauses and crashes |
+//! | `faults` | Applies faults to individual connections, requests and processes |
 //! | `slowdown` | Reports busy programs when simulated time advances slowly |
 //! | `files` | Creates the run's directory and the programs' initial files |
 //! | `log` | Copies program output to the run's log |
@@ -27,6 +28,7 @@ mod client;
 mod commands;
 mod connection;
 mod engine;
+mod faults;
 mod files;
 mod health_checks;
 mod host;
@@ -50,6 +52,7 @@ pub use crate::cluster::node_program::{NodeProgram, address};
 pub use crate::compat::in_simulate_processes::*;
 use crate::recording::{EarlyEnd, EarlyTermination};
 pub(crate) use engine::Programs;
+pub(crate) use faults::{start_counting_calls, take_counted_calls};
 pub use platform_support::{probe_engine, require_engine};
 
 /// The reason that the programs of a case could not be started or could not continue.

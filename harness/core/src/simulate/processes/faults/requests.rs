@@ -1,0 +1,342 @@
+//! Finds the requests in the bytes that a caller sends on one connection.
+//!
+//! The reader recognizes HTTP/1, Redis (RESP), PostgreSQL and MySQL by their first bytes. It keeps only the start of
+//! each message. In any other protocol, including TLS, a request is the data that follows a message from the server.
+
+use std::collections::BTreeMap;
+
+use super::request_names::Request;
+
+/// The number of bytes at the start of a database message that determine its name.
+const PREFIX_BYTES: usize = 8 << 10;
+
+/// The maximum size of an incomplete line or HTTP header. The connection's protocol is unknown beyond this size.
+const MAX_BUFFERED_BYTES: usize = 64 << 10;
+
+/// The maximum number of prepared statements that are remembered per connection.
+const MAX_STATEMENTS: usize = 1000;
+
+const HTTP_METHODS: [&str; 7] = ["GET ", "POST ", "PUT ", "PATCH ", "DELETE ", "HEAD ", "OPTIONS "];
+
+/// The first half of the code in PostgreSQL's `SSLRequest`, `GSSENCRequest` and `CancelRequest`.
+const POSTGRES_NEGOTIATION: [u8; 2] = 1234_u16.to_be_bytes();
+
+/// The protocol of a connection, and the part of a request that comes next.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum State {
+    /// The protocol is not known yet.
+    Start,
+    HttpHead,
+    HttpChunk,
+    HttpTrailer,
+    RedisArray,
+    /// The number of remaining arguments, and whether the next argument is the command.
+    RedisArgument(usize, bool),
+    Postgres,
+    Mysql,
+    Opaque,
+}
+
+/// The reason that no message could be read.
+enum ReadError {
+    Incomplete,
+    UnknownProtocol,
+}
+
+/// The length of a message, which may exceed the available bytes, and the request that the message starts.
+type ReadResult = Result<(usize, Option<Request>), ReadError>;
+
+/// Reads the requests of one connection.
+pub(super) struct RequestReader {
+    port: u16,
+    state: State,
+    /// The start of an incomplete message.
+    buffer: Vec<u8>,
+    /// The number of bytes that still belong to the previous message.
+    skip_bytes: usize,
+    /// Whether the caller has sent data since the server last did.
+    is_awaiting_server: bool,
+    /// The prepared statements, keyed by their PostgreSQL name or MySQL ID.
+    statements: BTreeMap<Vec<u8>, Request>,
+    /// The MySQL statement whose ID the server's next message contains.
+    unnamed_statement: Option<Request>,
+}
+
+impl RequestReader {
+    /// Creates the reader for a new connection to `port`.
+    pub(super) fn new(port: u16) -> RequestReader {
+        RequestReader {
+            port,
+            state: State::Start,
+            buffer: Vec::new(),
+            skip_bytes: 0,
+            is_awaiting_server: false,
+            statements: BTreeMap::new(),
+            unnamed_statement: None,
+        }
+    }
+
+    /// Reads bytes that the server has sent.
+    pub(super) fn read_from_server(&mut self, bytes: &[u8]) {
+        self.is_awaiting_server = false;
+        // A MySQL server speaks first, with packet number 0 and protocol version 10.
+        if self.state == State::Start && bytes.get(3..5) == Some(&[0, 10]) {
+            self.state = State::Mysql;
+        }
+        if let Some(statement) = self.unnamed_statement.take()
+            && let Some([0, id @ ..]) = bytes.get(4..9)
+        {
+            self.remember_statement(id, statement);
+        }
+    }
+
+    /// Reads bytes that the caller has sent, and returns the requests whose names they complete.
+    pub(super) fn read_from_caller(&mut self, bytes: &[u8]) -> Vec<Request> {
+        let was_awaiting_server = std::mem::replace(&mut self.is_awaiting_server, true);
+        let mut requests = Vec::new();
+        let mut buffer = std::mem::take(&mut self.buffer);
+        buffer.extend(if self.state == State::Opaque { &[] } else { bytes });
+        let mut rest = buffer.as_slice();
+        while self.state != State::Opaque {
+            let skipped_bytes = self.skip_bytes.min(rest.len());
+            self.skip_bytes -= skipped_bytes;
+            rest = &rest[skipped_bytes..];
+            match if rest.is_empty() { Err(ReadError::Incomplete) } else { self.read_message(rest) } {
+                Ok((length, request)) => {
+                    self.skip_bytes = length;
+                    requests.extend(request);
+                }
+                Err(ReadError::Incomplete) if rest.len() <= MAX_BUFFERED_BYTES => {
+                    self.buffer = rest.to_vec();
+                    return requests;
+                }
+                Err(_) => self.state = State::Opaque,
+            }
+        }
+        requests.extend((!was_awaiting_server).then(|| Request::opaque(self.port)));
+        requests
+    }
+
+    fn read_message(&mut self, bytes: &[u8]) -> ReadResult {
+        match self.state {
+            State::Start => self.detect_protocol(bytes),
+            State::HttpHead => self.read_http_head(bytes),
+            State::HttpChunk => {
+                let (line, line_bytes) = read_until(bytes, "\r\n")?;
+                let size = usize::from_str_radix(line.split(';').next().unwrap_or_default().trim(), 16);
+                let size = size.map_err(|_| ReadError::UnknownProtocol)?;
+                if size == 0 {
+                    self.state = State::HttpTrailer;
+                    return Ok((line_bytes, None));
+                }
+                Ok((size.saturating_add(line_bytes + 2), None))
+            }
+            State::HttpTrailer => {
+                let (line, line_bytes) = read_until(bytes, "\r\n")?;
+                self.state = if line.is_empty() { State::HttpHead } else { State::HttpTrailer };
+                Ok((line_bytes, None))
+            }
+            State::RedisArray => {
+                let (count, line_bytes) = read_redis_length(bytes, '*')?;
+                self.state = if count == 0 { State::RedisArray } else { State::RedisArgument(count, true) };
+                Ok((line_bytes, None))
+            }
+            State::RedisArgument(count, is_command) => {
+                let (size, line_bytes) = read_redis_length(bytes, '$')?;
+                let command = is_command.then(|| read_prefix(&bytes[line_bytes..], size)).transpose()?;
+                self.state = if count == 1 { State::RedisArray } else { State::RedisArgument(count - 1, false) };
+                Ok((size.saturating_add(line_bytes + 2), command.map(Request::redis)))
+            }
+            State::Postgres => self.read_postgres(bytes),
+            State::Mysql => self.read_mysql(bytes),
+            State::Opaque => Err(ReadError::UnknownProtocol),
+        }
+    }
+
+    fn detect_protocol(&mut self, bytes: &[u8]) -> ReadResult {
+        let is_start_of = |method: &&str| bytes.iter().zip(method.as_bytes()).all(|(byte, expected)| byte == expected);
+        self.state = match bytes {
+            [b'*', ..] => State::RedisArray,
+            [0, 0, high, low, code @ ..] if code.len() >= 2 => {
+                // After a refused `SSLRequest`, the caller sends its startup message.
+                self.state = match [code[0], code[1]] {
+                    POSTGRES_NEGOTIATION => State::Start,
+                    [0, 3] => State::Postgres,
+                    _ => return Err(ReadError::UnknownProtocol),
+                };
+                return Ok((usize::from(u16::from_be_bytes([*high, *low])).max(1), None));
+            }
+            [0, ..] if bytes.len() < 6 => return Err(ReadError::Incomplete),
+            _ if HTTP_METHODS.iter().any(is_start_of) => State::HttpHead,
+            _ => return Err(ReadError::UnknownProtocol),
+        };
+        Ok((0, None))
+    }
+
+    fn read_http_head(&mut self, bytes: &[u8]) -> ReadResult {
+        // A connection can switch to another protocol, such as WebSocket.
+        let first_line = read_until(bytes, "\r\n").ok();
+        if !bytes[0].is_ascii_uppercase() || first_line.is_some_and(|(line, _)| !line.contains(" HTTP/1.")) {
+            return Err(ReadError::UnknownProtocol);
+        }
+        let (head, head_bytes) = read_until(bytes, "\r\n\r\n")?;
+        let header = |name: &str| {
+            let mut headers = head.lines().filter_map(|line| line.split_once(':'));
+            headers.find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
+        };
+        let mut words = head.split(' ');
+        let request = Request::http(words.next().unwrap_or_default(), words.next().unwrap_or_default());
+        if header("transfer-encoding").is_some() {
+            self.state = State::HttpChunk;
+            return Ok((head_bytes, Some(request)));
+        }
+        let body_bytes: usize = header("content-length").and_then(|length| length.parse().ok()).unwrap_or(0);
+        Ok((head_bytes.saturating_add(body_bytes), Some(request)))
+    }
+
+    fn read_postgres(&mut self, bytes: &[u8]) -> ReadResult {
+        let (&[tag, length @ ..], rest) = bytes.split_first_chunk::<5>().ok_or(ReadError::Incomplete)?;
+        let body_bytes = (u32::from_be_bytes(length) as usize).checked_sub(4).ok_or(ReadError::UnknownProtocol)?;
+        let mut strings = read_prefix(rest, body_bytes)?.split(|byte| *byte == 0);
+        let (first, second) = (strings.next().unwrap_or_default(), strings.next().unwrap_or_default());
+        let request = match tag {
+            b'Q' => Some(Request::sql(first)),
+            b'P' => {
+                self.remember_statement(first, Request::sql(second));
+                None
+            }
+            // `Bind` has the name of a portal and the name of a statement.
+            b'B' => self.statements.get(second).cloned(),
+            _ => None,
+        };
+        Ok((body_bytes.saturating_add(5), request))
+    }
+
+    fn read_mysql(&mut self, bytes: &[u8]) -> ReadResult {
+        const COM_QUERY: u8 = 0x03;
+        const COM_STMT_PREPARE: u8 = 0x16;
+        const COM_STMT_EXECUTE: u8 = 0x17;
+        const SSL_REQUEST_BYTES: usize = 32;
+        let (&[low, middle, high, number], rest) = bytes.split_first_chunk::<4>().ok_or(ReadError::Incomplete)?;
+        let body_bytes = u32::from_le_bytes([low, middle, high, 0]) as usize;
+        let request = match (number, read_prefix(rest, body_bytes)?) {
+            (1, _) if body_bytes == SSL_REQUEST_BYTES => return Err(ReadError::UnknownProtocol),
+            (0, [COM_QUERY, statement @ ..]) => Some(Request::sql(statement)),
+            (0, [COM_STMT_PREPARE, statement @ ..]) => {
+                self.unnamed_statement = Some(Request::sql(statement));
+                None
+            }
+            (0, [COM_STMT_EXECUTE, id @ ..]) => id.get(..4).and_then(|id| self.statements.get(id)).cloned(),
+            _ => None,
+        };
+        Ok((body_bytes + 4, request))
+    }
+
+    fn remember_statement(&mut self, key: &[u8], statement: Request) {
+        if self.statements.len() >= MAX_STATEMENTS {
+            self.statements.pop_first();
+        }
+        self.statements.insert(key.to_vec(), statement);
+    }
+}
+
+/// Returns the text before `terminator`, and the number of bytes up to the end of the terminator.
+fn read_until(bytes: &[u8], terminator: &str) -> Result<(String, usize), ReadError> {
+    let index = bytes.windows(terminator.len()).position(|window| window == terminator.as_bytes());
+    let index = index.ok_or(ReadError::Incomplete)?;
+    Ok((String::from_utf8_lossy(&bytes[..index]).into_owned(), index + terminator.len()))
+}
+
+/// Reads a line such as `$5`. Returns its number and its length in bytes.
+fn read_redis_length(bytes: &[u8], marker: char) -> Result<(usize, usize), ReadError> {
+    let (line, line_bytes) = read_until(bytes, "\r\n")?;
+    let number = line.strip_prefix(marker).and_then(|digits| digits.parse().ok());
+    Ok((number.ok_or(ReadError::UnknownProtocol)?, line_bytes))
+}
+
+/// Returns the start of a body that has `body_bytes` bytes.
+fn read_prefix(bytes: &[u8], body_bytes: usize) -> Result<&[u8], ReadError> {
+    bytes.get(..body_bytes.min(PREFIX_BYTES)).ok_or(ReadError::Incomplete)
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    /// Asserts that a stream has the expected requests, however it is split into segments.
+    #[track_caller]
+    fn assert_requests(greeting: &[u8], stream: &[u8], expected: &[&str]) {
+        for segment_bytes in [1, 2, 3, 7, 100, stream.len()] {
+            let mut reader = RequestReader::new(1);
+            reader.read_from_server(greeting);
+            let requests = stream.chunks(segment_bytes).flat_map(|segment| reader.read_from_caller(segment));
+            assert_eq!(requests.map(|request| request.name).collect::<Vec<_>>(), expected, "{segment_bytes}");
+        }
+    }
+
+    fn postgres_message(tag: u8, body: &[u8]) -> Vec<u8> {
+        [&[tag][..], &u32::try_from(body.len() + 4).unwrap().to_be_bytes(), body].concat()
+    }
+
+    #[test]
+    fn http_bodies_are_not_requests() {
+        let stream = b"POST /a HTTP/1.1\r\nContent-Length: 19\r\n\r\nGET /b HTTP/1.1\r\n\r\n\
+            PUT /c/1 HTTP/1.1\r\ntransfer-encoding: chunked\r\n\r\n4\r\nGET \r\n0\r\n\r\nGET /d?e HTTP/1.1\r\n\r\n";
+        assert_requests(b"", stream, &["POST /a", "PUT /c/*", "GET /d"]);
+    }
+
+    #[test]
+    fn redis_arguments_are_not_requests() {
+        let stream = b"*1\r\n$5\r\nmulti\r\n*3\r\n$5\r\nLPUSH\r\n$0\r\n\r\n$4\r\n*1\r\n\r\n*1\r\n$4\r\nEXEC\r\n";
+        assert_requests(b"", stream, &["MULTI", "LPUSH", "EXEC"]);
+    }
+
+    #[test]
+    fn a_prepared_postgres_statement_is_a_request_each_time_it_is_bound() {
+        let long_query = [b"UPDATE t SET v = '".as_slice(), &[b'x'; 3 * PREFIX_BYTES], b"'\0"].concat();
+        let stream = [
+            b"\0\0\0\x08\x04\xd2\x16\x2f\0\0\0\x10\0\x03\0\0user\0a\0\0".to_vec(),
+            postgres_message(b'P', b"s1\0commit\0\0\0"),
+            postgres_message(b'Q', &long_query),
+            postgres_message(b'B', b"\0s1\0\0\0"),
+            postgres_message(b'S', b""),
+            postgres_message(b'B', b"\0s1\0\0\0"),
+        ];
+        assert_requests(b"", &stream.concat(), &["UPDATE t", "COMMIT", "COMMIT"]);
+    }
+
+    #[test]
+    fn reads_mysql_queries_and_prepared_statements() {
+        let greeting = b"\x4a\0\0\0\x0a8.0";
+        assert_requests(greeting, b"\x02\0\0\x01\x03a\x09\0\0\0\x03\0\x01COMMIT", &["COMMIT"]);
+        let mut reader = RequestReader::new(3306);
+        reader.read_from_server(greeting);
+        assert_eq!(reader.read_from_caller(b"\x0e\0\0\0\x16DELETE FROM t"), []);
+        reader.read_from_server(b"\x0c\0\0\x01\0\x07\0\0\0");
+        assert_eq!(reader.read_from_caller(b"\x06\0\0\0\x17\x07\0\0\0\0")[0].name, "DELETE t");
+    }
+
+    #[test]
+    fn an_unknown_protocol_has_one_request_per_turn() {
+        let mut reader = RequestReader::new(443);
+        assert_eq!(reader.read_from_caller(b"\x16\x03\x01"), [Request::opaque(443)]);
+        assert_eq!(reader.read_from_caller(b"more"), []);
+        reader.read_from_server(b"response");
+        assert_eq!(reader.read_from_caller(b"next"), [Request::opaque(443)]);
+    }
+
+    proptest! {
+        #[test]
+        fn arbitrary_bytes_never_cause_a_panic(start in 0..5_usize, tail in any::<Vec<Vec<u8>>>()) {
+            let starts: [&[u8]; 5] = [b"", b"*2\r\n$", b"GET / HTTP/1.1\r\n", b"\0\0\0\x08\0\x03\0\0", b"\0\0"];
+            let mut reader = RequestReader::new(1);
+            reader.read_from_caller(starts[start]);
+            for bytes in tail {
+                reader.read_from_caller(&bytes);
+                reader.read_from_server(&bytes);
+            }
+        }
+    }
+}
