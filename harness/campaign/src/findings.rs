@@ -226,6 +226,7 @@ mod tests {
             }],
             families: string_set(families),
             again: None,
+            sometimes: crate::judge::checks::goals::Goals::default(),
         };
         let cell = Cell { system: "s".into(), workload: "w".into(), nemesis: "n".into() };
         RunRecord { number, canary: false, cell, seed: number, ended: RunOutcome::Judged(summary) }

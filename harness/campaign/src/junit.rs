@@ -11,6 +11,7 @@ use super::spec::Spec;
 use super::summary;
 #[doc(hidden)]
 pub use crate::compat::in_junit::*;
+use crate::judge::checks::goals::describe_miss;
 use crate::report::format_count;
 use crate::untrusted::escape_for_file;
 
@@ -227,6 +228,12 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
             (format!("shard {}", outcome.campaign.shard), "Run `netsplit merge` to combine the shards.".into());
         cases.push(TestCase { name, output, status: TestStatus::Passed, simulated_ms: 0 });
     }
+    cases.extend(outcome.never_observed.iter().map(|name| TestCase {
+        name: format!("sometimes: {name}"),
+        output: String::new(),
+        status: TestStatus::Skipped(format!("inconclusive: {}", describe_miss(name))),
+        simulated_ms: 0,
+    }));
     let is_outside_scenarios = |first_run: &FirstRun| outcome.cells.iter().all(|cell| cell.cell != first_run.cell);
     cases.extend(outcome.unfinished.iter().filter(|entry| is_outside_scenarios(&entry.first)).map(|entry| TestCase {
         name: format!("{} in {}", entry.kind, entry.first.cell),

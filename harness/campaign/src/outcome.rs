@@ -20,6 +20,7 @@ use super::tally::Tally;
 #[doc(hidden)]
 pub use crate::compat::in_outcome::*;
 use crate::date;
+use crate::judge::checks::goals::Goals;
 use crate::report::format_count;
 
 /// The value of the `what` field, which identifies the file type of `results.json`.
@@ -79,6 +80,9 @@ pub struct Outcome {
     /// Describes each part of the campaign that ended early, and where it stopped.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub cut_short: Vec<String>,
+    /// The names of the `sometimes` checks and assertions that were true in no run. A single shard has none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) never_observed: Vec<String>,
 }
 
 /// The results for one cell of a campaign.
@@ -171,6 +175,7 @@ struct Totals {
     /// The runs without a verdict, grouped by system name and kind of failure.
     unfinished_groups: BTreeMap<(String, &'static str), UnfinishedRuns>,
     run_count: u64,
+    goals: Goals,
 }
 
 impl Outcome {
@@ -233,6 +238,7 @@ impl Outcome {
             missing: planned_runs.map_or(0, |planned_runs| planned_runs.saturating_sub(totals.run_count)),
             missing_shards: gaps.shards,
             cut_short: gaps.cut_short,
+            never_observed: if spec.shard.is_partial() { Vec::new() } else { totals.goals.missed() },
         };
         super::verdict::set_verdict(&mut outcome);
         Ok(outcome)
@@ -311,6 +317,7 @@ impl Totals {
             determinism: DeterminismCheck::default(),
             unfinished_groups: BTreeMap::new(),
             run_count: 0,
+            goals: Goals::default(),
         };
         for record in journal::records(journal_path)? {
             totals.add(spec, record?);
@@ -342,6 +349,7 @@ impl Totals {
         if is_canary && summary.found.iter().any(|finding| super::canary::is_canary_anomaly(&finding.anomaly)) {
             self.canary.shown += 1;
         }
+        self.goals.merge(&summary.sometimes);
         self.determinism.runs += u64::from(summary.again.is_some());
         if summary.has_digest_mismatch() {
             self.determinism.differing += 1;

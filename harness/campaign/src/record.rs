@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::spec::Cell;
 #[doc(hidden)]
 pub use crate::compat::in_record::*;
+use crate::judge::checks::goals::Goals;
 use crate::judge::signature::Signature;
 use crate::judge::{Overall, total_operations};
 use crate::pipeline::Trial;
@@ -119,6 +120,9 @@ pub struct RunSummary {
     /// The digest from repeating the run in a second process, if the run was repeated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub again: Option<String>,
+    /// Whether the run reached each condition that must be true at least once in the campaign.
+    #[serde(default, skip_serializing_if = "Goals::is_empty")]
+    pub(crate) sometimes: Goals,
 }
 
 /// A finding of a single run. The enclosing record names the system.
@@ -190,6 +194,7 @@ impl RunSummary {
             families: if findings.is_empty() { BTreeSet::new() } else { fault_families(case) },
             found: findings,
             again: None,
+            sometimes: Goals::from_run(&trial.recording),
         }
     }
 

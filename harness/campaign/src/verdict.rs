@@ -6,6 +6,7 @@ use super::known_issues::KnownIssueState;
 use super::outcome::Outcome;
 use super::regressions::RegressionStatus;
 use super::summary;
+use crate::judge::checks::goals::describe_miss;
 use crate::judge::worst_exit_code;
 use crate::report::format_count;
 
@@ -130,6 +131,7 @@ fn inconclusive_reasons(outcome: &Outcome) -> Vec<Reason> {
             ));
         }
     }
+    reasons.extend(outcome.never_observed.iter().map(|name| (2, describe_miss(name))));
     if outcome.missing > 0 {
         reasons.push((2, format!("missing runs: {}", outcome.missing)));
     }

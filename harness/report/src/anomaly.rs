@@ -6,6 +6,7 @@
 use netsplit_checker::finding::{Context, Finding};
 use netsplit_checker::{Evidence, Operation};
 
+use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::formatting;
 use crate::judge::{invariants, monotonic};
@@ -108,6 +109,9 @@ const PROTOCOL_ERROR_TITLE: &str = "Protocol error";
 
 /// Returns a title such as `Lost write: redis-failover dropped an acknowledged write`.
 pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String {
+    if let Some(check) = FailedCheck::from_evidence(context, evidence) {
+        return check.title(context);
+    }
     let system_name = context.case.system.name;
     if let Some(finding) = typed_finding(context, evidence) {
         let title = finding.title(&finding_context(context));
@@ -145,6 +149,9 @@ pub(super) fn found_no_value_after_a_read(context: &ReportContext<'_>, evidence:
 
 /// Describes a violation in complete sentences, without the final period.
 pub(super) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> String {
+    if let Some(check) = FailedCheck::from_evidence(context, evidence) {
+        return check.observed_line(context);
+    }
     if let Some(finding) = typed_finding(context, evidence) {
         return finding.describe(&finding_context(context));
     }

@@ -2,6 +2,7 @@
 
 use netsplit_runtime::system::Level;
 
+use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::{formatting, model};
 use crate::cluster::ProgramCluster;
@@ -31,6 +32,7 @@ const STRICT_SERIALIZABILITY: &str = "strict serializability";
 /// definition.
 const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
     ("agreement", "agreement", "Two nodes never decide the same question differently"),
+    ("always", "violations of the application's rules", "Every `always` rule holds throughout the run"),
     ("answers", "valid responses", "Every request receives a response of the expected type"),
     (
         "auction",
@@ -41,6 +43,7 @@ const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
     ("counter", "counter accuracy", COUNTER_ACCURACY_DEFINITION),
     ("echo", "valid responses", "A node responds with the text that it received"),
     ("election-safety", "election safety", "Each term has at most one leader, which a majority has elected"),
+    ("eventually", "violations of the application's rules", "Every `eventually` rule holds after the faults end"),
     ("every-request-answered", "availability", "Nodes complete requests while no fault is active"),
     ("fencing", "fencing", "Each lock holder gets a higher token, and the storage rejects writes with an older token"),
     ("kafka", "log consistency", "Every acknowledged message has one offset, and consumers see all messages in order"),
@@ -143,6 +146,9 @@ impl Guarantee {
 
 /// Returns the `Expected` line: the guarantee, and whether the system claims it under the faults of the run.
 pub(super) fn expected_line(context: &ReportContext<'_>) -> String {
+    if let Some(check) = FailedCheck::first(context) {
+        return check.expected_line(context);
+    }
     let Guarantee { name, definition: meaning, .. } = Guarantee::for_run(context);
     let system = context.case.system;
     let families = context.fault_families();

@@ -12,6 +12,7 @@
 //! | [`mechanism`], [`model`], [`fixes`] | Build the sections about the cause, the model and possible fixes. |
 //! | [`frequency`], [`statistics`], [`run_setup`], [`glossary`] | Build the remaining sections. |
 //! | `node_states`, `program_cause` | Collect the nodes' states, and describe the cause for real programs. |
+//! | `checks` | Describes an application's rules and their violations. |
 //! | [`fault_analysis`] | Shows which faults the failure needs, based on additional runs. |
 //! | [`value_trace`] | Traces a missing value through the nodes. |
 //! | [`step_conditions`], [`unclaimed_faults`] | Select the failure mode that matches the run. |
@@ -30,6 +31,7 @@ pub mod layout;
 mod anomaly;
 mod availability;
 mod axis;
+mod checks;
 mod child_trace;
 mod clocks;
 mod compat;

@@ -81,6 +81,11 @@ impl TracedMessage<'_> {
         has_match.then(|| self.text())
     }
 
+    /// Returns whether the message contains any of the search terms as a whole word.
+    pub(crate) fn has_word(&self, terms: &SearchTerms<'_>) -> bool {
+        terms.matches_word(self.content) || self.texts.iter().any(|text| terms.matches_word(text.as_bytes()))
+    }
+
     /// Returns the message as readable text, or its size if the format is not recognized.
     pub fn text(&self) -> String {
         if self.is_connection_attempt() {

@@ -1,5 +1,6 @@
 //! Defines the chapters and sections of a report, and their order.
 
+use super::checks::{self, FailedCheck};
 use super::context::ReportContext;
 use super::document::{Block, Chapter, Section};
 use super::{
@@ -20,12 +21,15 @@ pub(super) fn chapters(context: &ReportContext<'_>) -> Vec<Chapter> {
         let visible_count = if evidence.operations.is_empty() { counterexample_sections.len().min(2) } else { 1 };
         let visible_count =
             counterexample_sections.iter().take(visible_count).take_while(|section| section.id != "others").count();
-        let visible_sections: Vec<Section> = counterexample_sections.drain(..visible_count).collect();
+        let mut visible_sections: Vec<Section> = counterexample_sections.drain(..visible_count).collect();
+        visible_sections.extend(FailedCheck::first(context).and_then(|check| check.statements_section(context)));
         chapters.push(Chapter::expanded("what", "What happened", visible_sections));
         chapters.push(Chapter::collapsed("steps", "Step by step", counterexample_sections));
+        detail_sections.extend(checks::rules_section(context));
         detail_sections.extend([verdicts_section, charts_section.collapsed()]);
     } else {
-        chapters.push(Chapter::expanded("what", "What happened", vec![verdicts_section, charts_section]));
+        let sections = [Some(verdicts_section), checks::rules_section(context), Some(charts_section)];
+        chapters.push(Chapter::expanded("what", "What happened", sections.into_iter().flatten().collect()));
     }
     let experiments_section =
         fault_analysis::blocks(context).map(|blocks| Section::new("why", "Which faults matter", blocks));

@@ -238,7 +238,7 @@ fn describe_operation(context: &ReportContext<'_>, operation: &Operation<'_>) ->
 }
 
 /// Describes a fault. A partition is described from the perspective of the most isolated node in `nodes`.
-fn describe_fault(context: &ReportContext<'_>, fault: &FaultWindow, nodes: &[&str]) -> Option<Fact> {
+pub(super) fn describe_fault(context: &ReportContext<'_>, fault: &FaultWindow, nodes: &[&str]) -> Option<Fact> {
     let step = context.case.schedule.iter().find(|step| step.id == fault.step_id)?;
     let targets = message_trace::target_hosts(context, step);
     let (hosts, from, to) = (

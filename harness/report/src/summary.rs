@@ -2,6 +2,7 @@
 
 use netsplit_runtime::catalog::DeliberateBug;
 
+use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::mechanism::{self, Cause};
 use super::{child_trace, fault_analysis, fixes, formatting, guarantee, headline, program_cause, value_trace};
@@ -32,6 +33,10 @@ pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
 /// Returns the lines that explain a failure.
 fn explanation_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     let mut lines = vec![("Trigger", fault_analysis::trigger(context))];
+    if let Some(check) = FailedCheck::first(context) {
+        lines.extend(check.cause_line(context).map(|cause| ("Cause", cause)));
+        return lines;
+    }
     lines.extend(value_trace::last_error(context).map(|error| ("Error", error)));
     let (bug, known_cause) = (mechanism::deliberate_bug(context), mechanism::find_cause(context));
     let design_cause = match (bug, &known_cause) {

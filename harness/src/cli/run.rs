@@ -18,6 +18,8 @@ use serde_json::json;
 
 use crate::capsule::{self, Capsule, Reports};
 use crate::cluster::ProgramCluster;
+use crate::judge::checks::describe;
+use crate::judge::checks::goals::{Goals, describe_miss};
 use crate::judge::coverage::Coverage;
 use crate::judge::misconfiguration_hint::misconfiguration_hint;
 use crate::judge::signature::Signature;
@@ -90,8 +92,12 @@ pub(super) struct FinishedRun {
     pub(super) results: Results,
     pub(super) dir: PathBuf,
     coverage: Coverage,
+    /// The conditions that must be true in at least one run of the batch.
+    goals: Goals,
     /// Lines that describe the client load of this seed.
     load_description: Vec<String>,
+    /// A line that states how long the `eventually` checks took to hold.
+    convergence: Option<String>,
     /// A troubleshooting hint, if the history suggests that the test is misconfigured.
     pub(super) hint: Option<&'static str>,
     /// The complete run, retained only if it is the first run with one of its findings. It is used for shrinking and
@@ -194,6 +200,7 @@ impl Batch<'_> {
         .print();
         super::update_index(out)?;
         let coverage_unmet = report_coverage(&finished_runs, *coverage_required);
+        let coverage_unmet = report_goals(&finished_runs, seed_count) || coverage_unmet;
         if interrupt::stop_requested() && !skipped_seeds.is_empty() {
             return Err(interrupt::skipped_seeds_error(&skipped_seeds));
         }
@@ -302,8 +309,10 @@ fn run_seed(
     let hint = misconfiguration_hint(&trial.recording.history).filter(|_| trial.results.was_checked());
     let (load_description, case, results) =
         (source.describe_load(&trial.case), trial.case.clone(), trial.results.clone());
+    let goals = Goals::from_run(&trial.recording);
+    let convergence = describe::convergence(trial.recording.checks(), !case.schedule.is_empty());
     let trial = Some(trial).filter(|trial| !trial.signatures().is_empty());
-    Ok(FinishedRun { case, results, dir, coverage, load_description, hint, trial })
+    Ok(FinishedRun { case, results, dir, coverage, goals, load_description, convergence, hint, trial })
 }
 
 /// Saves the log of a run that did not finish to its directory, and returns the corresponding error.
@@ -385,6 +394,7 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
     );
     lines.extend(run.load_description.iter().cloned());
     lines.extend(describe_seed_settings(&run.case));
+    lines.extend(run.convergence.clone());
     if let Some((checker, evidence)) = results.evidence().next() {
         let key_suffix = if evidence.key.is_empty() { String::new() } else { format!(" on {}", evidence.key) };
         lines.push(format!("the {checker} checker found an anomaly: {}{key_suffix}", evidence.anomaly));
@@ -458,4 +468,20 @@ fn report_coverage(finished_runs: &[FinishedRun], require_coverage: bool) -> boo
         "inconclusive: --require-coverage was not met; run more seeds or choose faults that reach the missing targets",
     );
     true
+}
+
+/// Prints the `sometimes` conditions that no run observed. Returns `true` if they make the batch inconclusive, which is
+/// never the case for a single seed.
+fn report_goals(finished_runs: &[FinishedRun], seed_count: u64) -> bool {
+    let mut goals = Goals::default();
+    finished_runs.iter().filter(|run| run.results.was_checked()).for_each(|run| goals.merge(&run.goals));
+    let missed_goals = goals.missed();
+    let label = if seed_count > 1 { "inconclusive:" } else { "note   " };
+    for name in missed_goals.iter().take(MAX_LISTED_TARGETS) {
+        print_info(&format!("{label} {}", describe_miss(name)));
+    }
+    if missed_goals.len() > MAX_LISTED_TARGETS {
+        print_info(&format!("{label} {} conditions in total were never observed", missed_goals.len()));
+    }
+    seed_count > 1 && !missed_goals.is_empty()
 }

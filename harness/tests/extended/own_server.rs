@@ -4,6 +4,7 @@
 
 mod application_faults;
 mod availability;
+mod checks;
 mod client_programs;
 mod compose;
 mod faults;

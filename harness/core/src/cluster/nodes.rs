@@ -4,6 +4,7 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 
 use super::ProgramCluster;
+use super::application::command::UserCommand;
 use super::application::service::Service;
 use super::node_program::node_address;
 use super::template::NodeContext;
@@ -95,7 +96,8 @@ impl ProgramCluster {
         let fault_commands = self.application.fault_commands.values();
         let fault_commands = fault_commands.flat_map(|command| [&command.run].into_iter().chain(&command.heal));
         let version_commands = self.application.versions.values().flat_map(|version| &version.command);
-        commands.extend(fault_commands.chain(version_commands).map(super::application::command::UserCommand::argv));
+        commands.extend(fault_commands.chain(version_commands).map(UserCommand::argv));
+        commands.extend(self.application.checks().flat_map(|(_, _, check)| check.commands()).map(UserCommand::argv));
         commands
     }
 

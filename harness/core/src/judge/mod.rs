@@ -4,6 +4,8 @@
 mod accesses;
 mod actions;
 mod availability;
+#[doc(hidden)]
+pub mod checks;
 mod child_exits;
 pub mod convergence;
 pub mod coverage;
@@ -172,6 +174,7 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
     let oversized_response_reason =
         settings.diagnoses_config.then(|| misconfiguration::find_oversized_response(case, recording)).flatten();
     let action_outcomes = actions::ActionOutcomes::from_run(case, recording);
+    let check_error = checks::find_misconfiguration(recording);
     let setup_error = oversized_response_reason
         .clone()
         .or_else(|| action_outcomes.as_ref()?.setup_error())
@@ -184,6 +187,7 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
             Some(NodeFailure { node, text, .. }) => format!("{reason}. Node {node} {text}"),
             None => reason + &misconfiguration::most_frequent_log_error(&recording.log),
         });
+    let setup_error = check_error.clone().or(setup_error);
     if let Some(reason) = setup_error.as_ref().filter(|_| settings.diagnoses_config) {
         verdicts = vec![CheckerResult {
             checker: SETUP_CHECKER.into(),
@@ -206,8 +210,11 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
         verdicts.extend(result.map(|result| CheckerResult { checker: "no-panic".into(), ..result }));
     }
     let fatal_error = recording.panicked.as_ref().and_then(|panic| protocol?.node_error(panic, recording.simulated));
-    if let Some(panicked) = recording.panicked.as_ref().filter(|_| fatal_error.is_none()) {
+    if let Some(panicked) = recording.panicked.as_ref().filter(|_| fatal_error.is_none() && check_error.is_none()) {
         verdicts.push(CheckerResult { checker: "no-panic".into(), verdict: early_end_verdict(panicked) });
+    }
+    if setup_error.is_none() {
+        verdicts.extend(checks::check_records(recording, !case.schedule.is_empty()));
     }
     // Invariants between nodes are only required to hold under faults that the system claims to tolerate.
     if !case.has_unclaimed_faults() {

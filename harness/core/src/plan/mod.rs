@@ -256,6 +256,8 @@ impl Plan {
         let timeouts_ms = timeouts_ms.saturating_add(self.max_action_ms().saturating_mul(3 + reads_per_client as u64));
         let retries_ms =
             (self.finale_nodes.len() as u64).saturating_mul(self.deadline_ms.saturating_add(FINAL_READ_RETRY_MS));
+        let check_time = self.cluster.as_ref().map(|cluster| cluster.application.max_check_time()).unwrap_or_default();
+        let timeouts_ms = timeouts_ms.saturating_add(u64::try_from(check_time.as_millis()).unwrap_or(u64::MAX));
         (self.settled_ms() + self.recovery_ms).saturating_add(timeouts_ms).saturating_add(retries_ms)
     }
 

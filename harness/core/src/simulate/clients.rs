@@ -119,6 +119,7 @@ pub(crate) fn start_clients(
         for task in tasks {
             task.await?;
         }
+        super::checks::finish().await;
         Ok(())
     });
 }

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `shared_history` | Writes the history, using a single event counter |
 //! | `clients` | The client tasks, which run scripts and then final reads |
+//! | `checks` | The host that evaluates an application's checks |
 //! | `hosts` | The nodes, Redis and their simulated machines |
 //! | `main_loop` | Steps the simulation, and starts and ends faults between steps |
 //! | `supervisor` | Restarts processes that exit on their own |
@@ -18,6 +19,8 @@
 //! | [`exec`] | Runs additional commands, such as the checks of an application |
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
 
+#[doc(hidden)]
+pub mod checks;
 pub mod direct;
 pub mod exec;
 pub mod observed_calls;
@@ -108,6 +111,7 @@ fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording
             let mut sim = build_sim(case);
             hosts.start(&mut sim, case);
             clients::start_clients(&mut sim, case, &hosts, &history_writer, &tracker);
+            checks::start(&mut sim, case, &hosts, &history_writer);
             set_latencies(&sim, case);
             let injector = Injector::new(case.cluster(), link_latencies_ms(case), hosts, impacts.clone());
             main_loop::run_main_loop(&mut sim, case, injector, programs.as_ref(), &supervisor, &history_writer)

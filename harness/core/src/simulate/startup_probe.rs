@@ -35,18 +35,23 @@ pub(super) struct MeasuredStartup {
 /// Runs a case without faults, and returns the recording together with the case as it really ran.
 ///
 /// If the config's startup time has not been measured yet, the returned case has the measured time in its plan and in
-/// its config. Otherwise, this function is equivalent to [`super::run`].
+/// its config. Otherwise, this function is equivalent to [`super::run`]. No check is evaluated.
 pub(crate) fn run(case: &Case) -> Result<(Case, Recording), SimulationError> {
     if !case.plan.cluster.as_ref().is_some_and(|cluster| cluster.application.measure_startup) {
-        return Ok((case.clone(), super::run(case)?));
+        return Ok((case.clone(), super::on_run_thread(|| run_without_checks(case))?));
     }
     let (recording, measurement) = super::on_run_thread(|| {
         IS_ACTIVE.set(true);
-        (super::run_on_current_thread(case, &log::Log::default()), MEASUREMENT.take())
+        (run_without_checks(case), MEASUREMENT.take())
     });
     let recording = recording?;
     let measured_case = measurement.and_then(|measurement| case.with_plan(measurement.apply(&case.plan)).ok());
     Ok((measured_case.unwrap_or_else(|| case.clone()), recording))
+}
+
+fn run_without_checks(case: &Case) -> Result<Recording, SimulationError> {
+    super::checks::disable();
+    super::run_on_current_thread(case, &log::Log::default())
 }
 
 /// Returns whether the run on this thread is a probe.

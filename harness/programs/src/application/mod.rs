@@ -1,6 +1,7 @@
 //! Reads, validates and runs the parts of a config that describe an application.
 
 pub(crate) mod actions;
+mod checks;
 pub mod compose;
 pub(crate) mod faults;
 pub mod images;

@@ -55,7 +55,7 @@ mod real_time;
 mod request_checks;
 mod requester;
 pub mod route;
-mod selector;
+pub(crate) mod selector;
 mod single_object;
 mod system;
 #[cfg(test)]

@@ -22,7 +22,7 @@ pub(super) fn select_value(request: &Request, response: Json, key: &str, is_list
 
 /// Applies `selector` to a response. The selector is either a JSON pointer (RFC 6901) or a text pattern that contains
 /// `{value}`.
-pub(super) fn apply_selector(selector: &str, key: &str, response: Json, is_list: bool) -> Result<Json, CallError> {
+pub(crate) fn apply_selector(selector: &str, key: &str, response: Json, is_list: bool) -> Result<Json, CallError> {
     let expanded_selector = selector.replace("{key}", key);
     let Some((prefix, suffix)) = expanded_selector.split_once(VALUE_PLACEHOLDER) else {
         let json = parse_embedded_json(response)?;

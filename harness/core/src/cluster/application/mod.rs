@@ -5,6 +5,7 @@
 pub mod action_record;
 pub mod actions;
 pub mod calls;
+pub mod checks;
 pub mod command;
 pub mod faults;
 mod known_servers;
@@ -17,6 +18,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use actions::Action;
+use checks::Check;
 use service::Service;
 
 /// The services, actions and checks of an application.
@@ -47,6 +49,15 @@ pub struct Application {
     /// The named values that all actions can use.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub values: BTreeMap<String, serde_json::Value>,
+    /// The rules that must hold throughout a run, keyed by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub always: BTreeMap<String, Check>,
+    /// The rules that must become true after the faults have ended, keyed by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub eventually: BTreeMap<String, Check>,
+    /// The conditions that must be true at least once in a batch of runs, keyed by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub sometimes: BTreeMap<String, Check>,
     /// The services whose processes no generated fault stops.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub never_crash: Vec<String>,
@@ -63,11 +74,14 @@ impl Application {
     pub const KEYS: &[&str] = &[
         // Keep this list sorted.
         "actions",
+        "always",
         "client_service",
         "client_setup",
+        "eventually",
         "fault_commands",
         "never_crash",
         "setup",
+        "sometimes",
         "values",
         "versions",
     ];

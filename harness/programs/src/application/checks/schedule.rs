@@ -1,0 +1,287 @@
+//! Decides when each check is evaluated, and when a result is a violation.
+//!
+//! 1. From the start of the main phase, `always` and `sometimes` checks are evaluated at intervals. `eventually` checks
+//!    are only tried, so that a mistake in a query shows early.
+//! 2. After the main phase, each `eventually` check is polled until it holds or its time limit has passed.
+//! 3. A check can hold only because work is still pending. Once no check is pending and the workload has finished, the
+//!    checks that hold are therefore evaluated again after a delay. A check that no longer holds returns to step 2.
+//! 4. The `always` and `sometimes` checks are evaluated a last time.
+
+#[cfg(test)]
+mod tests;
+
+use std::time::Duration;
+
+use futures::future::try_join_all;
+use netsplit_core::cluster::application::checks::Check;
+use netsplit_core::recording::checks::{
+    CheckKind, CheckRecord, CheckViolation, Inconclusive, Mismatch, Observation, record_check,
+};
+use tokio::time::{Instant, sleep, sleep_until};
+
+use super::{ErrorKind, Evaluate, EvaluationError, Outcome};
+
+/// The delay before the `eventually` checks that hold are evaluated again.
+const CONFIRMATION_DELAY: Duration = Duration::from_secs(5);
+
+/// The shortest delays between two evaluations of a pending check that sends requests, and of one that runs commands.
+const MIN_POLL_DELAY: Duration = Duration::from_millis(250);
+const MIN_COMMAND_POLL_DELAY: Duration = Duration::from_secs(2);
+
+/// The longest delay between two evaluations of a pending check, unless its time limit is much longer.
+const MAX_POLL_DELAY: Duration = Duration::from_secs(15);
+
+/// The time for which the last evaluation of an `always` check is retried, so that a service can finish restarting.
+const FINAL_RETRY_TIME: Duration = Duration::from_mins(1);
+
+/// The time for which a query is retried after the main phase if a working service has rejected every attempt.
+const REJECTED_RETRY_TIME: Duration = Duration::from_secs(10);
+
+/// The phases of a run, as times since `origin`.
+pub(super) struct Timeline<'t> {
+    pub(super) origin: Instant,
+    /// The start of the main phase.
+    pub(super) start: Duration,
+    pub(super) first_fault: Option<Duration>,
+    /// The end of the main phase, by which every fault has ended.
+    pub(super) end: Duration,
+    pub(super) is_workload_finished: &'t dyn Fn() -> bool,
+}
+
+impl Timeline<'_> {
+    fn now(&self) -> Duration {
+        self.origin.elapsed()
+    }
+
+    fn has_fault_started(&self) -> bool {
+        self.first_fault.is_some_and(|start| start <= self.now())
+    }
+
+    async fn sleep_until(&self, time: Duration) {
+        sleep_until(self.origin + time).await;
+    }
+}
+
+/// A check and its results so far.
+pub(super) struct Monitor<'c> {
+    check: &'c Check,
+    evaluator: Box<dyn Evaluate + 'c>,
+    record: CheckRecord,
+    /// Whether any attempt has produced a result, including the trial of an `eventually` check.
+    has_worked: bool,
+    /// Whether the time limit was restarted because the check stopped holding.
+    has_restarted: bool,
+}
+
+/// The result of an attempt. The error is the message of a misconfigured check, which ends the run.
+type Attempt = Result<Result<Outcome, EvaluationError>, String>;
+
+/// Evaluates the checks until all are decided, and records their results.
+pub(super) async fn run(monitors: &mut [Monitor<'_>], timeline: &Timeline<'_>) -> Result<(), String> {
+    monitors.iter().for_each(|monitor| record_check(&monitor.record));
+    timeline.sleep_until(timeline.start).await;
+    let (mut eventual, mut continuous): (Vec<_>, Vec<_>) =
+        monitors.iter_mut().partition(|monitor| monitor.record.kind == CheckKind::Eventually);
+    let poll_forever = async {
+        try_join_all(continuous.iter_mut().map(|monitor| monitor.poll(timeline))).await?;
+        std::future::pending::<Result<(), String>>().await
+    };
+    tokio::select! {
+        biased;
+        result = poll_forever => result?,
+        result = settle(&mut eventual, timeline) => result?,
+    }
+    try_join_all(continuous.iter_mut().map(|monitor| monitor.evaluate_at_end(timeline))).await?;
+    for monitor in monitors.iter_mut().filter(|monitor| !monitor.is_decided()) {
+        monitor.record.inconclusive = monitor.evaluator.action_without_ids().map(Inconclusive::NothingAcknowledged);
+        record_check(&monitor.record);
+    }
+    Ok(())
+}
+
+/// Decides the `eventually` checks. Returns only after the workload has finished.
+async fn settle(monitors: &mut [&mut Monitor<'_>], timeline: &Timeline<'_>) -> Result<(), String> {
+    tokio::select! {
+        biased;
+        () = timeline.sleep_until(timeline.end) => {}
+        result = try_join_all(monitors.iter_mut().map(|monitor| monitor.try_early())) => drop(result?),
+    }
+    timeline.sleep_until(timeline.end).await;
+    try_join_all(monitors.iter_mut().map(|monitor| monitor.wait_until_true(timeline))).await?;
+    while !(timeline.is_workload_finished)() {
+        sleep(MIN_POLL_DELAY).await;
+    }
+    while monitors.iter().any(|monitor| !monitor.is_decided()) {
+        sleep(CONFIRMATION_DELAY).await;
+        let undecided = monitors.iter_mut().filter(|monitor| !monitor.is_decided());
+        let held_at_once = try_join_all(undecided.map(|monitor| monitor.wait_until_true(timeline))).await?;
+        if held_at_once.into_iter().all(|held| held) {
+            break;
+        }
+    }
+    Ok(())
+}
+
+impl<'c> Monitor<'c> {
+    pub(super) fn new(kind: CheckKind, name: &str, check: &'c Check, evaluator: Box<dyn Evaluate + 'c>) -> Monitor<'c> {
+        Monitor { check, evaluator, record: CheckRecord::new(kind, name), has_worked: false, has_restarted: false }
+    }
+
+    /// Returns whether further evaluations cannot change the result.
+    fn is_decided(&self) -> bool {
+        let CheckRecord { kind, last_held_at, violation, inconclusive, .. } = &self.record;
+        violation.is_some() || inconclusive.is_some() || (*kind == CheckKind::Sometimes && last_held_at.is_some())
+    }
+
+    fn runs_commands(&self) -> bool {
+        self.check.commands().next().is_some()
+    }
+
+    async fn attempt(&mut self) -> Attempt {
+        let evaluation = self.evaluator.evaluate().await;
+        match &evaluation {
+            Ok(_) => self.has_worked = true,
+            // A query that has worked before is not misconfigured. The application may have changed its schema.
+            Err(error) if error.kind == ErrorKind::Misconfigured && !self.has_worked => {
+                self.record.inconclusive = Some(Inconclusive::Misconfigured(error.message.clone()));
+                record_check(&self.record);
+                return Err(error.message.clone());
+            }
+            Err(_) => self.record.error_count += 1,
+        }
+        Ok(evaluation)
+    }
+
+    fn count(&mut self, timeline: &Timeline<'_>, holds: bool) {
+        self.record.count_evaluation(timeline.now(), holds);
+        record_check(&self.record);
+    }
+
+    fn fail(&mut self, timeline: &Timeline<'_>, observation: Observation) {
+        let violation = CheckViolation { at: timeline.now(), last_held_at: self.record.last_held_at, observation };
+        self.record.violation = Some(violation).filter(|_| self.record.kind != CheckKind::Sometimes);
+        self.count(timeline, false);
+    }
+
+    fn give_up(&mut self, error: EvaluationError) {
+        let reason = if self.has_worked { Inconclusive::NotEvaluatedAtEnd } else { Inconclusive::NeverEvaluated };
+        self.record.inconclusive = Some(reason(error.message));
+        record_check(&self.record);
+    }
+
+    /// Returns whether waiting is unlikely to fix `error`, because the service works and has never accepted the query.
+    fn is_hopeless(&self, error: &EvaluationError, waiting_time: Duration) -> bool {
+        !self.has_worked && error.kind != ErrorKind::Unavailable && waiting_time >= REJECTED_RETRY_TIME
+    }
+
+    /// Evaluates an `always` or `sometimes` check at intervals until it is decided.
+    async fn poll(&mut self, timeline: &Timeline<'_>) -> Result<(), String> {
+        while !self.is_decided() {
+            match self.attempt().await? {
+                Ok(Outcome::Holds) => self.count(timeline, true),
+                Ok(Outcome::FailsUnlessDisturbed(_)) if timeline.has_fault_started() => {}
+                Ok(Outcome::Fails(observation) | Outcome::FailsUnlessDisturbed(observation)) => {
+                    self.fail(timeline, *observation)
+                }
+                Err(_) => {}
+            }
+            // The application becomes idle after the main phase, so the interval can grow.
+            sleep(self.check.interval().max(timeline.now().saturating_sub(timeline.end) / 2)).await;
+        }
+        Ok(())
+    }
+
+    /// Evaluates an `always` or `sometimes` check on the final state.
+    async fn evaluate_at_end(&mut self, timeline: &Timeline<'_>) -> Result<(), String> {
+        let start_time = timeline.now();
+        while !self.is_decided() {
+            let waiting_time = timeline.now().saturating_sub(start_time);
+            let is_last_attempt = waiting_time >= FINAL_RETRY_TIME;
+            let is_sometimes = self.record.kind == CheckKind::Sometimes;
+            match self.attempt().await? {
+                Ok(Outcome::Holds) => {
+                    self.count(timeline, true);
+                    break;
+                }
+                Ok(Outcome::FailsUnlessDisturbed(_))
+                    if timeline.has_fault_started() && !is_last_attempt && !is_sometimes => {}
+                Ok(Outcome::Fails(observation) | Outcome::FailsUnlessDisturbed(observation)) => {
+                    self.fail(timeline, *observation);
+                    break;
+                }
+                Err(_) if is_sometimes && self.has_worked => break,
+                Err(error) if is_last_attempt || self.is_hopeless(&error, waiting_time) => {
+                    self.give_up(error);
+                    break;
+                }
+                Err(_) => {}
+            }
+            sleep(self.poll_delay(waiting_time)).await;
+        }
+        Ok(())
+    }
+
+    /// Sends the queries of an `eventually` check until they work once, and ignores the result. Commands are not tried,
+    /// because they are expensive and may assume that the faults have ended.
+    async fn try_early(&mut self) -> Result<(), String> {
+        while !self.runs_commands() && self.attempt().await?.is_err() {
+            sleep(Duration::from_secs(1)).await;
+        }
+        Ok(())
+    }
+
+    /// Returns the delay before the next evaluation, which grows with the time spent waiting.
+    fn poll_delay(&self, waiting_time: Duration) -> Duration {
+        let max_delay = MAX_POLL_DELAY.max(self.check.time_limit() / 20);
+        let is_expensive = self.runs_commands() || self.check.for_each.is_some();
+        let delay = if is_expensive { waiting_time } else { waiting_time / 3 };
+        delay.clamp(if self.runs_commands() { MIN_COMMAND_POLL_DELAY } else { MIN_POLL_DELAY }, max_delay)
+    }
+
+    /// Polls an `eventually` check until it holds or is decided. Returns whether it held at the first attempt.
+    async fn wait_until_true(&mut self, timeline: &Timeline<'_>) -> Result<bool, String> {
+        let (start_time, time_limit) = (timeline.now(), self.check.time_limit());
+        let mut deadline = timeline.end + time_limit;
+        let mut is_first_attempt = true;
+        loop {
+            let attempt_time = timeline.now();
+            let mut evaluation = self.attempt().await?;
+            // The first request on a connection fails if the service has restarted since the last request.
+            if !self.runs_commands() && evaluation.as_ref().is_err_and(|error| error.kind == ErrorKind::Unavailable) {
+                evaluation = self.attempt().await?;
+            }
+            // Pending work can make a check false for a moment after it has held, so the time limit starts again once.
+            if evaluation != Ok(Outcome::Holds) && self.record.held_since.take().is_some() && !self.has_restarted {
+                self.has_restarted = true;
+                deadline = deadline.max(attempt_time + time_limit);
+            }
+            let (is_late, waiting_time) = (attempt_time >= deadline, attempt_time.saturating_sub(start_time));
+            match evaluation {
+                Ok(Outcome::Holds) => {
+                    self.count(timeline, true);
+                    return Ok(is_first_attempt);
+                }
+                Ok(Outcome::Fails(observation) | Outcome::FailsUnlessDisturbed(observation)) if is_late => {
+                    self.fail(timeline, *observation);
+                }
+                Ok(_) => self.count(timeline, false),
+                Err(EvaluationError { kind, query, message })
+                    if is_late && self.has_worked && kind != ErrorKind::Undecided =>
+                {
+                    let mismatch = Mismatch::Unavailable(message);
+                    self.fail(
+                        timeline,
+                        Observation { query, node: None, key: None, mismatch, identifiers: Vec::new() },
+                    );
+                }
+                Err(error) if is_late || self.is_hopeless(&error, waiting_time) => self.give_up(error),
+                Err(_) => {}
+            }
+            if self.is_decided() {
+                return Ok(false);
+            }
+            is_first_attempt = false;
+            timeline.sleep_until(deadline.min(timeline.now() + self.poll_delay(waiting_time))).await;
+        }
+    }
+}

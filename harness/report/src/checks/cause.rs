@@ -1,0 +1,159 @@
+//! Builds the `Cause` line of a failed check.
+//!
+//! netsplit cannot look inside a real program, so the line lists recorded facts in chronological order: the operations
+//! and the requests between services that mention the offending row, and the faults.
+
+use std::time::Duration;
+
+use netsplit_checker::{Operation, Outcome};
+
+use super::FailedCheck;
+use super::statements::{self, Statement};
+use crate::context::{FaultWindow, ReportContext};
+use crate::formatting::{self, format_timestamp};
+use crate::judge::checks::describe::code;
+use crate::message_trace::DeliveryOutcome;
+use crate::program_cause;
+use crate::recording::checks::Mismatch;
+
+/// The maximum number of faults that the line describes.
+const MAX_FAULTS: usize = 2;
+
+/// The maximum number of operations that the line describes one by one.
+const MAX_OPERATIONS: usize = 3;
+
+/// The maximum number of requests that are compared with all other requests.
+const MAX_CANDIDATES: usize = 100;
+
+/// A timestamp and a sentence.
+type Fact = (Duration, String);
+
+/// Returns the `Cause` line, or `None` if there are no facts.
+pub(super) fn cause_line(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Option<String> {
+    let operations: Vec<&Operation<'_>> =
+        check.evidence.operations.iter().filter_map(|index| context.operation(*index)).collect();
+    let statements = statements::find(context, check);
+    let mut facts = operation_facts(&operations, check);
+    facts.extend(fault_facts(context, check, &operations));
+    let repetition = matches!(check.mismatch(), Mismatch::Duplicates(_)).then(|| repeated_request(&statements, check));
+    facts.extend(
+        repetition
+            .flatten()
+            .or_else(|| lost_request(&statements))
+            .or_else(|| matches!(check.mismatch(), Mismatch::Ids { .. }).then(|| last_request(&statements, check))?),
+    );
+    facts.sort_by_key(|(at, _)| *at);
+    (!facts.is_empty()).then(|| facts.into_iter().map(|(_, sentence)| sentence).collect::<Vec<_>>().join(" "))
+}
+
+/// Describes the operations if there are few, and names the last two acknowledged operations that overlapped.
+fn operation_facts(operations: &[&Operation<'_>], check: FailedCheck<'_>) -> Vec<Fact> {
+    let mut facts: Vec<Fact> = Vec::new();
+    if operations.len() <= MAX_OPERATIONS {
+        facts.extend(operations.iter().map(|operation| describe_operation(operation)));
+    }
+    let acknowledged = || operations.iter().rev().filter(|operation| formatting::is_ok(operation));
+    let overlap = acknowledged().find_map(|later| {
+        let overlaps = |earlier: &&&Operation<'_>| {
+            earlier.index() < later.index() && earlier.completion.is_some_and(|end| end.index > later.index())
+        };
+        Some((acknowledged().find(overlaps)?, later))
+    });
+    facts.extend(overlap.map(|(earlier, later)| {
+        let sentence = format!(
+            "#{} ({}) and #{} ({}) both mention {}. They ran concurrently at {}, and both succeeded.",
+            earlier.index(),
+            code(earlier.f()),
+            later.index(),
+            code(later.f()),
+            code(&check.evidence.key),
+            format_timestamp(later.invocation.time)
+        );
+        (later.invocation.time, sentence)
+    }));
+    facts
+}
+
+fn describe_operation(operation: &Operation<'_>) -> Fact {
+    let (name, start_time) = (format!("#{} ({})", operation.index(), code(operation.f())), operation.invocation.time);
+    match (operation.outcome(), operation.completion) {
+        (Outcome::Ok(_), Some(end)) => {
+            (end.time, format!("{name} was acknowledged at {}.", format_timestamp(end.time)))
+        }
+        (Outcome::Fail, Some(end)) => {
+            (end.time, format!("{name} was refused or failed at {}.", format_timestamp(end.time)))
+        }
+        _ => (start_time, format!("{name} started at {}, and its outcome is unknown.", format_timestamp(start_time))),
+    }
+}
+
+/// Describes the effective faults before the violation. With many faults, only those near the operations are described.
+fn fault_facts(context: &ReportContext<'_>, check: FailedCheck<'_>, operations: &[&Operation<'_>]) -> Vec<Fact> {
+    let mut faults: Vec<FaultWindow> =
+        context.faults().filter(|fault| fault.is_effective && fault.start_time <= check.violation.at).collect();
+    if faults.len() > MAX_FAULTS {
+        let Some(first_operation) = operations.first() else { return Vec::new() };
+        faults.retain(|fault| fault.end_time >= first_operation.invocation.time);
+    }
+    let mut facts: Vec<Fact> =
+        faults.iter().take(MAX_FAULTS).filter_map(|fault| program_cause::describe_fault(context, fault, &[])).collect();
+    facts.extend(faults.get(MAX_FAULTS).map(|fault| {
+        (fault.start_time, format!("{} followed.", formatting::format_count(faults.len() - MAX_FAULTS, "more fault")))
+    }));
+    facts
+}
+
+fn has_arrived(outcome: DeliveryOutcome) -> bool {
+    matches!(outcome, DeliveryOutcome::Arrived(_) | DeliveryOutcome::Delayed(_))
+}
+
+fn is_same_request(first: &Statement<'_>, second: &Statement<'_>) -> bool {
+    (first.to, &first.text) == (second.to, &second.text)
+}
+
+/// Describes a request that reached the node of the check twice, which can explain a duplicate on that node.
+fn repeated_request(statements: &[Statement<'_>], check: FailedCheck<'_>) -> Option<Fact> {
+    let node = check.violation.observation.node.as_deref()?;
+    let delivered: Vec<&Statement<'_>> =
+        statements.iter().filter(|statement| statement.to == node && has_arrived(statement.outcome)).collect();
+    let (first, second) = delivered.iter().enumerate().take(MAX_CANDIDATES).find_map(|(position, second)| {
+        Some((delivered[..position].iter().find(|first| is_same_request(first, second))?, second))
+    })?;
+    let sentence = format!(
+        "{} sent {} to {} at {}, and {} sent the same request again at {}.",
+        first.from,
+        code(&first.text),
+        first.to,
+        format_timestamp(first.sent_at),
+        second.from,
+        format_timestamp(second.sent_at)
+    );
+    Some((second.sent_at, sentence))
+}
+
+/// Describes the last request that a fault kept from its receiver, unless the same request arrived later.
+fn lost_request(statements: &[Statement<'_>]) -> Option<Fact> {
+    let was_repeated = |position: usize| {
+        let (lost, later_statements) = (&statements[position], &statements[position + 1..]);
+        later_statements.iter().any(|later| has_arrived(later.outcome) && is_same_request(lost, later))
+    };
+    let is_lost = |position: &usize| statements[*position].outcome == DeliveryOutcome::Lost;
+    let position =
+        (0..statements.len()).rev().filter(is_lost).take(MAX_CANDIDATES).find(|position| !was_repeated(*position))?;
+    let Statement { sent_at, from, to, text, .. } = &statements[position];
+    let sentence =
+        format!("{from} sent {} to {to} at {}, but a fault blocked it.", code(text), format_timestamp(*sent_at));
+    Some((*sent_at, sentence))
+}
+
+/// Describes the last request that mentions the offending ID, which shows how far the work got.
+fn last_request(statements: &[Statement<'_>], check: FailedCheck<'_>) -> Option<Fact> {
+    let Statement { sent_at, from, to, text, .. } = statements.last()?;
+    let sentence = format!(
+        "The last recorded request between services that mentions {} went from {from} to {to} at {}: {}.",
+        code(&check.evidence.key),
+        format_timestamp(*sent_at),
+        code(text)
+    );
+    Some((*sent_at, sentence))
+}

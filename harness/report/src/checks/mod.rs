@@ -1,0 +1,165 @@
+//! The parts of a report that describe an application's checks: the title, the summary lines and the table of rules.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `cause` | Builds the `Cause` line from recorded facts. |
+//! | `statements` | Finds the requests between services that mention the offending row. |
+
+mod cause;
+mod statements;
+
+use netsplit_checker::Evidence;
+use netsplit_core::cluster::application::checks::{Check, Condition};
+
+use super::context::ReportContext;
+use super::document::{Block, Section};
+use super::formatting;
+use super::table::captioned::CaptionedTable;
+use crate::judge::checks::describe::{self, code};
+use crate::judge::checks::{checker_name, find_violation};
+use crate::recording::checks::{CheckKind, CheckRecord, CheckViolation, Mismatch};
+
+/// The maximum number of rows in the table of rules.
+const MAX_RULES: usize = 50;
+
+/// A failed check, together with the evidence that reports it.
+#[derive(Clone, Copy)]
+pub(crate) struct FailedCheck<'a> {
+    record: &'a CheckRecord,
+    violation: &'a CheckViolation,
+    evidence: &'a Evidence,
+}
+
+impl<'a> FailedCheck<'a> {
+    /// Returns the failed check that `evidence` reports, or `None` if it reports another kind of finding.
+    pub(crate) fn from_evidence(context: &ReportContext<'a>, evidence: &Evidence) -> Option<FailedCheck<'a>> {
+        let (checker, evidence) = context.results.evidence().find(|(_, candidate)| *candidate == evidence)?;
+        let (record, violation) = find_violation(context.recording, checker, evidence)?;
+        Some(FailedCheck { record, violation, evidence })
+    }
+
+    /// Returns the finding that the report describes in full, if that finding is a failed check.
+    pub(crate) fn first(context: &ReportContext<'a>) -> Option<FailedCheck<'a>> {
+        FailedCheck::from_evidence(context, context.counterexample()?.1)
+    }
+
+    /// Returns a title such as `Broken rule: shop violated "stock is never negative"`.
+    pub(crate) fn title(self, context: &ReportContext<'_>) -> String {
+        let (system, name) = (context.case.system.name, formatting::truncate(&self.record.name));
+        match self.record.kind {
+            CheckKind::Unreachable => format!("Failed assertion: {system} reached \"{name}\""),
+            _ if self.record.is_assertion => format!("Failed assertion: {system} violated \"{name}\""),
+            CheckKind::Eventually => format!("Broken rule: {system} did not satisfy \"{name}\" in time"),
+            _ => format!("Broken rule: {system} violated \"{name}\""),
+        }
+    }
+
+    /// Returns the `Expected` line.
+    pub(crate) fn expected_line(self, context: &ReportContext<'_>) -> String {
+        let subject = formatting::capitalize(&describe::subject(self.record));
+        let application = context.case.plan.cluster.as_ref().map(|cluster| &cluster.application);
+        let mut checks = application.into_iter().flat_map(|application| application.checks());
+        let is_this_check =
+            |kind, name| !self.record.is_assertion && (kind, name) == (self.record.kind, &*self.record.name);
+        let Some((kind, _, check)) = checks.find(|(kind, name, _)| is_this_check(*kind, *name)) else {
+            return match self.record.kind {
+                CheckKind::Unreachable => format!("{subject} is never reached."),
+                _ => format!("{subject} is true whenever a program reaches it."),
+            };
+        };
+        let when = if kind == CheckKind::Eventually {
+            let limit = describe::format_seconds(check.time_limit());
+            format!("at most {limit} {}", describe::after_main_phase(has_faults(context)))
+        } else {
+            "throughout the run".to_owned()
+        };
+        format!("{subject} holds {when}: {}.", describe_condition(check))
+    }
+
+    /// Returns the `Observed` line, without the final period.
+    pub(crate) fn observed_line(self, context: &ReportContext<'_>) -> String {
+        describe::violation(context.recording.checks(), self.record, self.violation, has_faults(context))
+    }
+
+    /// Returns the `Cause` line, or `None` if the recording shows nothing beyond the violation itself.
+    pub(crate) fn cause_line(self, context: &ReportContext<'_>) -> Option<String> {
+        cause::cause_line(context, self)
+    }
+
+    /// Returns the section with the requests between services that mention the offending row, if there are any.
+    pub(crate) fn statements_section(self, context: &ReportContext<'_>) -> Option<Section> {
+        statements::section(context, self)
+    }
+
+    fn mismatch(self) -> &'a Mismatch {
+        &self.violation.observation.mismatch
+    }
+}
+
+fn has_faults(context: &ReportContext<'_>) -> bool {
+    !context.case.schedule.is_empty()
+}
+
+/// Describes the condition of a check as a clause.
+fn describe_condition(check: &Check) -> String {
+    let subject = match (&check.run, check.is_http()) {
+        (Some(_), _) => "its command",
+        (None, true) => "its request",
+        (None, false) => "its query",
+    };
+    let predicate = match check.condition() {
+        Condition::NoRows => "returns no rows".to_owned(),
+        Condition::SomeRows => "returns at least one row".to_owned(),
+        Condition::Equals(value) => {
+            format!("returns {}", code(&value.as_str().map_or_else(|| value.to_string(), str::to_owned)))
+        }
+        Condition::InRange { min, max } => {
+            let limits = [min.map(|min| format!("at least {min}")), max.map(|max| format!("at most {max}"))];
+            format!("returns values that are {}", limits.into_iter().flatten().collect::<Vec<_>>().join(" and "))
+        }
+        Condition::Unique => "returns no value more than once".to_owned(),
+        Condition::SameAs(_) if check.allow_missing => {
+            "returns nothing, or the same result as a second query".to_owned()
+        }
+        Condition::SameAs(_) => "returns the same result as a second query".to_owned(),
+        Condition::Contains(action) => {
+            format!("returns the ID of every acknowledged {} operation, and no ID of a refused operation", code(action))
+        }
+        Condition::Succeeds if check.run.is_some() => format!("exits with status {}", check.status.unwrap_or(0)),
+        Condition::Succeeds => {
+            check.status.map_or_else(|| "returns a 2xx status".to_owned(), |status| format!("returns status {status}"))
+        }
+    };
+    let scope = if check.for_each.is_some() { "for each key, " } else { "" };
+    format!("{scope}{subject} {predicate}")
+}
+
+/// Returns the table of all checks and assertions, or `None` if the run has none.
+pub(crate) fn rules_section(context: &ReportContext<'_>) -> Option<Section> {
+    let mut records: Vec<&CheckRecord> = context.recording.checks().records.iter().collect();
+    records.sort_by_key(|record| (record.violation.is_none(), record.inconclusive.is_none()));
+    let mut table = CaptionedTable::new_text("Rules and assertions", &["name", "kind", "evaluations", "result"]);
+    for record in records {
+        let (name, kind) = (formatting::truncate(&record.name), checker_name(record.kind).to_owned());
+        table.add_row([name, kind, record.evaluation_count.to_string(), describe_result(context, record)]);
+    }
+    (!table.is_empty()).then(|| Section::new("rules", "Rules", vec![Block::Table(table.truncated(MAX_RULES))]))
+}
+
+fn describe_result(context: &ReportContext<'_>, record: &CheckRecord) -> String {
+    if let Some(violation) = &record.violation {
+        return format!("failed at {}", formatting::format_timestamp(violation.at));
+    }
+    match (record.kind, record.held_since) {
+        _ if record.inconclusive.is_some() => "inconclusive".to_owned(),
+        (CheckKind::Sometimes | CheckKind::Reachable, _) if record.last_held_at.is_some() => "observed".to_owned(),
+        (CheckKind::Sometimes | CheckKind::Reachable, _) => "not observed in this run".to_owned(),
+        (CheckKind::Eventually, Some(since)) => {
+            let delay = describe::format_seconds(since.saturating_sub(context.recording.checks().faults_ended_at));
+            format!("held {delay} {}", describe::after_main_phase(has_faults(context)))
+        }
+        (_, Some(_)) => "held at every evaluation".to_owned(),
+        (_, None) if record.is_assertion => "not reached".to_owned(),
+        (_, None) => "undecided when the run ended".to_owned(),
+    }
+}
