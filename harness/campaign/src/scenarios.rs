@@ -47,7 +47,7 @@ impl ScenarioSelection {
         let mut scenarios = SelectedScenarios::default();
         for system in systems {
             let has_explicit_workloads = workloads.is_some();
-            let default_nemeses = default_mix::campaign_nemeses(system)
+            let default_nemeses = default_mix::default_campaign_nemeses(registry, system)
                 .into_iter()
                 .filter(|nemesis| claims_guarantee_under(system, nemesis, registry));
             let nemeses =

@@ -93,7 +93,9 @@ impl Spec {
         // Runs of real programs are much slower, so they get a longer timeout and fewer shrink candidates.
         let (default_timeout_secs, default_candidates) =
             if registry.deployment().settings().has_expensive_runs { (300, 200) } else { (60, 2000) };
-        let run_duration = options.time_limit.unwrap_or(Duration::from_secs(15));
+        // The faults of an application must outlast its timeouts, so its runs cannot be shortened.
+        let default_secs = if crate::plan::default_mix::uses_application_faults(registry) { 30 } else { 15 };
+        let run_duration = options.time_limit.unwrap_or(Duration::from_secs(default_secs));
         let spec = Spec {
             what: FILE_TYPE.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),

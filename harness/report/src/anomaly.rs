@@ -9,6 +9,7 @@ use netsplit_checker::{Evidence, Operation};
 use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::formatting;
+use crate::judge::recovery::RecoveryAnalysis;
 use crate::judge::{invariants, monotonic};
 
 /// The maximum length of a summary that does not come from a netsplit template.
@@ -113,6 +114,11 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
         return check.title(context);
     }
     let system_name = context.case.system.name;
+    let analysis = RecoveryAnalysis::new(context.case, context.recording, &context.results.verdicts);
+    let mut recovery_findings = analysis.iter().flat_map(RecoveryAnalysis::findings);
+    if let Some(finding) = recovery_findings.find(|finding| finding.anomaly() == evidence.anomaly) {
+        return finding.title(system_name);
+    }
     if let Some(finding) = typed_finding(context, evidence) {
         let title = finding.title(&finding_context(context));
         let predicate = if found_no_value_after_a_read(context, evidence) && title.name == "Stale read" {

@@ -58,6 +58,7 @@ const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
     ("pn-counter", "counter accuracy", COUNTER_ACCURACY_DEFINITION),
     ("presence", "accurate membership", "After the cluster settles, every node lists exactly the live group members"),
     ("protocol", "protocol conformance", "Nodes follow the Maelstrom protocol"),
+    ("recovery", "recovery", "After a fault ends, the system completes its requests and its accepted work"),
     ("runs-once", "a single instance", "After the cluster settles, each process runs on exactly one node"),
     ("set", DURABILITY, DURABILITY_DEFINITION),
     ("set-full", DURABILITY, DURABILITY_DEFINITION),

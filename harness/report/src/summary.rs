@@ -6,7 +6,7 @@ use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::mechanism::{self, Cause};
 use super::{child_trace, fault_analysis, fixes, formatting, guarantee, headline, program_cause, value_trace};
-use crate::judge::Overall;
+use crate::judge::{Overall, recovery};
 
 /// The label and the text of a summary line.
 pub(super) type SummaryLine = (&'static str, String);
@@ -27,6 +27,8 @@ pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
         Overall::Invalid | Overall::Liveness => lines.extend(explanation_lines(context)),
         Overall::Valid | Overall::Vacuous | Overall::Unknown => {}
     }
+    let recovery_time = recovery::describe_recovery_time(context.case, context.recording, context.results);
+    lines.extend(recovery_time.map(|text| ("Recovery", format!("{}.", formatting::capitalize(&text)))));
     lines.into_iter().map(|(label, text)| (label, formatting::strip_url_hosts(&text))).collect()
 }
 

@@ -18,6 +18,7 @@ use crate::registry::Registry;
 use crate::report::format_count;
 use crate::simulate::timeouts;
 use crate::untrusted;
+use netsplit_core::simulate::topology;
 
 /// The maximum size of a fault schedule file.
 const MAX_SCHEDULE_BYTES: u64 = 4 << 20;
@@ -53,10 +54,9 @@ pub(super) struct PlanArguments {
     /// Number of clients [default: 10; for real programs, the default depends on the seed]
     #[arg(long, value_name = "N")]
     clients: Option<usize>,
-    /// How long the workload runs, in simulated time
-    #[arg(long = "duration", alias = "time-limit", value_name = "TIME", default_value = "30s")]
-    #[arg(value_parser = humantime::parse_duration)]
-    time_limit: Duration,
+    /// How long the workload runs, in simulated time [default: 30s; for an application, the default depends on the seed]
+    #[arg(long = "duration", alias = "time-limit", value_name = "TIME", value_parser = humantime::parse_duration)]
+    time_limit: Option<Duration>,
     /// Total operations per simulated second [default: 70; for real programs, the default depends on the seed]
     #[arg(long, value_name = "N")]
     rate: Option<u32>,
@@ -89,6 +89,7 @@ pub(super) struct PlanSource {
     system: &'static System,
     workload: Option<String>,
     nemesis: Option<String>,
+    time_limit: Option<Duration>,
     clients: Option<usize>,
     /// The total number of operations per simulated second.
     rate: Option<u32>,
@@ -115,7 +116,7 @@ impl PlanArguments {
                     "`--real-time` applies only to real programs; use it with a config file or a built-in server",
                 ));
             };
-            registry = registry.with_cluster(&ProgramCluster { real_time: true, ..cluster });
+            registry = registry.with_cluster(&cluster.into_real_time());
         }
         if self.schedule.is_none() && self.nemesis.as_deref() != Some(NONE.name) {
             registry = with_observed_timeouts(registry);
@@ -131,7 +132,6 @@ impl PlanArguments {
         let config = Config {
             system: system.name.into(),
             nodes: self.nodes.unwrap_or_else(|| Config::default_nodes(registry)),
-            time_limit: self.time_limit,
             redis: self.redis,
             beyond: self.beyond,
             core: self.core,
@@ -139,12 +139,13 @@ impl PlanArguments {
             ..Config::default()
         };
         let (workload, nemesis) = (self.workload.clone(), self.nemesis.clone());
-        let PlanArguments { clients, rate, .. } = *self;
+        let PlanArguments { time_limit, clients, rate, .. } = *self;
         let source = PlanSource {
             config,
             system,
             workload,
             nemesis,
+            time_limit,
             clients,
             rate,
             manual_schedule: None,
@@ -209,7 +210,12 @@ pub(super) fn resolve_registry(
 
 /// Fills in the cluster's timeouts and the startup time of its services by observing a run without faults. The timeouts
 /// are not observed if the config file lists them, or in real-time mode.
+///
+/// For an application, the run also shows which services call each other.
 pub(super) fn with_observed_timeouts(registry: Registry) -> Registry {
+    if let Some(application) = registry.cluster().and_then(topology::observe_application) {
+        return registry.with_cluster(&application);
+    }
     let cluster_without_timeouts =
         registry.cluster().filter(|cluster| cluster.timeouts.is_none() && !cluster.real_time);
     let Some(cluster) = cluster_without_timeouts.cloned() else { return with_measured_startup(registry) };
@@ -243,6 +249,7 @@ impl PlanSource {
         let (workload, nemesis) = (Some(config.workload.clone()), Some(config.nemesis.clone()));
         let (clients, rate) = (Some(config.clients), Some(config.rate));
         Ok(PlanSource {
+            time_limit: Some(config.time_limit),
             config,
             system,
             workload,
@@ -273,7 +280,13 @@ impl PlanSource {
 
     fn config_for_seed(&self, seed: u64) -> Config {
         let seed_config = self.config.clone().with_default_load(seed, &self.registry);
+        let explicit_names = (self.workload.as_deref(), self.nemesis.as_deref());
+        let (workload, nemesis) = choose_workload_and_nemeses(&self.registry, self.system, seed, explicit_names);
+        let default_duration = || default_mix::default_duration(&self.registry, self.system, seed, &nemesis);
         Config {
+            time_limit: self.time_limit.unwrap_or_else(default_duration),
+            workload,
+            nemesis,
             clients: self.clients.unwrap_or(seed_config.clients),
             rate: self.rate.unwrap_or(seed_config.rate),
             ..seed_config
@@ -294,9 +307,7 @@ impl PlanSource {
 
     /// Generates the test case for `seed`.
     pub(super) fn generate_case(&self, seed: u64) -> Result<Case, BadConfig> {
-        let explicit_names = (self.workload.as_deref(), self.nemesis.as_deref());
-        let (workload, nemesis) = choose_workload_and_nemeses(&self.registry, self.system, seed, explicit_names);
-        let case = Case::generate(seed, &Config { workload, nemesis, ..self.config_for_seed(seed) }, &self.registry)?;
+        let case = Case::generate(seed, &self.config_for_seed(seed), &self.registry)?;
         let Some(ScheduleFile { schedule, syncs_ms }) = self.manual_schedule.clone() else { return Ok(case) };
         case.with_plan(Plan { schedule, syncs_ms, nemesis: MANUAL_NEMESIS.into(), ..case.plan.clone() })
     }

@@ -98,6 +98,8 @@ pub(super) struct FinishedRun {
     load_description: Vec<String>,
     /// A line that states how long the `eventually` checks took to hold.
     convergence: Option<String>,
+    /// A line that states how long the system needed to recover.
+    recovery_time: Option<String>,
     /// A troubleshooting hint, if the history suggests that the test is misconfigured.
     pub(super) hint: Option<&'static str>,
     /// The complete run, retained only if it is the first run with one of its findings. It is used for shrinking and
@@ -309,10 +311,11 @@ fn run_seed(
     let hint = misconfiguration_hint(&trial.recording.history).filter(|_| trial.results.was_checked());
     let (load_description, case, results) =
         (source.describe_load(&trial.case), trial.case.clone(), trial.results.clone());
+    let recovery_time = netsplit_core::judge::recovery::describe_recovery_time(&case, &trial.recording, &results);
     let goals = Goals::from_run(&trial.recording);
     let convergence = describe::convergence(trial.recording.checks(), !case.schedule.is_empty());
     let trial = Some(trial).filter(|trial| !trial.signatures().is_empty());
-    Ok(FinishedRun { case, results, dir, coverage, goals, load_description, convergence, hint, trial })
+    Ok(FinishedRun { case, results, dir, coverage, goals, load_description, convergence, recovery_time, hint, trial })
 }
 
 /// Saves the log of a run that did not finish to its directory, and returns the corresponding error.
@@ -395,6 +398,7 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
     lines.extend(run.load_description.iter().cloned());
     lines.extend(describe_seed_settings(&run.case));
     lines.extend(run.convergence.clone());
+    lines.extend(run.recovery_time.clone());
     if let Some((checker, evidence)) = results.evidence().next() {
         let key_suffix = if evidence.key.is_empty() { String::new() } else { format!(" on {}", evidence.key) };
         lines.push(format!("the {checker} checker found an anomaly: {}{key_suffix}", evidence.anomaly));

@@ -12,6 +12,7 @@ mod hostile_output;
 mod isolation;
 mod keys;
 mod protocols;
+mod recovery;
 mod responses;
 mod routes;
 mod services;

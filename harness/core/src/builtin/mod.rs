@@ -5,7 +5,7 @@ mod nemeses;
 use netsplit_workloads::Workload;
 
 pub use nemeses::NEMESES;
-pub(crate) use nemeses::{NEMESIS_ENTRIES, NemesisEntry};
+pub(crate) use nemeses::{APPLICATION, NEMESIS_ENTRIES, NemesisEntry};
 use netsplit_nemesis::family::Family;
 
 /// The built-in workloads. A system's default workload is the first entry that the system supports.

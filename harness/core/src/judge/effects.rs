@@ -45,7 +45,15 @@ pub(crate) fn measure_effects(plan: &Plan, recording: &Recording) -> Vec<Effect>
             let step = &recording.resolve_step(step);
             let window_ms = (step.at_ms.min(plan.length_ms), step.ends_ms().min(plan.length_ms));
             let active_intervals_ms = step.active_intervals(plan.length_ms);
-            let context = StepContext { recording, nodes: &plan.nodes, step, impact, active_intervals_ms, window_ms };
+            let context = StepContext {
+                recording,
+                nodes: &plan.nodes,
+                runs_programs: plan.cluster.is_some(),
+                step,
+                impact,
+                active_intervals_ms,
+                window_ms,
+            };
             let mut effect_counts = context.count_effects();
             effect_counts.retain(|_, count| *count > 0);
             Effect { step: step.id, fault: step.fault.describe(&impact.hosts), window_ms, hits: effect_counts }
@@ -57,6 +65,8 @@ pub(crate) fn measure_effects(plan: &Plan, recording: &Recording) -> Vec<Effect>
 struct StepContext<'r> {
     recording: &'r Recording,
     nodes: &'r [String],
+    /// Whether the nodes are real programs.
+    runs_programs: bool,
     step: &'r Step,
     impact: &'r FaultImpact,
     /// The intervals during which the fault was active, in milliseconds.
@@ -101,7 +111,14 @@ impl StepContext<'_> {
                 let involves_target = |from: &str, to: &str| self.is_target(from) || self.is_target(to);
                 add_count("messages delayed", self.count_sent(|_| true, involves_target));
             }
-            FaultClass::Clock => add_count("operations under a wrong clock", self.count_overlapping()),
+            FaultClass::Clock => {
+                let operation_count = self.count_overlapping();
+                add_count("operations under a wrong clock", operation_count);
+                // A program that serves no clients still reads its clock, for example to expire keys or to run jobs.
+                if operation_count == 0 && self.runs_programs {
+                    add_count("clocks changed", self.impact.hosts.len() as u64);
+                }
+            }
             // The simulation has already counted the effects of the remaining faults.
             FaultClass::Messages | FaultClass::ThreadOrder | FaultClass::Disk | FaultClass::Program => {}
         }

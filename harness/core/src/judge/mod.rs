@@ -11,6 +11,7 @@ pub mod convergence;
 pub mod coverage;
 mod crash_loops;
 pub mod crashes;
+pub mod data_loss;
 mod disturbances;
 pub mod effects;
 pub mod experiment;
@@ -19,6 +20,7 @@ mod misconfiguration;
 pub mod misconfiguration_hint;
 pub mod monotonic;
 mod node_errors;
+pub mod recovery;
 pub mod signature;
 pub mod stack_trace;
 mod unanswered;
@@ -227,6 +229,9 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
             || main_phase.timeout_finding().filter(|_| setup_error.is_none() && recording.stuck.is_empty());
         verdicts.extend(unanswered::check_unanswered_requests(case, &recording.history).or_else(timeout_finding));
     }
+    if setup_error.is_none() {
+        recovery::add_findings(case, recording, &mut verdicts);
+    }
     let node_error_list: Vec<&NodeFailure> = fatal_error.iter().chain(&recording.mistakes).collect();
     verdicts.splice(0..0, node_errors::to_checker_result(&node_error_list, &recording.log));
     for result in &mut verdicts {
@@ -238,7 +243,9 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
     }
     let stuck_nodes = if setup_error.is_some() { Vec::new() } else { recording.stuck.clone() };
     let vacuous_reason = setup_error.clone().or_else(|| {
-        find_vacuous_reason(&verdicts, if settings.requires_effective_fault { &fault_effects } else { &[] })
+        // A default scenario whose target happens to be idle still tests as much as the scenario without faults.
+        let needs_effect = settings.requires_effective_fault && case.nemesis != crate::builtin::APPLICATION.name;
+        find_vacuous_reason(&verdicts, if needs_effect { &fault_effects } else { &[] })
     });
     // A checker cannot decide anything about a misconfigured run, so its `Unknown` verdict is ignored.
     let is_ignored = |verdict: &Overall| setup_error.is_some() && *verdict == Overall::Unknown;
@@ -276,6 +283,7 @@ pub fn run_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) ->
         let verdict = Verdict::Unknown(Cause::Undecided(format!("the history is malformed: {finding}")));
         return vec![CheckerResult { checker: "lint".into(), verdict }];
     }
+    let history = &*data_loss::relax_history(case, history);
     let checkers = build_checkers(case, history, error_kinds);
     let run_checker = |checker: &dyn Checker| CheckerResult {
         checker: checker.name().into(),
@@ -286,7 +294,8 @@ pub fn run_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) ->
 
 fn build_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) -> Vec<Box<dyn Checker>> {
     let settle_time = Duration::from_millis(case.settled_ms());
-    let first_settled_index = history.events.partition_point(|event| event.time < settle_time) as u64;
+    let first_settled_index = recovery::last_round_index(history)
+        .unwrap_or_else(|| history.events.partition_point(|event| event.time < settle_time) as u64);
     case.checkers(
         ConsistencyGuarantee { level: case.applicable_claim().level, settled_from: first_settled_index },
         error_kinds,
@@ -295,7 +304,7 @@ fn build_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) -> V
 
 /// Runs the checkers that found a violation again, and returns their typed findings. [`Results`] does not store them.
 pub fn collect_findings(case: &Case, recording: &Recording, results: &Results) -> Vec<Finding> {
-    let (history, mut findings) = (&recording.history, Vec::new());
+    let (history, mut findings) = (&*data_loss::relax_history(case, &recording.history), Vec::new());
     for checker in build_checkers(case, history, &recording.contents.annotations.errors) {
         if results.evidence().any(|(name, _)| name == checker.name()) {
             catch_panic(|| checker.check_with_findings(history, &mut findings));

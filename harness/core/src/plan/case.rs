@@ -19,10 +19,10 @@ use netsplit_workloads::{Client, ConsistencyGuarantee, PlannedOp, Workload, Work
 
 use crate::cluster::{PROGRAMS_FORMAT, ProgramCluster};
 use crate::deployment::{self, ActionPhases, ActionRun, Deployment, Settings};
-use crate::plan::DEFAULT_SYNC_LATENCY;
 use crate::plan::faults::GeneratedFaults;
 use crate::plan::limits::{self, MAX_CLIENTS, MAX_LENGTH_MS, MAX_MICRO_OPS, MAX_NODES, MAX_OPERATIONS, check_range};
 use crate::plan::{BadConfig, Config, FORMAT, Plan, program_faults};
+use crate::plan::{DEFAULT_SYNC_LATENCY, to_millis};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
 
@@ -52,10 +52,6 @@ impl std::fmt::Debug for Case {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         self.plan.fmt(f)
     }
-}
-
-fn to_millis(duration: Duration) -> u64 {
-    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
 impl Case {
@@ -113,9 +109,6 @@ impl Case {
         }
         let GeneratedFaults { swarm, mut schedule, dead_nodes: dead, fsync_latencies_ms: syncs_ms } =
             GeneratedFaults::generate(seed, config, system, &without_jobs(&cluster, registry), registry)?;
-        let nemeses = registry.parse_nemesis_list(&config.nemesis)?;
-        program_faults::add_configured(&mut schedule, seed, &nemeses, config.time_limit, registry, &nodes)
-            .map_err(BadConfig::Inconsistent)?;
         for step in &mut schedule {
             step.at_ms = step.at_ms.saturating_add(start_ms);
         }

@@ -4,7 +4,10 @@
 //! A bug often appears only with a specific workload and a specific kind of fault. Consecutive seeds therefore rotate
 //! through all workloads, and each *visit* to a workload uses different faults: partitions and crashes, slow disks or
 //! repeated leader failures, power loss on most nodes at once, partitions in the middle of writes and messages, delayed
-//! messages, or no faults. Later visits also use a random mix for each seed.
+//! messages, or no faults. Later visits also use a random mix for each seed. An application instead gets one
+//! scenario of a few faults per seed.
+
+use std::time::Duration;
 
 use netsplit_nemesis::crash::{CRASH, FAST_RESTART, STAGGERED_RESTART};
 use netsplit_nemesis::depose::DEPOSE;
@@ -27,6 +30,9 @@ use netsplit_workloads::counter::{COUNTER, COUNTER_RETARGET};
 use netsplit_workloads::lock::{LOCK, LOCK_DELETE};
 use netsplit_workloads::{Workload, set_rmw};
 
+use super::application::SeedScenario;
+use super::faults::lead_in;
+use crate::builtin::APPLICATION;
 use crate::plan::Config;
 use crate::registry::Registry;
 
@@ -61,8 +67,29 @@ pub fn choose_workload_and_nemeses(
             nemeses_for_visit(system, visit_index, slot, has_many_workloads)
         }
     };
-    let default_nemeses = || with_interleaving(system, seed, select_nemeses());
+    let default_nemeses = || {
+        if uses_application_faults(registry) {
+            APPLICATION.name.to_owned()
+        } else {
+            with_interleaving(system, seed, select_nemeses())
+        }
+    };
     (overrides.0.map_or(workload_name, str::to_owned), overrides.1.map_or_else(default_nemeses, str::to_owned))
+}
+
+/// Returns whether the default faults are the scenarios of the `application` nemesis.
+pub fn uses_application_faults(registry: &Registry) -> bool {
+    registry.cluster().is_some_and(|cluster| cluster.application.topology.is_some())
+}
+
+/// Returns the default length of the main phase for the seed's `nemeses`, which are separated by commas.
+pub fn default_duration(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> Duration {
+    match registry.cluster() {
+        Some(cluster) if nemeses == APPLICATION.name => {
+            SeedScenario::choose(seed, cluster, system, &cluster.all_nodes()).preferred_length(lead_in(registry))
+        }
+        _ => Config::default().time_limit + lead_in(registry),
+    }
 }
 
 /// Adds the `interleave` nemesis on odd seeds, so that every other run of real programs varies the thread order.
@@ -251,6 +278,11 @@ pub fn campaign_nemeses(system: &System) -> Vec<String> {
     let non_swarm_nemeses: &[&str] =
         if system.leads { &["depose", "blackout,busy-disks"] } else { &["partition,uneven-disks"] };
     [SWARM.name].iter().chain(non_swarm_nemeses).map(|names| (*names).to_owned()).collect()
+}
+
+/// Returns the default nemeses of a campaign for `system` in `registry`.
+pub fn default_campaign_nemeses(registry: &Registry, system: &System) -> Vec<String> {
+    if uses_application_faults(registry) { vec![APPLICATION.name.to_owned()] } else { campaign_nemeses(system) }
 }
 
 /// Returns the nemeses for a workload that has been visited `prior_visits` times, limited to the faults that the system

@@ -16,9 +16,15 @@ use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::System;
 use rand::seq::IndexedRandom;
 
+use super::application::SeedScenario;
+use super::targeting::Targeting;
+use super::{BadConfig, Config, outages, program_faults, to_millis};
+use crate::builtin::APPLICATION;
 use crate::deployment::Server;
-use crate::plan::Config;
-use crate::registry::{Registry, UnknownNameError};
+use crate::registry::Registry;
+
+/// The minimum time during which clients write data that must survive the first fault.
+const DURABLE_WRITES_TIME: Duration = Duration::from_secs(5);
 
 /// The faults generated for a plan.
 pub(crate) struct GeneratedFaults {
@@ -40,7 +46,7 @@ impl GeneratedFaults {
         system: &System,
         cluster: &Cluster,
         registry: &Registry,
-    ) -> Result<GeneratedFaults, UnknownNameError> {
+    ) -> Result<GeneratedFaults, BadConfig> {
         let requested_nemeses = registry.parse_nemesis_list(&config.nemesis)?;
         let has_swarm = requested_nemeses.iter().any(|nemesis| nemesis.name == SWARM.name);
         let swarm = if has_swarm { generate_swarm(seed, system, config.beyond, registry) } else { Vec::new() };
@@ -53,16 +59,55 @@ impl GeneratedFaults {
         let nemeses: Vec<(&Nemesis, u32)> =
             requested_nemeses.iter().map(with_default_rate).chain(swarm.iter().map(member)).collect();
         let timeouts = registry.deployment().server().map(Server::timeouts);
-        let schedule = generate_schedule(seed, &nemeses, cluster, config.time_limit, timeouts.as_deref());
-        let dead_nodes = if config.core { choose_dead_nodes(seed, cluster) } else { Vec::new() };
+        let lead_in = lead_in(registry).min(config.time_limit * 3 / 4);
+        let phase_length = config.time_limit.saturating_sub(lead_in);
+        let mut schedule = generate_schedule(seed, &nemeses, cluster, phase_length, timeouts.as_deref());
+        if let Some(programs) = registry.cluster().filter(|_| timeouts.is_some()) {
+            outages::fill_empty_sides(&mut schedule, &cluster.hosts(), &mut labeled_rng(seed, "empty sides"));
+            // The built-in servers keep the faults with which their published results were measured.
+            if programs.file.is_some() && programs.application.topology.is_none() {
+                outages::limit_outages(&mut schedule, &cluster.hosts(), phase_length);
+            }
+        }
+        for step in &mut schedule {
+            step.at_ms += to_millis(lead_in);
+        }
+        if requested_nemeses.iter().any(|nemesis| nemesis.name == APPLICATION.name) {
+            let programs = registry.cluster().filter(|_| timeouts.is_some()).ok_or_else(|| {
+                BadConfig::Inconsistent("the nemesis `application` needs a config file; choose another nemesis".into())
+            })?;
+            let scenario = SeedScenario::choose(seed, programs, system, &cluster.nodes);
+            schedule.extend(scenario.schedule(config.time_limit, cluster, registry));
+        }
+        program_faults::add_configured(
+            &mut schedule,
+            seed,
+            &requested_nemeses,
+            config.time_limit,
+            registry,
+            &cluster.nodes,
+        )
+        .map_err(BadConfig::Inconsistent)?;
+        let targeting = Targeting::new(registry.cluster(), &cluster.nodes);
+        let schedule = number_steps(targeting.restrict(schedule, &mut labeled_rng(seed, "targets")));
+        let mut dead_nodes = if config.core { choose_dead_nodes(seed, cluster) } else { Vec::new() };
+        dead_nodes.retain(|node| targeting.may_stop(node));
         let disk_nemesis =
             requested_nemeses.iter().find(|nemesis| [UNEVEN_DISKS.name, BUSY_DISKS.name].contains(&nemesis.name));
         let generate_sync_latencies = |disk_nemesis: &&Nemesis| {
             uneven_disks::generate_sync_times(&mut labeled_rng(seed, disk_nemesis.name), cluster, disk_nemesis)
         };
-        let fsync_latencies_ms = disk_nemesis.map(generate_sync_latencies).unwrap_or_default();
+        let mut fsync_latencies_ms = disk_nemesis.map(generate_sync_latencies).unwrap_or_default();
+        fsync_latencies_ms.retain(|node, _| targeting.may_target(node));
         Ok(GeneratedFaults { swarm, schedule, dead_nodes, fsync_latencies_ms })
     }
+}
+
+/// Returns the fault-free time at the start of the main phase. If the config allows the loss of recent writes, an
+/// earlier fault could not destroy anything that must survive.
+pub(super) fn lead_in(registry: &Registry) -> Duration {
+    let max_loss = registry.cluster().and_then(|cluster| cluster.application.recovery.as_ref()?.max_data_loss);
+    max_loss.map_or(Duration::ZERO, |max_loss| max_loss + DURABLE_WRITES_TIME)
 }
 
 /// Selects the nemeses of a swarm from the families of one of the system's claims, or from all families if
@@ -128,6 +173,11 @@ pub(crate) fn generate_schedule(
     if let [host] = cluster.hosts().as_slice() {
         schedule = partition_from_clients(schedule, host);
     }
+    number_steps(schedule)
+}
+
+/// Sorts the steps by their start times and assigns consecutive IDs.
+fn number_steps(mut schedule: Schedule) -> Schedule {
     schedule.sort_by_key(|step| step.at_ms);
     for (id, step) in schedule.iter_mut().enumerate() {
         step.id = u32::try_from(id).expect("a schedule is short");

@@ -1,15 +1,19 @@
 //! Defines the plan, which is plain data that fully determines a run. [`crate::plan::case::Case`] generates a plan from
 //! a seed and validates it.
 
+mod application;
 mod backoff;
 pub mod case;
 pub mod default_mix;
 pub(crate) mod faults;
 pub mod latency;
 pub(crate) mod limits;
+mod outages;
 pub(crate) mod program_faults;
+pub(crate) mod recovery;
 pub mod schedule;
 pub mod seeds;
+mod targeting;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -38,6 +42,11 @@ pub use netsplit_nemesis::CLIENTS;
 
 /// The fsync latency of a host's disk, unless the plan overrides it.
 pub(crate) const DEFAULT_SYNC_LATENCY: Duration = Duration::from_millis(6);
+
+/// Converts a duration to whole milliseconds, saturating at the maximum.
+pub(crate) fn to_millis(duration: Duration) -> u64 {
+    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
+}
 
 /// The Redis implementation that a run uses.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
@@ -258,7 +267,8 @@ impl Plan {
             (self.finale_nodes.len() as u64).saturating_mul(self.deadline_ms.saturating_add(FINAL_READ_RETRY_MS));
         let check_time = self.cluster.as_ref().map(|cluster| cluster.application.max_check_time()).unwrap_or_default();
         let timeouts_ms = timeouts_ms.saturating_add(u64::try_from(check_time.as_millis()).unwrap_or(u64::MAX));
-        (self.settled_ms() + self.recovery_ms).saturating_add(timeouts_ms).saturating_add(retries_ms)
+        let final_reads_ms = self.recovery_ms.saturating_add(timeouts_ms).saturating_add(retries_ms);
+        self.settled_ms().saturating_add(final_reads_ms).saturating_add(self.max_recovery_wait_ms(final_reads_ms))
     }
 
     /// Returns whether the clients perform the actions of a config.
@@ -269,7 +279,7 @@ impl Plan {
 
     /// Returns whether the config has the services, actions or checks of an application.
     pub(crate) fn is_application(&self) -> bool {
-        self.cluster.as_ref().is_some_and(|cluster| !cluster.application.is_empty())
+        self.cluster.as_ref().is_some_and(|cluster| !cluster.application.without_fault_settings().is_empty())
     }
 
     /// Returns the longest time that one action can take, or 0 if the config has no actions.

@@ -1,12 +1,15 @@
 //! Runs the clients as tasks on a single host. Each client performs its share of the setup, then its script, and then
 //! its share of the final reads, which read every object from every node.
 
+mod recovery;
+
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use netsplit_checker::{Kind, Outcome, Value};
-use netsplit_workloads::{Client, Op, Script, Workload, outcome};
+use netsplit_workloads::{Client, Op, PlannedOp, Script, Workload, outcome};
 use tokio::time::{Duration as Wait, Instant, sleep, sleep_until};
 use turmoil::Sim;
 
@@ -17,6 +20,7 @@ use super::shared_history::{ClientEvent, SharedHistory};
 use crate::cluster::application::action_record::ActionRecord;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
+use recovery::RecoveryPhase;
 
 /// The delay before a client retries a setup operation or a final read.
 const RETRY_DELAY: Wait = Wait::from_millis(FINAL_READ_RETRY_MS);
@@ -114,10 +118,16 @@ pub(crate) fn start_clients(
                 write_leader_tracker: leader_tracker.clone().filter(|_| !case.system.leads),
                 extends_timeout: case.settings().may_miss_deadlines,
             };
-            tasks.push(tokio::task::spawn_local(client_task.run(plan.clone(), client_index)));
+            let extra_ops = if client_index == 0 { recovery::reads_between_faults(&case) } else { Vec::new() };
+            tasks.push(tokio::task::spawn_local(client_task.run(plan.clone(), client_index, extra_ops)));
         }
+        let mut clients = Vec::new();
         for task in tasks {
-            task.await?;
+            clients.extend(task.await?);
+        }
+        if let Some((settings, programs)) = case.recovery_settings().zip(programs) {
+            let (history, watch) = (history_writer, programs.recovery_watch());
+            RecoveryPhase { case: &case, settings, clients, history, watch }.run().await;
         }
         super::checks::finish().await;
         Ok(())
@@ -141,12 +151,23 @@ struct ClientTask {
 }
 
 impl ClientTask {
-    async fn run(mut self, plan: Arc<Plan>, client_index: usize) {
+    /// Runs the client's script together with `extra_ops`. If the plan uses the recovery checks, the client is returned
+    /// for the [`RecoveryPhase`]. Otherwise it performs its final reads itself.
+    async fn run(mut self, plan: Arc<Plan>, client_index: usize, extra_ops: Vec<PlannedOp>) -> Option<ClientTask> {
         self.run_setup(&plan, client_index).await;
-        self.run_main_phase(&plan, &plan.scripts[client_index]).await;
-        sleep_until(self.instant_at(plan.settled_ms())).await;
+        let mut script = Cow::Borrowed(&plan.scripts[client_index]);
+        if !extra_ops.is_empty() {
+            script.to_mut().extend(extra_ops);
+            script.to_mut().sort_by_key(|planned_op| planned_op.at_ms);
+        }
+        self.run_main_phase(&plan, &script).await;
         self.client.stop_failover();
-        self.run_final_reads(&plan, client_index).await;
+        if plan.recovery_settings().is_some() {
+            return Some(self);
+        }
+        sleep_until(self.instant_at(plan.settled_ms())).await;
+        self.run_final_reads(&plan, client_index, plan.settled_ms()).await;
+        None
     }
 
     fn instant_at(&self, ms: u64) -> Instant {
@@ -189,8 +210,8 @@ impl ClientTask {
     ///
     /// A large number of reads can outlast the recovery time. A late read is still attempted twice, because the first
     /// attempt may use a connection that died silently when the node restarted.
-    async fn run_final_reads(&mut self, plan: &Plan, client_index: usize) {
-        let recovery_deadline = self.instant_at(plan.settled_ms() + plan.recovery_ms);
+    async fn run_final_reads(&mut self, plan: &Plan, client_index: usize, start_ms: u64) {
+        let recovery_deadline = self.instant_at(start_ms + plan.recovery_ms);
         let reads = plan.finale_nodes.iter().flat_map(|node| plan.finale.iter().map(move |op| (node, op)));
         for (node, op) in reads.skip(client_index).step_by(plan.scripts.len()) {
             let node: Arc<str> = node.as_str().into();
@@ -206,7 +227,10 @@ impl ClientTask {
                 if self.extends_timeout {
                     self.client.wait_longer(Duration::from_millis(plan.deadline_ms) * FINAL_READ_TIMEOUT_FACTOR);
                 }
-                sleep(RETRY_DELAY).await;
+                // The recovery checks wait for minutes, so the pauses grow to keep the history short.
+                let backoff = plan.recovery_settings().map(|_| self.instant_at(start_ms).elapsed() / 8);
+                let time_left = recovery_deadline.saturating_duration_since(Instant::now());
+                sleep(backoff.unwrap_or_default().min(time_left).max(RETRY_DELAY)).await;
             }
         }
     }

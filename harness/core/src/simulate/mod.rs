@@ -12,6 +12,7 @@
 //! | `startup_probe` | Measures how long the services of an application need to start |
 //! | `timeouts` | Infers a server's timeouts from a fault-free run |
 //! | [`observed_calls`] | Lists the calls between services in a fault-free run |
+//! | `topology` | Observes which services of an application call each other |
 //! | `oversized_results` | Limits the total size of oversized results from real programs |
 //! | `panics` | Catches panics in node code and reports them as findings |
 //! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
@@ -38,6 +39,7 @@ pub(crate) mod shared_history;
 mod startup_probe;
 mod supervisor;
 pub mod timeouts;
+pub mod topology;
 
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};

@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use netsplit_nemesis::NONE;
 
-use super::processes::{start_counting_calls, take_counted_calls};
-use super::{Recording, SimulationError, log};
+use super::startup_probe::run_and_observe;
 use crate::cluster::ProgramCluster;
 use crate::cluster::application::calls::ObservedCall;
 use crate::plan::case::Case;
@@ -25,31 +24,21 @@ static CALLS_BY_CLUSTER: Mutex<Vec<(ProgramCluster, Vec<ObservedCall>)>> = Mutex
 /// Returns the calls that the services of `cluster` make under a light load. Only the first call for a cluster performs
 /// a run. The result is empty if the cluster cannot run, in which case its first real run reports the error.
 pub fn observe_calls(cluster: &ProgramCluster) -> Vec<ObservedCall> {
+    if let Some(topology) = &cluster.application.topology {
+        return topology.calls.clone();
+    }
     let mut cache = CALLS_BY_CLUSTER.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some((_, calls)) = cache.iter().find(|(known_cluster, _)| known_cluster == cluster) {
         return calls.clone();
     }
     let observation = light_load_case(cluster).and_then(|case| run_and_observe(&case).ok());
-    let calls = observation.map(|(_, calls)| calls).unwrap_or_default();
+    let calls = observation.map(|(.., calls)| calls).unwrap_or_default();
     cache.push((cluster.clone(), calls.clone()));
     calls
 }
 
-/// Like [`run`](super::run), but also returns the calls between the nodes during the main phase.
-pub fn run_and_observe(case: &Case) -> Result<(Recording, Vec<ObservedCall>), SimulationError> {
-    let thread_builder = std::thread::Builder::new().name("run".into()).stack_size(16 << 20);
-    std::thread::scope(|scope| {
-        let run_case = || {
-            start_counting_calls();
-            let recording = super::run_on_current_thread(case, &log::Log::default())?;
-            Ok((recording, take_counted_calls(case)))
-        };
-        let handle = thread_builder.spawn_scoped(scope, run_case).expect("a thread can be spawned");
-        handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-    })
-}
-
-fn light_load_case(cluster: &ProgramCluster) -> Option<Case> {
+/// Returns a case without faults in which a few clients send requests.
+pub(super) fn light_load_case(cluster: &ProgramCluster) -> Option<Case> {
     let registry = Registry::new(&[]).with_cluster(cluster);
     let (clients, rate) = OBSERVATION_LOAD;
     let defaults = Config::for_first_system(&registry)?;

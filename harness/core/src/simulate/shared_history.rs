@@ -9,6 +9,7 @@ use netsplit_nemesis::Step;
 use netsplit_runtime::net::message_log;
 
 use crate::recording::Exit;
+use crate::recording::recovery::{RECOVERY_ACTOR, RecoveryEvent};
 
 /// A shared handle for appending to a run's history.
 #[derive(Clone, Default)]
@@ -74,6 +75,14 @@ impl SharedHistory {
             "exit".into(),
             format!("{}: {}", exit.host, exit.reason),
         );
+    }
+
+    /// Records an observation of the recovery checks at the current time.
+    pub(crate) fn record_recovery_event(&self, event: &RecoveryEvent) {
+        let (name, value) = event.to_fields();
+        let (time, process) = (message_log::now(), Actor::Other(RECOVERY_ACTOR.into()));
+        let (kind, key) = (Kind::Info, Value::Nil);
+        self.append(Event { index: 0, time, process, node: None, kind, f: name.into(), key, value, error: None });
     }
 
     fn record_info(&self, actor: &str, time: Duration, node: Option<&str>, event_name: Arc<str>, description: String) {

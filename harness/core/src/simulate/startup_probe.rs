@@ -8,7 +8,9 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::processes::{start_counting_calls, take_counted_calls};
 use super::{Recording, SimulationError, log};
+use crate::cluster::application::calls::ObservedCall;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 
@@ -37,16 +39,19 @@ pub(super) struct MeasuredStartup {
 /// If the config's startup time has not been measured yet, the returned case has the measured time in its plan and in
 /// its config. Otherwise, this function is equivalent to [`super::run`]. No check is evaluated.
 pub(crate) fn run(case: &Case) -> Result<(Case, Recording), SimulationError> {
-    if !case.plan.cluster.as_ref().is_some_and(|cluster| cluster.application.measure_startup) {
-        return Ok((case.clone(), super::on_run_thread(|| run_without_checks(case))?));
-    }
-    let (recording, measurement) = super::on_run_thread(|| {
-        IS_ACTIVE.set(true);
-        (run_without_checks(case), MEASUREMENT.take())
+    run_and_observe(case).map(|(case, recording, _)| (case, recording))
+}
+
+/// Like [`run`], but also returns the calls between the nodes during the main phase.
+pub(super) fn run_and_observe(case: &Case) -> Result<(Case, Recording, Vec<ObservedCall>), SimulationError> {
+    let (recording, measurement, calls) = super::on_run_thread(|| {
+        IS_ACTIVE.set(case.plan.cluster.as_ref().is_some_and(|cluster| cluster.application.measure_startup));
+        start_counting_calls();
+        (run_without_checks(case), MEASUREMENT.take(), take_counted_calls(case))
     });
     let recording = recording?;
     let measured_case = measurement.and_then(|measurement| case.with_plan(measurement.apply(&case.plan)).ok());
-    Ok((measured_case.unwrap_or_else(|| case.clone()), recording))
+    Ok((measured_case.unwrap_or_else(|| case.clone()), recording, calls))
 }
 
 fn run_without_checks(case: &Case) -> Result<Recording, SimulationError> {

@@ -41,9 +41,7 @@ pub fn measure_startup(registry: &Registry) -> Option<ProgramCluster> {
 
 /// Returns the likely timeouts of the system in an idle run, in ascending order.
 fn infer_timeouts(case: &Case, recording: &Recording) -> Vec<Duration> {
-    let mut timers = Vec::from_iter(&recording.timers);
-    timers.sort_by_key(|(_, count)| Reverse(**count));
-    let timers = timers.into_iter().take(MAX_TIMERS).map(|(timer, _)| *timer);
+    let timers = most_frequent_timers(&recording.timers);
     let period = heartbeat_period(&recording.record, case.start_ms);
     let timeouts: BTreeSet<Duration> = period
         .into_iter()
@@ -51,6 +49,13 @@ fn infer_timeouts(case: &Case, recording: &Recording) -> Vec<Duration> {
         .chain(timers)
         .collect();
     timeouts.into_iter().collect()
+}
+
+/// Returns the durations of the timers that were set most often.
+pub(super) fn most_frequent_timers(timer_counts: &BTreeMap<Duration, u64>) -> Vec<Duration> {
+    let mut timers = Vec::from_iter(timer_counts);
+    timers.sort_by_key(|(_, count)| Reverse(**count));
+    timers.into_iter().take(MAX_TIMERS).map(|(timer, _)| *timer).collect()
 }
 
 fn idle_case(registry: &Registry, time_limit: Duration) -> Option<Case> {

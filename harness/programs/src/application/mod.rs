@@ -3,6 +3,7 @@
 pub(crate) mod actions;
 mod checks;
 pub mod compose;
+mod fault_settings;
 pub(crate) mod faults;
 pub mod images;
 pub(crate) mod requests;

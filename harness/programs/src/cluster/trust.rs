@@ -138,6 +138,7 @@ impl ClusterView<'_> {
         // Hash `copy` and `share` only when they are set, so that stored approvals without these keys stay valid.
         let hash_input = if copy.is_empty() { hash_input } else { json!([hash_input, copy]) };
         let hash_input = if share.is_empty() { hash_input } else { json!([hash_input, { "share": share }]) };
+        let application = application.without_fault_settings();
         let hash_input =
             if application.is_empty() { hash_input } else { json!([hash_input, { "application": application }]) };
         format!("{:x}", Sha256::digest(hash_input.to_string()))

@@ -37,6 +37,7 @@ impl ClusterView<'_> {
             .or_else(|| self.find_fault_family_error())
             .or_else(|| crate::application::faults::find_error(self.0).map(|(key, reason)| new_error(&key, reason)))
             .or_else(|| self.find_check_error())
+            .or_else(|| self.find_fault_setting_error())
     }
 
     fn find_workload_error(&self) -> Option<ValidationError> {

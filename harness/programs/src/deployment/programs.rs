@@ -13,6 +13,7 @@ use netsplit_workloads::{Client, Script, Workload, WorkloadShape};
 use crate::application::actions::{self, ACTIONS};
 use crate::cluster::{ClusterView, NO_REPLAY_REASON, ProgramCluster, ProgramsNotAllowedError, RunContext};
 use netsplit_core::cluster::application::calls::ObservedCall;
+use netsplit_core::cluster::application::recovery::RecoverySettings;
 use netsplit_core::deployment::{
     ActionPhases, ActionRun, CallAttempt, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams,
     Server, Settings, Timing,
@@ -58,10 +59,11 @@ impl Deployment for ProgramDeployment<'_> {
         let ProgramCluster { start, quiet, deadline, .. } = *self.0;
         // A server that is slow to converge may need several attempts before a member can rejoin.
         let recovery = quiet.saturating_mul(3).clamp(MIN_RECOVERY_TIME, Duration::from_mins(1));
+        let stall_timeout = self.0.application.recovery.as_ref().map(RecoverySettings::stall_timeout);
         Timing {
             startup_time: start,
             settle_time: quiet,
-            recovery_time: recovery,
+            recovery_time: stall_timeout.unwrap_or(recovery),
             request_timeout: deadline,
             tick_ms: DEFAULT_TICK_MS,
             client_link_ms: None,

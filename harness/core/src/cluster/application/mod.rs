@@ -10,8 +10,10 @@ pub mod command;
 pub mod faults;
 mod known_servers;
 pub mod lookup;
+pub mod recovery;
 pub mod request;
 pub mod service;
+pub mod topology;
 
 use std::collections::BTreeMap;
 
@@ -67,6 +69,18 @@ pub struct Application {
     /// The other versions that services can restart into, keyed by name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub versions: BTreeMap<String, faults::Version>,
+    /// The services at which no generated fault is aimed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub never_fault: Vec<String>,
+    /// The only services at which generated faults are aimed. Empty if every service is a target.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub fault_targets: Vec<String>,
+    /// The settings of the recovery checks. netsplit fills in the defaults when it reads an application's config.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recovery: Option<recovery::RecoverySettings>,
+    /// The links between the services. netsplit observes them; they are not written in the config file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub topology: Option<topology::Topology>,
 }
 
 impl Application {
@@ -79,7 +93,10 @@ impl Application {
         "client_setup",
         "eventually",
         "fault_commands",
+        "fault_targets",
         "never_crash",
+        "never_fault",
+        "recovery",
         "setup",
         "sometimes",
         "values",

@@ -11,6 +11,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 
 use super::engine::{Programs, ProgramsState};
+use super::recovery_watch::ConnectionWatch;
 use crate::cluster::node_program::CLIENTS_ADDRESS;
 
 /// A connection that a simulated client opened to a program.
@@ -114,10 +115,10 @@ impl Programs {
         events: UnboundedReceiver<ConnectionEvent>,
     ) {
         let (reader, writer) = tokio::io::split(stream);
-        let open_halves = Cell::new(2);
+        let (open_halves, watch) = (Cell::new(2), self.watch_connection(endpoint));
         let result = tokio::try_join!(
-            self.forward_to_program(endpoint, reader, &open_halves),
-            self.forward_to_client(endpoint, writer, events, &open_halves)
+            self.forward_to_program(endpoint, reader, &open_halves, &watch),
+            self.forward_to_client(endpoint, writer, events, &open_halves, &watch)
         );
         let state = &mut *self.0.borrow_mut();
         state.connections.remove(&endpoint);
@@ -134,6 +135,7 @@ impl Programs {
         endpoint: End,
         mut reader: ReadHalf<Stream>,
         open_halves: &Cell<u8>,
+        watch: &ConnectionWatch,
     ) -> Result<(), CloseReason> {
         let mut buffer = vec![0; MAX_SEGMENT_BYTES];
         loop {
@@ -141,6 +143,11 @@ impl Programs {
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
             let bytes_read = reader.read(&mut buffer).await.map_err(|_| CloseReason::Broken)?;
+            if bytes_read == 0 {
+                watch.delay_close().await;
+            } else {
+                watch.record_request(&buffer[..bytes_read]);
+            }
             let engine = &mut self.0.borrow_mut().engine;
             if bytes_read == 0 {
                 engine.finish(endpoint);
@@ -158,8 +165,10 @@ impl Programs {
         mut writer: WriteHalf<Stream>,
         mut events: UnboundedReceiver<ConnectionEvent>,
         open_halves: &Cell<u8>,
+        watch: &ConnectionWatch,
     ) -> Result<(), CloseReason> {
         while let Some(event) = events.recv().await {
+            watch.record_response();
             match event {
                 ConnectionEvent::Bytes(bytes) => {
                     for segment in bytes.chunks(MAX_SEGMENT_BYTES) {

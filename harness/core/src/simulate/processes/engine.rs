@@ -69,6 +69,7 @@ pub(super) struct ProgramsState {
     /// The error that stops the run, if any.
     error: Option<ProgramError>,
     pub(super) pace_monitor: SlowdownMonitor,
+    pub(super) recovery_watch: super::RecoveryWatch,
     /// Limits the output of all programs that netsplit has to buffer.
     pub(super) output_rate_limit: RateLimit,
     _dir: RunDir,
@@ -192,6 +193,7 @@ impl Programs {
             copied_files: case.plan.cluster.as_ref().map(CopiedFiles::new).unwrap_or_default(),
             error,
             pace_monitor: SlowdownMonitor::new(),
+            recovery_watch: super::RecoveryWatch::new(case),
             output_rate_limit: RateLimit::new(MAX_BYTES_PER_SECOND),
             _dir: dir,
         };
@@ -405,6 +407,7 @@ impl ProgramsState {
         self.finish_commands()?;
         for node in &mut self.nodes {
             if self.engine.take_ran(node.id) {
+                self.recovery_watch.count_wakeup();
                 node.log.copy_new_lines(&node.name);
             }
             node.machine.report_impact(&mut self.engine, node.id);

@@ -56,7 +56,7 @@ pub(super) struct CallFaults {
     /// Whether the run reads requests. A connection is read from its first byte, because a request can refer to a
     /// statement that was prepared earlier.
     reads_requests: bool,
-    main_phase: std::ops::Range<Duration>,
+    main_phase_length: Duration,
     /// The reader of each connection, keyed by the caller's end.
     readers: BTreeMap<End, RequestReader>,
     /// The number of readers after the last cleanup.
@@ -87,7 +87,7 @@ impl CallFaults {
         let has_call_faults = plan.schedule.iter().any(|step| matches!(step.fault, Fault::Call { .. }));
         CallFaults {
             reads_requests: has_call_faults || CALL_COUNTS.with_borrow(Option::is_some),
-            main_phase: Duration::from_millis(plan.start_ms)..Duration::from_millis(plan.length_ms),
+            main_phase_length: Duration::from_millis(plan.length_ms - plan.start_ms),
             ..CallFaults::default()
         }
     }
@@ -219,8 +219,9 @@ impl ProgramsState {
     /// Counts the most significant of the requests that a caller has sent together, if the run counts calls.
     fn count_call(&self, caller_index: usize, server_index: usize, requests: Vec<Request>) {
         let request = requests.into_iter().min_by_key(|request| request.kind);
+        let start = self.services.main_phase_start;
         let Some(Request { name, kind }) =
-            request.filter(|_| self.faults.calls.main_phase.contains(&self.engine.now()))
+            request.filter(|_| (start..start + self.faults.calls.main_phase_length).contains(&self.engine.now()))
         else {
             return;
         };

@@ -45,7 +45,7 @@ pub(super) struct Services {
     nodes: BTreeMap<usize, ServiceNode>,
     /// The service nodes that each node waits for before its first start, keyed by node index.
     dependencies: BTreeMap<usize, Vec<(usize, StartCondition)>>,
-    main_phase_start: Duration,
+    pub(super) main_phase_start: Duration,
     /// Whether the run measures how long the services need to start.
     is_probe: bool,
     /// The number of nodes that have not responded to the config's own `health_check` request yet.

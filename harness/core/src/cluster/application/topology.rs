@@ -1,0 +1,85 @@
+//! Distinguishes applications from replicated servers, and describes which services of an application call each other.
+
+use serde::{Deserialize, Serialize};
+
+use super::Application;
+use super::action_record::ACTIONS_WORKLOAD;
+use super::calls::ObservedCall;
+use super::recovery::RecoverySettings;
+use crate::cluster::ProgramCluster;
+
+/// The connections between an application's services, as observed in a run without faults.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Topology {
+    /// The links between services, busiest first.
+    pub links: Vec<ServiceLink>,
+    /// The kinds of calls on the links whose protocol netsplit decodes.
+    pub calls: Vec<ObservedCall>,
+}
+
+/// A service that opens connections to another service.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ServiceLink {
+    /// The service that opens the connections.
+    pub caller: String,
+    /// The service that accepts the connections.
+    pub callee: String,
+}
+
+impl ProgramCluster {
+    /// Returns whether the config describes services that depend on each other, as opposed to a single server or to the
+    /// replicas of a server.
+    #[doc(hidden)]
+    pub fn is_application(&self) -> bool {
+        if self.file.is_none() || self.maelstrom.is_some() || self.real_time {
+            return false;
+        }
+        let environments =
+            self.environment.values().chain(self.also.values().flat_map(|service| service.environment.values()));
+        let mut templates =
+            self.all_commands().flat_map(|words| words.iter()).chain(environments).chain(self.files.values());
+        let lists_peers = templates.any(|template| {
+            template.placeholder_names().any(|name| name.starts_with("peers") || name.starts_with("cluster"))
+        });
+        let is_replicated = self.nodes > 1 && (lists_peers || self.leader.is_some() || self.discover.is_some());
+        let has_services = !self.also.is_empty() || !self.application.services.is_empty();
+        let has_actions = self.workloads().iter().any(|workload| workload.name == ACTIONS_WORKLOAD);
+        (has_services || has_actions) && !is_replicated
+    }
+
+    /// Enables the recovery checks if the config describes an application. Other configs enable them with a
+    /// `[recovery]` table.
+    #[doc(hidden)]
+    pub fn enable_default_recovery_checks(&mut self) {
+        if self.is_application() {
+            self.application.recovery.get_or_insert_default();
+        }
+    }
+
+    /// Switches to real-time mode, in which the default recovery checks would wait for minutes of real time.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn into_real_time(mut self) -> ProgramCluster {
+        self.application.recovery.take_if(|settings| *settings == RecoverySettings::default());
+        ProgramCluster { real_time: true, ..self }
+    }
+}
+
+impl Application {
+    /// Returns a copy without the settings that only choose faults or check recovery. These settings cannot change which
+    /// programs run, so the approval of a config does not depend on them.
+    #[must_use]
+    pub fn without_fault_settings(&self) -> Application {
+        Application {
+            never_crash: Vec::new(),
+            never_fault: Vec::new(),
+            fault_targets: Vec::new(),
+            recovery: None,
+            topology: None,
+            ..self.clone()
+        }
+    }
+}

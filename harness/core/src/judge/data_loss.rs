@@ -1,0 +1,90 @@
+//! Excuses the loss of recent writes that `recovery.max_data_loss` allows.
+//!
+//! An operation that completed shortly before a crash or a power loss is treated as if its outcome were unknown. Every
+//! checker already accepts that such an operation may or may not have taken effect. Reads in the same period are
+//! discarded in the same way, because they may have observed a write that was then lost.
+
+use std::borrow::Cow;
+use std::time::Duration;
+
+use netsplit_checker::{Actor, Event, History, Kind, Outcome};
+use netsplit_nemesis::family::Family;
+
+use crate::plan::Plan;
+
+/// The error of an operation whose acknowledgment is ignored.
+const EXCUSE: &str = "within `max_data_loss` of a crash or power loss";
+
+/// Returns `history` with an unknown outcome for each operation that the plan allows the system to forget.
+pub fn relax_history<'h>(plan: &Plan, history: &'h History) -> Cow<'h, History> {
+    match plan.recovery_settings().and_then(|settings| settings.max_data_loss) {
+        Some(max_loss) => Cow::Owned(forget_recent_operations(history, max_loss)),
+        None => Cow::Borrowed(history),
+    }
+}
+
+/// Returns whether `event` is the start of a fault that gives a process no chance to save its data.
+fn is_abrupt_stop(event: &Event) -> bool {
+    matches!(event.process, Actor::Other(_))
+        && matches!(
+            Family::from_name(&event.f),
+            Some(Family::Crash | Family::PowerLoss | Family::KillChild | Family::CallCrash)
+        )
+}
+
+fn forget_recent_operations(history: &History, max_loss: Duration) -> History {
+    let stop_times: Vec<Duration> =
+        history.events.iter().filter(|event| is_abrupt_stop(event)).map(|event| event.time).collect();
+    let mut relaxed_history = history.clone();
+    let operations = history.operations().unwrap_or_default();
+    // A process cannot continue after an unknown outcome, so each affected operation gets a process of its own.
+    let mut next_process = operations.iter().map(|operation| operation.process() + 1).max().unwrap_or_default();
+    for operation in operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_))) {
+        let (invocation, Some(completion)) = (operation.invocation, operation.completion) else { continue };
+        let next_stop = stop_times.get(stop_times.partition_point(|time| *time < invocation.time));
+        if next_stop.is_none_or(|stop_time| *stop_time > completion.time + max_loss) {
+            continue;
+        }
+        let process = Actor::Process(next_process);
+        next_process += 1;
+        let position = |event: &Event| history.events.partition_point(|other| other.index < event.index);
+        relaxed_history.events[position(invocation)].process = process.clone();
+        relaxed_history.events[position(completion)] = Event {
+            process,
+            kind: Kind::Info,
+            value: invocation.value.clone(),
+            error: Some(EXCUSE.into()),
+            ..completion.clone()
+        };
+    }
+    relaxed_history
+}
+
+#[cfg(test)]
+mod tests {
+    use netsplit_checker::history::lint;
+    use netsplit_checker::objects::set_full::SetFull;
+    use netsplit_checker::{Checker, Value};
+
+    use super::super::recovery::tests::Script;
+    use super::*;
+
+    #[test]
+    fn only_writes_within_the_bound_before_the_stop_may_be_lost() {
+        for (fault, lost_second) in ["power-loss", "pause"].into_iter().flat_map(|f| (1..20).map(move |s| (f, s))) {
+            let mut script = Script::default();
+            for second in 1..20 {
+                script.add(second);
+                if second == 14 {
+                    script.note("nemesis", 14_500, fault, Value::Nil);
+                }
+            }
+            script.read(30, (1..20).filter(|second| *second != lost_second));
+            let history = forget_recent_operations(&script.history, Duration::from_secs(5));
+            assert!(lint::lint_native(&history).errors.is_empty());
+            let is_excused = fault == "power-loss" && (10..=14).contains(&lost_second);
+            let verdict = SetFull { linearizable: true, settled_from: None }.check(&history);
+            assert_eq!(verdict.is_invalid(), !is_excused, "{fault}, second {lost_second}");
+        }
+    }
+}

@@ -1,0 +1,216 @@
+//! Checks that real programs work again after their faults, and measures how long that takes.
+//!
+//! The checks run only for plans with [`RecoverySettings`]. The clients collect the observations, and this module
+//! evaluates them.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `attempts` | Measures how long requests kept failing |
+//! | `backlog` | Tells late, stalled and lost work apart |
+//! | `finding` | Describes the findings |
+
+pub(crate) mod attempts;
+pub(crate) mod backlog;
+mod finding;
+#[cfg(test)]
+pub(super) mod tests;
+
+use std::time::Duration;
+
+use netsplit_checker::{History, Verdict};
+
+use super::signature::RECOVERY_CHECKER;
+use super::{CheckerResult, Results};
+use crate::cluster::application::action_record::is_response;
+use crate::cluster::application::recovery::RecoverySettings;
+use crate::plan::Plan;
+use crate::plan::recovery::HealedPeriod;
+use crate::recording::Recording;
+use crate::recording::recovery::RecoveryEvent;
+use attempts::{Attempt, find_attempts, find_comebacks, last_attempts};
+use backlog::{Backlog, find_stall_between_faults, is_behind};
+pub use finding::RecoveryFinding;
+use finding::{Problem, format_period};
+
+/// The number of requests for which a success rate is meaningful.
+const MIN_REQUESTS: usize = 10;
+
+/// The observations of one run that concern its recovery.
+pub struct RecoveryAnalysis<'r> {
+    plan: &'r Plan,
+    settings: &'r RecoverySettings,
+    history: &'r History,
+    periods: Vec<HealedPeriod>,
+    attempts: Vec<Attempt>,
+    /// The start times of the last round of final reads that missed work, and of the following round.
+    late_rounds: Option<(Duration, Duration)>,
+    /// Whether the last round of final reads missed work.
+    is_behind: bool,
+}
+
+impl<'r> RecoveryAnalysis<'r> {
+    /// Analyzes a run whose checkers returned `verdicts`. Returns `None` if the plan does not use the recovery checks,
+    /// or if the run ended early.
+    pub fn new(plan: &'r Plan, recording: &'r Recording, verdicts: &[CheckerResult]) -> Option<RecoveryAnalysis<'r>> {
+        let (settings, history) =
+            (plan.recovery_settings().filter(|_| recording.panicked.is_none())?, &recording.history);
+        let (mut previous_round, mut late_rounds) = (Duration::from_millis(plan.settled_ms()), None);
+        for (event, observation) in RecoveryEvent::find_all(history) {
+            if let RecoveryEvent::FinalReads { was_behind } = observation {
+                late_rounds = was_behind.then_some((previous_round, event.time)).or(late_rounds);
+                previous_round = event.time;
+            }
+        }
+        let steps = plan.schedule.iter().map(|step| recording.resolve_step(step));
+        let has_stalled = |result: &CheckerResult| matches!(&result.verdict, Verdict::Invalid(all) if all.iter().any(|evidence| evidence.anomaly == "stalled"));
+        Some(RecoveryAnalysis {
+            plan,
+            settings,
+            history,
+            periods: HealedPeriod::find_all(steps, plan.length_ms),
+            attempts: find_attempts(history, plan.scripts.len()),
+            late_rounds,
+            is_behind: verdicts.iter().any(|result| is_behind(std::slice::from_ref(result)) || has_stalled(result)),
+        })
+    }
+
+    /// Returns the findings, at most one for each anomaly.
+    pub fn findings(&self) -> Vec<RecoveryFinding> {
+        let problems = [
+            self.find_final_stall().or_else(|| self.find_stall_between_faults()),
+            self.find_unrecovered_operation(),
+            self.find_hung_requests(),
+            self.find_slow_recovery(),
+            self.find_low_success_rate(),
+        ];
+        problems.into_iter().flatten().map(RecoveryFinding).collect()
+    }
+
+    fn describe_recovery_time(&self) -> Option<String> {
+        let comebacks = find_comebacks(&self.attempts, &self.periods);
+        let recovery_times = comebacks
+            .iter()
+            .filter_map(|comeback| Some(comeback.first_response?.ended_at.saturating_sub(comeback.period.start)));
+        let has_recovered = last_attempts(&self.attempts).iter().all(|attempt| attempt.error.is_none());
+        let request_text = recovery_times
+            .max()
+            .filter(|_| has_recovered)
+            .map(|time| format!("requests succeeded again within {} after a fault", format_period(time)));
+        let work_text = self.late_rounds.map(|(_, last_round)| {
+            let waited = format_period(self.time_after_load(last_round));
+            if self.is_behind {
+                format!("acknowledged work was still missing {waited} after the load")
+            } else {
+                format!("late work was done within {waited} after the load")
+            }
+        });
+        request_text.into_iter().chain(work_text).reduce(|first, second| format!("{first}, and {second}"))
+    }
+
+    fn time_after_load(&self, time: Duration) -> Duration {
+        time.saturating_sub(Duration::from_millis(self.plan.length_ms))
+    }
+
+    fn healed_at(&self) -> Duration {
+        self.periods.last().map_or(Duration::ZERO, |period| period.start)
+    }
+
+    fn find_final_stall(&self) -> Option<Problem> {
+        let (_, last_round) = self.late_rounds.filter(|_| self.is_behind)?;
+        let backlog = Some(Backlog::at(self.history, Duration::MAX)).filter(|all| all.is_stalled(self.healed_at()))?;
+        Some(Problem::Stalled { backlog, waited: self.time_after_load(last_round), next_fault: None })
+    }
+
+    fn find_stall_between_faults(&self) -> Option<Problem> {
+        self.periods.iter().find_map(|period| {
+            let min_time = period.allowed_time(self.settings);
+            period.end.filter(|end| end.saturating_sub(period.start) >= min_time)?;
+            let (backlog, waited) = find_stall_between_faults(self.history, period, min_time)?;
+            Some(Problem::Stalled { backlog, waited, next_fault: period.end })
+        })
+    }
+
+    fn find_unrecovered_operation(&self) -> Option<Problem> {
+        let between_faults = find_comebacks(&self.attempts, &self.periods).into_iter().find_map(|comeback| {
+            let (period, failure) = (comeback.period, comeback.last_failure?);
+            let is_overdue = failure.started_at > period.start + period.allowed_time(self.settings);
+            (is_overdue && period.end.is_some() && comeback.first_response.is_none()).then_some((period, failure))
+        });
+        let after_last_fault = || {
+            // The probes end with a failure only if their time has run out.
+            let last_probe = self.attempts.last().filter(|attempt| attempt.index.is_none())?;
+            Some((*self.periods.last()?, last_probe)).filter(|_| last_probe.error.is_some())
+        };
+        let (period, failure) = between_faults.or_else(after_last_fault)?;
+        Some(Problem::NotRecovered { failure: failure.clone(), healed_at: period.start, next_fault: period.end })
+    }
+
+    fn find_hung_requests(&self) -> Option<Problem> {
+        let mut requests = RecoveryEvent::find_all(self.history).filter_map(|(event, observation)| {
+            let RecoveryEvent::HungRequest { node, request, sent_at } = observation else { return None };
+            Some((node, request, sent_at, event.time.saturating_sub(self.healed_at())))
+        });
+        let (node, request, sent_at, waited) = requests.next()?;
+        Some(Problem::HungRequests { count: 1 + requests.count(), node, request, sent_at, waited })
+    }
+
+    fn find_slow_recovery(&self) -> Option<Problem> {
+        let bound = self.settings.within?;
+        let slow_requests = find_comebacks(&self.attempts, &self.periods).into_iter().find_map(|comeback| {
+            let (healed_at, failure) = (comeback.period.start, comeback.first_response.and(comeback.last_failure)?);
+            (failure.started_at > healed_at + bound).then(|| Problem::SlowRequests {
+                failure: failure.clone(),
+                healed_at,
+                bound,
+            })
+        });
+        slow_requests.or_else(|| {
+            let (behind_at, done_at) = self.late_rounds.filter(|_| !self.is_behind)?;
+            let (behind_after, done_after) = (self.time_after_load(behind_at), self.time_after_load(done_at));
+            (behind_after >= bound).then_some(Problem::LateWork { behind_after, done_after, bound })
+        })
+    }
+
+    fn find_low_success_rate(&self) -> Option<Problem> {
+        let bound = self.settings.min_success_rate?;
+        let main_phase = Duration::from_millis(self.plan.start_ms)..Duration::from_millis(self.plan.length_ms);
+        let mut operations = self.history.operations().ok()?;
+        operations.retain(|operation| main_phase.contains(&operation.invocation.time));
+        let succeeded = operations.iter().filter(|operation| operation.completion.is_some_and(is_response)).count();
+        let total = operations.len();
+        (total >= MIN_REQUESTS && !bound.is_reached_by(succeeded, total)).then_some(Problem::LowSuccessRate {
+            succeeded,
+            total,
+            bound,
+        })
+    }
+}
+
+/// Describes how long the recovery took, as a sentence without the final period. Returns `None` if there was nothing to
+/// recover from, or if nothing recovered.
+pub fn describe_recovery_time(plan: &Plan, recording: &Recording, results: &Results) -> Option<String> {
+    RecoveryAnalysis::new(plan, recording, &results.verdicts)
+        .filter(|_| results.was_checked())?
+        .describe_recovery_time()
+}
+
+/// Adds the findings of the recovery checks to `verdicts`. Jobs that are missing because the system has stalled are not
+/// also reported as lost.
+pub(super) fn add_findings(plan: &Plan, recording: &Recording, verdicts: &mut Vec<CheckerResult>) {
+    let Some(analysis) = RecoveryAnalysis::new(plan, recording, verdicts) else { return };
+    if analysis.find_final_stall().is_some() {
+        verdicts.retain(|result| !is_behind(std::slice::from_ref(result)));
+    }
+    let evidence: Vec<_> = analysis.findings().iter().map(RecoveryFinding::to_evidence).collect();
+    if !evidence.is_empty() {
+        verdicts.push(CheckerResult { checker: RECOVERY_CHECKER.into(), verdict: Verdict::Invalid(evidence) });
+    }
+}
+
+/// Returns the index at which the last round of final reads starts, unless that round started after the settle time as
+/// planned.
+pub(super) fn last_round_index(history: &History) -> Option<u64> {
+    let rounds =
+        RecoveryEvent::find_all(history).filter(|(_, event)| matches!(event, RecoveryEvent::FinalReads { .. }));
+    rounds.last().map(|(event, _)| event.index)
+}

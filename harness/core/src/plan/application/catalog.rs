@@ -1,0 +1,119 @@
+//! Lists the scenarios of an application, in the order in which seeds run them.
+
+use netsplit_nemesis::CLIENTS;
+
+use super::services::{Link, Nodes, ServiceGraph};
+
+/// The number of scenarios in the list that fail individual calls.
+pub(super) const CALL_ROUNDS: u64 = 6;
+
+/// A few related faults that are aimed at one service or one link.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Scenario {
+    /// The clients run without faults.
+    NoFaults,
+    /// The clients run with a varied thread schedule and no other faults.
+    ThreadOrder,
+    /// A dependency is down for longer than most clients keep retrying.
+    LongOutage(Nodes),
+    /// A dependency restarts twice, quickly enough for retries to reach the new process.
+    QuickRestarts(Nodes),
+    /// A dependency stops responding and is then killed, as after a failed liveness probe. Its callers have many
+    /// requests in flight when their connections close.
+    HangAndKill(Nodes),
+    /// A service stops responding for longer than its callers' timeouts, and then handles the queued requests.
+    Pause(Nodes),
+    /// All links of a service are slow.
+    Slow(Nodes),
+    /// A program crashes several times in the middle of its work. The last crash lasts until the load ends.
+    Crashes(Nodes),
+    /// A program is stopped gracefully. After its restart, one of its child processes is killed.
+    StopAndKillChild(Nodes),
+    /// A dependency loses power, so its callers are not notified.
+    PowerLoss(Nodes),
+    /// All services restart, as if they shared a machine, and lose power soon after they have rewritten their files.
+    Blackout(Nodes),
+    /// A link is partitioned for longer than the caller's timeouts.
+    Partition(Link),
+    /// A link is down until the load ends, and the caller crashes with the work that it has queued for the link.
+    CrashWhileCutOff(Link),
+    /// Connections are reset while both ends stay up.
+    Resets(Link),
+    /// The open connections of a link stop delivering data, but new connections work.
+    BlackHole(Link),
+    /// The callers of a dependency cannot resolve its name when they reconnect.
+    DnsFailure(Link),
+    /// The clock of a service jumps and is later corrected.
+    ClockStep(Nodes),
+    /// Individual calls between services fail. The number selects the calls.
+    Calls(u64),
+    /// Several services fail in quick succession. The programs fail first, so that no restart hides a stuck program.
+    Succession {
+        /// The programs that may crash.
+        programs: Vec<Nodes>,
+        /// The dependencies that may crash.
+        dependencies: Vec<Nodes>,
+    },
+}
+
+/// Returns all scenarios for `graph`.
+///
+/// Each kind of scenario has a priority for its first target and a step for each further target, and the list is sorted
+/// by these numbers. The first seeds therefore try the most productive kinds on all targets, mixed with a first attempt
+/// at the other kinds.
+pub(super) fn list_scenarios(graph: &ServiceGraph) -> Vec<Scenario> {
+    let targeting = &graph.targeting;
+    let select = |services: &[Nodes], is_allowed: &dyn Fn(&str) -> bool| -> Vec<Nodes> {
+        let allowed_nodes = |service: &Nodes| service.iter().filter(|node| is_allowed(node)).cloned().collect();
+        services.iter().map(allowed_nodes).filter(|nodes: &Nodes| !nodes.is_empty()).collect()
+    };
+    let stoppable = |services: &[Nodes]| select(services, &|node| targeting.may_stop(node));
+    let targetable = |services: &[Nodes]| select(services, &|node| targeting.may_target(node));
+    let allowed_links = |links: Vec<Link>| -> Vec<Link> {
+        let is_allowed = |(callers, callees): &Link| {
+            callers.iter().any(|caller| callees.iter().any(|callee| targeting.may_target_link(caller, callee)))
+        };
+        links.into_iter().filter(is_allowed).collect()
+    };
+    let (dependencies, programs) = (stoppable(&graph.dependencies()), stoppable(&graph.programs));
+    let (services, links) = (targetable(&graph.services), allowed_links(graph.links.clone()));
+    let inbound_links =
+        allowed_links(graph.services.iter().map(|service| (graph.callers_of(service), service.clone())).collect());
+    let client_links = allowed_links(vec![(vec![CLIENTS.to_owned()], graph.client_facing.clone())]);
+    let mut crashable_links = links.clone();
+    crashable_links.retain(|(callers, _)| callers.iter().any(|caller| targeting.may_stop(caller)));
+    let mut backing_services = dependencies.clone();
+    // A program that loses power leaves its transactions open in the database for hours, whatever the program does.
+    backing_services.retain(|service| graph.links.iter().all(|(callers, _)| !callers.contains(&service[0])));
+    let all_nodes = stoppable(&[graph.services.concat()]);
+    let succession = Scenario::Succession { programs: programs.clone(), dependencies: dependencies.clone() };
+    let on_services = |services: &[Nodes], kind: fn(Nodes) -> Scenario| services.iter().cloned().map(kind).collect();
+    let on_links = |links: &[Link], kind: fn(Link) -> Scenario| links.iter().cloned().map(kind).collect();
+    let kinds: [(usize, usize, Vec<Scenario>); 21] = [
+        (0, 2, on_services(&dependencies, Scenario::LongOutage)),
+        (1, 3, on_services(&programs, Scenario::Crashes)),
+        (1, 20, vec![Scenario::NoFaults; 2]),
+        (2, 3, on_services(&targetable(&graph.dependencies()), Scenario::Pause)),
+        (2, 4, (0..CALL_ROUNDS).filter(|_| !links.is_empty()).map(Scenario::Calls).collect()),
+        (3, 5, on_services(&dependencies, Scenario::QuickRestarts)),
+        (4, 5, on_links(&inbound_links, Scenario::Resets)),
+        (4, 5, on_services(&dependencies, Scenario::HangAndKill)),
+        (5, 4, on_services(&programs, Scenario::StopAndKillChild)),
+        (5, 4, on_links(&crashable_links, Scenario::CrashWhileCutOff)),
+        (6, 5, on_links(&links, Scenario::Partition)),
+        (7, 12, on_services(&all_nodes, Scenario::Blackout)),
+        (8, 8, on_services(&backing_services, Scenario::PowerLoss)),
+        (9, 7, on_services(&services, Scenario::Slow)),
+        (10, 20, vec![Scenario::ThreadOrder]),
+        (11, 8, on_links(&inbound_links, Scenario::BlackHole)),
+        (12, 12, vec![succession; if all_nodes.is_empty() { 0 } else { 2 }]),
+        (13, 8, on_services(&targetable(&graph.programs), Scenario::Pause)),
+        (14, 8, on_services(&services, Scenario::ClockStep)),
+        (15, 10, on_links(&inbound_links, Scenario::DnsFailure)),
+        (16, 10, on_links(&client_links, Scenario::Partition)),
+    ];
+    let mut ranked_scenarios: Vec<(usize, Scenario)> =
+        kinds.into_iter().flat_map(|(priority, step, scenarios)| (priority..).step_by(step).zip(scenarios)).collect();
+    ranked_scenarios.sort_by_key(|(rank, _)| *rank);
+    ranked_scenarios.into_iter().map(|(_, scenario)| scenario).collect()
+}

@@ -1,0 +1,127 @@
+//! The default faults for applications. Each seed runs one *scenario*: a few related faults that are aimed at one service
+//! or one link.
+//!
+//! The bugs of an application lie between a program and its dependencies, and a dense mix of faults hides them. A later
+//! crash restarts a stuck worker, and a later write repairs a stale cache entry. Consecutive seeds therefore walk through
+//! a list of simple scenarios. When the list is exhausted, it repeats with different times and durations.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `services` | Finds the services and the links between them |
+//! | `catalog` | Lists the scenarios and orders them |
+//! | `timeline` | Chooses the faults and times of a scenario |
+
+mod catalog;
+mod services;
+#[cfg(test)]
+mod tests;
+mod timeline;
+
+use std::time::Duration;
+
+use netsplit_nemesis::interleave::INTERLEAVE;
+use netsplit_nemesis::{Cluster, Phase, Schedule, Step};
+use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::system::System;
+
+use super::program_faults::call_schedule;
+use super::to_millis;
+use crate::cluster::ProgramCluster;
+use crate::registry::Registry;
+use catalog::{CALL_ROUNDS, Scenario, list_scenarios};
+use services::ServiceGraph;
+use timeline::Timeline;
+
+/// The range of timeouts that faults outlast. The lower bound covers common timeouts that were not observed.
+const TIMEOUT_RANGE: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(20));
+
+/// The time for which the load continues after the last fault.
+const RECOVERY_LOAD: Duration = Duration::from_secs(10);
+
+/// The scenario of one seed.
+pub(super) struct SeedScenario {
+    seed: u64,
+    scenario: Scenario,
+    /// The number of times that earlier seeds have run the whole list.
+    cycle: u64,
+    timeline: Timeline,
+    /// The length of the main phase that suits the scenario, in milliseconds.
+    preferred_length_ms: u64,
+}
+
+impl SeedScenario {
+    /// Chooses the scenario for `seed` among the scenarios that `system` tolerates.
+    pub(super) fn choose(seed: u64, config: &ProgramCluster, system: &System, nodes: &[String]) -> SeedScenario {
+        let longest_timeout = config.timeouts.iter().flatten().map(|timeout| timeout.0).max().unwrap_or_default();
+        let timeout_ms = to_millis(longest_timeout.clamp(TIMEOUT_RANGE.0, TIMEOUT_RANGE.1));
+        let generate = |scenario: &Scenario| Timeline::generate(scenario, timeout_ms, labeled_rng(seed, "scenario"));
+        let mut scenarios = list_scenarios(&ServiceGraph::new(config, nodes));
+        scenarios.retain(|scenario| {
+            // A fixed seed keeps the list the same for all seeds.
+            let steps = Timeline::generate(scenario, timeout_ms, labeled_rng(0, "scenario")).steps;
+            let main_family = if matches!(scenario, Scenario::Calls(_)) { "call" } else { "none" };
+            is_tolerated(system, main_family) && steps.iter().all(|step| is_tolerated(system, step.fault.family()))
+        });
+        // Workloads also rotate with the seed. If the two periods are coprime, each workload meets each scenario.
+        let workload_count = config.workloads().len();
+        while scenarios.is_empty()
+            || (2..=workload_count).any(|factor| divides_both(factor, &scenarios, workload_count))
+        {
+            scenarios.push(Scenario::NoFaults);
+        }
+        let scenario_count = scenarios.len() as u64;
+        let scenario = scenarios.swap_remove(usize::try_from(seed % scenario_count).expect("the list is short"));
+        let timeline = generate(&scenario);
+        let recovery_bound = config.application.recovery.as_ref().and_then(|settings| settings.within);
+        let recovery_load = RECOVERY_LOAD.max(recovery_bound.unwrap_or_default().min(TIMEOUT_RANGE.1) * 3 / 2);
+        let load_ms = timeline.end_ms + if timeline.ends_with_load { 0 } else { to_millis(recovery_load) };
+        let preferred_length_ms = load_ms.next_multiple_of(1000);
+        SeedScenario { seed, scenario, cycle: seed / scenario_count, timeline, preferred_length_ms }
+    }
+
+    /// Returns the length of the main phase that suits the scenario. A scenario that stops processes starts after
+    /// `lead_in`.
+    pub(super) fn preferred_length(&self, lead_in: Duration) -> Duration {
+        let stops_processes = self.timeline.steps.iter().any(|step| step.fault.stops_processes());
+        Duration::from_millis(self.preferred_length_ms) + if stops_processes { lead_in } else { Duration::ZERO }
+    }
+
+    /// Returns the faults for a main phase of `length`. A longer phase delays the faults, and a shorter phase compresses
+    /// them.
+    pub(super) fn schedule(&self, length: Duration, cluster: &Cluster, registry: &Registry) -> Schedule {
+        let Timeline { steps, end_ms, ends_with_load, .. } = &self.timeline;
+        let (length_ms, natural_ms) =
+            (to_millis(length), if *ends_with_load { *end_ms } else { self.preferred_length_ms });
+        let fit = |ms: u64| match length_ms.checked_sub(natural_ms) {
+            Some(extra_ms) => ms + extra_ms,
+            None => ms * length_ms / natural_ms,
+        };
+        let fit_step = |step: &Step| {
+            let at_ms = fit(step.at_ms);
+            Step { at_ms, lasts_ms: (fit(step.ends_ms()) - at_ms).max(1), ..step.clone() }
+        };
+        let mut schedule: Schedule = match self.scenario {
+            Scenario::Calls(round) => call_schedule(
+                self.cycle.wrapping_mul(CALL_ROUNDS).wrapping_add(round),
+                length,
+                registry,
+                &cluster.nodes,
+            ),
+            Scenario::ThreadOrder => {
+                let phase = Phase { length, calm_permille: 1000 };
+                (INTERLEAVE.schedule)(&mut labeled_rng(self.seed, INTERLEAVE.name), cluster, phase)
+            }
+            _ => steps.iter().map(fit_step).collect(),
+        };
+        schedule.retain(|step| registry.systems().iter().all(|system| is_tolerated(system, step.fault.family())));
+        schedule
+    }
+}
+
+fn is_tolerated(system: &System, family: &str) -> bool {
+    system.claim_under(&[family]).is_some()
+}
+
+fn divides_both(factor: usize, scenarios: &[Scenario], workload_count: usize) -> bool {
+    scenarios.len().is_multiple_of(factor) && workload_count.is_multiple_of(factor)
+}

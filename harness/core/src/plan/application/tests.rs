@@ -1,0 +1,73 @@
+//! Tests the scenarios of an application with an API, a worker, a database, a queue and a payment provider.
+
+use netsplit_nemesis::Fault;
+use serde_json::json;
+
+use super::*;
+
+const TIMEOUT_MS: u64 = 5000;
+
+fn shop(settings: serde_json::Value) -> (ServiceGraph, Cluster) {
+    let services = json!({
+        "api": { "replicas": 2, "command": ["api"], "depends_on": { "migrate": "completed" } },
+        "db": { "command": ["postgres"] },
+        "migrate": { "command": ["migrate"] },
+        "payments": { "command": ["pay"] },
+        "queue": { "command": ["redis-server"] },
+        "worker": { "command": ["work"] },
+    });
+    let links = [("api", "db"), ("worker", "db"), ("api", "queue"), ("worker", "queue"), ("worker", "payments")];
+    let links = links.map(|(caller, callee)| json!({ "caller": caller, "callee": callee }));
+    let mut application = settings;
+    application["services"] = services;
+    application["client_service"] = "api".into();
+    application["topology"] = json!({ "links": links });
+    let config = json!({ "command": "compose", "nodes": 0, "application": application });
+    let config: ProgramCluster = serde_json::from_value(config).unwrap();
+    let nodes = config.all_nodes();
+    (ServiceGraph::new(&config, &nodes), Cluster { nodes, redis: None, leads: false })
+}
+
+fn schedules(graph: &ServiceGraph) -> Vec<Schedule> {
+    let generate = |(seed, scenario)| Timeline::generate(&scenario, TIMEOUT_MS, labeled_rng(seed, "test")).steps;
+    (0..).zip(list_scenarios(graph)).map(generate).collect()
+}
+
+#[test]
+fn the_first_thirty_seeds_restart_each_service_and_partition_each_link() {
+    let steps = schedules(&shop(json!({ "never_crash": ["payments"] })).0)[..30].concat();
+    let affects = |step: &Step, host: &str| step.fault.resolve_targets(None).iter().any(|target| target == host);
+    let has_crash = |host: &str, duration_ms: std::ops::Range<u64>| {
+        let mut crashes = steps.iter().filter(|step| matches!(step.fault, Fault::Crash { .. }));
+        crashes.any(|step| affects(step, host) && duration_ms.contains(&step.lasts_ms))
+    };
+    for host in ["db", "queue", "api-1", "api-2", "worker"] {
+        assert!(has_crash(host, 0..2000), "{host}");
+    }
+    assert!(has_crash("db", 10_000..30_001) && has_crash("queue", 10_000..30_001));
+    for host in ["db", "queue", "payments"] {
+        let mut pauses = steps.iter().filter(|step| matches!(step.fault, Fault::Pause { .. }));
+        assert!(pauses.any(|step| affects(step, host) && step.lasts_ms > TIMEOUT_MS), "{host}");
+    }
+    assert!(steps.iter().any(|step| step.fault.blocks(&[], "api-1", "db")));
+    assert!(steps.iter().all(|step| !step.fault.blocks(&[], "api-1", "payments")), "the API never calls payments");
+}
+
+#[test]
+fn every_scenario_is_valid_short_and_within_the_config() {
+    for settings in [
+        json!({}),
+        json!({ "never_crash": ["payments", "api"], "never_fault": ["queue"] }),
+        json!({ "fault_targets": ["db"] }),
+    ] {
+        let (graph, cluster) = shop(settings);
+        for schedule in schedules(&graph) {
+            assert!(schedule.len() <= 4, "{schedule:?}");
+            assert_eq!(graph.targeting.restrict(schedule.clone(), &mut labeled_rng(0, "test")), schedule);
+            for Step { fault, .. } in schedule {
+                assert_eq!((fault.validation_error(&cluster), fault.is_noop()), (None, false), "{fault}");
+                assert!(!fault.resolve_targets(None).contains(&"migrate".to_owned()), "{fault}");
+            }
+        }
+    }
+}

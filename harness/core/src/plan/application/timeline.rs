@@ -1,0 +1,205 @@
+//! Turns a scenario into faults with random times and durations.
+
+use std::ops::RangeInclusive;
+
+use netsplit_nemesis::{CutKind, Delay, Fault, Schedule, Skew, Step, Target};
+use rand::Rng;
+use rand::seq::IndexedRandom;
+use rand_chacha::ChaCha8Rng;
+
+use super::catalog::Scenario;
+use super::services::{Link, Nodes};
+
+/// The time before the first fault, in which connection pools and caches fill.
+const WARM_UP_MS: RangeInclusive<u64> = 2500..=5000;
+/// The downtime of a service that its supervisor restarts immediately.
+const RESTART_MS: RangeInclusive<u64> = 300..=1500;
+/// The duration of an outage that exhausts typical retry policies.
+const LONG_OUTAGE_MS: RangeInclusive<u64> = 10_000..=30_000;
+/// The time in which a restarted service starts to work again.
+const UPTIME_MS: RangeInclusive<u64> = 4000..=6000;
+/// The duration of a fault that acts once.
+const INSTANT_MS: u64 = 100;
+/// The duration of the load in a scenario that has no faults at fixed times.
+const PLAIN_LOAD_MS: u64 = 20_000;
+
+/// The faults of a scenario, with times relative to the start of the main phase.
+pub(super) struct Timeline {
+    pub(super) steps: Schedule,
+    /// The end of the last fault or wait.
+    pub(super) end_ms: u64,
+    /// Whether the load ends with the last fault, so that no later write repairs the damage.
+    pub(super) ends_with_load: bool,
+    /// A duration that exceeds the timeouts of the services.
+    beyond_timeouts_ms: RangeInclusive<u64>,
+    rng: ChaCha8Rng,
+}
+
+impl Timeline {
+    /// Generates the faults of `scenario`, for services whose longest timeout is `timeout_ms`.
+    pub(super) fn generate(scenario: &Scenario, timeout_ms: u64, rng: ChaCha8Rng) -> Timeline {
+        let beyond_timeouts_ms = timeout_ms * 5 / 4..=timeout_ms * 2;
+        let mut timeline = Timeline { steps: Vec::new(), end_ms: 0, ends_with_load: false, beyond_timeouts_ms, rng };
+        timeline.wait(WARM_UP_MS);
+        match scenario {
+            Scenario::NoFaults | Scenario::ThreadOrder | Scenario::Calls(_) => {
+                (timeline.end_ms, timeline.ends_with_load) = (PLAIN_LOAD_MS, true);
+            }
+            Scenario::LongOutage(nodes) => timeline.add(crash(nodes), LONG_OUTAGE_MS),
+            Scenario::QuickRestarts(nodes) => timeline.add_quick_restarts(nodes),
+            Scenario::HangAndKill(nodes) => timeline.add_hang_and_kill(nodes),
+            Scenario::Pause(nodes) => timeline.add_long(Fault::Pause { hosts: targets(nodes) }),
+            Scenario::Slow(nodes) => {
+                let delay = Delay::Uniform(0, 10 * timeline.rng.random_range(30..=150));
+                timeline.add_long(Fault::Slow { hosts: targets(nodes), delay });
+            }
+            Scenario::Crashes(nodes) => timeline.add_crashes(nodes),
+            Scenario::StopAndKillChild(nodes) => timeline.add_stop_and_kill_child(nodes),
+            Scenario::PowerLoss(nodes) => timeline.add_power_loss(nodes),
+            Scenario::Blackout(nodes) => {
+                timeline.add(crash(nodes), RESTART_MS);
+                timeline.wait(UPTIME_MS);
+                timeline.add_power_loss(nodes);
+            }
+            Scenario::Partition(link) => {
+                let kind = if timeline.rng.random() { CutKind::Drop } else { CutKind::Stall };
+                timeline.add_long(partition(link, kind));
+            }
+            Scenario::CrashWhileCutOff(link) => timeline.add_crash_while_cut_off(link),
+            Scenario::Resets(link) => timeline.add_resets(link),
+            Scenario::BlackHole((callers, callees)) => {
+                timeline.add_long(Fault::BlackHole {
+                    hosts: targets(callers),
+                    peers: callees.clone(),
+                    connection: None,
+                });
+            }
+            Scenario::DnsFailure(link) => {
+                timeline.overlay(reset(link, None), timeline.end_ms + INSTANT_MS, INSTANT_MS);
+                timeline.add(Fault::Dns { hosts: targets(&link.0) }, timeline.beyond_timeouts_ms.clone());
+            }
+            Scenario::ClockStep(nodes) => timeline.add_clock_step(nodes),
+            Scenario::Succession { programs, dependencies } => timeline.add_succession(programs, dependencies),
+        }
+        timeline.steps.sort_by_key(|step| step.at_ms);
+        timeline
+    }
+
+    fn wait(&mut self, duration_ms: RangeInclusive<u64>) {
+        self.end_ms += self.rng.random_range(duration_ms);
+    }
+
+    /// Appends a fault.
+    fn add(&mut self, fault: Fault, duration_ms: RangeInclusive<u64>) {
+        let at_ms = self.end_ms;
+        self.wait(duration_ms);
+        self.overlay(fault, at_ms, self.end_ms - at_ms);
+    }
+
+    /// Appends a fault that starts while its target syncs a file, if the target syncs soon enough. The target has then
+    /// received a write but has not acknowledged it.
+    fn add_during_sync(&mut self, fault: Fault, duration_ms: RangeInclusive<u64>) {
+        self.add(fault, duration_ms);
+        self.steps.last_mut().expect("a step was just added").mid_sync = true;
+    }
+
+    /// Appends a fault that outlasts the timeouts. One in three such faults lasts until the load ends.
+    fn add_long(&mut self, fault: Fault) {
+        self.add(fault, self.beyond_timeouts_ms.clone());
+        self.ends_with_load = self.rng.random_ratio(1, 3);
+    }
+
+    /// Adds a fault at a fixed time.
+    fn overlay(&mut self, fault: Fault, at_ms: u64, lasts_ms: u64) {
+        self.steps.push(Step { id: 0, at_ms, lasts_ms, mid_sync: false, fault });
+    }
+
+    fn one_of(&mut self, nodes: &[String]) -> Nodes {
+        nodes.choose(&mut self.rng).cloned().into_iter().collect()
+    }
+
+    fn add_quick_restarts(&mut self, nodes: &[String]) {
+        self.add_during_sync(crash(nodes), RESTART_MS);
+        self.wait(UPTIME_MS);
+        self.add_during_sync(crash(nodes), RESTART_MS);
+    }
+
+    fn add_hang_and_kill(&mut self, nodes: &[String]) {
+        let (paused_at_ms, pause_ms) = (self.end_ms, self.rng.random_range(1000..=3000));
+        // The pause outlasts the kill, so that the process never gets to respond.
+        self.overlay(Fault::Pause { hosts: targets(nodes) }, paused_at_ms, pause_ms + INSTANT_MS);
+        self.end_ms += pause_ms;
+        self.add(crash(nodes), RESTART_MS);
+    }
+
+    fn add_crashes(&mut self, nodes: &[String]) {
+        let node = self.one_of(nodes);
+        self.add(crash(&node), RESTART_MS);
+        self.wait(UPTIME_MS);
+        self.add(crash(nodes), RESTART_MS);
+        self.ends_with_load = true;
+    }
+
+    fn add_stop_and_kill_child(&mut self, nodes: &[String]) {
+        let (hosts, child) = (targets(&self.one_of(nodes)), self.rng.random_range(0..16));
+        self.add(Fault::graceful_stop(hosts.clone()), RESTART_MS);
+        self.wait(UPTIME_MS);
+        self.add(Fault::KillChild { hosts, child }, INSTANT_MS..=INSTANT_MS);
+    }
+
+    fn add_power_loss(&mut self, nodes: &[String]) {
+        let torn_permille = if self.rng.random() { 0 } else { self.rng.random_range(1..1000) };
+        self.add_during_sync(Fault::PowerLoss { hosts: targets(nodes), torn_permille }, 1000..=3000);
+    }
+
+    /// Resets the connections when the partition starts. Otherwise the kernel would deliver the caller's data later.
+    fn add_crash_while_cut_off(&mut self, link: &Link) {
+        self.overlay(reset(link, None), self.end_ms, INSTANT_MS);
+        self.add(partition(link, CutKind::Drop), 3000..=5000);
+        self.overlay(crash(&link.0), self.end_ms - 2 * INSTANT_MS, 2 * INSTANT_MS);
+        self.ends_with_load = true;
+    }
+
+    /// Resets one connection several times, and finally all connections.
+    fn add_resets(&mut self, link: &Link) {
+        for _ in 0..3 {
+            let connection = self.rng.random_range(0..3);
+            self.add(reset(link, Some(connection)), INSTANT_MS..=INSTANT_MS);
+            self.wait(1000..=2500);
+        }
+        self.add(reset(link, None), INSTANT_MS..=INSTANT_MS);
+    }
+
+    fn add_clock_step(&mut self, nodes: &[String]) {
+        let step_ms: i64 = *[60_000, 3_600_000].choose(&mut self.rng).expect("the list is not empty");
+        let clock = Skew::Jump(if self.rng.random() { step_ms } else { -step_ms });
+        let hosts = targets(&self.one_of(nodes));
+        self.add(Fault::Skew { hosts, clock }, UPTIME_MS);
+    }
+
+    fn add_succession(&mut self, programs: &[Nodes], dependencies: &[Nodes]) {
+        for services in [programs, programs, dependencies, dependencies] {
+            if let Some(nodes) = services.choose(&mut self.rng) {
+                let node = self.one_of(nodes);
+                self.add(crash(&node), 300..=3000);
+                self.wait(200..=3000);
+            }
+        }
+    }
+}
+
+fn targets(nodes: &[String]) -> Vec<Target> {
+    nodes.iter().cloned().map(Target::Host).collect()
+}
+
+fn crash(nodes: &[String]) -> Fault {
+    Fault::Crash { hosts: targets(nodes) }
+}
+
+fn partition((callers, callees): &Link, kind: CutKind) -> Fault {
+    Fault::Cut { kind, sides: vec![callers.clone(), callees.clone()] }
+}
+
+fn reset((callers, callees): &Link, connection: Option<u32>) -> Fault {
+    Fault::Reset { hosts: targets(callers), peers: callees.clone(), connection }
+}

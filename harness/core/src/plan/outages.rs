@@ -1,0 +1,119 @@
+//! Adjusts the generated faults of small clusters of real programs, so that few runs are wasted.
+
+use std::time::Duration;
+
+use netsplit_nemesis::class::FaultClass;
+use netsplit_nemesis::target::sample_hosts;
+use netsplit_nemesis::{Fault, Schedule, Step, Target};
+use rand_chacha::ChaCha8Rng;
+
+/// The number of hosts up to which overlapping faults often leave no majority.
+const MAX_SMALL_CLUSTER_HOSTS: usize = 3;
+
+/// The percentage of the main phase during which a small cluster may have no majority.
+const MAX_OUTAGE_PERCENT: u64 = 30;
+
+/// The resolution at which outages are measured. A fault is never shortened to less than this duration.
+const SLOT_MS: u64 = 100;
+
+/// Replaces each partition that has an empty side with a partition that isolates one of `hosts`.
+pub(super) fn fill_empty_sides(schedule: &mut Schedule, hosts: &[String], rng: &mut ChaCha8Rng) {
+    for step in schedule.iter_mut().filter(|step| step.fault.is_noop()) {
+        if let Fault::Cut { sides, .. } | Fault::Flap { sides, .. } = &mut step.fault {
+            let side = sample_hosts(rng, hosts, 1);
+            let other_side = hosts.iter().filter(|host| !side.contains(host)).cloned().collect();
+            *sides = vec![side, other_side];
+        }
+    }
+    schedule.retain(|step| !step.fault.is_noop());
+}
+
+/// Shortens the faults that would leave a small cluster without a majority for too much of the main phase. A cluster
+/// that is down acknowledges no writes, so it cannot lose any. The schedule must be sorted by start time.
+pub(super) fn limit_outages(schedule: &mut Schedule, hosts: &[String], phase_length: Duration) {
+    if hosts.len() > MAX_SMALL_CLUSTER_HOSTS {
+        return;
+    }
+    let slot_count = u64::try_from(phase_length.as_millis()).unwrap_or(u64::MAX).div_ceil(SLOT_MS);
+    let mut down_by_slot: Vec<u8> = (0..slot_count).map(|_| 0).collect();
+    let mut slots_left = slot_count * MAX_OUTAGE_PERCENT / 100;
+    for step in schedule {
+        let (down, first_slot) = (unavailable_hosts(step, hosts), step.at_ms / SLOT_MS);
+        let slots = down_by_slot.iter_mut().skip(usize::try_from(first_slot).unwrap_or(usize::MAX));
+        for (slot, already_down) in (first_slot..step.ends_ms().div_ceil(SLOT_MS)).zip(slots) {
+            if has_majority(*already_down, hosts) && !has_majority(*already_down | down, hosts) {
+                if slots_left == 0 {
+                    step.lasts_ms = (slot * SLOT_MS).saturating_sub(step.at_ms).max(SLOT_MS).min(step.lasts_ms);
+                    break;
+                }
+                slots_left -= 1;
+            }
+            *already_down |= down;
+        }
+    }
+}
+
+fn has_majority(down: u8, hosts: &[String]) -> bool {
+    2 * usize::try_from(down.count_ones()).unwrap_or(usize::MAX) < hosts.len()
+}
+
+/// Returns a bit mask of the hosts that `step` stops or separates from the other hosts. The bit after the last host
+/// stands for a host that is chosen during the run.
+fn unavailable_hosts(step: &Step, hosts: &[String]) -> u8 {
+    let bit_of = |name: &String| 1 << hosts.iter().position(|host| host == name).unwrap_or(hosts.len());
+    if let Fault::Cut { sides, .. } = &step.fault {
+        let smaller_side = sides.iter().min_by_key(|side| side.len());
+        return smaller_side.into_iter().flatten().fold(0, |mask, host| mask | bit_of(host));
+    }
+    let class = step.fault.class();
+    if !step.fault.stops_processes() && class != FaultClass::Pause && class != FaultClass::Partition {
+        return 0;
+    }
+    step.fault.targets().iter().map(Target::to_string).fold(0, |mask, host| mask | bit_of(&host))
+}
+
+#[cfg(test)]
+mod tests {
+    use netsplit_nemesis::crash::CRASH;
+    use netsplit_nemesis::partition::{BRIDGE, PARTITION};
+    use netsplit_nemesis::{Cluster, Nemesis};
+    use netsplit_runtime::node::rng::labeled_rng;
+
+    use super::*;
+    use crate::plan::faults::generate_schedule;
+
+    const PHASE_LENGTH: Duration = Duration::from_secs(30);
+
+    fn generate(seed: u64, nemesis: &Nemesis, host_count: usize) -> (Schedule, Vec<String>) {
+        let nodes: Vec<String> = (1..=host_count).map(|number| format!("n{number}")).collect();
+        let cluster = Cluster { nodes: nodes.clone(), redis: None, leads: false };
+        (generate_schedule(seed, &[(nemesis, 1000)], &cluster, PHASE_LENGTH, Some(&[])), nodes)
+    }
+
+    #[test]
+    fn every_partition_of_two_hosts_separates_them() {
+        for (nemesis, seed) in [PARTITION, BRIDGE].iter().flat_map(|nemesis| (0..50).map(move |seed| (nemesis, seed))) {
+            let (mut schedule, hosts) = generate(seed, nemesis, 2);
+            let step_count = schedule.len();
+            fill_empty_sides(&mut schedule, &hosts, &mut labeled_rng(seed, "test"));
+            assert_eq!(schedule.len(), step_count);
+            assert!(schedule.iter().all(|step| step.fault.blocks(&step.fault.resolve_targets(None), "n1", "n2")));
+        }
+    }
+
+    #[test]
+    fn a_small_cluster_keeps_its_majority_for_most_of_the_run_and_all_of_its_faults() {
+        for (host_count, seed) in [1, 3].into_iter().flat_map(|count| (0..100).map(move |seed| (count, seed))) {
+            let (original, hosts) = generate(seed, &CRASH, host_count);
+            let mut schedule = original.clone();
+            limit_outages(&mut schedule, &hosts, PHASE_LENGTH);
+            let is_outage = |step: &&Step| 2 * step.fault.targets().len() > host_count;
+            let outage_ms: u64 = schedule.iter().filter(is_outage).map(|step| step.lasts_ms).sum();
+            assert!(outage_ms < 11_000, "seed {seed}: {outage_ms} ms");
+            for (before, after) in original.iter().zip(&schedule) {
+                assert_eq!((before.at_ms, &before.fault), (after.at_ms, &after.fault));
+                assert!(is_outage(&before) || before == after);
+            }
+        }
+    }
+}
