@@ -89,6 +89,7 @@ impl Cluster {
         set_name_resolution(&mut Cluster, node: NodeId, is_enabled: bool) = ();
         take_failed_lookup(&mut Cluster, node: NodeId) -> bool = false;
         set_address(&mut Cluster, node: NodeId, address: std::net::Ipv4Addr) = ();
+        restore_disk(&mut Cluster, node: NodeId, archive: &[u8]) -> Result<(), Error> = Ok(());
         sync_disk(&mut Cluster, node: NodeId) = ();
         set_disk_fault(&mut Cluster, node: NodeId, fault: DiskFault) = ();
         take_disk_use(&mut Cluster, node: NodeId) -> DiskUse = DiskUse::default();

@@ -74,9 +74,10 @@ pub fn read_with_warnings(path: &Path) -> Result<(ProgramCluster, Vec<Diagnostic
     let project = compose::load(path, &text).and_then(ComposeServices::require_all).map_err(|error| {
         ConfigFileError { path: error.location.file, line: error.location.line, reason: error.message }
     })?;
-    let mut cluster = parse_with(&text, project.services).map_err(|(line, reason)| make_error(Some(line), reason))?;
-    cluster.file = Some(path.display().to_string());
     let dir = path.parent().unwrap_or(Path::new(""));
+    let mut cluster =
+        parse_with(&text, project.services, dir).map_err(|(line, reason)| make_error(Some(line), reason))?;
+    cluster.file = Some(path.display().to_string());
     let resolve_paths = |words: Words<NodeContext>| words.map(|word| resolve_relative_path(word, dir));
     cluster.command = resolve_paths(cluster.command);
     cluster.prepare = cluster.prepare.map(resolve_paths);
@@ -105,11 +106,15 @@ fn resolve_relative_path(word: Template<NodeContext>, dir: &Path) -> Template<No
 
 /// Parses and validates the text of a config file. An error contains a line number and a message.
 pub(crate) fn parse(text: &str) -> Result<ProgramCluster, (usize, String)> {
-    parse_with(text, BTreeMap::new())
+    parse_with(text, BTreeMap::new(), Path::new(""))
 }
 
-/// Parses a config file like [`parse`], and adds the services of its Compose project.
-fn parse_with(text: &str, compose_services: BTreeMap<String, Service>) -> Result<ProgramCluster, (usize, String)> {
+/// Parses a config file in the directory `dir` like [`parse`], and adds the services of its Compose project.
+fn parse_with(
+    text: &str,
+    compose_services: BTreeMap<String, Service>,
+    dir: &Path,
+) -> Result<ProgramCluster, (usize, String)> {
     let line_at = |byte_offset: usize| 1 + text.get(..byte_offset).unwrap_or_default().matches('\n').count();
     let locate_error = |error: toml::de::Error| {
         (
@@ -124,11 +129,13 @@ fn parse_with(text: &str, compose_services: BTreeMap<String, Service>) -> Result
         table.get_mut().remove(key);
     }
     let login = take_login(table.get_mut()).map_err(locate_error)?;
-    let application = crate::application::take_keys(&mut table).map_err(locate_error)?;
+    let mut application = crate::application::take_keys(&mut table).map_err(locate_error)?;
+    application.services.extend(compose_services);
+    crate::application::images::config_tables::take_services(table.get_mut(), &mut application.services, dir)
+        .map_err(|(offset, reason)| (line_at(offset), sanitize(&reason, MAX_REASON_CHARS)))?;
     crate::application::services::insert_defaults(&mut table, &document);
     let mut cluster = ProgramCluster::deserialize(Deserializer::from(table)).map_err(locate_error)?;
     cluster.application = application;
-    cluster.application.services.extend(compose_services);
     crate::application::actions::declare_ports(&mut cluster);
     crate::application::services::complete(&mut cluster, &document)
         .map_err(|(offset, reason)| (line_at(offset), sanitize(&reason, MAX_REASON_CHARS)))?;

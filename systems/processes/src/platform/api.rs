@@ -115,6 +115,11 @@ impl Engine {
             -> io::Result<()>;
         /// Returns the path at which a node finds `program`, or `None` if the program is not on its `PATH`.
         fn find_program(&mut Engine, node: NodeId, program: &Program) -> Option<PathBuf>;
+        /// Returns an archive of the files, directories and symbolic links on a node's disk, or `None` if the files
+        /// have more than `max_bytes` in total. Timestamps and hard links are not preserved.
+        fn save_disk(&Engine, node: NodeId, max_bytes: u64) -> Result<Option<Vec<u8>>, Error>;
+        /// Fills the empty disk of a node from an archive that [`Engine::save_disk`] returned. The files are durable.
+        fn restore_disk(&mut Engine, node: NodeId, archive: &[u8]) -> Result<(), Error>;
         /// Runs the programs until all threads are blocked, and returns their events in order.
         fn run(&mut Engine) -> Result<Vec<Event>, Error>;
         /// Returns whether the program that was started on a node is still running.

@@ -26,6 +26,7 @@ use super::log::LogFile;
 use super::machine::MachineState;
 use super::output_limits::{self, StdoutMeter};
 use super::platform_support;
+use super::prepared_disks::PreparedDisk;
 use super::services::{Container, Services};
 use super::slowdown::SlowdownMonitor;
 use crate::cluster::Mounts;
@@ -83,7 +84,9 @@ pub(super) struct ProgramNode {
     pub(super) id: netsplit_processes::NodeId,
     pub(super) program: Program,
     /// A program that must run to completion before the node's first start.
-    prepare_program: Option<Program>,
+    pub(super) prepare_program: Option<Program>,
+    /// The disk that `prepare_program` leaves behind, if the program does not have to run in this run.
+    pub(super) prepared_disk: Option<Arc<PreparedDisk>>,
     pub(super) is_preparing: bool,
     initial_files: BTreeMap<String, String>,
     /// The mounts, directories and files of the node's service.
@@ -200,6 +203,7 @@ impl Programs {
         // Other configs keep the `/etc/hosts` with which their capsules were recorded.
         if let Some(config) = config.filter(|_| case.is_application()) {
             state.register_host_names(config);
+            state.load_prepared_disks(config)?;
         }
         Ok(Some(Programs(Rc::new(RefCell::new(state)))))
     }
@@ -231,7 +235,7 @@ impl Programs {
 
     /// Returns the host files that the programs have read so far.
     pub(crate) fn files_read(&self) -> Vec<PathBuf> {
-        self.0.borrow().engine.files_read()
+        self.0.borrow().files_read()
     }
 
     /// Returns the time and status of each program that exited on its own, keyed by host.
@@ -272,6 +276,7 @@ impl ProgramNode {
             id,
             program,
             prepare_program: build_program(&prepare, &environment, mounts)?,
+            prepared_disk: None,
             is_preparing: false,
             initial_files: files,
             initial_entries: Vec::new(),
@@ -336,7 +341,8 @@ impl ProgramsState {
             self.engine.replace_disk(node.id)?;
             node.needs_initial_files = true;
         }
-        if std::mem::take(&mut node.needs_initial_files) {
+        if std::mem::take(&mut node.needs_initial_files) && !self.restore_prepared_disk(node_index)? {
+            let node = &mut self.nodes[node_index];
             node.is_preparing = node.prepare_program.is_some();
             self.create_initial_files(node_index)?;
         }

@@ -7,6 +7,7 @@
 //! To add an image, describe it in a new file and list it in `IMAGES`.
 
 mod command_line;
+pub(crate) mod config_tables;
 mod installed;
 mod mongo;
 mod mysql;
@@ -82,12 +83,12 @@ pub enum ImageError {
     #[error("the image `{0}` is not supported; use one of {names}, or give a `command`", names = supported_names().join(", "))]
     Unsupported(String),
     /// The image refuses to start without a password.
-    #[error("the image needs a password; set `{variable}` in `environment`, or set `{alternative}`")]
+    #[error("the image needs a password; set `{variable}` in `environment`, or set `{}={}`", alternative.0, alternative.1)]
     MissingPassword {
         /// The variable that holds the password.
         variable: &'static str,
-        /// The setting that allows logins without a password.
-        alternative: &'static str,
+        /// The variable and the value that allow logins without a password.
+        alternative: (&'static str, &'static str),
     },
     /// Only one of two variables that belong together is set.
     #[error("`{0}` and `{1}` must be set together; set the missing variable")]

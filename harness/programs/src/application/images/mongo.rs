@@ -62,6 +62,7 @@ fn configure(setup: &mut Setup<'_>) -> Result<(), ImageError> {
     let data_dir = setup.option(&["--dbpath"]).or_else(|| find_setting(&config, "dbPath"));
     let data_dir = data_dir.unwrap_or_else(|| DATA_DIR.to_owned());
     setup.define("data_dir", Some(&data_dir));
+    setup.service.directories.push(data_dir);
     setup.define("create_root_request", request.map(|request| printf_format(&request)).as_deref());
     let shell_arguments = r#"set -- --quiet --host 127.0.0.1 --port 27017 "${MONGO_INITDB_DATABASE:-test}" "$@""#;
     setup.wrap("docker_process_js", &SHELLS, shell_arguments);

@@ -111,7 +111,7 @@ fn define_settings(setup: &mut Setup<'_>) -> Result<Option<String>, ImageError> 
     let allows_empty_password = setting("ALLOW_EMPTY_PASSWORD")?.or(setting("ALLOW_EMPTY_ROOT_PASSWORD")?).is_some();
     let root_password_hash = setting("ROOT_PASSWORD_HASH")?;
     if setup.runs_entry_script() && root_password.is_none() && root_password_hash.is_none() && !allows_empty_password {
-        let alternative = "MYSQL_ALLOW_EMPTY_PASSWORD=yes";
+        let alternative = ("MYSQL_ALLOW_EMPTY_PASSWORD", "yes");
         return Err(ImageError::MissingPassword { variable: "MYSQL_ROOT_PASSWORD", alternative });
     }
     let (database, user, password) = (setting("DATABASE")?, setting("USER")?, setting("PASSWORD")?);

@@ -17,6 +17,9 @@ pub(super) const NGINX: Image = Image {
     configure,
 };
 
+/// The signal for a graceful shutdown.
+const SIGQUIT: i32 = 3;
+
 const MAIN_CONFIG: &str = "worker_processes 1;
 error_log stderr notice;
 pid /run/nginx.pid;
@@ -55,6 +58,7 @@ fn configure(setup: &mut Setup<'_>) -> Result<(), ImageError> {
     if !setup.is_server() {
         return Ok(());
     }
+    setup.service.stop_signal.get_or_insert(SIGQUIT);
     if setup.service.command.is_empty() {
         setup.add_arguments(&["-g", "daemon off;"]);
     }

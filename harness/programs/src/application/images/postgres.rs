@@ -28,6 +28,9 @@ pub(super) const POSTGRES: Image = Image {
 
 const DATA_DIR: &str = "/var/lib/postgresql/data";
 
+/// The signal for a fast shutdown, which does not wait for clients to disconnect.
+const SIGINT: i32 = 2;
+
 /// The arguments with which `docker_process_sql` runs `psql`.
 const PSQL_ARGUMENTS: &str =
     r#"set -- -X -v ON_ERROR_STOP=1 --no-password --username "$POSTGRES_USER" --dbname "$POSTGRES_DB" "$@""#;
@@ -46,7 +49,7 @@ fn configure(setup: &mut Setup<'_>) -> Result<(), ImageError> {
         && password.is_none()
         && setup.variable("POSTGRES_HOST_AUTH_METHOD").is_none_or(|method| method != "trust")
     {
-        let alternative = "POSTGRES_HOST_AUTH_METHOD=trust";
+        let alternative = ("POSTGRES_HOST_AUTH_METHOD", "trust");
         return Err(ImageError::MissingPassword { variable: "POSTGRES_PASSWORD", alternative });
     }
     let initdb_arguments = setup.secret("POSTGRES_INITDB_ARGS")?;
@@ -55,6 +58,8 @@ fn configure(setup: &mut Setup<'_>) -> Result<(), ImageError> {
         "timescaledb" | "timescaledb-ha" => Some("timescaledb"),
         _ => None,
     };
+    setup.service.stop_signal.get_or_insert(SIGINT);
+    setup.service.directories.push("/var/run/postgresql".to_owned());
     setup.default_variable("PGDATA", DATA_DIR);
     setup.define("POSTGRES_USER", Some(&user));
     setup.define("POSTGRES_PASSWORD", password.as_deref());

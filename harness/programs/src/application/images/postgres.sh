@@ -1,5 +1,4 @@
 set_up() {
-    [ -d /var/run/postgresql ] || mkdir -p /var/run/postgresql
     [ ! -s "$PGDATA/PG_VERSION" ] || return 0
     export POSTGRES_USER POSTGRES_PASSWORD POSTGRES_DB
     create_cluster

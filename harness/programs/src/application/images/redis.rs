@@ -65,7 +65,7 @@ fn configure(setup: &mut Setup<'_>) -> Result<(), ImageError> {
     let extra_flags_variable = match setup.reference.repository {
         "valkey" => Some("VALKEY_EXTRA_FLAGS"),
         "redis-stack" | "redis-stack-server" => {
-            setup.warn("the modules of Redis Stack are available only if your Redis server includes them".to_owned());
+            setup.warn("the modules of Redis Stack are not loaded; use the image `redis` if you need none".to_owned());
             Some("REDIS_ARGS")
         }
         _ => setup.reference.is_bitnami.then_some("REDIS_EXTRA_FLAGS"),

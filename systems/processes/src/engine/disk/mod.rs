@@ -8,7 +8,9 @@
 //! | Durability of directory entries | `dir_journal`, and `dir_ops` for the system calls |
 //! | Writes and syncs | `writes`, `syncs` |
 //! | Power loss, disk replacement and bit flips | `faults` |
+//! | Copying a disk to another engine | `archive` |
 
+mod archive;
 mod content;
 mod dir_journal;
 mod dir_ops;

@@ -177,6 +177,16 @@ impl FileSystem {
         self.detached_paths = detached_paths;
     }
 
+    /// Returns the logical paths at and below which the host's files are hidden.
+    pub(crate) fn detached_paths(&self) -> impl Iterator<Item = &Path> {
+        self.detached_paths.iter().map(PathBuf::as_path)
+    }
+
+    /// Hides the host's files at and below a logical path.
+    pub(crate) fn detach(&mut self, logical_path: &Path) {
+        self.detached_paths.insert(logical_path.to_owned());
+    }
+
     fn real_path(&self, logical_path: &Path, layer: Layer) -> PathBuf {
         let mount = self.containing_mount(logical_path);
         match (layer, &mount.private_dir) {

@@ -1,0 +1,1 @@
+CREATE TABLE items (id int); INSERT INTO items VALUES (1);
