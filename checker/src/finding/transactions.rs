@@ -165,7 +165,12 @@ impl Anomaly for DependencyCycle {
             Kind::G2Item(scope) => ("Write skew (G2-item)", scope),
             _ => ("Dependency cycle", Scope::Data),
         };
+        // One edge of such a cycle says that the writer came first, and the other that the reader missed its write.
+        let is_stale_read = matches!(self.kind, Kind::GSingle(_)) && self.edges.len() == 2;
         match scope {
+            Scope::Process | Scope::Realtime if is_stale_read => {
+                Title::new("Stale read", "let a transaction miss a write of an earlier transaction")
+            }
             Scope::Data => Title::new(name, "committed transactions that have no valid order"),
             Scope::Process => Title::new("Dependency cycle", "reordered the transactions of one client"),
             Scope::Realtime => {

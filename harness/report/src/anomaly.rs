@@ -123,6 +123,8 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
         let title = finding.title(&finding_context(context));
         let predicate = if found_no_value_after_a_read(context, evidence) && title.name == "Stale read" {
             "found no value after an earlier read had returned a value"
+        } else if evidence.anomaly == "lost" && super::value_trace::is_value_held_elsewhere(context) {
+            "did not return an acknowledged write after the settle time"
         } else {
             title.predicate.as_str()
         };

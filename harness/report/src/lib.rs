@@ -64,6 +64,7 @@ mod plan_command;
 mod program_cause;
 mod program_log;
 mod protocol_decoders;
+mod protocol_trace;
 mod rates;
 mod run_setup;
 mod space_time;

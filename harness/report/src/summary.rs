@@ -5,7 +5,7 @@ use netsplit_runtime::catalog::DeliberateBug;
 use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::mechanism::{self, Cause};
-use super::{child_trace, fault_analysis, fixes, formatting, guarantee, headline, program_cause, value_trace};
+use super::{child_trace, fault_analysis, fixes, formatting, guarantee, headline, program_cause, protocol_trace, value_trace};
 use crate::judge::{Overall, recovery};
 
 /// The label and the text of a summary line.
@@ -54,7 +54,10 @@ fn explanation_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
         child_trace::describe_placement(context),
         // An overlapping read matters only to nodes that can cache its result.
         context.case.system.redis.and_then(|_| value_trace::describe_overlapping_read(context)),
-        value_trace::describe_facts(context).or_else(|| program_cause::cause_line(context)),
+        value_trace::describe_facts(context)
+            .or_else(|| program_cause::cause_line(context))
+            .or_else(|| protocol_trace::describe_leaders(context)),
+        protocol_trace::describe_steps(context),
     ];
     let recorded_cause = recorded_facts.into_iter().flatten().reduce(|text, next| format!("{text} {next}"));
     let cause = match (design_cause, recorded_cause) {

@@ -30,6 +30,8 @@ pub(super) struct Fact<'r> {
 pub(super) enum FactKind<'r> {
     /// Exactly these running nodes held the value when the write was acknowledged.
     Acknowledged { write: u64, holders: Vec<&'r str> },
+    /// These nodes applied the value and lost it again, before the client received the acknowledgment.
+    AppliedEarlier { write: u64, nodes: Vec<&'r str> },
     /// These nodes applied the value after the acknowledgment, and held it until they stopped.
     Replicated { nodes: Vec<&'r str> },
     /// The node reported a leading role that differs from its previous role.
@@ -54,6 +56,9 @@ impl fmt::Display for Fact<'_> {
                     "At {timestamp}, when #{write} was acknowledged, {only_prefix}{} had applied it.",
                     formatting::format_list(holders)
                 )
+            }
+            FactKind::AppliedEarlier { write, nodes } => {
+                write!(f, "By {timestamp}, {} had applied #{write}.", formatting::format_list(nodes))
             }
             FactKind::Replicated { nodes } => {
                 write!(f, "By {timestamp}, {} had also applied it.", formatting::format_list(nodes))
@@ -160,7 +165,9 @@ fn trace_value<'r>(
     // A register loses a value legitimately when another write replaces it.
     let may_be_replaced = evidence.anomaly == "stale-read" && has_later_write(context, write, read);
     let loss_facts = if may_be_replaced { None } else { trace_lost_value(context, write, read, &value) };
-    let facts = loss_facts.or_else(|| Some(vec![lagging_node_fact(context, write, read, &value)?]))?;
+    let facts = loss_facts
+        .or_else(|| trace_early_loss(context, write, read, &value).filter(|_| !may_be_replaced))
+        .or_else(|| Some(vec![lagging_node_fact(context, write, read, &value)?]))?;
     Some((value, facts))
 }
 
@@ -248,6 +255,36 @@ fn trace_lost_value<'r>(
     facts.insert(facts.partition_point(|fact| fact.at <= ack_time), Fact { at: ack_time, kind });
     facts.push(drop_fact);
     Some(facts)
+}
+
+/// Traces a value whose last copies were lost while the acknowledgment was on its way to the client.
+fn trace_early_loss<'r>(
+    context: &'r ReportContext<'_>,
+    write: &Operation<'_>,
+    read: &Operation<'_>,
+    value: &str,
+) -> Option<Vec<Fact<'r>>> {
+    let mut copies = ValueCopies::default();
+    let (mut apply_times, mut losses) = (BTreeMap::new(), Vec::new());
+    for state in context.states().iter().filter(|state| state.at <= context.end_time(read)) {
+        let was_held = copies.holders().contains(&*state.node);
+        copies.apply_report(&state.node, &state.says, value);
+        match (was_held, copies.holders().contains(&*state.node)) {
+            (false, true) => _ = apply_times.insert(&*state.node, state.at),
+            (true, false) => losses.push(state),
+            _ => {}
+        }
+    }
+    let drop_fact = final_loss_fact(context, &losses)
+        .filter(|fact| copies.holders().is_empty() && fact.at <= context.end_time(write))?;
+    let FactKind::Dropped { nodes, .. } = &drop_fact.kind else { return None };
+    let at = *nodes.iter().filter_map(|node| apply_times.get(node)).max().filter(|at| **at < drop_fact.at)?;
+    Some(vec![Fact { at, kind: FactKind::AppliedEarlier { write: write.index(), nodes: nodes.clone() } }, drop_fact])
+}
+
+/// Returns whether running nodes still held the value that the anomalous read missed.
+pub(super) fn is_value_held_elsewhere(context: &ReportContext<'_>) -> bool {
+    collect_facts(context).is_some_and(|(_, facts)| facts.iter().any(|fact| matches!(fact.kind, FactKind::Behind { .. })))
 }
 
 /// Describes the most recent entries of `losses`. `losses` contains the state reports in which a node lost the value,

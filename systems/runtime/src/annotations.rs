@@ -83,6 +83,53 @@ pub struct PlacementEvent {
     pub change: PlacementChange,
 }
 
+/// A step of a commit, recovery or replication protocol that helps to explain a failure.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ProtocolStep {
+    /// A step of a transaction that writes to several shards.
+    Transaction {
+        /// The identifier of the transaction.
+        id: String,
+        /// The node that coordinates the transaction.
+        coordinator: Arc<str>,
+        /// The step.
+        step: TransactionStep,
+    },
+    /// Recovery stopped at an unreadable record and ignored the rest of the log.
+    IgnoredLogTail {
+        /// The size of the ignored part, including the unreadable record.
+        bytes: usize,
+    },
+    /// The node replied in place of the given replica, which had failed or had not responded.
+    StoodIn(Arc<str>),
+    /// The node discarded the writes that it held for the given replica, although their delivery was not confirmed.
+    DroppedHints(Arc<str>),
+}
+
+/// A step of a transaction in an atomic commit protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TransactionStep {
+    /// A participant with writes prepared to vote yes.
+    Prepared,
+    /// The coordinator decided to commit.
+    DecidedToCommit,
+    /// A prepared participant applied its writes.
+    Applied,
+    /// A prepared participant discarded its writes.
+    Aborted,
+}
+
+/// A [`ProtocolStep`] that a node reported.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ProtocolEvent {
+    /// The simulated time of the step.
+    pub at: Duration,
+    /// The node that reported the step.
+    pub node: Arc<str>,
+    /// The step.
+    pub step: ProtocolStep,
+}
+
 /// The annotations of one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -97,4 +144,6 @@ pub struct Annotations {
     pub placements: Vec<PlacementEvent>,
     /// The results of an application's checks and assertions.
     pub checks: checks::CheckLog,
+    /// The protocol steps that nodes reported, in order.
+    pub protocol_events: Vec<ProtocolEvent>,
 }

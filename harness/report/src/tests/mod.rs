@@ -6,6 +6,7 @@ mod figures;
 mod first_screen;
 mod observed;
 mod orders;
+mod protocol_steps;
 mod rejected_operations;
 mod statements;
 mod summary;

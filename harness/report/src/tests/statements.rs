@@ -65,7 +65,7 @@ fn check_fact(context: &ReportContext<'_>, value: &str, Fact { at, kind }: &Fact
             assert_eq!(*reported_holders, nodes_with_value(context, value, at));
             "acknowledged"
         }
-        FactKind::Replicated { nodes } => {
+        FactKind::Replicated { nodes } | FactKind::AppliedEarlier { nodes, .. } => {
             let holders = nodes_with_value(context, value, at);
             assert!(!nodes.is_empty() && nodes.iter().all(|node| holders.contains(node)));
             // This fact supplements the acknowledgment, and only some runs have it.

@@ -65,6 +65,14 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
         Ok((Journal { disk: disk.clone(), name, record_type: PhantomData }, records))
     }
 
+    /// Returns the number of bytes from the first unreadable record to the end of the file.
+    #[doc(hidden)]
+    pub fn unreadable_bytes(&self) -> Result<usize, DiskError> {
+        let bytes = self.disk.read(self.name)?;
+        let (_, valid_bytes, _) = decode_records::<T>(&bytes);
+        Ok(bytes.len() - valid_bytes)
+    }
+
     /// Appends a record, which is not durable until [`Journal::sync`] completes.
     pub fn append(&self, record: &T) -> Result<(), DiskError> {
         self.disk.append(self.name, &encode(record))

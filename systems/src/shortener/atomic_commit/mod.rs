@@ -37,6 +37,8 @@ use futures::future::try_join;
 use super::api;
 #[doc(hidden)]
 pub use crate::compat::in_shortener_atomic_commit::*;
+use netsplit_runtime::annotations::ProtocolStep;
+
 use crate::hash_ring::HashRing;
 use crate::net::call::CallError;
 use crate::net::http;
@@ -194,6 +196,11 @@ fn start(node: Node, config: ProtocolConfig) -> NodeFuture {
             Journal::open_without_repair
         };
         let (journal, records) = open_journal(&node.disk, "commit")?;
+        if !config.enforces(Rule::TruncateTornTail)
+            && let bytes @ 1.. = journal.unreadable_bytes()?
+        {
+            node.board.report_step(&node.id, ProtocolStep::IgnoredLogTail { bytes });
+        }
         let mut recovered_state = RecoveredState::default();
         recovered_state.extend(records);
         let incarnation = recovered_state.incarnation_count + 1;

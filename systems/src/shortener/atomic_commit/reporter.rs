@@ -5,6 +5,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use netsplit_runtime::annotations::{ProtocolStep, TransactionStep};
+
 use super::durable::RecoveredState;
 use super::message::{Reply, Request, Txn, Vote};
 use crate::node::monitor::InvariantMonitor;
@@ -68,8 +70,15 @@ impl MonitorReporter {
     pub(super) fn report_decision(&self, txn: &Txn, is_commit: bool) {
         if is_commit {
             self.monitor.record_acknowledged(&self.node_id, DECISION_LABEL, &txn.to_string(), (1, 0));
+            self.report_step(txn, TransactionStep::DecidedToCommit);
         }
         self.report_outcome(txn, is_commit);
+    }
+
+    /// Records a step of the transaction, so that a report can describe the step.
+    pub(super) fn report_step(&self, txn: &Txn, step: TransactionStep) {
+        let step = ProtocolStep::Transaction { id: txn.to_string(), coordinator: txn.coordinator.clone(), step };
+        self.monitor.report_step(&self.node_id, step);
     }
 
     /// Reports that this node committed or aborted its part of the transaction.

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use netsplit_runtime::annotations::TransactionStep;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
 
@@ -201,6 +202,7 @@ impl Shard {
                 if self.config.enforces(Rule::LogVote) {
                     self.journal.append(&Record::Prepared(txn.clone(), pending_writes.clone()))?;
                 }
+                self.reporter.report_step(&txn, TransactionStep::Prepared);
                 state
                     .prepared_txns
                     .insert(txn, PreparedTxn::new(pending_writes, ParticipantStage::Prepared { restarted: false }));
@@ -247,6 +249,8 @@ impl Shard {
                 }
                 state.txn_outcomes.insert(txn.clone(), should_commit);
                 self.reporter.report_outcome(txn, should_commit);
+                let step = if should_commit { TransactionStep::Applied } else { TransactionStep::Aborted };
+                self.reporter.report_step(txn, step);
                 self.journal.append(&Record::Ended(txn.clone(), should_commit))?;
             }
             state.locks.release(txn);

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use netsplit_runtime::annotations::ProtocolStep;
+
 use super::hints::HintStore;
 use super::replica::{LINK_VERSION_LABEL, Replica};
 use super::{HandoffPolicy, Reply, Request};
@@ -93,7 +95,11 @@ impl Coordinator {
         }
         match (reply, &self.hints) {
             // Deliberate bug in `quorum-sloppy`.
-            (Some(Reply::Failed) | None, Some(hints)) => hints.reply_on_behalf_of(replica_id, request).await,
+            (Some(Reply::Failed) | None, Some(hints)) => {
+                let reply = hints.reply_on_behalf_of(replica_id, request).await?;
+                self.monitor.report_step(&self.node_id, ProtocolStep::StoodIn(replica_id.clone()));
+                Some(reply)
+            }
             (Some(Reply::Failed), None) => None,
             (reply, _) => reply,
         }
@@ -104,6 +110,7 @@ impl Coordinator {
         let Some(hints) = &self.hints else { return };
         for owner in self.all_nodes.iter().filter(|owner| **owner != self.node_id) {
             let (peers, hints, owner) = (self.peers.clone(), hints.clone(), owner.clone());
+            let (node_id, monitor) = (self.node_id.clone(), self.monitor.clone());
             spawn(async move {
                 loop {
                     tokio::time::sleep(HANDOFF_INTERVAL).await;
@@ -112,9 +119,13 @@ impl Coordinator {
                         continue;
                     }
                     let reply = peers.request(&owner, Request::Store(pending_hints.clone()), REPLICA_TIMEOUT).await;
+                    let is_delivered = matches!(reply, Ok(Reply::Stored));
                     // Deliberate bug in `quorum-sloppy-forgetful`.
-                    if matches!(reply, Ok(Reply::Stored)) || policy == HandoffPolicy::Once {
+                    if is_delivered || policy == HandoffPolicy::Once {
                         hints.mark_delivered(&owner, pending_hints);
+                        if !is_delivered {
+                            monitor.report_step(&node_id, ProtocolStep::DroppedHints(owner.clone()));
+                        }
                     }
                 }
             });

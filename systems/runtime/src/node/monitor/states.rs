@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::InvariantMonitor;
-use crate::annotations::{Annotations, PlacementChange, PlacementEvent, Role};
+use crate::annotations::{Annotations, PlacementChange, PlacementEvent, ProtocolEvent, ProtocolStep, Role};
 #[doc(hidden)]
 pub use crate::compat::in_node_monitor_states::*;
 use crate::net::message_log;
@@ -80,6 +80,13 @@ impl InvariantMonitor {
     pub fn report_placement(&self, node: &Arc<str>, child: &str, change: PlacementChange) {
         let event = PlacementEvent { at: message_log::now(), node: node.clone(), child: child.to_owned(), change };
         self.lock_state().annotations.placements.push(event);
+    }
+
+    /// Reports that `node` performed a step of its protocol.
+    #[doc(hidden)]
+    pub fn report_step(&self, node: &Arc<str>, step: ProtocolStep) {
+        let event = ProtocolEvent { at: message_log::now(), node: node.clone(), step };
+        self.lock_state().annotations.protocol_events.push(event);
     }
 
     fn record_change(&self, node: &Arc<str>, change: StateChange) {
