@@ -142,7 +142,9 @@ fn transaction_sentences(transaction: &Transaction<'_>, index: u64, end: Duratio
         sentences.push(format!("At {}, {} {action}.", format_timestamp(event.at), event.node));
     }
     let is_unfinished = |node: &&str| {
-        [TransactionStep::Applied, TransactionStep::Aborted].iter().all(|step| transaction.time_of(node, *step).is_none())
+        [TransactionStep::Applied, TransactionStep::Aborted]
+            .iter()
+            .all(|step| transaction.time_of(node, *step).is_none())
     };
     let unfinished = participants.into_iter().filter(is_unfinished);
     sentences.extend(unfinished.map(|node| format!("{node} had not applied its part by {}.", format_timestamp(end))));

@@ -5,7 +5,9 @@ use netsplit_runtime::catalog::DeliberateBug;
 use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::mechanism::{self, Cause};
-use super::{child_trace, fault_analysis, fixes, formatting, guarantee, headline, program_cause, protocol_trace, value_trace};
+use super::{
+    child_trace, fault_analysis, fixes, formatting, guarantee, headline, program_cause, protocol_trace, value_trace,
+};
 use crate::judge::{Overall, recovery};
 
 /// The label and the text of a summary line.

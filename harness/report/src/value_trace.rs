@@ -284,7 +284,8 @@ fn trace_early_loss<'r>(
 
 /// Returns whether running nodes still held the value that the anomalous read missed.
 pub(super) fn is_value_held_elsewhere(context: &ReportContext<'_>) -> bool {
-    collect_facts(context).is_some_and(|(_, facts)| facts.iter().any(|fact| matches!(fact.kind, FactKind::Behind { .. })))
+    collect_facts(context)
+        .is_some_and(|(_, facts)| facts.iter().any(|fact| matches!(fact.kind, FactKind::Behind { .. })))
 }
 
 /// Describes the most recent entries of `losses`. `losses` contains the state reports in which a node lost the value,

@@ -82,33 +82,8 @@ pub(super) fn render_section() -> Markup {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::pipeline::Trial;
-    use crate::plan::Config;
-    use crate::plan::case::Case;
-    use crate::registry::Registry;
-
-    /// The anomaly, if any, that each exercise's answer claims for seed 0.
-    const EXPECTED_ANOMALIES: [Option<&str>; 4] = [Some("below-lower-bound"), None, None, Some("lost")];
-
-    #[test]
-    fn exercise_answers_match_the_actual_runs() {
-        for (exercise, expected_anomaly) in EXERCISES.iter().zip(EXPECTED_ANOMALIES) {
-            let words: Vec<&str> = exercise.command.split(' ').collect();
-            let [_, _, system, "--workload", workload, "--nemesis", nemesis, ..] = words[..] else {
-                panic!("`{}` must name a system, a workload and a nemesis", exercise.command)
-            };
-            let config = Config {
-                system: system.into(),
-                workload: workload.into(),
-                nemesis: nemesis.into(),
-                ..Config::default()
-            };
-            let trial = Trial::run(Case::generate(0, &config, &Registry::builtin()).unwrap()).unwrap();
-            let anomaly = trial.results.evidence().map(|(_, evidence)| evidence.anomaly.as_str()).next();
-            assert_eq!(anomaly, expected_anomaly, "{}", exercise.command);
-        }
-    }
+/// Returns the command of each exercise, so that a test can compare the answers with actual runs.
+#[doc(hidden)]
+pub fn exercise_commands() -> [&'static str; 4] {
+    EXERCISES.map(|exercise| exercise.command)
 }

@@ -21,3 +21,6 @@ pub mod serve;
 
 #[cfg(test)]
 mod tests;
+
+#[doc(hidden)]
+pub use course::exercise_commands;

@@ -3,6 +3,7 @@
 //! A test fails if a program that it needs is missing. See `harness/CONTRIBUTING.md`.
 
 mod beam;
+mod bids;
 mod browser;
 mod campaign;
 mod canary;
@@ -11,7 +12,11 @@ mod cases;
 mod chromium;
 mod claims;
 mod compare;
+mod course;
+mod crdt;
+mod design_table;
 mod explain;
+mod faults;
 mod interrupt;
 mod invariants;
 mod known_issues;
@@ -29,6 +34,7 @@ mod program;
 mod published;
 mod real_programs;
 mod redis;
+mod registry_and_mailbox;
 mod regression_tests;
 mod riak;
 #[path = "../support/schema.rs"]

@@ -4,7 +4,6 @@
 
 mod analyses;
 mod bad_input;
-mod bids;
 #[path = "../support/cases.rs"]
 mod cases;
 mod check;
@@ -15,12 +14,10 @@ mod command_line;
 mod config_names;
 mod config_reference;
 mod course;
-mod crdt;
 mod determinism;
 mod digests;
 mod direct;
 mod explain;
-mod faults;
 mod hostile_capsule;
 mod hostile_directory;
 mod http_api;
@@ -37,7 +34,6 @@ mod platforms;
 #[path = "../support/program.rs"]
 mod program;
 mod recovery;
-mod registry_and_mailbox;
 mod schedule;
 #[path = "../support/schema.rs"]
 mod schema;

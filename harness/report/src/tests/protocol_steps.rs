@@ -60,7 +60,9 @@ fn sentences_about_protocol_steps_match_the_recording() {
     for (system, workload, nemesis) in scenarios {
         let (Trial { case, recording, results }, _) = &find_failing_run(system, workload, nemesis);
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
-        for text in [protocol_trace::describe_steps(&context), protocol_trace::describe_leaders(&context)].iter().flatten() {
+        for text in
+            [protocol_trace::describe_steps(&context), protocol_trace::describe_leaders(&context)].iter().flatten()
+        {
             checked_kinds.extend(text.split(". ").filter_map(|sentence| check_sentence(&context, sentence)));
         }
     }
