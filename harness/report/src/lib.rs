@@ -74,6 +74,7 @@ mod summary;
 pub mod table;
 mod terminal;
 mod timeline;
+mod transaction_trace;
 mod unclaimed_faults;
 mod value_trace;
 

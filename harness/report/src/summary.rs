@@ -56,10 +56,9 @@ fn explanation_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
         child_trace::describe_placement(context),
         // An overlapping read matters only to nodes that can cache its result.
         context.case.system.redis.and_then(|_| value_trace::describe_overlapping_read(context)),
-        value_trace::describe_facts(context)
+        describe_node_reports(context)
             .or_else(|| program_cause::cause_line(context))
             .or_else(|| protocol_trace::describe_leaders(context)),
-        protocol_trace::describe_steps(context),
     ];
     let recorded_cause = recorded_facts.into_iter().flatten().reduce(|text, next| format!("{text} {next}"));
     let cause = match (design_cause, recorded_cause) {
@@ -73,6 +72,13 @@ fn explanation_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
         known_cause.map(|known_cause| known_cause.failure).or(bug.and(context.case.system.story.failures.first()));
     lines.extend(failure.map(|failure| ("Fix", fixes::fix_line(context, failure))));
     lines
+}
+
+/// Describes the values and protocol steps that the nodes reported, in chronological order.
+fn describe_node_reports(context: &ReportContext<'_>) -> Option<String> {
+    let mut sentences = [value_trace::describe_facts(context), protocol_trace::describe_steps(context)].concat();
+    sentences.sort_by_key(|(at, _)| *at);
+    sentences.into_iter().map(|(_, sentence)| sentence).reduce(|text, next| format!("{text} {next}"))
 }
 
 /// Returns the relative URL of the deliberate bug's line, if the report is written inside a copy of the repository.

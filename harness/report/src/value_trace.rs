@@ -12,6 +12,7 @@ use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 use super::context::ReportContext;
 use super::formatting;
 use super::headline::MAX_REASON_CHARS;
+use super::protocol_trace::TimedSentence;
 
 /// The maximum number of elections to mention. The most recent elections are kept.
 const MAX_ELECTIONS: usize = 2;
@@ -92,10 +93,10 @@ impl fmt::Display for Fact<'_> {
     }
 }
 
-/// Returns the facts as sentences, or `None` if the nodes reported nothing relevant.
-pub(super) fn describe_facts(context: &ReportContext<'_>) -> Option<String> {
-    let (_, facts) = collect_facts(context)?;
-    Some(facts.iter().map(Fact::to_string).collect::<Vec<_>>().join(" "))
+/// Returns the facts as sentences. The result is empty if the nodes reported nothing relevant.
+pub(super) fn describe_facts(context: &ReportContext<'_>) -> Vec<TimedSentence> {
+    let (_, facts) = collect_facts(context).unwrap_or_default();
+    facts.iter().map(|fact| (fact.at, fact.to_string())).collect()
 }
 
 /// For a stale read, names an earlier read at the same node that overlapped the newer write and returned the old value.

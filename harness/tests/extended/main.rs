@@ -16,6 +16,8 @@ mod course;
 mod crdt;
 mod design_table;
 mod explain;
+#[path = "../../report/src/tests/failing_run.rs"]
+mod failing_run;
 mod faults;
 mod interrupt;
 mod invariants;
@@ -43,6 +45,7 @@ mod scripts;
 mod serve;
 mod shrink;
 mod successive_campaigns;
+mod triggers;
 mod tutorials;
 
 use cases::generate_builtin_case;

@@ -12,24 +12,7 @@ use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
 use netsplit_core::shrink::{Options, ShrinkResult, Size, search_limits, shrink, shrink_within, work};
 
-/// Returns the run and anomaly signature of the first seed that has an anomaly. Panics if none of the first 20 seeds
-/// has an anomaly.
-fn find_failing_run(system: &str, workload: &str, nemesis: &str) -> (Trial, Signature) {
-    let config = Config {
-        system: system.into(),
-        workload: workload.into(),
-        nemesis: nemesis.into(),
-        time_limit: Duration::from_secs(10),
-        ..Config::default()
-    };
-    let first_failure = (0..20).find_map(|seed| {
-        let case = Case::generate(seed, &config, &Registry::builtin()).expect("the config is valid");
-        let trial = Trial::run(case).expect("the simulation should run");
-        let signature = trial.signatures().into_iter().next()?;
-        Some((trial, signature))
-    });
-    first_failure.expect("the buggy variant should fail within a few seeds")
-}
+use crate::failing_run::find_failing_run;
 
 fn shrink_trial(trial: &Trial, signature: &Signature, jobs: usize, budget: Duration) -> ShrinkResult {
     let options = Options { jobs, budget, stop: &|| false, progress: &|_, _| () };

@@ -60,9 +60,8 @@ fn sentences_about_protocol_steps_match_the_recording() {
     for (system, workload, nemesis) in scenarios {
         let (Trial { case, recording, results }, _) = &find_failing_run(system, workload, nemesis);
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
-        for text in
-            [protocol_trace::describe_steps(&context), protocol_trace::describe_leaders(&context)].iter().flatten()
-        {
+        let steps = protocol_trace::describe_steps(&context).into_iter().map(|(_, sentence)| sentence);
+        for text in steps.chain(protocol_trace::describe_leaders(&context)) {
             checked_kinds.extend(text.split(". ").filter_map(|sentence| check_sentence(&context, sentence)));
         }
     }

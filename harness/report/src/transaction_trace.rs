@@ -1,0 +1,133 @@
+//! Describes a distributed transaction that other operations saw only in part, based on the nodes' reports.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use netsplit_checker::Operation;
+use netsplit_runtime::annotations::{ProtocolEvent, ProtocolStep, TransactionStep};
+use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
+
+use super::context::ReportContext;
+use super::formatting::{format_list, format_timestamp};
+use super::protocol_trace::{Scope, TimedSentence, is_running};
+
+/// The reported steps of one transaction.
+struct Transaction<'e> {
+    coordinator: &'e str,
+    steps: Vec<(TransactionStep, &'e ProtocolEvent)>,
+}
+
+impl<'e> Transaction<'e> {
+    fn events(&self, kind: TransactionStep) -> impl Iterator<Item = &'e ProtocolEvent> {
+        self.steps.iter().filter(move |(step, _)| *step == kind).map(|(_, event)| *event)
+    }
+
+    /// Returns the first time at which `node` performed the step `kind`.
+    fn time_of(&self, node: &str, kind: TransactionStep) -> Option<Duration> {
+        self.events(kind).find(|event| &*event.node == node).map(|event| event.at)
+    }
+
+    fn participants(&self) -> Vec<&'e str> {
+        let nodes: BTreeSet<&str> = self.events(TransactionStep::Prepared).map(|event| &*event.node).collect();
+        nodes.into_iter().collect()
+    }
+
+    /// Returns the time at which `node` restarted with a value that it had held before it applied its part.
+    fn undo_time(&self, context: &ReportContext<'_>, node: &str) -> Option<Duration> {
+        let apply_time = self.time_of(node, TransactionStep::Applied)?;
+        let states: Vec<&NodeState> = context.states().iter().filter(|state| &*state.node == node).collect();
+        let is_applied_value =
+            |state: &&NodeState| state.at == apply_time && matches!(state.says, StateChange::Holds(..));
+        let (earlier, later) = states.split_at(states.iter().position(is_applied_value)?);
+        let StateChange::Holds(key, _) = &later[0].says else { return None };
+        let has_key = |state: &&&NodeState| matches!(&state.says, StateChange::Holds(other_key, _) if other_key == key);
+        let old_value = &earlier.iter().rfind(has_key)?.says;
+        let (before_stop, after_stop) =
+            later.split_at(later.iter().position(|state| state.says == StateChange::Nothing)?);
+        let recovered = after_stop.iter().find(has_key)?;
+        // A later transaction may have restored the old value legitimately.
+        let is_undone = recovered.says == *old_value && before_stop.iter().all(|state| state.says != *old_value);
+        is_undone.then_some(recovered.at)
+    }
+
+    /// Returns whether some participants, but not all, held their part at the time `at`.
+    fn is_partly_applied(&self, context: &ReportContext<'_>, at: Duration) -> bool {
+        let holds_part = |node: &&str| {
+            self.time_of(node, TransactionStep::Applied).is_some_and(|time| time <= at)
+                && self.undo_time(context, node).is_none_or(|time| at < time)
+        };
+        let participants = self.participants();
+        participants.iter().any(holds_part) && !participants.iter().all(holds_part)
+    }
+
+    /// Returns the client operation that started the transaction, unless several operations could have started it.
+    fn client_operation<'s, 'a>(&self, context: &'s ReportContext<'a>) -> Option<&'s Operation<'a>> {
+        let prepare_time = self.events(TransactionStep::Prepared).next()?.at;
+        let mut candidates = context.operations.iter().filter(|operation| {
+            is_running(context, operation, self.coordinator, prepare_time) && operation.f() != "read"
+        });
+        candidates.next().filter(|_| candidates.next().is_none())
+    }
+
+    /// Describes the steps up to the time `end`. `index` identifies the client operation.
+    fn sentences(&self, context: &ReportContext<'_>, index: u64, end: Duration) -> Vec<TimedSentence> {
+        let participants = self.participants();
+        let prepare_time = self.events(TransactionStep::Prepared).map(|event| event.at).max().unwrap_or_default();
+        let introduction = format!(
+            "{} coordinated #{index}, and the participants {} had prepared to vote yes by {}.",
+            self.coordinator,
+            format_list(&participants),
+            format_timestamp(prepare_time)
+        );
+        let event_sentence = |at, node: &str, action| (at, format!("At {}, {node} {action}.", format_timestamp(at)));
+        let mut sentences = vec![(prepare_time, introduction)];
+        for (step, event) in &self.steps {
+            let action = match step {
+                TransactionStep::Prepared => continue,
+                TransactionStep::DecidedToCommit => "decided to commit",
+                TransactionStep::Applied => "applied its part",
+                TransactionStep::Aborted => "aborted its part",
+            };
+            sentences.push(event_sentence(event.at, &event.node, action));
+        }
+        for node in participants {
+            if let Some(at) = self.undo_time(context, node).filter(|at| *at <= end) {
+                sentences.push(event_sentence(at, node, "restarted without its part"));
+            }
+            if [TransactionStep::Applied, TransactionStep::Aborted]
+                .iter()
+                .all(|step| self.time_of(node, *step).is_none())
+            {
+                sentences.push((end, format!("{node} had not applied its part by {}.", format_timestamp(end))));
+            }
+        }
+        sentences
+    }
+}
+
+/// Describes a transaction of the counterexample that was only partly applied while another of its operations ran.
+pub(super) fn describe(
+    context: &ReportContext<'_>,
+    scope: &Scope<'_, '_>,
+    events: &[ProtocolEvent],
+) -> Option<Vec<TimedSentence>> {
+    let mut transactions: BTreeMap<&str, Transaction<'_>> = BTreeMap::new();
+    for event in events {
+        if let ProtocolStep::Transaction { id, coordinator, step } = &event.step {
+            let transaction = transactions.entry(id).or_insert(Transaction { coordinator, steps: Vec::new() });
+            transaction.steps.push((*step, event));
+        }
+    }
+    transactions.values().find_map(|transaction| {
+        let index = transaction.client_operation(context)?.index();
+        let is_in_scope = scope.operations.iter().any(|operation| operation.index() == index);
+        let overlaps_partial_state = |other: &&Operation<'_>| {
+            let period = other.invocation.time..=context.end_time(other);
+            let apply_times = transaction.events(TransactionStep::Applied).map(|event| event.at);
+            let mut times = apply_times.filter(|at| period.contains(at)).chain([other.invocation.time]);
+            other.index() != index && times.any(|at| transaction.is_partly_applied(context, at))
+        };
+        (is_in_scope && scope.operations.iter().any(overlaps_partial_state))
+            .then(|| transaction.sentences(context, index, scope.end))
+    })
+}
