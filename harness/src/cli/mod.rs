@@ -3,6 +3,7 @@
 mod auto_shrink;
 mod bench;
 mod bisect;
+mod bytecode_hint;
 mod campaign;
 mod check;
 mod check_determinism;

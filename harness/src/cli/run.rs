@@ -307,6 +307,7 @@ fn run_seed(
     let trial = Trial::run_with_log(case).map_err(|unfinished_run| handle_unfinished(&dir, unfinished_run))?;
     write_run(&trial, &dir, redis_version, keep_all_files)
         .map_err(|error| SeedError::Write(write_error(&dir, &error)))?;
+    super::bytecode_hint::warn_about_missing_bytecode(&trial.recording.files_read);
     let coverage = Coverage::from_run(&trial.case, &trial.recording);
     let hint = misconfiguration_hint(&trial.recording.history).filter(|_| trial.results.was_checked());
     let (load_description, case, results) =

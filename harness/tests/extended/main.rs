@@ -19,6 +19,7 @@ mod explain;
 #[path = "../../report/src/tests/failing_run.rs"]
 mod failing_run;
 mod faults;
+mod images;
 mod interrupt;
 mod invariants;
 mod known_issues;

@@ -188,6 +188,9 @@ pub fn shrink_within(
     let passes =
         if trial.case.settings().has_expensive_runs { passes::PROGRAM_PASSES } else { passes::SIMULATED_SYSTEM_PASSES };
     let mut search = Search { trial, oracle };
+    if search.plan().is_application() && search.plan().schedule.len() <= passes::MAX_APPLICATION_FAULTS {
+        passes::APPLICATION_PASSES.iter().try_for_each(|pass| pass(&mut search))?;
+    }
     loop {
         let size_before = Size::from_plan(search.plan());
         for pass in passes {

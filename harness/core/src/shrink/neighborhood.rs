@@ -240,8 +240,10 @@ impl Neighborhood {
         let first_evidence = earliest_evidence(search);
         let mut counterexample =
             first_evidence.map(|evidence| evidence_op_positions(search, evidence)).unwrap_or_default();
+        // An application's rule can break long after the operation, when a fault hits its background work.
+        let is_application = search.plan().is_application();
         let has_no_final_read =
-            first_evidence.is_some_and(|evidence| evidence.operations.len() == counterexample.len());
+            !is_application && first_evidence.is_some_and(|evidence| evidence.operations.len() == counterexample.len());
         if counterexample.is_empty() {
             counterexample = last_op_before_stall(search, &pinned_plan);
         }
@@ -258,10 +260,14 @@ impl Neighborhood {
             counterexample_ops.iter().flat_map(|planned_op| accessed_keys(&planned_op.op)).collect();
         let mut other_ops: Vec<OpPosition> =
             all_op_positions(&pinned_plan).into_iter().filter(|position| !counterexample.contains(position)).collect();
+        // An application's failure often needs a request that opens a connection or is in flight when a fault begins.
+        let fault_times = pinned_plan.schedule.iter().filter(|_| is_application).map(|step| step.at_ms);
+        let anchor_times: Vec<u64> =
+            counterexample_ops.iter().map(|planned_op| planned_op.at_ms).chain(fault_times).collect();
         other_ops.sort_by_cached_key(|(client, index)| {
             let PlannedOp { at_ms, op, .. } = &pinned_plan.scripts[*client][*index];
             let is_on_other_keys = !accessed_keys(op).any(|key| counterexample_keys.contains(key));
-            (is_on_other_keys, counterexample_ops.iter().map(|planned_op| planned_op.at_ms.abs_diff(*at_ms)).min())
+            (is_on_other_keys, anchor_times.iter().map(|anchor_ms| anchor_ms.abs_diff(*at_ms)).min())
         });
         Neighborhood { pinned_plan, counterexample, other_ops }
     }

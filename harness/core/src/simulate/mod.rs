@@ -13,6 +13,7 @@
 //! | `timeouts` | Infers a server's timeouts from a fault-free run |
 //! | [`observed_calls`] | Lists the calls between services in a fault-free run |
 //! | `topology` | Observes which services of an application call each other |
+//! | `cache`, `observation_cache` | Keeps prepared disks and observed topologies between processes |
 //! | `oversized_results` | Limits the total size of oversized results from real programs |
 //! | `panics` | Catches panics in node code and reports them as findings |
 //! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
@@ -29,10 +30,12 @@ pub mod processes;
 pub mod redis_kind;
 pub mod redis_server;
 
+mod cache;
 mod clients;
 mod hosts;
 mod leader;
 pub(crate) mod main_loop;
+mod observation_cache;
 mod oversized_results;
 pub mod panics;
 pub(crate) mod shared_history;

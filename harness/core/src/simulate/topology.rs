@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use netsplit_runtime::net::message_log::{MessageEvent, MessageLog};
 
+use super::observation_cache;
 use super::observed_calls::light_load_case;
 use super::startup_probe::run_and_observe;
 use super::timeouts::most_frequent_timers;
@@ -24,6 +25,9 @@ pub fn observe_application(cluster: &ProgramCluster) -> Option<ProgramCluster> {
     if !cluster.is_application() {
         return None;
     }
+    if let Some(observed_cluster) = observation_cache::load(cluster) {
+        return Some(observed_cluster);
+    }
     let observation = light_load_case(cluster).and_then(|case| run_and_observe(&case).ok());
     let (measured_cluster, recording, calls) =
         observation.map(|(case, recording, calls)| (case.plan.cluster, recording, calls)).unwrap_or_default();
@@ -40,6 +44,10 @@ pub fn observe_application(cluster: &ProgramCluster) -> Option<ProgramCluster> {
     timeouts.sort_unstable();
     observed_cluster.timeouts.get_or_insert_with(|| timeouts.into_iter().map(Timeout).collect());
     observed_cluster.application.topology = Some(Topology { links, calls });
+    // A run that could not start has no recording.
+    if !recording.files_read.is_empty() {
+        observation_cache::store(cluster, &observed_cluster, &recording.files_read);
+    }
     Some(observed_cluster)
 }
 

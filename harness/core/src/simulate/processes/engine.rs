@@ -26,7 +26,6 @@ use super::log::LogFile;
 use super::machine::MachineState;
 use super::output_limits::{self, StdoutMeter};
 use super::platform_support;
-use super::prepared_disks::PreparedDisk;
 use super::services::{Container, Services};
 use super::slowdown::SlowdownMonitor;
 use crate::cluster::Mounts;
@@ -37,6 +36,7 @@ use crate::plan::{CLIENTS, DEFAULT_SYNC_LATENCY, RedisKind};
 use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
 use crate::recording::MonotonicReading;
 use crate::recording::log::with_host;
+use crate::simulate::cache::CacheEntry;
 use crate::stdio_protocol::StdioProtocol;
 
 /// A shared handle to the real programs of a run.
@@ -86,7 +86,7 @@ pub(super) struct ProgramNode {
     /// A program that must run to completion before the node's first start.
     pub(super) prepare_program: Option<Program>,
     /// The disk that `prepare_program` leaves behind, if the program does not have to run in this run.
-    pub(super) prepared_disk: Option<Arc<PreparedDisk>>,
+    pub(super) prepared_disk: Option<Arc<CacheEntry>>,
     pub(super) is_preparing: bool,
     initial_files: BTreeMap<String, String>,
     /// The mounts, directories and files of the node's service.

@@ -50,7 +50,7 @@ const OPTION_FILE: &str = "/opt/netsplit/my.cnf";
 
 /// The defaults in the option file. The engine has no asynchronous I/O, and a small redo log is quick to copy.
 const DEFAULT_OPTIONS: &str = "[mysqld]\nskip-name-resolve\npid-file=/run/mysqld/mysqld.pid\n\
-    character-set-server=utf8mb4\ninnodb-use-native-aio=0\nloose-innodb-log-file-size=16M\nloose-mysqlx=0\n";
+    character-set-server=utf8mb4\ninnodb-use-native-aio=0\nloose-innodb-log-file-size=16M\n";
 
 /// Makes the server read only [`OPTION_FILE`] and keep its data in the node's directory, because this machine may have
 /// data in /var/lib/mysql. The options that only some servers know become optional.

@@ -6,40 +6,45 @@
 //!
 //! A command that fails or uses the network runs inside each run instead, where it can reach the other services and
 //! where its error is reported.
-//!
-//! | Module | Purpose |
-//! |---|---|
-//! | This module | Describes a disk, and prepares it |
-//! | `cache` | Shares the disks between runs and processes |
 
-mod cache;
-
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use std::{fs, thread};
 
 use netsplit_processes::{Bounds, Engine, Event, InitialEntry, Machine, Program};
-use sha2::{Digest, Sha256};
 
-use self::cache::FileVersion;
-pub(super) use self::cache::PreparedDisk;
 use super::ProgramError;
 use super::engine::ProgramsState;
 use super::files::RunDir;
 use crate::cluster::ProgramCluster;
+use crate::simulate::cache::{CacheEntry, CacheKey, MAX_CACHE_BYTES};
 
 /// The simulated time that a setup command may take. It starts this long before the run, so that no timestamp in the
 /// data is in the run's future.
 const MAX_SETUP_TIME: Duration = Duration::from_mins(5);
 
-/// The maximum total size of the files on a prepared disk.
-const MAX_DISK_BYTES: u64 = 1 << 30;
-
 /// The maximum number of names in a mounted directory that are part of a cache key.
 const MAX_LISTED_NAMES: usize = 2000;
+
+/// The maximum number of disks in memory.
+const MAX_LOADED_DISKS: usize = 32;
+
+/// The disks that this process has used. A run holds the lock of a slot while it prepares the disk, so that parallel runs
+/// wait for the result.
+static SLOTS: Mutex<BTreeMap<CacheKey, Arc<Mutex<Slot>>>> = Mutex::new(BTreeMap::new());
+
+/// The state of one disk in this process.
+#[derive(Default)]
+enum Slot {
+    #[default]
+    Unknown,
+    /// The setup command has to run inside each run.
+    Unsuitable,
+    Loaded(Arc<CacheEntry>),
+}
 
 /// The inputs of a setup command, except for the host files that it reads.
 struct Recipe<'a> {
@@ -73,7 +78,7 @@ impl ProgramsState {
                 peer_names: host_names.iter().copied().filter(|name| *name != node.name).collect(),
                 mounted_names: service.mounts.values().flat_map(|source| list_names(cluster, source)).collect(),
             };
-            node.prepared_disk = cache::get_or_prepare(&recipe.cache_key(), || recipe.prepare_on_new_thread())?;
+            node.prepared_disk = recipe.load_or_prepare()?;
         }
         Ok(())
     }
@@ -82,7 +87,7 @@ impl ProgramsState {
     pub(super) fn restore_prepared_disk(&mut self, node_index: usize) -> Result<bool, ProgramError> {
         let node = &self.nodes[node_index];
         let Some(disk) = node.prepared_disk.as_ref().map(Arc::clone) else { return Ok(false) };
-        self.engine.restore_disk(node.id, disk.archive())?;
+        self.engine.restore_disk(node.id, disk.data())?;
         self.provide_python(node_index);
         Ok(true)
     }
@@ -90,30 +95,45 @@ impl ProgramsState {
     /// Returns the host files that the programs have read so far, including the setup commands of prepared disks.
     pub(super) fn files_read(&self) -> Vec<PathBuf> {
         let disks = self.nodes.iter().filter_map(|node| node.prepared_disk.as_deref());
-        let files: BTreeSet<PathBuf> =
-            disks.flat_map(PreparedDisk::files_read).chain(self.engine.files_read()).collect();
+        let files: BTreeSet<PathBuf> = disks.flat_map(CacheEntry::files_read).chain(self.engine.files_read()).collect();
         files.into_iter().collect()
     }
 }
 
 impl Recipe<'_> {
-    fn cache_key(&self) -> String {
-        // Another build of netsplit may simulate the command differently.
-        let build = std::env::current_exe().ok().and_then(FileVersion::read);
+    /// Returns the disk from memory, from the cache or from running the setup command.
+    fn load_or_prepare(&self) -> Result<Option<Arc<CacheEntry>>, ProgramError> {
         let Recipe { host_name, program, entries, date, peer_names, mounted_names } = self;
-        let inputs = (build, host_name, program, entries, date, peer_names, mounted_names);
-        format!("{:x}", Sha256::digest(format!("{inputs:?}")))
+        let key = CacheKey::new(&("disk", host_name, program, entries, date, peer_names, mounted_names));
+        let slot = {
+            let mut slots = SLOTS.lock().unwrap_or_else(PoisonError::into_inner);
+            if slots.len() >= MAX_LOADED_DISKS && !slots.contains_key(&key) {
+                slots.clear();
+            }
+            Arc::clone(slots.entry(key.clone()).or_default())
+        };
+        let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
+        let disk = match &*slot {
+            Slot::Unsuitable => None,
+            Slot::Loaded(disk) if disk.is_current() => Some(Arc::clone(disk)),
+            Slot::Loaded(_) | Slot::Unknown => match CacheEntry::load(&key) {
+                Some(disk) => Some(Arc::new(disk)),
+                None => self.prepare_on_new_thread()?.inspect(|disk| disk.store(&key)).map(Arc::new),
+            },
+        };
+        *slot = disk.clone().map_or(Slot::Unsuitable, Slot::Loaded);
+        Ok(disk)
     }
 
     /// Calls [`Recipe::prepare`] on another thread, because a thread can drive only one engine.
-    fn prepare_on_new_thread(&self) -> Result<Option<PreparedDisk>, ProgramError> {
+    fn prepare_on_new_thread(&self) -> Result<Option<CacheEntry>, ProgramError> {
         thread::scope(|scope| {
             scope.spawn(|| self.prepare()).join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
         })
     }
 
     /// Runs the setup command. Returns `None` if the command has to run inside each run.
-    fn prepare(&self) -> Result<Option<PreparedDisk>, ProgramError> {
+    fn prepare(&self) -> Result<Option<CacheEntry>, ProgramError> {
         let dir = RunDir::new()?;
         let mut engine = Engine::new(0, dir.path(), Bounds::default())?;
         engine.set_date(self.date.saturating_sub(MAX_SETUP_TIME));
@@ -131,7 +151,7 @@ impl Recipe<'_> {
             return Ok(None);
         }
         engine.kill(node)?;
-        Ok(engine.save_disk(node, MAX_DISK_BYTES)?.map(|archive| PreparedDisk::new(archive, engine.files_read())))
+        Ok(engine.save_disk(node, MAX_CACHE_BYTES)?.map(|archive| CacheEntry::new(archive, engine.files_read())))
     }
 }
 
