@@ -1,4 +1,8 @@
 //! Checks that the JSON Schema and `docs/config.md` describe exactly the config files that the parser accepts.
+//!
+//! The keys of an application are documented on pages of their own, so [`application`] checks them.
+
+mod application;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -49,7 +53,7 @@ fn load_config(config: &toml::Table) -> Result<ProgramCluster, String> {
 }
 
 /// Returns the schema rule for every key, indexed by the key's path. In a path, `NAME` is a placeholder for a
-/// user-chosen name.
+/// user-chosen name. The keys of an application are left out.
 fn schema_keys(schema: &Value) -> BTreeMap<String, &Value> {
     let mut keys = BTreeMap::new();
     let mut pending_tables = vec![(String::new(), schema), ("REQUEST.".to_owned(), &schema["$defs"]["request"])];
@@ -61,6 +65,7 @@ fn schema_keys(schema: &Value) -> BTreeMap<String, &Value> {
             keys.insert(path, rule);
         }
     }
+    keys.retain(|path, _| !application::is_application_key(path));
     keys
 }
 
@@ -76,7 +81,8 @@ fn names_expected_by_serde(path: &str, value: Value) -> BTreeSet<String> {
     names.split('`').skip(1).step_by(2).map(str::to_owned).collect()
 }
 
-/// Returns the path of every key that the parser accepts, without the keys inside aliased tables.
+/// Returns the path of every key that the parser accepts, without the keys inside aliased tables and the keys of an
+/// application.
 fn parser_keys() -> BTreeSet<String> {
     // The top-level login keys are not struct fields, so serde does not list them. Read the top-level keys from the
     // parser's error message as well.
@@ -85,7 +91,8 @@ fn parser_keys() -> BTreeSet<String> {
         error.split_once("valid keys: ").expect("the keys are listed").1.split(", ").collect();
     let field_names_at = |path: &str| names_expected_by_serde(path, json!({ "?": 1 }));
     let request_keys = field_names_at("REQUEST");
-    let mut keys: BTreeSet<String> = field_names_at("").into_iter().filter(|key| key != "file").collect();
+    let mut keys: BTreeSet<String> = field_names_at("").into_iter().collect();
+    keys.retain(|key| key != "file" && key != "application");
     keys.extend(request_keys.iter().map(|key| format!("REQUEST.{key}")));
     let mut pending_paths: Vec<String> = top_level_keys.into_iter().map(str::to_owned).collect();
     while let Some(path) = pending_paths.pop() {
@@ -97,13 +104,16 @@ fn parser_keys() -> BTreeSet<String> {
         }
         keys.insert(path);
     }
+    keys.retain(|path| !application::is_application_key(path));
     keys
 }
 
 /// Returns the text of each entry in the config reference, indexed by config key.
 fn reference_entries() -> BTreeMap<&'static str, &'static str> {
     let parse_entry = |text: &'static str| text.split("\n## ").next()?.split_once("`\n\n");
-    CONFIG_REFERENCE.split("\n### `").skip(1).map(|text| parse_entry(text).expect("the heading is a key")).collect()
+    let entries =
+        CONFIG_REFERENCE.split("\n### `").skip(1).map(|text| parse_entry(text).expect("the heading is a key"));
+    entries.filter(|(path, _)| !application::is_application_key(path)).collect()
 }
 
 fn toml_examples(page: &str) -> impl Iterator<Item = &str> {

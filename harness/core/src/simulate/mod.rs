@@ -125,6 +125,8 @@ fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording
     let files_read = programs.as_ref().map(processes::Programs::files_read).unwrap_or_default();
     let exit_statuses = programs.as_ref().map(processes::Programs::exit_statuses).unwrap_or_default();
     let timer_counts = programs.as_ref().map(processes::Programs::timer_counts).unwrap_or_default();
+    let stays_down = |node: &&String| programs.as_ref().is_some_and(|programs| programs.stays_down(node));
+    let stopped_services: Vec<String> = case.nodes.iter().filter(stays_down).cloned().collect();
     let readings = programs.as_ref().map(processes::Programs::take_readings).unwrap_or_default();
     let result = match (programs.map(|programs| programs.take_error()), result) {
         (Some(Some(error)), _) => Err(error.into_finding()?),
@@ -144,7 +146,7 @@ fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording
         record: message_log,
         contents,
         log: log_buffer.take(),
-        stuck: add_exit_reasons(tracker.stuck_nodes(case), &supervisor.exits(), case.length_ms),
+        stuck: add_exit_reasons(tracker.stuck_nodes(case), &supervisor.exits(), case.length_ms, &stopped_services),
         impacts: impacts.take(),
         exits: supervisor.exits(),
         contradictions: monitor.violations(),
@@ -190,8 +192,19 @@ pub fn run_idle(case: &Case, duration: Duration) {
 }
 
 /// Extends the reason of each stuck node if its process, or the Redis process, has exited since the faults were healed.
-fn add_exit_reasons(mut stuck: Vec<StuckNode>, exits: &[Exit], healed_ms: u64) -> Vec<StuckNode> {
+/// The exit of a service in `stopped_services`, which is never restarted, counts at any time.
+fn add_exit_reasons(
+    mut stuck: Vec<StuckNode>,
+    exits: &[Exit],
+    healed_ms: u64,
+    stopped_services: &[String],
+) -> Vec<StuckNode> {
+    let final_exit = exits.iter().rfind(|exit| stopped_services.contains(&exit.host));
     for stuck in &mut stuck {
+        if let Some(Exit { host, reason, .. }) = final_exit {
+            stuck.reason = format!("{}. {host} has exited: {reason}", stuck.reason);
+            continue;
+        }
         let is_relevant =
             |exit: &&Exit| exit.at_ms >= healed_ms && (exit.host == stuck.node || exit.host == REDIS_HOST);
         let exits: Vec<&Exit> = exits.iter().filter(is_relevant).collect();

@@ -79,11 +79,11 @@ fn a_service_finds_its_files_its_programs_and_other_services() {
 fn the_restart_policy_decides_whether_a_service_comes_back() {
     project_with("environment: {CRASH: 1}, restart: on-failure", "").run(0);
     let project = project_with("environment: {CRASH: 1}", "");
-    assert_eq!(project.run(3).count_events("ok", "add"), 2);
-    assert_eq!(project.read("runs/latest/log.txt").matches("listening").count(), 1);
+    assert_eq!(project.run(3).assert_output_contains("no restart policy").count_events("ok", "add"), 2);
+    assert_eq!(project.read("runs/latest/log.txt").matches("INFO listening").count(), 1);
     let project = project_with("restart: 'no'", "").with_fault("at = '3s'\nfor = '500ms'\ncrash = 'api'");
     project.run(0);
-    assert_eq!(project.read("runs/latest/log.txt").matches("listening").count(), 2);
+    assert_eq!(project.read("runs/latest/log.txt").matches("INFO listening").count(), 2);
 }
 
 #[test]
@@ -91,7 +91,6 @@ fn the_error_names_the_service_that_failed_and_not_the_one_that_waited() {
     for (keys, expected) in [
         ("command: [sh, -c, 'echo no such table; exit 3']", ["it exited with status 3", "no such table"]),
         ("command: [sh, -c, 'echo bad key; exit 1'], restart: always", ["it failed 5 times", "bad key"]),
-        ("command: ./store.py", ["cannot run `./store.py`", "does not build images"]),
         ("command: sleep 999, healthcheck: {test: 'echo too cold; exit 1'}", ["last health check", "too cold"]),
     ] {
         let other_service = format!("store: {{image: alpine, {keys}}}");

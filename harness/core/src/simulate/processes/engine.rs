@@ -380,7 +380,7 @@ impl ProgramsState {
         }
         let ProgramNode { name, log, .. } = &mut self.nodes[node_index];
         self.exit_statuses.entry(name.clone()).or_default().push((self.engine.now(), status));
-        let reason = log.describe_exit(name, status);
+        let reason = log.describe_exit(name, status) + self.restart_note(node_index);
         self.send_command(node_index, HostCommand::Exit(status, reason));
     }
 

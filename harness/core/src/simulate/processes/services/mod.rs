@@ -203,6 +203,15 @@ impl Programs {
 }
 
 impl ProgramsState {
+    /// Returns the text that is appended to the description of a node's exit.
+    pub(super) fn restart_note(&self, node_index: usize) -> &'static str {
+        match self.services.nodes.get(&node_index).filter(|node| node.stays_down).map(|node| node.definition.restart) {
+            Some(RestartPolicy::No) => " (it stays down, because it has no restart policy)",
+            Some(RestartPolicy::OnFailure) => " (it stays down, because it restarts only after a failure)",
+            Some(RestartPolicy::Always) | None => "",
+        }
+    }
+
     /// Applies a service's restart policy after its program has exited, and fails the run if the service cannot start.
     /// Returns `true` if the exit completed a one-shot job, in which case it is not recorded as an exit.
     pub(super) fn handle_service_exit(&mut self, node_index: usize, status: i32) -> bool {
