@@ -25,7 +25,7 @@ use crate::untrusted::{self, sanitize};
 const MAX_FILE_BYTES: u64 = 1 << 20;
 
 /// The maximum length of an error message, which can quote the file.
-const MAX_REASON_CHARS: usize = 600;
+const MAX_REASON_CHARS: usize = 900;
 
 /// Top-level keys that are often written below a table header, where TOML makes them keys of that table.
 const OFTEN_MISPLACED_KEYS: &[&str] = &[

@@ -16,6 +16,9 @@ const COMPOSE_KEYS: [&str; 3] = ["compose", "override", "profiles"];
 /// The keys that a `[services.NAME]` table has only if it names an image.
 const IMAGE_KEYS: [&str; 3] = ["services.NAME.depends_on", "services.NAME.image", "services.NAME.mounts"];
 
+/// The tables that share the keys of a request with `[actions]`.
+const REQUEST_TABLES: [&str; 5] = ["always", "client_setup", "eventually", "setup", "sometimes"];
+
 /// Returns whether the key at `path` belongs to an application.
 pub(super) fn is_application_key(path: &str) -> bool {
     let top_level_key = path.split('.').next().unwrap_or_default();
@@ -93,8 +96,9 @@ fn every_key_is_described_on_a_page_that_shows_its_table() {
             page.contains(&format!("`{table} = ")) || example_tables(page).any(|example| example.contains_key(table))
         };
         // The keys of a request are the same in actions and checks, so a page may refer to the page about actions.
-        let is_request_key =
-            table != key && pages.iter().any(|page| page.starts_with("# Actions") && page.contains(&mentions[0]));
+        let is_request_key = table != key
+            && REQUEST_TABLES.contains(&table)
+            && pages.iter().any(|page| page.starts_with("# Actions") && page.contains(&mentions[0]));
         is_request_key
             || pages.iter().any(|page| mentions.iter().any(|mention| page.contains(mention)) && shows_table(page))
     };
