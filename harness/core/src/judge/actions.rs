@@ -40,7 +40,7 @@ impl Completion<'_> {
         sanitize(&format!("{} -> {}", self.record.request, result.unwrap_or_default()), MAX_DESCRIPTION_CHARS)
     }
 
-    /// Suggests what to change in the config.
+    /// Suggests a change to the config.
     fn advice(&self) -> &'static str {
         match self.record.status {
             _ if self.record.missing_capture.is_some() => "Check `capture`",
@@ -84,7 +84,7 @@ impl<'r> ActionOutcomes<'r> {
         self.find_failed_setup().or_else(|| {
             let is_anything_ok = self.actions().any(|(_, completions)| completions.iter().any(Completion::is_ok));
             self.actions().find_map(|(name, completions)| {
-                // An action that fails without any fault also fails after the faults, which is not a failure to recover.
+                // An action that never worked also fails after the faults, which is not a failure to recover.
                 let is_broken = (self.has_stuck_nodes || !is_anything_ok)
                     && !completions.iter().any(Completion::is_response)
                     && completions.first()?.is_undisturbed;

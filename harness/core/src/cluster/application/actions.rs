@@ -32,7 +32,7 @@ with_request_keys! {
         /// The named values that the steps share. Each is a constant, a string with placeholders or a list of choices.
         #[serde(skip_serializing_if = "BTreeMap::is_empty")]
         pub values: BTreeMap<String, Json>,
-        /// The template of the id that `contains` checks look for. netsplit fills in the default when it reads the file.
+        /// The template of the id that `contains` checks look for. The config parser fills in the default.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub id: Option<String>,
         /// The locations of the values to take from the response, keyed by the name of the value.
@@ -97,7 +97,7 @@ impl Application {
 
     /// Returns the longest time that one operation can take, including a repeated client setup.
     pub(crate) fn max_action_time(&self, default_timeout: Duration) -> Duration {
-        let longest_time = self.all_actions().map(|(_, action)| action.max_time(default_timeout)).max();
-        longest_time.unwrap_or_default().saturating_mul(2)
+        let max_time = self.all_actions().map(|(_, action)| action.max_time(default_timeout)).max();
+        max_time.unwrap_or_default().saturating_mul(2)
     }
 }

@@ -25,7 +25,7 @@ pub(super) enum Capture {
     Cookie(String),
 }
 
-/// The text before and after a value. An empty suffix stands for the end of the line.
+/// The text before and after a value. An empty suffix means the end of the line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Pattern {
     prefix: String,

@@ -165,7 +165,7 @@ impl ActionClient {
         let mut values = self.initial_values(action, op).unwrap_or_default();
         let own_values = self.state.values_for(action, op).unwrap_or_default();
         let id = render_id(action, &values);
-        // The client may log in only after the invocation, so the summary needs stand-ins for the values of the login.
+        // The client may log in only after the invocation, so the summary needs substitutes for the values of the login.
         for name in self.state.definitions.actions.get(CLIENT_SETUP).into_iter().flat_map(|setup| &setup.exports) {
             values.entry(name.clone()).or_insert_with(|| name.as_str().into());
         }

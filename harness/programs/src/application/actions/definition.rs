@@ -170,7 +170,7 @@ fn check_range(placeholder: &Placeholder) -> Result<(), String> {
 }
 
 /// Returns the names of an action's own values and captures.
-fn exported_names(action: &Action) -> impl Iterator<Item = &String> {
+pub(crate) fn exported_names(action: &Action) -> impl Iterator<Item = &String> {
     action.values.keys().chain(action.all_steps().iter().flat_map(|step| step.capture.keys()))
 }
 
@@ -241,24 +241,23 @@ impl Builder<'_> {
             id: None,
             ..action.clone()
         };
-        let rules = [
-            ("weight", self.is_setup() && action.weight.is_some(), "a setup has no weight; remove `weight`".to_owned()),
-            ("weight", action.weight > Some(MAX_WEIGHT), format!("`weight` must be from 0 to {MAX_WEIGHT}")),
-            ("repeat", self.name != SETUP && action.repeat.is_some(), "`repeat` applies only to `[setup]`; remove it".into()),
-            ("repeat", !(1..=MAX_REPEAT).contains(&action.repeat.unwrap_or(1)), format!("`repeat` must be from 1 to {MAX_REPEAT}")),
-            ("steps", action.steps.len() > MAX_STEPS, format!("an action can have at most {MAX_STEPS} steps")),
-            (
-                "steps",
-                !action.steps.is_empty() && step_keys != shared_keys,
-                "steps share only `service`, `headers`, `values`, `retries` and `timeout`; move the other request keys \
-                 into a step"
-                    .into(),
-            ),
-        ];
-        rules
-            .into_iter()
-            .find(|(_, is_broken, _)| *is_broken)
-            .map_or(Ok(()), |(key, _, reason)| Err(KeyError::new(key, reason)))
+        let (key, reason) = if self.is_setup() && action.weight.is_some() {
+            ("weight", "a setup has no weight; remove `weight`".to_owned())
+        } else if action.weight > Some(MAX_WEIGHT) {
+            ("weight", format!("`weight` must be from 0 to {MAX_WEIGHT}"))
+        } else if self.name != SETUP && action.repeat.is_some() {
+            ("repeat", "`repeat` applies only to `[setup]`; remove it".to_owned())
+        } else if !(1..=MAX_REPEAT).contains(&action.repeat.unwrap_or(1)) {
+            ("repeat", format!("`repeat` must be from 1 to {MAX_REPEAT}"))
+        } else if action.steps.len() > MAX_STEPS {
+            ("steps", format!("an action can have at most {MAX_STEPS} steps"))
+        } else if !action.steps.is_empty() && step_keys != shared_keys {
+            let shared_names = "`service`, `headers`, `values`, `retries` and `timeout`";
+            ("steps", format!("steps share only {shared_names}; move the other request keys into a step"))
+        } else {
+            return Ok(());
+        };
+        Err(KeyError::new(key, reason))
     }
 
     /// Determines the origin of each placeholder that `parser` has seen since the last call.

@@ -16,7 +16,8 @@ use serde_json::Value as Json;
 
 use super::definition::{Definition, Definitions};
 use super::random_values::{RandomNumbers, generate_uuid, generate_values, select};
-use super::step::Task;
+use super::run_state::SETUP_CLIENT;
+use super::step::{Step, Task};
 use crate::application::requests::template::Source;
 use crate::cluster::ProgramCluster;
 use crate::cluster::nodes::CLIENT_FACING_PREFIX;
@@ -116,7 +117,7 @@ impl<'d> Generator<'d> {
         let (actions, mut phases) = (&self.definitions.actions, ActionPhases::default());
         if let Some(setup) = &cluster.application.setup {
             for _ in 0..setup.repeat.unwrap_or(1) {
-                let (op, provider) = self.generate_op(SETUP, 0, &mut SharedChoices::default());
+                let (op, provider) = self.generate_op(SETUP, SETUP_CLIENT, &mut SharedChoices::default());
                 phases.setup.push(op);
                 self.add_provider(provider);
             }
@@ -220,7 +221,7 @@ impl<'d> Generator<'d> {
     /// Returns the nodes that an action's operations can be planned for. A command on a machine of its own is
     /// attributed to the first client-facing node.
     fn nodes_for(&self, action: &Definition) -> Vec<String> {
-        let nodes = action.steps.iter().map(super::step::Step::nodes).find(|nodes| !nodes.is_empty());
+        let nodes = action.steps.iter().map(Step::nodes).find(|nodes| !nodes.is_empty());
         nodes.map_or_else(|| self.shape.nodes[..1].to_vec(), |nodes| nodes.iter().map(ToString::to_string).collect())
     }
 
@@ -238,7 +239,9 @@ impl<'d> Generator<'d> {
         let provider_indices = self.choose_providers(action, choices, &mut planned);
         let first_provider = provider_indices.first().map(|index| &self.providers[*index]);
         // Most applications let only the owner of an object change it.
-        if let Some(provider) = first_provider.filter(|provider| provider.client > 0 && self.rng.random_ratio(7, 8)) {
+        if let Some(provider) =
+            first_provider.filter(|provider| provider.client != SETUP_CLIENT && self.rng.random_ratio(7, 8))
+        {
             planned.client = provider.client;
         }
         for &built_in_name in &action.built_in_values {
@@ -274,7 +277,8 @@ impl<'d> Generator<'d> {
             // Values that belong together, such as an id and its token, come from the same operation.
             let related = chosen.iter().copied().find(|index| self.providers[*index].action.exports.contains(name));
             let index = related.or(choices.providers.get(name).copied()).unwrap_or_else(|| {
-                let is_from_setup = candidates.last().is_some_and(|index| self.providers[*index].client == 0);
+                let is_from_setup =
+                    candidates.last().is_some_and(|index| self.providers[*index].client == SETUP_CLIENT);
                 let skipped_count = candidates.len().saturating_sub(RECENT_SOURCES);
                 let skipped_count = if is_from_setup || self.rng.random_ratio(1, 3) { 0 } else { skipped_count };
                 *select(&candidates[skipped_count..], self.rng.random())

@@ -28,7 +28,9 @@ use toml::de::DeTable;
 
 pub(crate) use client::create_client;
 use definition::Definitions;
+pub(crate) use definition::exported_names;
 pub(crate) use generate::{clients_and_rate, generate_phases, generate_scripts};
+pub(crate) use run_state::adopt_setup_login;
 
 use crate::cluster::ProgramCluster;
 use crate::cluster::validation::ValidationError;

@@ -1,6 +1,6 @@
 //! Decides whether one attempt of a step took effect.
 //!
-//! **Invariant:** the effect is [`Effect::Applied`] or [`Effect::None`] only if the response or the config says so.
+//! **Invariant:** the effect is [`Effect::Applied`] or [`Effect::None`] only if the response or the config proves it.
 
 use std::borrow::Cow;
 

@@ -10,8 +10,11 @@ use netsplit_core::deployment::ActionRun;
 use tokio::sync::Mutex;
 
 use super::definition::{Definition, Definitions};
-use crate::application::requests::{CookieJar, Values};
+use crate::application::requests::{CookieJar, ServiceClient, Values};
 use crate::cluster::ProgramCluster;
+
+/// The client number of the operations of `[setup]`.
+pub(super) const SETUP_CLIENT: u32 = 0;
 
 thread_local! {
     /// The state of the current run. Each run has its own thread.
@@ -46,6 +49,15 @@ pub(super) struct Session {
     pub(super) is_logged_in: Cell<bool>,
 }
 
+/// Gives `client` the cookies of `[setup]`, and returns the values of its last repetition. A check logs in this way.
+pub(crate) fn adopt_setup_login(client: &mut ServiceClient) -> Values {
+    let Some(state) = RUN_STATE.with_borrow(Clone::clone) else { return Values::new() };
+    client.cookies = state.session(SETUP_CLIENT).cookies.clone();
+    let exports = state.exports.borrow();
+    let last_setup = exports.values().rfind(|(owner, _)| *owner == SETUP_CLIENT);
+    last_setup.map(|(_, values)| values.clone()).unwrap_or_default()
+}
+
 impl RunState {
     /// Returns the state of the current run, and creates it on the first call.
     pub(super) fn current(cluster: &ProgramCluster, run: &ActionRun<'_>) -> Rc<RunState> {
@@ -69,7 +81,7 @@ impl RunState {
     /// Returns the session of a client. A client whose setup is not in the plan uses the session of another client.
     pub(super) fn session(&self, client: u32) -> Rc<Session> {
         let mut sessions = self.sessions.borrow_mut();
-        let substitute = sessions.values().find(|session| client > 0 && session.setup.is_some()).cloned();
+        let substitute = sessions.values().find(|session| client != SETUP_CLIENT && session.setup.is_some()).cloned();
         sessions.entry(client).or_insert_with(|| substitute.unwrap_or_default()).clone()
     }
 

@@ -13,6 +13,7 @@ use netsplit_core::simulate::exec::{self, ExecError, ExecOutput, ExecRequest};
 use serde_json::{Map, Value as Json};
 
 use super::{ErrorKind, EvaluationError};
+use crate::application::actions::{adopt_setup_login, exported_names};
 use crate::application::requests::template::TemplateParser;
 use crate::application::requests::{
     KeyError, RequestTemplate, Response, SendError, ServiceClient, ServiceDirectory, Table, Values, reject_unused_keys,
@@ -88,7 +89,7 @@ pub(super) struct Session<'c> {
 }
 
 impl Source {
-    /// Resolves a request or a command. If `has_keys` is false, all text in the request is literal.
+    /// Resolves a request or a command. All text is literal, unless the check has keys or `[setup]` provides values.
     pub(super) fn new(
         keys: &RequestKeys,
         (command, selector): (Option<&UserCommand>, Option<&str>),
@@ -120,15 +121,23 @@ impl Source {
             };
             return Ok(Source { action: SourceAction::Command(command.clone()), selector, nodes, uses_key: true });
         }
-        let mut parser = if has_keys { TemplateParser::default() } else { TemplateParser::literal() };
+        let setup = directory.cluster.application.setup.as_deref();
+        let mut names: Vec<&str> = setup.into_iter().flat_map(exported_names).map(String::as_str).collect();
+        names.extend(has_keys.then_some(KEY_PLACEHOLDER));
+        let mut parser = if names.is_empty() { TemplateParser::literal() } else { TemplateParser::default() };
         let template = RequestTemplate::parse(keys, directory, &mut parser)?;
-        if let Some((key, placeholder)) = parser.placeholders.iter().find(|(_, found)| found.key != KEY_PLACEHOLDER) {
-            let reason =
-                format!("unknown placeholder `{{{}}}`; a check with `for_each` has only `{{key}}`", placeholder.key);
+        if let Some((key, placeholder)) =
+            parser.placeholders.iter().find(|(_, found)| !names.contains(&found.key.as_str()))
+        {
+            let reason = format!(
+                "unknown placeholder `{{{}}}`; this check has only `{{{}}}`",
+                placeholder.key,
+                names.join("}`, `{")
+            );
             return Err(KeyError::new(key, reason));
         }
         let nodes = template.nodes().iter().cloned().map(Some).collect();
-        let uses_key = selects_key || !parser.placeholders.is_empty();
+        let uses_key = selects_key || parser.placeholders.iter().any(|(_, found)| found.key == KEY_PLACEHOLDER);
         Ok(Source { action: SourceAction::Request(Box::new(template)), selector, nodes, uses_key })
     }
 
@@ -152,7 +161,8 @@ impl Source {
             (SourceAction::Command(command), _) => return run_command(command, session, node, key).await,
             (SourceAction::Request(template), node) => (template, node.expect("a request is always sent to a node")),
         };
-        let values: Values = key.map(|key| (KEY_PLACEHOLDER.to_owned(), key.clone())).into_iter().collect();
+        let mut values: Values = adopt_setup_login(&mut session.client);
+        values.extend(key.map(|key| (KEY_PLACEHOLDER.to_owned(), key.clone())));
         let request = template.render(&values).map_err(|error| EvaluationError {
             kind: ErrorKind::Undecided,
             query: String::new(),

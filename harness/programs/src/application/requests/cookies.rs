@@ -1,7 +1,7 @@
 //! Stores the cookies of one client. Source: RFC 6265, sections 5.2 to 5.4.
 //!
-//! The `Secure` and `Domain` attributes are ignored, because tests use plain HTTP and service names. A cookie is removed
-//! when the server deletes it, but it does not expire as time passes.
+//! The `Secure` and `Domain` attributes are ignored, because tests use plain HTTP and service names. A cookie is
+//! removed when the server deletes it, but it does not expire as time passes.
 
 use std::collections::BTreeMap;
 

@@ -32,10 +32,13 @@ use target::Target;
 pub(crate) use template::Values;
 use template::{RenderError, Template, TemplateParser};
 
-use crate::cluster::ProgramCluster;
 use crate::cluster::protocol::sql::Dialect;
 use crate::cluster::request_config::Login;
 use crate::cluster::values::excerpt;
+
+/// The Redis commands that change how a connection treats later commands.
+const STATEFUL_REDIS_COMMANDS: [&str; 8] =
+    ["MULTI", "WATCH", "SELECT", "HELLO", "MONITOR", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE"];
 
 /// An error in one key of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,23 +53,6 @@ impl KeyError {
     pub(crate) fn new(key: &'static str, reason: impl Into<String>) -> KeyError {
         KeyError { key, reason: reason.into() }
     }
-}
-
-/// Checks a request that has no placeholders.
-pub(crate) fn validate(keys: &RequestKeys, cluster: &ProgramCluster) -> Result<(), KeyError> {
-    prepare(keys, cluster, &cluster.all_nodes(), None).map(drop)
-}
-
-/// Builds a request for a run with the given nodes. If `values` is `None`, the keys have no placeholders.
-pub(crate) fn prepare(
-    keys: &RequestKeys,
-    cluster: &ProgramCluster,
-    nodes: &[String],
-    values: Option<&Values>,
-) -> Result<PreparedRequest, KeyError> {
-    let parser = &mut if values.is_some() { TemplateParser::default() } else { TemplateParser::literal() };
-    let template = RequestTemplate::parse(keys, &ServiceDirectory::new(cluster, nodes), parser)?;
-    template.render(values.unwrap_or(&Values::new())).map_err(|error| KeyError::new("", error.to_string()))
 }
 
 /// A request whose placeholders are not filled in yet.
@@ -85,8 +71,6 @@ enum MessageTemplate {
 /// A request that is ready to be sent.
 #[derive(Clone)]
 pub(crate) struct PreparedRequest {
-    /// The replicas that can receive the request. The list is empty if shrinking has removed them.
-    pub(crate) nodes: Vec<Arc<str>>,
     directory: Arc<ServiceDirectory>,
     target: Target,
     message: Message,
@@ -127,6 +111,14 @@ impl RequestTemplate {
             let target = directory.http_target(key, authority, keys)?;
             (target, MessageTemplate::Http(Box::new(HttpTemplate::parse((key, path), keys, parser)?)))
         } else {
+            let command = keys.redis.as_ref().map(|command| command.words()[0].to_ascii_uppercase());
+            if let Some(name) = command.filter(|name| STATEFUL_REDIS_COMMANDS.contains(&name.as_str())) {
+                let fix = "use `EVAL` to run several commands, or `database` to select a database";
+                return Err(KeyError::new(
+                    key,
+                    format!("`{name}` is not supported, because connections are reused; {fix}"),
+                ));
+            }
             let (target, protocol, login) = directory.database_target(key, keys)?;
             let sql = parser.parse(key, keys.sql.as_deref().unwrap_or_default());
             let words = keys.redis.iter().flat_map(|command| command.words().iter());
@@ -142,7 +134,7 @@ impl RequestTemplate {
         Ok(RequestTemplate { directory: directory.clone(), target, message })
     }
 
-    /// Returns the replicas that can receive the request.
+    /// Returns the replicas that can receive the request. The list is empty if shrinking has removed them.
     pub(crate) fn nodes(&self) -> &[Arc<str>] {
         &self.target.nodes
     }
@@ -174,8 +166,7 @@ impl RequestTemplate {
                 words.iter().map(|word| word.render(values, str::to_owned)).collect::<Result<_, _>>()?,
             ),
         };
-        let (directory, target) = (self.directory.clone(), self.target.clone());
-        Ok(PreparedRequest { nodes: target.nodes.clone(), directory, target, message })
+        Ok(PreparedRequest { directory: self.directory.clone(), target: self.target.clone(), message })
     }
 }
 

@@ -149,7 +149,7 @@ impl TemplateParser {
                 rest = &tail[1..];
                 continue;
             };
-            // Each pair of doubled braces stands for literal braces.
+            // Each pair of doubled braces represents literal braces.
             template.push_literal(if depth > 1 { "{" } else { "" });
             if depth == 2 {
                 template.push_literal(body);
