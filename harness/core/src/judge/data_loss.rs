@@ -23,6 +23,16 @@ pub fn relax_history<'h>(plan: &Plan, history: &'h History) -> Cow<'h, History> 
     }
 }
 
+/// Returns the indices of the completions in `events` that [`relax_history`] changes, in ascending order.
+pub(crate) fn excused_completions(plan: &Plan, events: &[Event]) -> Vec<u64> {
+    let Some(max_loss) = plan.recovery_settings().and_then(|settings| settings.max_data_loss) else {
+        return Vec::new();
+    };
+    let relaxed_history = forget_recent_operations(&History { events: events.to_vec() }, max_loss);
+    let pairs = events.iter().zip(&relaxed_history.events);
+    pairs.filter(|(original, relaxed)| original.kind != relaxed.kind).map(|(original, _)| original.index).collect()
+}
+
 /// Returns whether `event` is the start of a fault that gives a process no chance to save its data.
 fn is_abrupt_stop(event: &Event) -> bool {
     matches!(event.process, Actor::Other(_))

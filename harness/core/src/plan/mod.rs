@@ -138,10 +138,11 @@ impl Config {
         let defaults = Config { nodes: Config::default_nodes(registry), ..Config::default() };
         let duration_text = humantime::format_duration(self.time_limit).to_string().replace(' ', "");
         let load_varies = registry.deployment().server().is_some();
+        let duration_varies = registry.cluster().is_some_and(|cluster| cluster.application.recovery.is_some());
         [
             (self.nodes != defaults.nodes, format!(" --nodes {}", self.nodes)),
             (load_varies || self.clients != defaults.clients, format!(" --clients {}", self.clients)),
-            (self.time_limit != defaults.time_limit, format!(" --duration {duration_text}")),
+            (duration_varies || self.time_limit != defaults.time_limit, format!(" --duration {duration_text}")),
             (load_varies || self.rate != defaults.rate, format!(" --rate {}", self.rate)),
             (self.redis == RedisKind::Server, " --redis server".to_owned()),
             (!self.latency.is_default(), format!(" --latency {}", self.latency)),

@@ -49,6 +49,11 @@ impl CheckContext {
         self.history.with_events(inspect)
     }
 
+    /// Returns the indices of the completions so far whose effect `recovery.max_data_loss` allows the system to lose.
+    pub fn excused_completions(&self) -> Vec<u64> {
+        self.with_history(|events| crate::judge::data_loss::excused_completions(&self.case, events))
+    }
+
     /// Returns whether every client has completed its operations and its final reads.
     pub fn is_workload_finished(&self) -> bool {
         IS_WORKLOAD_FINISHED.get()

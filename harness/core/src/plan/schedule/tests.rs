@@ -190,6 +190,7 @@ proptest! {
         let rust_nodes = crate::deployment::for_cluster(None);
         let is_supported = |family: &&str| rust_nodes.unsupported_reason(family).is_none();
         let rust_node_nemeses = NEMESES.iter().filter(|nemesis| nemesis.families.iter().all(is_supported));
+        let rust_node_nemeses = rust_node_nemeses.filter(|nemesis| nemesis.name != crate::builtin::APPLICATION.name);
         let alternate_nemeses = rust_node_nemeses.skip((seed % 2) as usize).step_by(2);
         let nemesis = alternate_nemeses.map(|nemesis| nemesis.name).collect::<Vec<_>>().join(",");
         let config = Config { nemesis, ..Config::default() };

@@ -200,6 +200,7 @@ impl<'c> Evaluator<'c> {
             Condition::Contains(_) => {
                 let ledger = self.ledger.as_mut().expect("a `contains` check has a ledger");
                 self.session.context.with_history(|events| ledger.update(events));
+                ledger.excuse(&self.session.context.excused_completions());
                 let present = conditions::ids(&rows).map_err(undecided)?;
                 ledger.compare(query_start, &present).map(|mismatch| (mismatch, Vec::new()))
             }

@@ -53,6 +53,15 @@ impl IdLedger {
         self.event_count = events.len();
     }
 
+    /// Treats the outcomes with these sorted completion indices as unknown.
+    pub(super) fn excuse(&mut self, completion_indices: &[u64]) {
+        for (index, kind) in self.operations.iter_mut().filter_map(|operation| operation.completion.as_mut()) {
+            if completion_indices.binary_search(index).is_ok() {
+                *kind = Kind::Info;
+            }
+        }
+    }
+
     /// Returns whether any operation with an ID was acknowledged.
     pub(super) fn has_acknowledged_id(&self) -> bool {
         let is_acknowledged = |operation: &IdOperation| matches!(operation.completion, Some((_, Kind::Ok)));
