@@ -4,6 +4,7 @@
 
 mod actions;
 mod application_faults;
+mod assertions;
 mod availability;
 mod checks;
 mod client_programs;

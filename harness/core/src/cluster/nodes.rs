@@ -92,6 +92,8 @@ impl ProgramCluster {
     pub fn literal_commands(&self) -> Vec<Vec<String>> {
         let mut commands = Vec::new();
         commands.extend(self.application.services.values().flat_map(Service::commands).cloned());
+        let test_commands = self.application.test_commands.iter().flat_map(|tests| &tests.found);
+        commands.extend(test_commands.map(|command| command.argv(Path::new(""))));
         commands.extend(self.application.action_commands());
         let fault_commands = self.application.fault_commands.values();
         let fault_commands = fault_commands.flat_map(|command| [&command.run].into_iter().chain(&command.heal));

@@ -56,7 +56,9 @@ impl<'h> MainPhase<'h> {
         } else {
             RunConditions::Slow
         };
-        MainPhase { operations, request_timeout: Duration::from_millis(case.deadline_ms), conditions }
+        // A test command is not a single request, so the request timeout does not apply to it.
+        let timeout_ms = if case.test_commands().is_some() { u64::MAX } else { case.deadline_ms };
+        MainPhase { operations, request_timeout: Duration::from_millis(timeout_ms), conditions }
     }
 
     /// Returns a finding if most operations of one type timed out under ideal conditions.

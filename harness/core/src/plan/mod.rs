@@ -14,6 +14,7 @@ pub(crate) mod recovery;
 pub mod schedule;
 pub mod seeds;
 mod targeting;
+mod test_commands;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -264,6 +265,7 @@ impl Plan {
         let reads_per_client = self.finale.len() * self.finale_nodes.len() / self.scripts.len().max(1);
         let timeouts_ms = (EXTRA_TIMEOUTS + reads_per_client as u64).saturating_mul(self.deadline_ms);
         let timeouts_ms = timeouts_ms.saturating_add(self.max_action_ms().saturating_mul(3 + reads_per_client as u64));
+        let timeouts_ms = timeouts_ms.saturating_add(self.max_test_command_ms());
         let retries_ms =
             (self.finale_nodes.len() as u64).saturating_mul(self.deadline_ms.saturating_add(FINAL_READ_RETRY_MS));
         let check_time = self.cluster.as_ref().map(|cluster| cluster.application.max_check_time()).unwrap_or_default();

@@ -59,7 +59,8 @@ impl HealedPeriod {
 impl Plan {
     /// Returns the settings of the recovery checks, or `None` if the plan does not use these checks.
     pub(crate) fn recovery_settings(&self) -> Option<&RecoverySettings> {
-        self.cluster.as_ref()?.application.recovery.as_ref()
+        // A test command is not a request, and the last test command checks the recovery itself.
+        self.cluster.as_ref()?.application.recovery.as_ref().filter(|_| self.test_commands().is_none())
     }
 
     /// Returns the periods that follow the planned faults.

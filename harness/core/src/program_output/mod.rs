@@ -1,7 +1,8 @@
-//! Bounded buffers and rate limits for the output of programs under test.
+//! Bounded buffers, rate limits and parsers for the output of programs under test.
 
 mod line_buffer;
 mod rate_limit;
+pub(crate) mod sdk;
 
 pub use line_buffer::LineBuffer;
 pub use rate_limit::RateLimit;

@@ -17,6 +17,7 @@ use super::StuckNode;
 use super::hosts::Hosts;
 use super::leader::LeaderTracker;
 use super::shared_history::{ClientEvent, SharedHistory};
+use super::test_commands::TestRun;
 use crate::cluster::application::action_record::ActionRecord;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
@@ -104,9 +105,10 @@ pub(crate) fn start_clients(
         if let Some(leader_tracker) = leader_tracker.clone().filter(|_| case.system.leads) {
             tokio::task::spawn_local(leader_tracker.poll_for_leader(case.clone(), net.clone()));
         }
-        let mut tasks = Vec::new();
+        let (mut tasks, test_run) = (Vec::new(), TestRun::new(&plan, start_time));
         for client_index in 0..plan.scripts.len() {
             let program_client = programs.as_ref().and_then(|programs| programs.client(&case, client_index, &net));
+            let program_client = test_run.as_ref().map(TestRun::client).or(program_client);
             let client_task = ClientTask {
                 client: program_client.unwrap_or_else(|| case.create_client(net.clone())),
                 workload,
@@ -130,6 +132,9 @@ pub(crate) fn start_clients(
             RecoveryPhase { case: &case, settings, clients, history, watch }.run().await;
         }
         super::checks::finish().await;
+        if let Some(test_run) = test_run {
+            test_run.finish().await;
+        }
         Ok(())
     });
 }

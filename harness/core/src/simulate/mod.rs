@@ -19,6 +19,7 @@
 //! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
 //! | [`processes`] | Nodes that are real Linux programs |
 //! | [`exec`] | Runs additional commands, such as the checks of an application |
+//! | `test_commands` | Runs Antithesis test commands as the workload |
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
 
 #[doc(hidden)]
@@ -41,6 +42,7 @@ pub mod panics;
 pub(crate) mod shared_history;
 mod startup_probe;
 mod supervisor;
+mod test_commands;
 pub mod timeouts;
 pub mod topology;
 

@@ -8,6 +8,7 @@ pub(crate) mod faults;
 pub mod images;
 pub(crate) mod requests;
 pub(crate) mod services;
+pub(crate) mod test_commands;
 
 use netsplit_core::cluster::application::Application;
 use serde::Deserialize;

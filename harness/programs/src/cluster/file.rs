@@ -78,6 +78,8 @@ pub fn read_with_warnings(path: &Path) -> Result<(ProgramCluster, Vec<Diagnostic
     let mut cluster =
         parse_with(&text, project.services, dir).map_err(|(line, reason)| make_error(Some(line), reason))?;
     cluster.file = Some(path.display().to_string());
+    crate::application::test_commands::discover(&mut cluster)
+        .map_err(|reason| make_error(find_key_line(&text, "test_commands"), sanitize(&reason, MAX_REASON_CHARS)))?;
     let resolve_paths = |words: Words<NodeContext>| words.map(|word| resolve_relative_path(word, dir));
     cluster.command = resolve_paths(cluster.command);
     cluster.prepare = cluster.prepare.map(resolve_paths);
@@ -210,6 +212,12 @@ fn take_login(table: &mut DeTable<'_>) -> Result<Login, toml::de::Error> {
     let [user, password, database] = LOGIN_KEYS
         .map(|key| table.remove(key).map(|value| String::deserialize(ValueDeserializer::from(value))).transpose());
     Ok(Login { user: user?, password: password?, database: database? })
+}
+
+/// Returns the line of a top-level key.
+fn find_key_line(text: &str, key: &str) -> Option<usize> {
+    let offset = find_key_offset(DeTable::parse(text).ok()?.get_ref(), &[key.to_owned()])?;
+    Some(1 + text.get(..offset)?.matches('\n').count())
 }
 
 /// Returns the byte offset of the key at a TOML path. `path` uses the documented key names, but the file may use the

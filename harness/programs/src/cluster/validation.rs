@@ -32,6 +32,7 @@ impl ClusterView<'_> {
         self.find_service_error()
             .or_else(|| self.find_workload_error())
             .or_else(|| self.find_node_error())
+            .or_else(|| self.find_test_command_error())
             .or_else(|| crate::application::actions::find_error(self))
             .or_else(|| self.find_env_or_path_error())
             .or_else(|| self.find_fault_family_error())

@@ -14,6 +14,7 @@ use crate::application::actions::{self, ACTIONS};
 use crate::cluster::{ClusterView, NO_REPLAY_REASON, ProgramCluster, ProgramsNotAllowedError, RunContext};
 use netsplit_core::cluster::application::calls::ObservedCall;
 use netsplit_core::cluster::application::recovery::RecoverySettings;
+use netsplit_core::cluster::application::test_commands::TEST_COMMANDS_WORKLOAD;
 use netsplit_core::deployment::{
     ActionPhases, ActionRun, CallAttempt, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams,
     Server, Settings, Timing,
@@ -74,6 +75,9 @@ impl Deployment for ProgramDeployment<'_> {
     fn generate_scripts(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Vec<Script> {
         if workload.name == ACTIONS.name {
             return actions::generate_scripts(&self.0, seed, shape);
+        }
+        if workload.name == TEST_COMMANDS_WORKLOAD {
+            return self.0.generate_test_commands(seed, shape);
         }
         let rng = &mut labeled_rng(seed, workload.name);
         let scripts = match self.0.key_distribution(workload, seed) {

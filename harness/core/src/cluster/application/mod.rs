@@ -13,6 +13,7 @@ pub mod lookup;
 pub mod recovery;
 pub mod request;
 pub mod service;
+pub mod test_commands;
 pub mod topology;
 
 use std::collections::BTreeMap;
@@ -22,6 +23,7 @@ use serde::{Deserialize, Serialize};
 use actions::Action;
 use checks::Check;
 use service::Service;
+use test_commands::TestCommands;
 
 /// The services, actions and checks of an application.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,6 +62,15 @@ pub struct Application {
     /// The conditions that must be true at least once in a batch of runs, keyed by name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub sometimes: BTreeMap<String, Check>,
+    /// Whether assertions inside the programs are checked. By default, they are checked only for an application.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub assertions: Option<bool>,
+    /// Whether the startup lasts until a program calls `setup_complete` of an Antithesis SDK.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub wait_for_setup_complete: bool,
+    /// The Antithesis test commands, which are a workload.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub test_commands: Option<TestCommands>,
     /// The services whose processes no generated fault stops.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub never_crash: Vec<String>,
@@ -89,6 +100,7 @@ impl Application {
         // Keep this list sorted.
         "actions",
         "always",
+        "assertions",
         "client_service",
         "client_setup",
         "eventually",
@@ -99,8 +111,10 @@ impl Application {
         "recovery",
         "setup",
         "sometimes",
+        "test_commands",
         "values",
         "versions",
+        "wait_for_setup_complete",
     ];
 
     /// Returns whether the config sets none of the keys.

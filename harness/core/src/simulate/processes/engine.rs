@@ -15,6 +15,7 @@ use netsplit_processes::{
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::ProgramError;
+use super::assertions::AssertionCapture;
 use super::client::ResponseTracker;
 use super::commands::Commands;
 use super::connection::{Connection, ConnectionEvent};
@@ -57,6 +58,7 @@ pub(super) struct ProgramsState {
     /// The protocol that the programs use on their standard input and output, if any.
     pub(super) protocol: Option<Rc<dyn StdioProtocol>>,
     pub(super) commands: Commands,
+    pub(super) assertions: AssertionCapture,
     pub(super) services: Services,
     /// The port that clients connect to.
     pub(super) port: u16,
@@ -180,6 +182,7 @@ impl Programs {
         }
         let (client_responses, error) = (ResponseTracker::default(), None);
         let mut state = ProgramsState {
+            assertions: AssertionCapture::new(case, &mut engine),
             commands: Commands::new(case, &engine, &mounts, command_search_path),
             services: Services::new(case),
             engine,
@@ -228,6 +231,7 @@ impl Programs {
         {
             // Collect the programs' last output, because it may explain the error.
             state.nodes.iter_mut().for_each(|node| node.log.copy_new_lines(&node.name));
+            state.collect_assertions();
             state.error = Some(output_limits::to_program_error(error));
         }
         state.error.as_ref().map_or(Ok(()), |error| Err(error.to_string()))
@@ -401,6 +405,7 @@ impl ProgramsState {
                 self.check_output_limits(&event)?;
                 self.route_event(event);
             }
+            self.collect_assertions();
             let next_event_time = self.engine.next_timer().into_iter().chain(self.transport.next()).min();
             let Some(next_event_time) = next_event_time.filter(|&next_event_time| next_event_time <= time) else {
                 break;

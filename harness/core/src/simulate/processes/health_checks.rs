@@ -27,6 +27,7 @@ impl Programs {
             {
                 spawn_local(self.clone().watch_startup_loops(Duration::from_millis(case.start_ms)));
             }
+            self.start_test_setup(case);
             for node in nodes_to_poll(case) {
                 self.0.borrow_mut().services.pending_request_checks += 1;
                 spawn_local(self.clone().wait_until_ready(case.clone(), net.clone(), node));
@@ -83,8 +84,9 @@ impl Programs {
 fn nodes_to_poll(case: &Case) -> Vec<String> {
     let Some(cluster) = &case.plan.cluster else { return case.client_facing_nodes() };
     let Some(service) = cluster.client_service() else { return Vec::new() };
-    // Actions have their own ports, so `port` may not apply to any service.
-    let uses_port = cluster.has_command_nodes() || cluster.ready.is_some() || case.workload.name != "actions";
+    // Actions and test commands have their own ports, so `port` may not apply to any service.
+    let has_own_ports = case.workload.name == "actions" || case.test_commands().is_some();
+    let uses_port = cluster.has_command_nodes() || cluster.ready.is_some() || !has_own_ports;
     if uses_port { cluster.service_nodes(service, &case.nodes) } else { Vec::new() }
 }
 

@@ -23,9 +23,12 @@
 //! | `services` | Starts and restarts the services of an application |
 //! | `health_checks` | Waits until the nodes pass their health checks |
 //! | `startup_loops` | Ends a run whose programs keep failing during startup |
+//! | `test_setup` | Waits for `setup_complete`, and runs the `first_` test command |
+//! | `assertions` | Captures the assertions inside the programs |
 //! | `monotonic` | Polls nodes for counters that must never decrease |
 //! | `platform_support` | Checks whether this machine can run real programs |
 
+mod assertions;
 mod client;
 mod commands;
 mod connection;
@@ -45,6 +48,7 @@ mod recovery_watch;
 mod services;
 mod slowdown;
 mod startup_loops;
+mod test_setup;
 
 use std::time::Duration;
 

@@ -31,6 +31,7 @@ use super::outcome::RequestPurpose;
 use super::request::Request;
 use super::requester::Requester;
 use super::{ClusterView, ProgramCluster};
+use crate::application::test_commands;
 
 /// Generates both the mapping from each [`ClientWorkload`] variant to its definition and the list of all definitions,
 /// so that the two stay in sync.
@@ -177,7 +178,9 @@ impl ClusterView<'_> {
             return vec![crate::maelstrom::workloads::for_kind(maelstrom.workload)];
         }
         let actions = (!self.application.actions.is_empty()).then_some(&crate::application::actions::ACTIONS);
-        actions.into_iter().chain(self.definitions().map(|definition| &definition.workload)).collect()
+        let test_commands = self.application.test_commands.as_ref().map(|_| &test_commands::WORKLOAD);
+        let other_workloads = self.definitions().map(|definition| &definition.workload);
+        actions.into_iter().chain(test_commands).chain(other_workloads).collect()
     }
 
     /// Returns the definition of a workload, or `None` if the config does not enable a workload with this name.

@@ -96,6 +96,12 @@ impl Services {
             is_probe: crate::simulate::startup_probe::is_active(),
             ..Services::default()
         };
+        if plan.test_commands().is_some() {
+            // netsplit sends no requests itself, so a service without ports need not listen.
+            for node in services.nodes.values_mut() {
+                node.info.receives_requests &= !node.definition.ports.is_empty();
+            }
+        }
         services.dependencies = (0..plan.nodes.len()).map(|index| (index, services.dependencies_of(index))).collect();
         services
     }

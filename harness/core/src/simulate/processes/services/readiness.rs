@@ -70,7 +70,7 @@ impl Programs {
         for node_index in node_indices {
             spawn_local(self.clone().watch_service(node_index));
         }
-        while !self.0.borrow().are_services_ready() {
+        while !self.0.borrow().are_services_ready(0) {
             if run_start.elapsed() + DEADLINE_MARGIN >= planned_start {
                 self.0.borrow_mut().fail_if_not_started();
                 break;
@@ -184,8 +184,10 @@ impl ProgramsState {
         self.services.last_ready_at = self.engine.now();
     }
 
-    fn are_services_ready(&self) -> bool {
-        self.services.pending_request_checks == 0 && self.services.nodes.values().all(|node| node.phase >= Phase::Ready)
+    /// Returns whether all services are ready, and at most `max_pending_checks` request checks have not passed yet.
+    pub(in crate::simulate::processes) fn are_services_ready(&self, max_pending_checks: usize) -> bool {
+        self.services.pending_request_checks <= max_pending_checks
+            && self.services.nodes.values().all(|node| node.phase >= Phase::Ready)
     }
 
     /// Returns the time at which a service finished starting, as far as its ports and its log show. Returns `None` if
