@@ -1,14 +1,16 @@
-//! Detects actions that do not work as configured, such as a request with the wrong path or without a login.
+//! Detects actions that do not work as configured, such as a request with the wrong path or without a login. Also finds
+//! the actions that a program was handling when it crashed.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_checker::{Event, Kind};
+use netsplit_checker::{Event, History, Kind, Verdict};
 
+use super::CheckerResult;
 use super::disturbances::Disturbances;
 use crate::cluster::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
 use crate::plan::case::Case;
-use crate::recording::Recording;
+use crate::recording::{NodeFailure, Recording};
 use crate::untrusted::sanitize;
 
 /// The minimum number of operations of one action that is needed to rule out a coincidence.
@@ -16,6 +18,9 @@ const MIN_OPERATIONS: usize = 3;
 
 /// The maximum length of the description of a request and its response.
 const MAX_DESCRIPTION_CHARS: usize = 500;
+
+/// The maximum number of actions that the report of a crash lists.
+const MAX_OPEN_ACTIONS: usize = 3;
 
 /// A completed action.
 struct Completion<'r> {
@@ -137,6 +142,26 @@ impl<'r> ActionOutcomes<'r> {
                 _ => None,
             }
         })
+    }
+}
+
+/// Adds the latest actions that were in progress on the crashed node to the explanation in `result`.
+pub(super) fn add_open_actions(result: &mut CheckerResult, crash: &NodeFailure, history: &History) {
+    let Verdict::Invalid(evidence) = &mut result.verdict else { return };
+    let mut operations = history.operations().unwrap_or_default();
+    operations.retain(|operation| {
+        operation.invocation.node.as_deref() == Some(crash.node.as_str())
+            && operation.invocation.time < crash.at
+            && operation.completion.is_none_or(|completion| completion.time >= crash.at)
+    });
+    let latest_operations = operations.iter().skip(operations.len().saturating_sub(MAX_OPEN_ACTIONS));
+    let steps = latest_operations.filter_map(|operation| {
+        let record = ActionRecord::from_event(operation.completion.unwrap_or(operation.invocation))?;
+        let request = sanitize(&record.request, MAX_DESCRIPTION_CHARS);
+        Some(format!("Action #{} was in progress. {}: {request}", operation.index(), operation.f()))
+    });
+    if let Some(first_evidence) = evidence.first_mut() {
+        first_evidence.steps.extend(steps);
     }
 }
 

@@ -200,16 +200,9 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
         verdicts.extend(monotonic::check_readings(&recording.readings));
     }
     if settings.checks_exits && oversized_response_reason.is_none() {
-        let mut crashes = if case.has_unclaimed_faults() { Vec::new() } else { crashes::find_crashes(case, recording) };
-        if !case.has_unclaimed_faults() {
-            crashes.extend(child_exits::find_successful_exits(recording));
-        }
-        // The report of a crash or of a stuck node already shows why the program exits.
-        if crashes.is_empty() && setup_error.is_none() && recording.stuck.is_empty() {
-            crashes = crash_loops;
-        }
-        let result = node_errors::to_checker_result(&Vec::from_iter(&crashes), &recording.log);
-        verdicts.extend(result.map(|result| CheckerResult { checker: "no-panic".into(), ..result }));
+        // The report of a stuck node already shows why the program exits.
+        let crash_loops = if setup_error.is_none() && recording.stuck.is_empty() { crash_loops } else { Vec::new() };
+        verdicts.extend(check_crashes(case, recording, crash_loops));
     }
     let fatal_error = recording.panicked.as_ref().and_then(|panic| protocol?.node_error(panic, recording.simulated));
     if let Some(panicked) = recording.panicked.as_ref().filter(|_| fatal_error.is_none() && check_error.is_none()) {
@@ -275,6 +268,21 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
         digest: digest::compute(recording),
         experiments: Vec::new(),
     }
+}
+
+/// Reports the programs that crashed. If there are none, reports `crash_loops` instead.
+fn check_crashes(case: &Case, recording: &Recording, crash_loops: Vec<NodeFailure>) -> Option<CheckerResult> {
+    let mut crashes = Vec::new();
+    if !case.has_unclaimed_faults() {
+        crashes.extend(crashes::find_crashes(case, recording));
+        crashes.extend(child_exits::find_successful_exits(recording));
+    }
+    if crashes.is_empty() {
+        crashes = crash_loops;
+    }
+    let mut result = node_errors::to_checker_result(&Vec::from_iter(&crashes), &recording.log)?;
+    actions::add_open_actions(&mut result, crashes.first()?, &recording.history);
+    Some(CheckerResult { checker: "no-panic".into(), ..result })
 }
 
 /// Runs the checkers on `history`. If the history is malformed, no checker runs and the only result is the lint error.
