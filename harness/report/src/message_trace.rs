@@ -81,6 +81,11 @@ impl TracedMessage<'_> {
         has_match.then(|| self.text())
     }
 
+    /// Returns whether the message starts with a Redis command.
+    pub(crate) fn is_redis_command(&self) -> bool {
+        self.content.starts_with(b"*")
+    }
+
     /// Returns whether the message contains any of the search terms as a whole word.
     pub(crate) fn has_word(&self, terms: &SearchTerms<'_>) -> bool {
         terms.matches_word(self.content) || self.texts.iter().any(|text| terms.matches_word(text.as_bytes()))

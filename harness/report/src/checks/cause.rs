@@ -33,7 +33,7 @@ pub(super) fn cause_line(context: &ReportContext<'_>, check: FailedCheck<'_>) ->
     let operations: Vec<&Operation<'_>> =
         check.evidence.operations.iter().filter_map(|index| context.operation(*index)).collect();
     let statements = statements::find(context, check);
-    let mut facts = operation_facts(&operations, check);
+    let mut facts = operation_facts(context, &operations, check);
     facts.extend(fault_facts(context, check, &operations));
     let repetition = matches!(check.mismatch(), Mismatch::Duplicates(_)).then(|| repeated_request(&statements, check));
     facts.extend(
@@ -46,19 +46,22 @@ pub(super) fn cause_line(context: &ReportContext<'_>, check: FailedCheck<'_>) ->
     (!facts.is_empty()).then(|| facts.into_iter().map(|(_, sentence)| sentence).collect::<Vec<_>>().join(" "))
 }
 
-/// Describes the operations if there are few, and names the last two acknowledged operations that overlapped.
-fn operation_facts(operations: &[&Operation<'_>], check: FailedCheck<'_>) -> Vec<Fact> {
+/// Describes the operations if there are few, and names two acknowledged operations that overlapped.
+fn operation_facts(context: &ReportContext<'_>, operations: &[&Operation<'_>], check: FailedCheck<'_>) -> Vec<Fact> {
     let mut facts: Vec<Fact> = Vec::new();
     if operations.len() <= MAX_OPERATIONS {
         facts.extend(operations.iter().map(|operation| describe_operation(operation)));
     }
-    let acknowledged = || operations.iter().rev().filter(|operation| formatting::is_ok(operation));
-    let overlap = acknowledged().find_map(|later| {
-        let overlaps = |earlier: &&&Operation<'_>| {
-            earlier.index() < later.index() && earlier.completion.is_some_and(|end| end.index > later.index())
-        };
-        Some((acknowledged().find(overlaps)?, later))
-    });
+    let acknowledged = || operations.iter().filter(|operation| formatting::is_ok(operation));
+    let overlaps = |(earlier, later): &(&&Operation<'_>, &&Operation<'_>)| {
+        earlier.index() < later.index() && earlier.completion.is_some_and(|end| end.index > later.index())
+    };
+    let write_count = |(earlier, later): &(&&Operation<'_>, &&Operation<'_>)| {
+        usize::from(may_write(context, earlier)) + usize::from(may_write(context, later))
+    };
+    let pairs = acknowledged().flat_map(|later| acknowledged().map(move |earlier| (earlier, later)));
+    // Two reads cannot conflict. `max_by_key` returns the last of the best pairs.
+    let overlap = pairs.filter(overlaps).filter(|pair| write_count(pair) > 0).max_by_key(write_count);
     facts.extend(overlap.map(|(earlier, later)| {
         let sentence = format!(
             "#{} ({}) and #{} ({}) both mention {}. They ran concurrently at {}, and both succeeded.",
@@ -72,6 +75,15 @@ fn operation_facts(operations: &[&Operation<'_>], check: FailedCheck<'_>) -> Vec
         (later.invocation.time, sentence)
     }));
     facts
+}
+
+/// Returns `false` if the operation is known to be read-only.
+fn may_write(context: &ReportContext<'_>, operation: &Operation<'_>) -> bool {
+    let action = context.case.plan.cluster.as_ref().and_then(|cluster| cluster.application.actions.get(operation.f()));
+    match action {
+        Some(action) => action.all_steps().iter().any(|step| step.get.is_none() && step.head.is_none()),
+        None => operation.f() != "read",
+    }
 }
 
 fn describe_operation(operation: &Operation<'_>) -> Fact {

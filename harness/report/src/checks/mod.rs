@@ -69,7 +69,7 @@ impl<'a> FailedCheck<'a> {
         };
         let when = if kind == CheckKind::Eventually {
             let limit = describe::format_seconds(check.time_limit());
-            format!("at most {limit} {}", describe::after_main_phase(has_faults(context)))
+            format!("within {limit} {}", describe::after_main_phase(has_faults(context)))
         } else {
             "throughout the run".to_owned()
         };

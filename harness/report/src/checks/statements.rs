@@ -75,6 +75,8 @@ pub(super) fn find<'a>(context: &ReportContext<'a>, check: FailedCheck<'_>) -> V
 fn group_exchanges<'m, 'a>(context: &ReportContext<'_>, messages: &'m [TracedMessage<'a>]) -> Vec<Exchange<'m, 'a>> {
     let mut exchanges: Vec<Exchange<'m, 'a>> = Vec::new();
     let mut last_by_connection: BTreeMap<(u16, u16, u16), usize> = BTreeMap::new();
+    // With several requests in flight, the packets do not show which response belongs to which request.
+    let mut pipelined_connections = BTreeSet::new();
     let involves_clients = |message: &TracedMessage<'_>| {
         [message.from, message.to].iter().any(|host| host_name(context, *host) == CLIENTS)
     };
@@ -82,15 +84,20 @@ fn group_exchanges<'m, 'a>(context: &ReportContext<'_>, messages: &'m [TracedMes
         let (port, is_request) = message.connection;
         let connection = if is_request { (message.from, message.to, port) } else { (message.to, message.from, port) };
         let unanswered = last_by_connection.get(&connection).map(|index| &mut exchanges[*index]);
-        match unanswered.filter(|exchange| exchange.response.is_none()) {
-            Some(exchange) if !is_request => exchange.response = Some(message),
-            Some(exchange) if message.sent_at <= exchange.request[0].sent_at + MAX_PACKET_GAP => {
-                exchange.request.push(message);
-            }
-            _ if is_request => {
+        let unanswered = unanswered.filter(|exchange| exchange.response.is_none());
+        let continues = |exchange: &Exchange<'_, '_>| {
+            !message.is_redis_command() && message.sent_at <= exchange.request[0].sent_at + MAX_PACKET_GAP
+        };
+        match unanswered {
+            Some(exchange) if is_request && continues(exchange) => exchange.request.push(message),
+            unanswered if is_request => {
+                if unanswered.is_some() {
+                    pipelined_connections.insert(connection);
+                }
                 last_by_connection.insert(connection, exchanges.len());
                 exchanges.push(Exchange { request: vec![message], response: None });
             }
+            Some(exchange) if !pipelined_connections.contains(&connection) => exchange.response = Some(message),
             _ => {}
         }
     }

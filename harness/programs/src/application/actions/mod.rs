@@ -84,8 +84,19 @@ pub(crate) fn apply_defaults(cluster: &mut ProgramCluster, document: &DeTable<'_
     }
     let definitions = Definitions::parse(cluster, &cluster.all_nodes()).ok().expect("the config was validated");
     for (name, action) in &mut cluster.application.actions {
-        let built_in_values = &definitions.actions[name].built_in_values;
-        let default_id = ["unique", "uuid"].into_iter().find(|name| built_in_values.contains(name));
-        action.id = action.id.take().or(default_id.map(|name| format!("{{{name}}}")));
+        action.id = action.id.take().or_else(|| default_id(&definitions, name));
     }
+}
+
+/// Returns whether the action `name` has an id, including a default id that has not been applied yet.
+pub(crate) fn has_id(cluster: &ProgramCluster, name: &str) -> bool {
+    let has_default_id = |definitions: Definitions| default_id(&definitions, name).is_some();
+    cluster.application.actions.get(name).is_some_and(|action| {
+        action.has_id() || Definitions::parse(cluster, &cluster.all_nodes()).is_ok_and(has_default_id)
+    })
+}
+
+fn default_id(definitions: &Definitions, action_name: &str) -> Option<String> {
+    let built_in_values = &definitions.actions[action_name].built_in_values;
+    ["unique", "uuid"].into_iter().find(|name| built_in_values.contains(name)).map(|name| format!("{{{name}}}"))
 }

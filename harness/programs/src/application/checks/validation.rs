@@ -12,6 +12,7 @@ use netsplit_core::recording::checks::CheckKind;
 use serde_json::Value as Json;
 
 use super::evaluator::Sources;
+use crate::application::actions;
 use crate::application::requests::ServiceDirectory;
 use crate::cluster::ClusterView;
 use crate::cluster::validation::{ValidationError, new_error};
@@ -72,7 +73,7 @@ impl ClusterView<'_> {
                 name,
                 &Vec::from_iter(actions.keys().map(String::as_str)),
             )),
-            Some(action) => (!action.has_id())
+            Some(_) => (!actions::has_id(self, name))
                 .then(|| format!("the action `{name}` has no ID; use {{unique}} in its request, or set its key `id`")),
         }
     }
