@@ -24,7 +24,9 @@ impl ClusterView<'_> {
         // Unreadable files are omitted here. The run itself fails later and reports the reason.
         let copied_files =
             self.copy.iter().flat_map(|name| list_recursively(Path::new(&config_dir), name).unwrap_or_default());
-        let copied_files = copied_files.filter_map(|name| {
+        // A capsule could name a device, and reading a device might never finish.
+        let service_files = self.service_paths().into_iter().filter(|name| Path::new(&config_dir).join(name).is_file());
+        let copied_files = copied_files.chain(service_files).filter_map(|name| {
             Some((name.to_str()?.to_owned(), file_digest(&Path::new(&config_dir).join(name)).ok()?))
         });
         command_file_digests.chain(copied_files).collect()

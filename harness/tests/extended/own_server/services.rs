@@ -26,9 +26,8 @@ fn startup_error(project: &Project) -> String {
     run_expecting_exit(EXIT_NOT_STARTED, &mut project.run_command("")).combined_output()
 }
 
-fn plan(project: &Project) -> Json {
-    let capsule: Json = serde_json::from_str(&project.read("runs/latest/capsule.json")).expect("a capsule is JSON");
-    capsule["plan"].clone()
+fn capsule(project: &Project) -> Json {
+    serde_json::from_str(&project.read("runs/latest/capsule.json")).expect("a capsule is JSON")
 }
 
 #[test]
@@ -43,7 +42,7 @@ fn services_start_in_dependency_order_and_the_workload_follows_soon() {
     let log = project.read("runs/latest/log.txt");
     let positions = ["healthy", "migrated", "listening", "seeded"].map(|text| log.find(text).expect(text));
     assert!(positions.is_sorted() && log.matches("migrated").count() == 1 && !log.contains("exited"), "{log}");
-    let plan = plan(&project);
+    let plan = &capsule(&project)["plan"];
     assert!((6_000..=11_000).contains(&plan["start_ms"].as_u64().unwrap()), "{}", plan["start_ms"]);
     assert_eq!(plan["cluster"]["application"]["services"]["seed"]["job"], true);
     run_expecting_exit(0, &mut project.netsplit("replay runs/latest"));
@@ -72,6 +71,7 @@ fn a_service_finds_its_files_its_programs_and_other_services() {
     symlink("a.txt", path("src/link.txt")).unwrap();
     project.run(0);
     assert!(project.read("runs/latest/log.txt").contains("all found"));
+    assert!(capsule(&project)["programs"]["src/test.sh"].is_string());
     assert!(project.read("src/a.txt") == "a" && !path("src/nested").exists() && !path("items").exists());
 }
 

@@ -3,7 +3,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | This module | Fills in the keys that a config with services can omit |
-//! | `programs` | Builds the program of a service's node |
+//! | `programs` | Builds the program of a service's node, and lists the project's files that it names |
 //! | `search_path` | Builds the `PATH` of services and commands |
 //! | `validation` | Rejects services that cannot run |
 
@@ -92,12 +92,14 @@ fn choose_client_service(cluster: &ProgramCluster, port: Option<u16>) -> Result<
         let service = cluster.application.services.get(&info.name).filter(|_| !info.is_job)?;
         let is_published =
             |declared: &Port| declared.published.is_some_and(|published| port.is_none_or(|p| p == published));
-        if port.is_some_and(|port| find_port(service, port).is_none() && info.port != Some(port)) {
+        // `info.port` can be the config's own `port`, which says nothing about the service.
+        let own_port = service.default_port().or(info.port.filter(|_| info.is_dependency));
+        if port.is_some_and(|port| find_port(service, port).is_none() && own_port != Some(port)) {
             return None;
         }
         let is_backend = cluster.application.services.values().any(|other| other.depends_on.contains_key(&info.name));
         let is_private = !service.ports.iter().any(is_published);
-        Some((info.port.is_none(), info.is_dependency && port.is_none(), is_private, is_backend, info.name.clone()))
+        Some((own_port.is_none(), info.is_dependency && port.is_none(), is_private, is_backend, info.name.clone()))
     };
     match (cluster.services().iter().filter_map(rank).min(), port) {
         (None, Some(port)) => Err(format!(
@@ -114,10 +116,11 @@ mod tests {
 
     use super::*;
 
-    /// Returns the client service and the port of a config that consists of `keys` and four services.
+    /// Returns the client service and the port of a config that consists of `keys` and five services.
     fn client_endpoint(keys: &str) -> Result<(String, u16), String> {
         let mut cluster: ProgramCluster = toml::from_str(&format!("command = 'compose'\n{keys}")).unwrap();
         let services = json!({
+            "admin": { "command": ["admin"] },
             "api": { "command": ["api"], "ports": [{ "target": 8000, "published": null }] },
             "cache": { "command": ["redis-server"], "ports": [{ "target": 6379, "published": 6379 }] },
             "web": { "command": ["web"], "ports": [{ "target": 3000, "published": 80 }] },

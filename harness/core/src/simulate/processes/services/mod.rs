@@ -172,7 +172,8 @@ impl ServiceNode {
 
     /// Returns whether the service is of no use unless it listens on a port.
     fn must_listen(&self) -> bool {
-        !self.info.is_job && (self.info.receives_requests || self.info.is_dependency)
+        let serves_clients = self.info.receives_requests && self.definition.default_port().is_some();
+        !self.info.is_job && (serves_clients || self.info.is_dependency)
     }
 
     /// Returns whether the restart policy restarts the program after an exit with `status`.

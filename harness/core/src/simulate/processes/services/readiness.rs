@@ -22,7 +22,7 @@ use crate::untrusted::sanitize;
 /// In a probe run, a service that does not listen on a port is ready once it has logged nothing for this long.
 const QUIET_TIME: Duration = Duration::from_secs(2);
 
-/// The longest wait for a service's log to become quiet, and for a server to open its declared port after another port.
+/// The longest wait for a service's log to become quiet, and for a service to open a port that it declares.
 const MAX_SETTLE_TIME: Duration = Duration::from_secs(15);
 
 /// The longest wait for a health check that no service depends on.
@@ -207,8 +207,11 @@ impl ProgramsState {
         if !ports.is_empty() {
             return Some(now);
         }
-        let is_quiet = !self.services.is_probe || now >= last_activity + QUIET_TIME || uptime >= MAX_SETTLE_TIME;
-        (uptime >= MIN_UPTIME && is_quiet).then_some(last_activity)
+        // An exposed port may come from a Dockerfile that a worker shares, but a published port is meant to be opened.
+        let publishes_port = node.definition.ports.iter().any(|port| port.published.is_some());
+        let is_quiet = !publishes_port && now >= last_activity + QUIET_TIME;
+        let has_settled = !self.services.is_probe || is_quiet || uptime >= MAX_SETTLE_TIME;
+        (uptime >= MIN_UPTIME && has_settled).then_some(last_activity)
     }
 }
 
