@@ -140,7 +140,10 @@ fn repeated_request(statements: &[Statement<'_>], check: FailedCheck<'_>) -> Opt
         second.from,
         format_timestamp(second.sent_at)
     );
-    Some((second.sent_at, sentence))
+    let is_response_lost = first.response.as_ref().is_some_and(|(_, outcome)| !has_arrived(*outcome));
+    let response_note =
+        is_response_lost.then(|| format!(" The response to the first request never reached {}.", first.from));
+    Some((second.sent_at, sentence + &response_note.unwrap_or_default()))
 }
 
 /// Describes the last request that a fault kept from its receiver, unless the same request arrived later.

@@ -49,7 +49,9 @@ impl<'a> FailedCheck<'a> {
         match self.record.kind {
             CheckKind::Unreachable => format!("Failed assertion: {system} reached \"{name}\""),
             _ if self.record.is_assertion => format!("Failed assertion: {system} violated \"{name}\""),
-            CheckKind::Eventually => format!("Broken rule: {system} did not satisfy \"{name}\" in time"),
+            CheckKind::Eventually if self.violation.last_held_at.is_none() => {
+                format!("Broken rule: {system} did not satisfy \"{name}\" in time")
+            }
             _ => format!("Broken rule: {system} violated \"{name}\""),
         }
     }
