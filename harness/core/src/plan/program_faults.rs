@@ -33,8 +33,8 @@ const CALL_FAILURES: [(CallPhase, CallEffect); 8] = [
 /// The part of the main phase that is reserved for each call fault and the recovery from it, in milliseconds.
 const CALL_SLOT_MS: u64 = 5000;
 
-/// Adds the faults of the requested nemeses whose own generators are empty, and renumbers the steps. The error explains
-/// what the config lacks.
+/// Adds the faults of the requested nemeses whose own generators are empty, and renumbers the steps. The error names
+/// the table that the config lacks.
 pub(crate) fn add_configured(
     schedule: &mut Schedule,
     seed: u64,

@@ -1,4 +1,4 @@
-//! Tests the faults that act on single connections, requests and processes. The programs report what they observe.
+//! Tests the faults that act on single connections, requests and processes. The programs log their errors.
 
 use super::Project;
 use crate::program::run_expecting_exit;

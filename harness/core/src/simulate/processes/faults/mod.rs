@@ -75,7 +75,7 @@ impl ProgramFaults {
         self.events.push(ProgramFaultEvent::Effect { step_id, label });
     }
 
-    /// Asks the injector to kill the processes on `host`, and to restart them after the step.
+    /// Makes the injector kill the processes on `host` and restart them after the step.
     fn take_down(&mut self, step_id: u32, host: &str) {
         self.events.push(ProgramFaultEvent::Down { step_id, host: host.to_owned() });
     }
