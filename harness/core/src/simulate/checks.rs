@@ -1,7 +1,7 @@
 //! Runs an application's checks on a host of their own, which no fault affects.
 //!
-//! `netsplit-programs` evaluates the checks. This module starts that code, gives it the history, and keeps the run going
-//! until it has finished.
+//! `netsplit-programs` evaluates the checks. This module starts that code, gives it the history, and keeps the run
+//! going until it has finished.
 
 use std::cell::Cell;
 use std::time::Duration;

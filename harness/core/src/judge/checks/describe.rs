@@ -82,7 +82,7 @@ pub fn violation(log: &CheckLog, record: &CheckRecord, violation: &CheckViolatio
     )
 }
 
-/// Returns the query together with the node that answered it.
+/// Returns the query together with the node that received it.
 fn source(query: &str, node: Option<&str>) -> String {
     node.map_or_else(|| code(query), |node| format!("{} on {node}", code(query)))
 }

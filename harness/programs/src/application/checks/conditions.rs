@@ -154,7 +154,8 @@ fn sample<'r>(rows: impl IntoIterator<Item = &'r Json>) -> Sample<String> {
     Sample { items: items.into_iter().map(display).collect(), total }
 }
 
-/// Returns the values by which a request may refer to `row`. A Redis key such as `cart:17` is also split into its parts.
+/// Returns the values by which a request may refer to `row`. A Redis key such as `cart:17` is also split into its
+/// parts.
 fn identifiers(row: &Json) -> Vec<String> {
     let cells: Vec<&Json> = match row {
         Json::Object(members) => members.values().collect(),

@@ -110,9 +110,10 @@ mod tests {
     use super::*;
 
     const IDS: [&str; 2] = ["a", "b"];
+    const OUTCOMES: [Kind; 3] = [Kind::Ok, Kind::Fail, Kind::Info];
 
-    /// Builds a history in which operation `n` has the ID `specs[n].0` and ends with `specs[n].1`. Each entry of `order`
-    /// advances one operation.
+    /// Builds a history in which operation `n` has the ID `specs[n].0` and ends with `specs[n].1`. Each entry of
+    /// `order` advances one operation.
     fn build_history(specs: &[(usize, Kind)], order: &[usize]) -> Vec<Event> {
         let (mut events, mut step_counts) = (Vec::new(), vec![0; specs.len()]);
         for position in order.iter().map(|position| position % specs.len()) {
@@ -135,8 +136,8 @@ mod tests {
     }
 
     /// Returns whether a correct store can return `present`. The oracle tries every moment at which the query may have
-    /// read, and every subset of operations that may have been visible at that moment. A failed operation may be visible
-    /// until it completes, because an application can undo its write.
+    /// read, and every subset of operations that may have been visible at that moment. A failed operation may be
+    /// visible until it completes, because an application can undo its write.
     fn is_explainable(specs: &[(usize, Kind)], events: &[Event], start: usize, present: &BTreeSet<String>) -> bool {
         (start..=events.len()).any(|moment| {
             (0..1_u32 << specs.len()).any(|visible_set| {
@@ -164,7 +165,7 @@ mod tests {
         /// The store need not offer snapshots, so each ID is explained on its own.
         #[test]
         fn agrees_with_a_brute_force_search(
-            specs in prop::collection::vec((0..IDS.len(), prop::sample::select(vec![Kind::Ok, Kind::Fail, Kind::Info])), 1..5),
+            specs in prop::collection::vec((0..IDS.len(), prop::sample::select(OUTCOMES.to_vec())), 1..5),
             order in prop::collection::vec(0..12_usize, 0..12),
             query_start in 0..9_usize,
             present in prop::sample::subsequence(IDS.to_vec(), 0..=2),

@@ -12,7 +12,8 @@ pub(super) fn expand_range(text: &str) -> Result<Vec<Json>, String> {
     let bounds = range.split_once("..").and_then(|(low, high)| low.parse::<i64>().ok().zip(high.parse::<i64>().ok()));
     let Some((low, high)) = bounds.filter(|(low, high)| low <= high && !suffix.contains('{')) else {
         return Err(format!(
-            "`{text}` is not a range; write \"1..20\", \"sku-{{1..20}}\", a list, or {{ sql = \"SELECT id FROM users\" }}"
+            "`{text}` is not a range; write \"1..20\", \"sku-{{1..20}}\", a list, or a query such as \
+             {{ sql = \"SELECT id FROM users\" }}"
         ));
     };
     let to_key = |number: i64| match (prefix, suffix) {

@@ -5,7 +5,8 @@
 //! | `validation` | Finds mistakes in the config. |
 //! | `schedule` | Decides when each check is evaluated, and when a result is a violation. |
 //! | `evaluator` | Evaluates one check once, for all keys and all replicas. |
-//! | `query` | Sends a request or runs a command, and converts the result to rows. |
+//! | `query` | Sends a request or runs a command. |
+//! | `rows` | Converts a response to rows. |
 //! | `keys` | Expands the keys of `for_each`. |
 //! | `conditions` | Compares rows with a condition. |
 //! | `ids` | Compares the IDs in a result with the history. |
@@ -15,6 +16,7 @@ mod evaluator;
 mod ids;
 mod keys;
 mod query;
+mod rows;
 mod schedule;
 mod validation;
 
@@ -51,7 +53,7 @@ struct EvaluationError {
     message: String,
 }
 
-/// What an error says about the check and about the application.
+/// The cause of an error, which decides whether another attempt can succeed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ErrorKind {
     /// The service did not respond, or it reported a temporary failure.
