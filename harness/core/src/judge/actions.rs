@@ -130,13 +130,17 @@ impl<'r> ActionOutcomes<'r> {
         self.case.setup.iter().find_map(|op| {
             let number = PlannedAction::from_op(op)?.number;
             let mut completions = self.completions.get(op.f.as_str()).into_iter().flatten();
+            let is_complete = |setup: &Completion<'_>| setup.is_ok() && setup.record.missing_capture.is_none();
             match completions.find(|completion| completion.record.number == number) {
-                Some(completion) if completion.is_ok() && completion.record.missing_capture.is_none() => None,
-                Some(completion) if completion.event.time <= start_time || completion.is_undisturbed => {
+                Some(completion) if is_complete(completion) && completion.event.time <= start_time => None,
+                Some(completion)
+                    if !is_complete(completion)
+                        && (completion.event.time <= start_time || completion.is_undisturbed) =>
+                {
                     Some(format!("`[{}]` failed: {}. {}", op.f, completion.describe(), completion.advice()))
                 }
                 _ if op.f == SETUP => Some(format!(
-                    "`[setup]` did not finish within {}. Raise `startup_timeout`",
+                    "`[setup]` did not finish within {}. Set a longer `startup_timeout`",
                     humantime::format_duration(start_time)
                 )),
                 _ => None,

@@ -110,7 +110,7 @@ fn the_default_load_finds_a_race_that_replays() {
     let project =
         project("actions.create = { post = '/products', capture.id = '/id' }\nactions.buy.post = '/buy/{id}'");
     run(&project, 1, "--nemesis none --duration 8s --no-shrink").assert_output_contains("oversold");
-    run_expecting_exit(1, &mut project.netsplit("replay runs/latest --out replays"));
+    run_expecting_exit(1, &mut project.netsplit("replay runs/latest"));
 }
 
 #[test]
@@ -119,6 +119,7 @@ fn a_config_whose_requests_are_all_rejected_is_diagnosed() {
         ("actions.a.get = '/typo'", "GET /typo -> 404 \"no such route\""),
         ("actions.a.get = '/me'\nactions.b.get = '/hostile'", "-> 401 \"log in first\". Log in with"),
         ("actions.a.get = '/hostile'\nsetup.post = '/statuses/422'", "`[setup]` failed: POST /statuses/422 -> 422"),
+        ("actions.a.get = '/hostile'\nsetup.run = 'sleep 3'", "`[setup]` did not finish within 2s"),
     ] {
         run(&project(config), 2, "--nemesis none --duration 2s --rate 10 --clients 2").assert_output_contains(expected);
     }

@@ -14,6 +14,10 @@ use crate::cluster::request_config::Matchers;
 /// The longest delay before a step is sent again.
 pub const MAX_RETRY_DELAY: Duration = Duration::from_secs(2);
 
+/// The time that a setup request and a repeated setup command are expected to take.
+const TYPICAL_REQUEST_TIME: Duration = Duration::from_millis(250);
+const TYPICAL_COMMAND_TIME: Duration = Duration::from_secs(1);
+
 with_request_keys! {
     /// An `[actions.NAME]` table, a setup table, or one of their steps.
     pub struct Action {
@@ -93,6 +97,21 @@ impl Application {
     pub fn action_commands(&self) -> impl Iterator<Item = Vec<String>> {
         let steps = self.all_actions().flat_map(|(_, action)| action.all_steps());
         steps.filter_map(|step| Some(step.run.as_ref()?.argv()))
+    }
+
+    /// Returns the time to reserve for the steps of the setup tables. A command, or a request with its own `timeout`,
+    /// may be slow, so it gets its whole timeout once.
+    pub(crate) fn setup_time(&self, default_timeout: Duration) -> Duration {
+        let mut total = Duration::ZERO;
+        for setup in self.setup.iter().chain(&self.client_setup) {
+            for step in setup.all_steps() {
+                let typical_time = if step.run.is_some() { TYPICAL_COMMAND_TIME } else { TYPICAL_REQUEST_TIME };
+                let timeout = step.timeout.or(setup.timeout).map(|timeout| timeout.0);
+                let slow_time = timeout.or(step.run.is_some().then_some(default_timeout)).unwrap_or_default();
+                total = total.saturating_add(typical_time * setup.repeat.unwrap_or(1)).saturating_add(slow_time);
+            }
+        }
+        total
     }
 
     /// Returns the longest time that one operation can take, including a repeated client setup.
