@@ -43,7 +43,7 @@ pub struct Container {
     pub health_check: HealthCheck,
     /// The name or number of the signal that stops the container.
     pub stop_signal: Option<String>,
-    /// The copied files that do not exist on this machine, keyed by their absolute path in the container.
+    /// The copied or mounted files that do not exist on this machine, keyed by their absolute path in the container.
     pub missing_outputs: BTreeMap<String, BuildOutput>,
     /// The settings and the Dockerfile instructions that have no effect.
     pub unused: Vec<UnusedSetting>,
@@ -74,7 +74,7 @@ impl Container {
             working_dir: working_dir.or(Some(image.working_dir)).filter(|path| !path.is_empty()),
             mounts: image.mounts,
             files: image.files,
-            directories: image.directories,
+            directories: image.directories.into_iter().chain(image.created_directories).collect(),
             ports: [&service.ports[..], &service.expose, &image.ports].concat(),
             health_check: service.health_check.clone().or(image.health_check),
             stop_signal: service.stop_signal.clone().or(image.stop_signal),
@@ -106,6 +106,10 @@ impl Container {
             }
             VolumeSource::Bind(path) if belongs_to_machine(path, target) => self.add_unused(target, location),
             VolumeSource::External => self.add_unused(target, location),
+            VolumeSource::Bind(path) if path.extension().is_some() => {
+                let output = BuildOutput { local_path: Some(path.clone()), location: location.clone() };
+                self.missing_outputs.insert(target.to_owned(), output);
+            }
             // Docker creates a missing bind mount as an empty directory. It fills a new volume with the image's files,
             // so a volume at `/app/node_modules` keeps the installed packages.
             VolumeSource::Bind(_) | VolumeSource::Named(_) | VolumeSource::Anonymous => {

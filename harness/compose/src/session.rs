@@ -48,7 +48,12 @@ impl Session {
                 _ => "the file".to_owned(),
             };
             reference.diagnostic(if error.kind() == io::ErrorKind::NotFound {
-                format!("{name} does not exist; create the file or correct the path")
+                let mut examples =
+                    ["example", "sample", "template", "dist"].map(|end| path.with_added_extension(end)).into_iter();
+                match examples.find(|example| example.is_file()).as_deref().and_then(Path::file_name) {
+                    Some(example) => format!("{name} does not exist; create it from `{}`", example.display()),
+                    None => format!("{name} does not exist; create the file or correct the path"),
+                }
             } else {
                 format!("cannot read {name}: {error}")
             })

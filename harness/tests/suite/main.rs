@@ -22,6 +22,7 @@ mod hostile_capsule;
 mod hostile_directory;
 mod http_api;
 mod http_power_loss;
+mod init;
 mod layers;
 mod manual_commands;
 mod manual_links;

@@ -84,6 +84,7 @@ impl<'a> Copy<'a> {
             || self.sources.len() + self.documents.len() > 1
             || is_system_directory(&target)
             || image.directories.contains(&target)
+            || image.created_directories.contains(&target)
             || image.mounts.iter().any(|(path, _)| strip_directory(path, &target).is_some_and(|rest| !rest.is_empty()))
             || image.mounts.resolve(&target).is_some_and(|path| path.is_dir());
         if is_directory { join_in_container(&target, file_name(source)) } else { target }

@@ -51,6 +51,8 @@ pub(crate) struct Image {
     pub(crate) files: BTreeMap<String, String>,
     /// The paths of `WORKDIR` and `VOLUME`.
     pub(crate) directories: BTreeSet<String>,
+    /// The paths that `RUN mkdir` creates.
+    pub(crate) created_directories: BTreeSet<String>,
     pub(crate) missing_outputs: BTreeMap<String, BuildOutput>,
     /// The first location of each kind of instruction that is not evaluated.
     pub(crate) unused: BTreeMap<String, Location>,
@@ -210,6 +212,10 @@ impl Evaluator<'_> {
                 Copy::parse(instruction, self.context, scope)?.apply(origin, image)?;
             }
             "RUN" | "USER" | "ONBUILD" => {
+                let directories = created_directories(instruction, scope);
+                image
+                    .created_directories
+                    .extend(directories.iter().map(|path| join_in_container(&image.working_dir, path)));
                 image.unused.entry(instruction.keyword.clone()).or_insert_with(|| instruction.location.clone());
             }
             "LABEL" | "MAINTAINER" => {}
@@ -233,6 +239,32 @@ impl Evaluator<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns the directories that a `RUN` instruction creates with `mkdir`, if their paths need no shell to evaluate.
+fn created_directories(instruction: &Instruction, scope: Scope<'_>) -> Vec<String> {
+    const MAX_DIRECTORIES: usize = 32;
+    let is_plain =
+        |path: &String| !path.is_empty() && path.chars().all(|next| next.is_alphanumeric() || "/._-".contains(next));
+    let mut directories = Vec::new();
+    for command in instruction.arguments.split([';', '&']).filter(|_| instruction.keyword == "RUN") {
+        match split_first_word(command) {
+            // Later relative paths are not relative to the working directory.
+            ("cd", _) => break,
+            ("mkdir", arguments) => {
+                let paths = arguments
+                    .split_whitespace()
+                    .filter(|word| !word.starts_with(|c: char| c == '-' || c.is_ascii_digit()));
+                directories
+                    .extend(paths.take(MAX_DIRECTORIES).filter_map(|path| scope.expand(path).ok()).filter(is_plain));
+            }
+            _ => {}
+        }
+        if directories.len() >= MAX_DIRECTORIES {
+            break;
+        }
+    }
+    directories
 }
 
 /// Parses `NAME=value ...` or the older form `NAME value`.

@@ -98,6 +98,13 @@ fn reads_here_documents_and_health_checks() {
 }
 
 #[test]
+fn creates_the_directories_of_mkdir() {
+    let dockerfile =
+        "FROM a\nWORKDIR /app\nENV D=/data\nRUN make && mkdir -p -m 755 $D/a logs $(pwd)/x; cd / && mkdir b";
+    assert_eq!(Vec::from_iter(container(BUILD, dockerfile).directories), ["/app", "/app/logs", "/data/a"]);
+}
+
+#[test]
 fn copies_become_mounts_of_the_originals() {
     let files = ["package.json", "src/main.js", "shared/util.js", "start.sh"];
     for (dockerfile, expected) in [

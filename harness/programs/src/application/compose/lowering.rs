@@ -58,15 +58,10 @@ impl<'a> Lowering<'a> {
             self.warnings.add_service(name, definition, &container);
             return Ok((service, None));
         }
-        let mut finder = ProgramFinder { container: &mut container, config_dir: &self.settings.directory };
+        let finder = ProgramFinder { container: &container, config_dir: &self.settings.directory };
         let (command, program) =
             finder.resolve_command().map_err(|missing| explain(name, definition, table, &container, &missing))?;
-        let mut finder = ProgramFinder { container: &mut container, config_dir: &self.settings.directory };
-        if let Err(program) = finder.resolve_health_check() {
-            self.warnings.extend([error(&format!(
-                "its health check does not run, because `{program}` is not installed; netsplit waits for its port instead"
-            ))]);
-        }
+        container.health_check.command = finder.resolve_health_check();
         self.warnings.add_service(name, definition, &container);
         let service = self.convert(name, &container).map_err(|message| error(&message))?;
         Ok((Service { command, ..service }, Some(program)))

@@ -21,6 +21,9 @@ const PACKAGE_BIN_DIRS: [&str; 4] = ["node_modules/.bin", ".venv/bin", "venv/bin
 /// The programs that only start another program and forward signals to it. A node does not need them.
 const INIT_PROGRAMS: [&str; 4] = ["tini", "tini-static", "dumb-init", "catatonit"];
 
+/// The programs whose subcommand `run` starts a program of the project's virtualenv. A node finds that program itself.
+const PACKAGE_RUNNERS: [&str; 4] = ["pdm", "pipenv", "poetry", "uv"];
+
 /// The images that provide a language or an operating system instead of an application, each with its main program.
 const RUNTIME_IMAGES: [(&str, &str); 20] = [
     ("alpine", "sh"),
@@ -75,19 +78,14 @@ pub(super) struct MissingProgram {
 }
 
 pub(super) struct ProgramFinder<'a> {
-    pub(super) container: &'a mut Container,
+    pub(super) container: &'a Container,
     pub(super) config_dir: &'a Path,
 }
 
 impl ProgramFinder<'_> {
     /// Returns the command line that starts the container's program on a node.
-    pub(super) fn resolve_command(&mut self) -> Result<(Vec<String>, LocalProgram), MissingProgram> {
+    pub(super) fn resolve_command(&self) -> Result<(Vec<String>, LocalProgram), MissingProgram> {
         let runtime = RUNTIME_IMAGES.iter().find(|(name, _)| *name == self.image_name()).map(|(_, program)| *program);
-        if runtime == Some("python3") && self.find_installed("python").is_none() {
-            // Debian has no program named `python`, but the image does.
-            let script = "#!/bin/sh\nexec python3 \"$@\"\n".to_owned();
-            self.container.files.entry("/usr/local/bin/python".to_owned()).or_insert(script);
-        }
         let mut words = self.command_line();
         let Some(path) = self.resolve(&mut words) else {
             let build_output = words.first().and_then(|program| self.expected_build_output(program));
@@ -102,21 +100,11 @@ impl ProgramFinder<'_> {
         Ok((words, LocalProgram { path, base_image: self.container.base_image.clone(), interpreter }))
     }
 
-    /// Adapts the container's health check to this machine. If its program is missing, removes the health check and
-    /// returns the name of the program.
-    pub(super) fn resolve_health_check(&mut self) -> Result<(), String> {
-        let Some(mut words) = self.container.health_check.command.take() else { return Ok(()) };
-        if let [_, option, script] = &words[..]
-            && option == "-c"
-            && let Some(program) = script.split_whitespace().next().filter(|name| ["curl", "wget", "nc"].contains(name))
-        {
-            self.find_installed(program).ok_or(program)?;
-        }
-        if self.resolve(&mut words).is_none() && !words.is_empty() {
-            return Err(words.swap_remove(0));
-        }
-        self.container.health_check.command = Some(words);
-        Ok(())
+    /// Returns the container's health check command, adapted to this machine. A missing program is reported by the run.
+    pub(super) fn resolve_health_check(&self) -> Option<Vec<String>> {
+        let mut words = self.container.health_check.command.clone()?;
+        self.resolve(&mut words);
+        Some(words)
     }
 
     /// Returns the name of the base image without its registry, its tag and its digest.
@@ -135,6 +123,12 @@ impl ProgramFinder<'_> {
             words.drain(..words.iter().take(4).position(|word| word == "--").unwrap_or(option_count) + 1);
         } else if ["docker-entrypoint.sh", "docker-php-entrypoint"].contains(&file_name(&first_word)) && !is_found {
             words.remove(0);
+        } else if PACKAGE_RUNNERS.contains(&file_name(&first_word))
+            && !is_found
+            && words.get(1).is_some_and(|word| word == "run")
+        {
+            let option_count = words[2..].iter().take_while(|word| word.starts_with('-')).count();
+            words.drain(..2 + option_count);
         } else if container.entrypoint.is_none() {
             let is_script =
                 Path::new(&first_word).extension().is_some_and(|end| ["js", "mjs", "cjs"].iter().any(|js| end == *js));
@@ -182,7 +176,7 @@ impl ProgramFinder<'_> {
         if is_absolute && !program.starts_with("/usr/local/") && Path::new(&program).is_file() {
             return Some(program.into());
         }
-        let is_in_bin_dir = |(directory, _)| {
+        let is_in_bin_dir = |(directory, _): (&str, &str)| {
             (is_absolute && file_name(directory).ends_with("bin"))
                 || file_name(directory) == ".bin"
                 || directory.ends_with("venv/bin")
@@ -194,7 +188,9 @@ impl ProgramFinder<'_> {
         if is_built_program || !program.rsplit_once('/').is_none_or(is_in_bin_dir) {
             return None;
         }
-        let local_path = self.find_installed(name)?;
+        // A node provides `python` if this machine has only `python3`.
+        let local_path =
+            self.find_installed(name).or_else(|| self.find_installed("python3").filter(|_| name == "python"))?;
         name.clone_into(&mut words[0]);
         Some(local_path)
     }

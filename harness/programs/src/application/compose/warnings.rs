@@ -45,7 +45,7 @@ impl Warnings {
         for (target, output) in &container.missing_outputs {
             let Some(path) = &output.local_path else { continue };
             self.extend([output.location.diagnostic(format!(
-                "`{}` does not exist, so the service has no `{target}`; if it is needed, build it locally",
+                "`{}` does not exist, so the service has no `{target}`; if it is needed, build or create it",
                 display_path(path)
             ))]);
         }
