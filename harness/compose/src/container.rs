@@ -138,6 +138,13 @@ impl Container {
         let Some(origin) = self.mounts.mount_origin(&working_dir) else { return false };
         if is_system_directory(&working_dir) {
             self.set_local_working_dir(&origin);
+            // Relative paths must also reach the files that were copied from other local directories.
+            let (new_dir, mounts) = (self.working_dir.clone().unwrap_or_default(), self.mounts.clone());
+            for (target, source) in mounts.iter().filter(|(_, source)| *source != origin.as_path()) {
+                if let Some(name) = strip_directory(target, &working_dir).filter(|name| !name.contains('/')) {
+                    self.mounts.copy(&join_in_container(&new_dir, name), source);
+                }
+            }
         }
         true
     }

@@ -21,7 +21,8 @@ pub(crate) const SERVICE_UNUSED: &str = "annotations attach blkio_config cap_add
     ulimits use_api_socket user userns_mode uts";
 
 pub(crate) const BUILD_UNUSED: &str = "additional_contexts cache_from cache_to entitlements extra_hosts isolation \
-    labels network no_cache no_cache_filter platforms privileged provenance pull sbom secrets shm_size ssh tags ulimits";
+    labels network no_cache no_cache_filter platforms privileged provenance pull sbom secrets shm_size ssh tags \
+    ulimits";
 
 pub(crate) const DEPLOY_UNUSED: &str = "endpoint_mode labels mode placement resources rollback_config update_config";
 

@@ -30,7 +30,7 @@ pub(crate) struct Node {
 
 pub(crate) type Mapping = BTreeMap<String, Node>;
 
-/// The content of a node. Numbers and booleans are stored as text, because a variable can stand for any of them.
+/// The content of a node. Numbers and booleans are stored as text, because they can come from variables.
 #[derive(Clone, Debug)]
 pub(crate) enum Value {
     Null,

@@ -22,7 +22,7 @@ pub struct Options {
     pub profiles: Vec<String>,
     /// The variables of the calling process, which take precedence over `.env`.
     pub variables: Variables,
-    /// The services to leave out. Dependencies on these services are dropped.
+    /// The services to skip. Dependencies on these services are dropped.
     pub skipped_services: BTreeSet<String>,
 }
 

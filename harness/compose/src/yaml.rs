@@ -34,7 +34,7 @@ pub(crate) fn parse(text: &str, source: &Rc<Source>, session: &mut Session) -> R
 /// Indents the continuation lines of `[...]`, `{...}` and quoted strings.
 ///
 /// YAML requires these lines to be indented more than their key. The parser of Docker Compose does not enforce the
-/// rule, so many files break it. Leading spaces have no meaning on these lines, and line numbers do not change.
+/// rule, and many files break it. Leading spaces have no meaning on these lines, and line numbers do not change.
 fn repair_indentation(text: &str) -> String {
     let mut lines: Vec<String> = text.split_inclusive('\n').map(str::to_owned).collect();
     let mut scanned_bytes = 0;

@@ -5,7 +5,7 @@ mod config_text;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use netsplit_programs::application::compose::{self, ComposeServices, LocalProgram, override_header};
+use netsplit_programs::application::compose::{self, ComposeServices, LikelyFix, LocalProgram, override_header};
 use netsplit_programs::application::images;
 
 use super::{CliError, doctor, print_info};
@@ -44,18 +44,18 @@ pub(super) fn create_config(compose_file: Option<&Path>) -> Result<u8, CliError>
     };
     if let Some(value) = compose_value {
         let first_line = format!("compose = {}\n", toml::Value::from(value));
-        let project = compose::load(&path, &first_line).map_err(CliError::usage)?;
-        write_new_file(&path, &(first_line + &config_text::for_compose(&project)))?;
-        print_services(&project);
+        let original = compose::load(&path, &first_line).map_err(CliError::usage)?;
+        let settings = first_line + &config_text::compose_settings(&original);
+        let project = compose::load(&path, &settings).map_err(CliError::usage)?;
+        write_new_file(&path, &(settings + &config_text::for_compose(&project)))?;
+        print_services(&project, &original);
     } else {
         write_new_file(&path, &config_text::without_compose(Path::new(".")))?;
         print_info("to do   there is no Compose file here, so check `command` and `port` in the config");
     }
-    let is_default_path = path == Path::new(CONFIG_FILE_NAME);
-    let option =
-        if is_default_path { String::new() } else { format!(" --config {}", shell_quote(&path.display().to_string())) };
-    print_info(&format!("next    netsplit run{option} --nemesis none"));
-    print_info(&format!("then    add your own actions and checks, and run: netsplit run{option} --seed 0..20"));
+    let config = shell_quote(&path.display().to_string());
+    print_info(&format!("next    netsplit run {config} --nemesis none"));
+    print_info(&format!("then    add your own actions and checks, and run: netsplit run {config} --seed 0..20"));
     Ok(0)
 }
 
@@ -64,7 +64,7 @@ fn find_compose_file() -> Result<Option<String>, CliError> {
     let directory = std::env::current_dir().map_err(CliError::internal)?;
     let files = compose::discover_files(&directory).map_err(CliError::usage)?;
     if let Some(first_file) = files.first() {
-        // The variable `COMPOSE_FILE` can select other files. The directory then stands for all of them.
+        // The variable `COMPOSE_FILE` can select other files. In that case, the config names the directory.
         let is_default = netsplit_compose::default_files(&directory) == files;
         let name = first_file.file_name().filter(|_| is_default).map_or(".".into(), |name| name.to_string_lossy());
         return Ok(Some(name.into_owned()));
@@ -93,7 +93,8 @@ fn write_new_file(path: &Path, text: &str) -> Result<(), CliError> {
 }
 
 /// Prints the program that runs each service, the warnings, and the steps that are needed before the first run.
-fn print_services(project: &ComposeServices) {
+/// `original` is the project without the overrides of the new config.
+fn print_services(project: &ComposeServices, original: &ComposeServices) {
     let mut steps = Vec::new();
     for (name, service) in &project.services {
         let image = service.image.as_deref().unwrap_or_default();
@@ -105,14 +106,14 @@ fn print_services(project: &ComposeServices) {
             (None, Err(error)) => steps.push(format!("service `{name}`: {error}")),
         }
     }
-    for (name, failure) in &project.failures {
-        match config_text::skipped_image(project, name) {
-            Some(image) => print_info(&format!(
-                "service {name}: left out by {}, because no local program replaces {image}",
-                override_header(name)
-            )),
-            None => steps.push(failure.error.to_string()),
-        }
+    steps.extend(project.failures.values().map(|failure| failure.error.to_string()));
+    for (name, failure) in &original.failures {
+        let change = match failure.likely_fix {
+            Some(LikelyFix::Skip) => "skips the service".to_owned(),
+            Some(LikelyFix::UseImage(image)) => format!("uses `{image}` instead"),
+            None => continue,
+        };
+        print_info(&format!("note    the image of `{name}` is not supported, so {} {change}", override_header(name)));
     }
     for warning in &project.warnings {
         print_info(&format!("note    {warning}"));

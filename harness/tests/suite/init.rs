@@ -53,7 +53,7 @@ fn writes_a_valid_config_for_the_compose_file_and_never_overwrites_it() {
     for expected in ["compose = \"docker-compose.yml\"", "get = \"http://web:8000/health\"", "admin]\nskip = true"] {
         assert!(config.contains(expected), "{config}");
     }
-    assert!(output.contains("service admin: left out") && output.contains("next    netsplit run"), "{output}");
+    assert!(output.contains("skips the service") && output.contains("netsplit run netsplit.toml"), "{output}");
     let (output, unchanged_config) = run(&directory, "init", 64);
     assert!(output.contains("already exists") && unchanged_config == config, "{output}");
     assert_eq!(run(&project(&[("docker-compose.yml", COMPOSE)]), "new --compose docker-compose.yml", 0).1, config);

@@ -93,7 +93,7 @@ impl<'a> Copy<'a> {
     /// Copies the local files that match `pattern`. `source` is the pattern as it is written in the instruction.
     fn copy_local(&self, source: &str, pattern: &Path, image: &mut Image) {
         let paths = expand_wildcards(pattern);
-        // A wildcard in the build context often stands for an optional file, such as `yarn.lock*`.
+        // A wildcard in the build context often denotes an optional file, such as `yarn.lock*`.
         if paths.is_empty() && (!has_wildcard(source) || self.instruction.option("from").is_some()) {
             self.add_missing(source, Some(pattern.to_owned()), image);
         }

@@ -17,8 +17,8 @@ use crate::scalars::parse_duration;
 use crate::session::Session;
 use crate::{Build, HealthCheck, Location, Mounts, Port, Result, Variables, ports};
 
-const KEYWORDS: &str = "ADD ARG CMD COPY ENTRYPOINT ENV EXPOSE FROM HEALTHCHECK LABEL MAINTAINER ONBUILD RUN SHELL STOPSIGNAL USER VOLUME \
-     WORKDIR";
+const KEYWORDS: &str = "ADD ARG CMD COPY ENTRYPOINT ENV EXPOSE FROM HEALTHCHECK LABEL MAINTAINER ONBUILD RUN SHELL \
+    STOPSIGNAL USER VOLUME WORKDIR";
 
 const MAX_STAGES: usize = 100;
 

@@ -134,7 +134,7 @@ fn a_build_output_is_used_if_it_exists_locally() {
     assert!(container.missing_outputs["/static"].local_path.as_ref().unwrap().ends_with("dist"));
     let (container, mounts) = try_container(BUILD, dockerfile, &["bin/server", "dist/index.html"]).unwrap();
     assert!(container.missing_outputs.is_empty());
-    assert_eq!(mounts[..2], ["/server=bin/server", "/static=dist"]);
+    assert_eq!(mounts, ["/server=bin/server", "/static=dist", "/workspace=bin", "/workspace/static=dist"]);
 }
 
 #[test]

@@ -4,9 +4,9 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use netsplit_core::cluster::application::service::{DatabaseProtocol, Service};
-use netsplit_programs::application::compose::{ComposeServices, override_header};
+use netsplit_programs::application::compose::{ComposeServices, LikelyFix, override_header};
 
-/// Returns the part of the config that follows the key `compose`.
+/// Returns the first action and the examples for a Compose project.
 pub(super) fn for_compose(project: &ComposeServices) -> String {
     let find_database = |is_redis: bool| {
         let matches = |service: &Service| {
@@ -23,29 +23,30 @@ pub(super) fn for_compose(project: &ComposeServices) -> String {
         (None, None, None) => "run = \"true\"".to_owned(),
     };
     let origin = web_server.map_or_else(|| "http://SERVICE:PORT".to_owned(), |(origin, _)| origin);
+    actions_and_checks(&first_request, &origin, sql_service, redis_service)
+}
+
+/// Returns the settings that follow the key `compose`, including an override for each service that cannot run.
+pub(super) fn compose_settings(project: &ComposeServices) -> String {
     let mut text = "# never_crash = [\"SERVICE\"]  # Services that faults must not stop, such as mocks.\n".to_owned();
     if !project.profiles.is_empty() {
         let profiles = toml::Value::from(project.profiles.iter().cloned().collect::<Vec<_>>());
         text.extend(format!("profiles = {profiles}").lines().map(|line| format!("# {line}\n")));
     }
-    for name in project.failures.keys() {
+    for (name, failure) in &project.failures {
         let header = override_header(name);
-        let table = match skipped_image(project, name) {
-            Some(_) => format!("# No local program replaces this service's image.\n{header}\nskip = true"),
+        let table = match failure.likely_fix {
+            Some(LikelyFix::Skip) => format!("# No local program replaces this tool.\n{header}\nskip = true"),
+            Some(LikelyFix::UseImage(image)) => {
+                format!("# This is the closest supported image.\n{header}\nimage = \"{image}\"")
+            }
             None => format!(
                 "# This service cannot run here yet.\n# {header}\n# command = \"LOCAL COMMAND\"  # Or: skip = true"
             ),
         };
         writeln!(text, "\n{table}").expect("writing to a string succeeds");
     }
-    text + &actions_and_checks(&first_request, &origin, sql_service, redis_service)
-}
-
-/// Returns the image of a service that the config leaves out. Such a service runs only an unsupported image, and no
-/// other service depends on it. Administration tools are typical examples.
-pub(super) fn skipped_image<'p>(project: &'p ComposeServices, name: &str) -> Option<&'p str> {
-    let failure = project.failures.get(name).filter(|failure| !failure.is_dependency)?;
-    failure.unsupported_image.as_deref().filter(|_| !project.services.is_empty())
+    text
 }
 
 /// Returns a config for a project without a Compose file.

@@ -7,10 +7,11 @@ use std::time::Duration;
 use netsplit_compose::{self as compose, Condition, Container, Diagnostic, Project, Restart, paths};
 use netsplit_core::cluster::application::service::{HealthCheck, Port, RestartPolicy, Service, StartCondition};
 
-use super::program::{LocalProgram, MissingProgram, ProgramFinder};
+use super::failure::{BrokenService, Failure};
+use super::program::{LocalProgram, ProgramFinder};
 use super::settings::{Override, Settings};
+use super::shell::provide_extended_shell;
 use super::warnings::Warnings;
-use super::{Failure, display_path, override_header};
 use crate::application::images;
 
 /// Docker's default for both the interval and the timeout of a health check.
@@ -20,20 +21,14 @@ const DEFAULT_HEALTH_CHECK_TIME: Duration = Duration::from_secs(30);
 const MAX_PORTS: usize = 64;
 
 /// The names of the Linux signals, starting with signal 1.
-const SIGNAL_NAMES: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP \
-    TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS";
+const SIGNAL_NAMES: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT \
+    STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS";
 
 /// Converts the services of one project, and collects the warnings about them.
 pub(super) struct Lowering<'a> {
     project: &'a Project,
     settings: &'a Settings,
     pub(super) warnings: Warnings,
-}
-
-impl From<Diagnostic> for Failure {
-    fn from(error: Diagnostic) -> Failure {
-        Failure { error, unsupported_image: None, is_dependency: false }
-    }
 }
 
 impl<'a> Lowering<'a> {
@@ -43,25 +38,32 @@ impl<'a> Lowering<'a> {
 
     /// Returns the service called `name`, and its program unless it uses a supported image.
     pub(super) fn lower(&mut self, name: &str) -> Result<(Service, Option<LocalProgram>), Failure> {
-        let definition = &self.project.services[name];
+        let (project, settings) = (self.project, self.settings);
+        let definition = &project.services[name];
         let no_override = Override::default();
-        let table = self.settings.overrides.get(name).unwrap_or(&no_override);
+        let table = settings.overrides.get(name).unwrap_or(&no_override);
         let mut container = self.create_container(definition, table)?;
         let error = |message: &str| definition.location.diagnostic(format!("service `{name}`: {message}"));
+        provide_extended_shell(&mut container);
+        let config_dir = settings.directory.as_path();
+        let health_check = container.health_check.command.clone();
+        container.health_check.command = ProgramFinder { container: &container, config_dir }.adapt(health_check);
+        let finder = ProgramFinder { container: &container, config_dir };
         if images::is_supported(&container.base_image) {
+            let entrypoint = finder.adapt(container.entrypoint.clone());
             let mut service = self.convert(name, &container).map_err(|message| error(&message))?;
             service.image = Some(container.base_image.clone());
             service.command = container.command.clone().unwrap_or_default();
-            let warnings = images::apply(&mut service, container.entrypoint.as_deref(), &self.settings.directory)
+            let warnings = images::apply(&mut service, entrypoint.as_deref(), config_dir)
                 .map_err(|reason| error(&reason.to_string()))?;
             self.warnings.extend(warnings.iter().map(|warning| error(warning)));
             self.warnings.add_service(name, definition, &container);
             return Ok((service, None));
         }
-        let finder = ProgramFinder { container: &container, config_dir: &self.settings.directory };
-        let (command, program) =
-            finder.resolve_command().map_err(|missing| explain(name, definition, table, &container, &missing))?;
-        container.health_check.command = finder.resolve_health_check();
+        let (command, program) = finder.resolve_command().map_err(|missing| {
+            let is_dependency = project.services.values().any(|other| other.depends_on.contains_key(name));
+            BrokenService { name, definition, table, image: &container.base_image, is_dependency }.explain(&missing)
+        })?;
         self.warnings.add_service(name, definition, &container);
         let service = self.convert(name, &container).map_err(|message| error(&message))?;
         Ok((Service { command, ..service }, Some(program)))
@@ -90,6 +92,8 @@ impl<'a> Lowering<'a> {
             if table.command.is_some() && !has_project_files {
                 container
                     .set_local_working_dir(context.filter(|path| path.is_dir()).unwrap_or(&self.settings.directory));
+            } else if container.mounts.iter().next().is_some() {
+                container.working_dir.get_or_insert_with(|| "/".to_owned());
             }
         }
         Ok(container)
@@ -158,44 +162,6 @@ impl<'a> Lowering<'a> {
 /// Returns whether a directory of the container is not already provided by a mount.
 fn needs_creating(directory: &str, container: &Container) -> bool {
     directory != "/" && !container.mounts.resolve(directory).is_some_and(|path| path.exists())
-}
-
-/// Describes why the command of a service cannot run, and how to fix it.
-fn explain(
-    name: &str,
-    definition: &compose::Service,
-    table: &Override,
-    container: &Container,
-    missing: &MissingProgram,
-) -> Failure {
-    let (image, header) = (&container.base_image, override_header(name));
-    let is_image_only = definition.build.is_none() && table.command.is_none() && !missing.is_runtime_image;
-    let location = if table.command.is_some() { &table.location } else { &definition.location };
-    let problem = match (&missing.program, &missing.build_output) {
-        _ if is_image_only => format!(
-            "netsplit runs local programs instead of containers, and it has no replacement for the image `{image}` \
-             (it has replacements for {})",
-            images::supported_names().join(", ")
-        ),
-        (None, _) => format!("it has no command, and the default command of the image `{image}` is unknown"),
-        (Some(program), Some(path)) => format!(
-            "`{program}` is created by the Docker build, which netsplit does not run; build it locally as `{}`",
-            display_path(path)
-        ),
-        (Some(program), None) => format!(
-            "`{program}` was not found in the project, the active virtualenv or the PATH; netsplit does not run the \
-             Docker build, so install the program and the project's dependencies locally"
-        ),
-    };
-    let fix =
-        format!("add {header} to the config with a local `command`, or with `skip = true` to leave the service out");
-    let message = match &missing.program {
-        _ if table.command.is_some() => problem,
-        Some(_) if !is_image_only => format!("{problem}; alternatively, {fix}"),
-        _ => format!("{problem}; {fix}"),
-    };
-    let error = location.diagnostic(format!("service `{name}` cannot run: {message}"));
-    Failure { unsupported_image: is_image_only.then(|| image.clone()), ..error.into() }
 }
 
 fn start_condition(condition: Condition) -> StartCondition {

@@ -8,11 +8,15 @@
 //! | `settings` | Reads the config keys `compose`, `profiles` and `override`. |
 //! | `lowering` | Converts one Compose service. |
 //! | `program` | Finds the local program that runs a service's command. |
+//! | `shell` | Provides a shell for scripts that were written for Alpine Linux. |
+//! | `failure` | Explains why a service cannot run. |
 //! | `warnings` | Reports the settings that have no effect. |
 
+mod failure;
 mod lowering;
 mod program;
 mod settings;
+mod shell;
 #[cfg(test)]
 mod tests;
 mod warnings;
@@ -25,6 +29,7 @@ use netsplit_compose::{Location, Options, Project, Variables, paths};
 use netsplit_core::cluster::MAX_NODES;
 use netsplit_core::cluster::application::service::Service;
 
+pub use self::failure::{Failure, LikelyFix};
 use self::lowering::Lowering;
 pub use self::program::LocalProgram;
 use self::settings::Settings;
@@ -50,18 +55,6 @@ pub struct ComposeServices {
     pub profiles: BTreeSet<String>,
     /// The problems that do not prevent a run.
     pub warnings: Vec<Diagnostic>,
-}
-
-/// The reason why a service cannot run on this machine.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct Failure {
-    /// The location of the problem and its fix.
-    pub error: Diagnostic,
-    /// The image, if the service only runs an image for which there is no local program.
-    pub unsupported_image: Option<String>,
-    /// Whether another service depends on the service.
-    pub is_dependency: bool,
 }
 
 impl ComposeServices {
@@ -135,8 +128,7 @@ fn load_project(settings: &Settings, variables: Variables) -> Result<ComposeServ
                 result.programs.extend(program.map(|program| (name.clone(), program)));
             }
             Err(failure) => {
-                let is_dependency = project.services.values().any(|service| service.depends_on.contains_key(name));
-                result.failures.insert(name.clone(), Failure { is_dependency, ..failure });
+                result.failures.insert(name.clone(), failure);
             }
         }
     }

@@ -100,11 +100,11 @@ impl ProgramFinder<'_> {
         Ok((words, LocalProgram { path, base_image: self.container.base_image.clone(), interpreter }))
     }
 
-    /// Returns the container's health check command, adapted to this machine. A missing program is reported by the run.
-    pub(super) fn resolve_health_check(&self) -> Option<Vec<String>> {
-        let mut words = self.container.health_check.command.clone()?;
-        self.resolve(&mut words);
-        Some(words)
+    /// Adapts a command to this machine, and leaves it unchanged if its program is not found.
+    pub(super) fn adapt(&self, command: Option<Vec<String>>) -> Option<Vec<String>> {
+        let mut command = command?;
+        self.resolve(&mut command);
+        Some(command)
     }
 
     /// Returns the name of the base image without its registry, its tag and its digest.

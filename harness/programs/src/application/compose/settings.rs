@@ -216,7 +216,7 @@ impl<'a> Config<'a> {
             },
         };
         if words.is_empty() {
-            return Err(self.error(entry, "`command` is empty; to leave the service out, write `skip = true`"));
+            return Err(self.error(entry, "`command` is empty; to omit the service, write `skip = true`"));
         }
         Ok(words)
     }

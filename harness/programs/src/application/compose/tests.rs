@@ -78,6 +78,19 @@ fn an_override_replaces_the_command_and_runs_in_the_project() {
     }
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn only_an_alpine_script_with_extensions_gets_another_shell() {
+    let has_bash = netsplit_core::cluster::find_installed_program("bash").is_some();
+    for (image, script, expected) in
+        [("alpine", "set -o pipefail", has_bash), ("alpine", "set -e", false), ("debian", "set -o pipefail", false)]
+    {
+        let compose = format!("services:\n  app: {{ image: {image}, command: sh /app/a.sh, volumes: ['.:/app'] }}");
+        let result = try_load("", &[("compose.yaml", &compose), ("a.sh", script)]).unwrap();
+        assert_eq!(result.services["app"].mounts.contains_key("/bin/sh"), expected, "{image}: {script}");
+    }
+}
+
 #[test]
 fn a_mistake_in_the_config_is_reported_at_its_line() {
     for (settings, line, expected) in [
@@ -103,6 +116,7 @@ fn a_service_that_cannot_run_is_reported_with_its_fix() {
     for (service, expected) in [
         ("{ image: example/mail }", "no replacement for the image `example/mail`"),
         ("{ image: example/mail, command: --verbose }", "add [override.app] to the config"),
+        ("{ image: example/redis-plus }", "with `image = \"redis\"`"),
         ("{ image: node, command: no-such-program }", "`no-such-program` was not found"),
         ("{ build: . }", "build it locally as"),
         ("{ image: redis, deploy: { replicas: 60000 } }", "60000 replicas in total"),
