@@ -54,7 +54,8 @@ pub(super) struct PlanArguments {
     /// Number of clients [default: 10; for real programs, the default depends on the seed]
     #[arg(long, value_name = "N")]
     clients: Option<usize>,
-    /// How long the workload runs, in simulated time [default: 30s; for an application, the default depends on the seed]
+    /// How long the workload runs, in simulated time [default: 30s; for an application, the default depends on the
+    /// seed]
     #[arg(long = "duration", alias = "time-limit", value_name = "TIME", value_parser = humantime::parse_duration)]
     time_limit: Option<Duration>,
     /// Total operations per simulated second [default: 70; for real programs, the default depends on the seed]

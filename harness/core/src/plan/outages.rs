@@ -58,7 +58,7 @@ fn has_majority(down: u8, hosts: &[String]) -> bool {
 }
 
 /// Returns a bit mask of the hosts that `step` stops or separates from the other hosts. The bit after the last host
-/// stands for a host that is chosen during the run.
+/// represents a host that is chosen during the run.
 fn unavailable_hosts(step: &Step, hosts: &[String]) -> u8 {
     let bit_of = |name: &String| 1 << hosts.iter().position(|host| host == name).unwrap_or(hosts.len());
     if let Fault::Cut { sides, .. } = &step.fault {

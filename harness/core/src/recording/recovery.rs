@@ -1,6 +1,7 @@
 //! The events that the recovery checks add to a history.
 //!
-//! These events belong to no client, so consistency checkers ignore them. A run that recovers promptly usually has none.
+//! These events belong to no client, so consistency checkers ignore them. A run that recovers promptly usually has
+//! none.
 
 use std::time::Duration;
 

@@ -16,8 +16,8 @@ use crate::cluster::{ProgramCluster, Timeout};
 /// The longest timer that counts as the timeout of a request. Longer timers usually close idle connections.
 const MAX_REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Returns `cluster` with the topology, the timeouts and the startup time that a run under a light load shows. Timeouts that the config
-/// lists are kept.
+/// Returns `cluster` with the topology, the timeouts and the startup time that a run under a light load shows. Timeouts
+/// that the config lists are kept.
 ///
 /// Returns `None` if the config does not describe an application, or if the replicas of a `command` talk to each
 /// other. If the application cannot run, the topology is empty and the first real run reports the error.

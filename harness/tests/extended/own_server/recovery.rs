@@ -17,7 +17,7 @@ fn job_service(defect: &str, recovery: &str) -> Project {
 }
 
 #[test]
-fn late_stalled_and_lost_jobs_are_told_apart() {
+fn late_stalled_and_lost_jobs_have_different_results() {
     job_service("late", "").run(0).assert_output_contains("late work was done within");
     job_service("late", "within = '5s'").run(1).assert_output_contains("Slow recovery: jobs needed more than 5 s");
     job_service("stall", "").run(1).assert_output_contains("jobs never ran");

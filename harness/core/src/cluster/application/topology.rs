@@ -69,8 +69,8 @@ impl ProgramCluster {
 }
 
 impl Application {
-    /// Returns a copy without the settings that only choose faults or check recovery. These settings cannot change which
-    /// programs run, so the approval of a config does not depend on them.
+    /// Returns a copy without the settings that only choose faults or check recovery. These settings cannot change
+    /// which programs run, so the approval of a config does not depend on them.
     #[must_use]
     pub fn without_fault_settings(&self) -> Application {
         Application {

@@ -86,8 +86,8 @@ impl Backlog {
     }
 }
 
-/// Returns the backlog at the end of `period` if no job was done between two reads that are `min_time` apart. The second
-/// value is the time between the reads.
+/// Returns the backlog at the end of `period` if no job was done between two reads that are `min_time` apart. The
+/// second value is the time between the reads.
 pub(super) fn find_stall_between_faults(
     history: &History,
     period: &HealedPeriod,

@@ -62,7 +62,6 @@ impl<'r> RecoveryAnalysis<'r> {
             }
         }
         let steps = plan.schedule.iter().map(|step| recording.resolve_step(step));
-        let has_stalled = |result: &CheckerResult| matches!(&result.verdict, Verdict::Invalid(all) if all.iter().any(|evidence| evidence.anomaly == "stalled"));
         Some(RecoveryAnalysis {
             plan,
             settings,
@@ -70,7 +69,7 @@ impl<'r> RecoveryAnalysis<'r> {
             periods: HealedPeriod::find_all(steps, plan.length_ms),
             attempts: find_attempts(history, plan.scripts.len()),
             late_rounds,
-            is_behind: verdicts.iter().any(|result| is_behind(std::slice::from_ref(result)) || has_stalled(result)),
+            is_behind: verdicts.iter().any(|result| is_behind(std::slice::from_ref(result)) || has_final_stall(result)),
         })
     }
 
@@ -184,6 +183,12 @@ impl<'r> RecoveryAnalysis<'r> {
             bound,
         })
     }
+}
+
+/// Returns whether `result` reports a stall that has replaced the findings about lost jobs.
+fn has_final_stall(result: &CheckerResult) -> bool {
+    let Verdict::Invalid(evidence) = &result.verdict else { return false };
+    result.checker == RECOVERY_CHECKER && evidence.iter().any(|evidence| evidence.anomaly == "stalled")
 }
 
 /// Describes how long the recovery took, as a sentence without the final period. Returns `None` if there was nothing to

@@ -1,9 +1,9 @@
-//! The default faults for applications. Each seed runs one *scenario*: a few related faults that are aimed at one service
-//! or one link.
+//! The default faults for applications. Each seed runs one *scenario*: a few related faults that are aimed at one
+//! service or one link.
 //!
 //! The bugs of an application lie between a program and its dependencies, and a dense mix of faults hides them. A later
-//! crash restarts a stuck worker, and a later write repairs a stale cache entry. Consecutive seeds therefore walk through
-//! a list of simple scenarios. When the list is exhausted, it repeats with different times and durations.
+//! crash restarts a stuck worker, and a later write repairs a stale cache entry. Consecutive seeds therefore walk
+//! through a list of simple scenarios. When the list is exhausted, it repeats with different times and durations.
 //!
 //! | Module | Purpose |
 //! |---|---|
@@ -35,7 +35,7 @@ use timeline::Timeline;
 /// The range of timeouts that faults outlast. The lower bound covers common timeouts that were not observed.
 const TIMEOUT_RANGE: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(20));
 
-/// The time for which the load continues after the last fault.
+/// The minimum time for which the load continues after the last fault.
 const RECOVERY_LOAD: Duration = Duration::from_secs(10);
 
 /// The scenario of one seed.
@@ -75,7 +75,9 @@ impl SeedScenario {
         let recovery_bound = config.application.recovery.as_ref().and_then(|settings| settings.within);
         let recovery_load = RECOVERY_LOAD.max(recovery_bound.unwrap_or_default().min(TIMEOUT_RANGE.1) * 3 / 2);
         let load_ms = timeline.end_ms + if timeline.ends_with_load { 0 } else { to_millis(recovery_load) };
-        let preferred_length_ms = load_ms.next_multiple_of(1000);
+        // Most requests should arrive while no fault is active.
+        let longest_fault_ms = timeline.steps.iter().map(|step| step.lasts_ms).max().unwrap_or_default();
+        let preferred_length_ms = load_ms.max(longest_fault_ms * 5 / 2).next_multiple_of(1000);
         SeedScenario { seed, scenario, cycle: seed / scenario_count, timeline, preferred_length_ms }
     }
 
@@ -86,8 +88,8 @@ impl SeedScenario {
         Duration::from_millis(self.preferred_length_ms) + if stops_processes { lead_in } else { Duration::ZERO }
     }
 
-    /// Returns the faults for a main phase of `length`. A longer phase delays the faults, and a shorter phase compresses
-    /// them.
+    /// Returns the faults for a main phase of `length`. A longer phase delays the faults, and a shorter phase
+    /// compresses them.
     pub(super) fn schedule(&self, length: Duration, cluster: &Cluster, registry: &Registry) -> Schedule {
         let Timeline { steps, end_ms, ends_with_load, .. } = &self.timeline;
         let (length_ms, natural_ms) =

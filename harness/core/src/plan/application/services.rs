@@ -23,8 +23,8 @@ pub(super) struct ServiceGraph {
 }
 
 impl ServiceGraph {
-    /// Builds the graph of the services on `nodes`. Without an observed topology, every program is assumed to call every
-    /// other service that serves no clients.
+    /// Builds the graph of the services on `nodes`. Without an observed topology, every program is assumed to call
+    /// every other service that serves no clients.
     pub(super) fn new(config: &ProgramCluster, nodes: &[String]) -> ServiceGraph {
         let nodes_of = |name: &str| config.service_nodes(name, nodes);
         let mut infos = config.services();

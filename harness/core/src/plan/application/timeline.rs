@@ -15,7 +15,7 @@ const WARM_UP_MS: RangeInclusive<u64> = 2500..=5000;
 /// The downtime of a service that its supervisor restarts immediately.
 const RESTART_MS: RangeInclusive<u64> = 300..=1500;
 /// The duration of an outage that exhausts typical retry policies.
-const LONG_OUTAGE_MS: RangeInclusive<u64> = 10_000..=30_000;
+const LONG_OUTAGE_MS: RangeInclusive<u64> = 10_000..=25_000;
 /// The time in which a restarted service starts to work again.
 const UPTIME_MS: RangeInclusive<u64> = 4000..=6000;
 /// The duration of a fault that acts once.

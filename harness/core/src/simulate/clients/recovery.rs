@@ -1,4 +1,4 @@
-//! Waits for real programs to recover after the main phase, and records what [`crate::judge::recovery`] evaluates.
+//! Waits for real programs to recover after the main phase, and records observations for [`crate::judge::recovery`].
 //!
 //! Idle simulated time is cheap, so the clients keep waiting as long as anything is outstanding. Every wait is bounded
 //! by simulated time or by a deterministic measure of work, never by real time.

@@ -113,7 +113,7 @@ fn leaves_half_open_connections(schedule: &[Step]) -> bool {
     })
 }
 
-/// Tracks the unanswered request on one connection.
+/// Tracks the pending request on one connection.
 pub(super) struct ConnectionWatch {
     /// The shared state, or `None` if this connection is never held open.
     watch: Option<RecoveryWatch>,
