@@ -73,7 +73,7 @@ fn find_entry_error(cluster: &ProgramCluster, name: &str, services: &[String]) -
 #[cfg(test)]
 mod tests {
     use super::implied_families;
-    use crate::cluster::file::parse;
+    use crate::cluster::parse;
 
     #[test]
     fn a_program_that_does_not_tolerate_crashes_is_not_killed() {
