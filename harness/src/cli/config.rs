@@ -103,6 +103,11 @@ impl PlanArguments {
     /// Builds the plan generator. Fails if a name is unknown or if the schedule file cannot be read.
     pub(super) fn plan_source(&self, registry: &Registry) -> Result<PlanSource, CliError> {
         let mut registry = resolve_registry(self.config_file().as_deref(), self.system_name(), registry)?;
+        if self.config_file().is_none() && self.system_name().is_none() && Path::new("netsplit.toml").is_file() {
+            super::output::print_progress(
+                "note: this command does not use netsplit.toml; to test your own programs, pass that file as an argument",
+            );
+        }
         if let Some(date) = &self.date {
             let Some(cluster) = registry.cluster().cloned() else {
                 return Err(CliError::usage(
