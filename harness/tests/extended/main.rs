@@ -36,6 +36,7 @@ mod platforms;
 mod program;
 mod published;
 mod real_programs;
+mod recovery;
 mod redis;
 mod registry_and_mailbox;
 mod regression_tests;

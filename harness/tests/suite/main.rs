@@ -34,7 +34,6 @@ mod ping_pong;
 mod platforms;
 #[path = "../support/program.rs"]
 mod program;
-mod recovery;
 mod schedule;
 #[path = "../support/schema.rs"]
 mod schema;
