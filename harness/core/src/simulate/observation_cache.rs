@@ -1,4 +1,4 @@
-//! Remembers what the observation run has shown about an application, so that the next command need not repeat the run.
+//! Caches the result of an application's observation run, so that the next command does not repeat the run.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

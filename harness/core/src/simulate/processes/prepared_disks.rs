@@ -1,7 +1,7 @@
 //! Runs the setup command of an image, such as `initdb`, once instead of in every run.
 //!
-//! The command runs in an engine of its own, with a fixed seed and without other nodes, so its result does not depend on
-//! the run. Every run then starts from a copy of the resulting disk. This is also true for the run that prepared the
+//! The command runs in an engine of its own, with a fixed seed and without other nodes, so its result does not depend
+//! on the run. Every run then starts from a copy of the resulting disk. This is also true for the run that prepared the
 //! disk, so a run has the same digest whether or not the disk was cached.
 //!
 //! A command that fails or uses the network runs inside each run instead, where it can reach the other services and
@@ -32,8 +32,8 @@ const MAX_LISTED_NAMES: usize = 2000;
 /// The maximum number of disks in memory.
 const MAX_LOADED_DISKS: usize = 32;
 
-/// The disks that this process has used. A run holds the lock of a slot while it prepares the disk, so that parallel runs
-/// wait for the result.
+/// The disks that this process has used. A run holds the lock of a slot while it prepares the disk, so that parallel
+/// runs wait for the result.
 static SLOTS: Mutex<BTreeMap<CacheKey, Arc<Mutex<Slot>>>> = Mutex::new(BTreeMap::new());
 
 /// The state of one disk in this process.

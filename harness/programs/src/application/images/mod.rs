@@ -80,7 +80,7 @@ struct Image {
 #[non_exhaustive]
 pub enum ImageError {
     /// netsplit has no replacement for the image.
-    #[error("the image `{0}` is not supported; use one of {names}, or give a `command`", names = supported_names().join(", "))]
+    #[error("the image `{0}` is not supported; use one of {names}, or give a `command`", names = name_list())]
     Unsupported(String),
     /// The image refuses to start without a password.
     #[error("the image needs a password; set `{variable}` in `environment`, or set `{}={}`", alternative.0, alternative.1)]
@@ -97,9 +97,7 @@ pub enum ImageError {
     #[error("both `{0}` and `{0}_FILE` are set; remove one of them")]
     ConflictingVariables(String),
     /// The file that a `_FILE` variable names is not available to the service.
-    #[error(
-        "`{variable}_FILE` names {path}, which is not a readable file of the service; mount the file or add a secret"
-    )]
+    #[error("`{variable}_FILE` names {path}, which the service cannot read; mount the file or add a secret")]
     UnreadableSecret {
         /// The variable, without the `_FILE` suffix.
         variable: String,
@@ -119,6 +117,10 @@ pub fn is_supported(reference: &str) -> bool {
 /// Returns the names of the supported official images.
 pub fn supported_names() -> Vec<&'static str> {
     IMAGES.iter().map(|image| image.name).collect()
+}
+
+fn name_list() -> String {
+    supported_names().join(", ")
 }
 
 /// Completes a service that has an `image`, and returns warnings about the settings that have no effect.

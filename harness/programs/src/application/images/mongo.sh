@@ -11,7 +11,8 @@ set_up() {
     wait_for_server bash -c ': </dev/tcp/127.0.0.1/27017'
     if [ -n "$create_root_request" ]; then
         # The response starts with its length. A response that contains only `ok: 1` has 38 bytes.
-        length=$(bash -c 'exec 3<>/dev/tcp/127.0.0.1/27017; printf "$0" >&3; od -An -N4 -tu4 <&3' "$create_root_request")
+        exchange='exec 3<>/dev/tcp/127.0.0.1/27017; printf "$0" >&3; od -An -N4 -tu4 <&3'
+        length=$(bash -c "$exchange" "$create_root_request")
         [ "$length" -eq 38 ] || fail "the server refused to create the user $MONGO_INITDB_ROOT_USERNAME"
     fi
     run_init_scripts

@@ -67,6 +67,11 @@ for argument; do
 done
 set -- "$options" "$@" --datadir=/node/mysql"#;
 
+/// Makes `docker_process_sql` log in as root through the Unix socket.
+const CLIENT_PROLOGUE: &str = r#"unset MYSQL_HOST
+export MYSQL_PWD="$MYSQL_ROOT_PASSWORD"
+set -- --no-defaults -uroot ${MYSQL_DATABASE:+"--database=$MYSQL_DATABASE"} --comments "$@""#;
+
 /// The commands that have one name in MySQL and another name in `MariaDB`.
 const CLIENTS: [[&str; 2]; 3] = [["mysql", "mariadb"], ["mysqladmin", "mariadb-admin"], ["mysqldump", "mariadb-dump"]];
 
@@ -86,8 +91,7 @@ fn configure(setup: &mut Setup<'_>) -> Result<(), ImageError> {
     setup.default_variable("MYSQL_UNIX_PORT", SOCKET);
     let options = format!("{DEFAULT_OPTIONS}{}", include_directives(setup));
     setup.service.files.insert(OPTION_FILE.to_owned(), options);
-    let client_arguments = r#"export MYSQL_PWD="$MYSQL_ROOT_PASSWORD"; set -- --no-defaults -uroot ${MYSQL_DATABASE:+"--database=$MYSQL_DATABASE"} --comments "$@""#;
-    setup.wrap("docker_process_sql", &CLIENTS[0], &format!("unset MYSQL_HOST; {client_arguments}"));
+    setup.wrap("docker_process_sql", &CLIENTS[0], CLIENT_PROLOGUE);
     let port = setup.option(&["--port", "-P"]).or_else(|| setup.variable("MYSQL_TCP_PORT"));
     let port = setup.listen_on(port, 3306)?;
     let health_check = format!("#!/bin/sh\nexec mysql --no-defaults -h127.0.0.1 -P{port} -u{QUERY_USER} -e 'DO 1'\n");
@@ -105,7 +109,7 @@ fn define_settings(setup: &mut Setup<'_>) -> Result<Option<String>, ImageError> 
         Some(value) => Ok(Some(value)),
         None => setup.secret(&format!("MYSQL_{name}")),
     };
-    // Nobody knows a random password, so any value serves.
+    // No service can know a random password, so a fixed value has the same effect.
     let random_password = setting("RANDOM_ROOT_PASSWORD")?.map(|_| "netsplit-random-password".to_owned());
     let root_password = random_password.or(setting("ROOT_PASSWORD")?);
     let allows_empty_password = setting("ALLOW_EMPTY_PASSWORD")?.or(setting("ALLOW_EMPTY_ROOT_PASSWORD")?).is_some();

@@ -47,7 +47,8 @@ for option in $("$program" -V 2>&1); do
     --*-temp-path=/* | --*-log-path=/* | --pid-path=/*) [ -d "${path%/*}" ] || mkdir -p "${path%/*}" ;;
     esac
 done
-[ -e /etc/nginx/mime.types ] || echo 'types { text/html html; text/css css; text/javascript js; }' >/etc/nginx/mime.types
+[ -e /etc/nginx/mime.types ] ||
+    echo 'types { text/html html; text/css css; text/javascript js; }' >/etc/nginx/mime.types
 [ -L /var/log/nginx/error.log ] || ln -sf /dev/stderr /var/log/nginx/error.log
 set -- -c /etc/nginx/nginx.conf "$@""#;
 

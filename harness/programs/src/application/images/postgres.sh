@@ -1,4 +1,5 @@
 set_up() {
+    replace_missing_locale
     [ ! -s "$PGDATA/PG_VERSION" ] || return 0
     export POSTGRES_USER POSTGRES_PASSWORD POSTGRES_DB
     create_cluster
@@ -21,6 +22,17 @@ set_up() {
     )
     pg_ctl --mode fast --wait stop
     wait "$server_pid"
+}
+
+# The image includes the locale en_US.utf8, but many machines do not. The server refuses to start with a missing locale.
+replace_missing_locale() {
+    case "$initdb_arguments $LANG $LC_ALL $LC_COLLATE $LC_CTYPE" in
+    *en_US*) ! locale -a | grep -qi '^en_US.utf-*8' || return 0 ;;
+    *) return 0 ;;
+    esac
+    initdb_arguments=$(printf '%s' "$initdb_arguments" | sed 's/en_US\.[Uu][Tt][Ff]-*8/C.UTF-8/g')
+    unset LC_ALL LC_COLLATE LC_CTYPE
+    export LANG=C.UTF-8
 }
 
 create_cluster() {

@@ -151,7 +151,8 @@ impl<'a> Setup<'a> {
     pub(super) fn wrap(&mut self, name: &str, programs: &[&str], prologue: &str) {
         let lookups: Vec<String> = programs.iter().map(|program| format!("command -v {program}")).collect();
         let script = format!(
-            "#!/bin/sh\nprogram=$(PATH=${{PATH#*{SCRIPT_DIR}:}}; {}) || {{ echo '{name} is not installed' >&2; exit 127; }}\n\
+            "#!/bin/sh\nprogram=$(PATH=${{PATH#*{SCRIPT_DIR}:}}; {}) || \
+             {{ echo '{name} is not installed' >&2; exit 127; }}\n\
              {prologue}\nexec \"$program\" \"$@\"\n",
             lookups.join(" || ")
         );

@@ -1,7 +1,7 @@
 //! Saves the files on a node's disk in an archive, and restores them on a node of another engine.
 //!
-//! An archive is a sequence of records. Each record has a kind, a volume, a mode, a length, a path and data. Numbers are
-//! little-endian, and the path and the data are prefixed with their lengths.
+//! An archive is a sequence of records. Each record has a kind, a volume, a mode, a length, a path and data. Numbers
+//! are little-endian, and the path and the data are prefixed with their lengths.
 
 use std::ffi::OsStr;
 use std::fs::{self, File, Permissions};
