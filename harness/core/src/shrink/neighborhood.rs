@@ -22,6 +22,9 @@ use crate::simulate::redis_kind::NoRedis;
 /// The numbers of additional operations to try together with the counterexample.
 const EXTRA_OP_COUNTS: [usize; 5] = [0, 2, 12, 50, 200];
 
+/// The number of operations in a plan that a reader can follow at a glance.
+const SMALL_PLAN_OPS: usize = 5;
+
 /// The number of consecutive faults in each window that `try_fault_windows` tries.
 const FAULT_WINDOW_SIZE: usize = 3;
 /// The maximum number of fault windows to try.
@@ -51,6 +54,32 @@ pub(super) fn try_short_runs(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let candidates =
         schedules.iter().map(|schedule| shift_to_start(search, &with_schedule(&small_plan, schedule))).collect();
     accept_first_smaller(search, candidates).map(drop)
+}
+
+/// Tries the counterexample with a few earlier operations, and then with all earlier operations.
+///
+/// An application opens its connections during the first requests. Without earlier requests, the counterexample takes
+/// longer and misses the moment at which a fault hit it. The earlier requests of the same client warm up the same
+/// connections, and they do not overlap the counterexample.
+pub(super) fn try_warmed_up_counterexample(search: &mut Search<'_>) -> Result<(), NoRedis> {
+    let Neighborhood { pinned_plan: plan, counterexample, .. } = Neighborhood::new(search);
+    let start_ms = |(client, index): &OpPosition| plan.scripts[*client][*index].at_ms;
+    let first_fault_ms = plan.schedule.iter().map(|step| step.at_ms).min();
+    let Some(last_ms) = counterexample.iter().map(start_ms).max().or(first_fault_ms) else { return Ok(()) };
+    let mut earlier_ops = all_op_positions(&plan);
+    earlier_ops.retain(|position| start_ms(position) <= last_ms && !counterexample.contains(position));
+    // A request during a fault opens no connection that lasts.
+    earlier_ops.sort_by_key(|position| {
+        let is_before_faults = first_fault_ms.is_none_or(|fault_ms| start_ms(position) <= fault_ms);
+        let has_same_client = counterexample.iter().any(|(client, _)| *client == position.0);
+        std::cmp::Reverse((is_before_faults, has_same_client, start_ms(position)))
+    });
+    let warm_up_count = SMALL_PLAN_OPS.saturating_sub(counterexample.len()).max(1);
+    let candidates = [warm_up_count, usize::MAX].map(|count| {
+        let retained_ops = counterexample.iter().chain(earlier_ops.iter().take(count)).copied().collect();
+        retain_operations(search, &plan, &retained_ops)
+    });
+    accept_first_smaller(search, candidates.into()).map(drop)
 }
 
 /// Returns the faults that are most likely to cause the failure alone. These are the fault nearest to the

@@ -70,7 +70,7 @@ pub(super) const PROGRAM_PASSES: &[Pass] = &[
 /// The passes that precede [`PROGRAM_PASSES`] for an application with only a few faults. Every run starts the whole
 /// application, so a small run is not much cheaper than a large run. These passes need the fewest runs.
 pub(super) const APPLICATION_PASSES: &[Pass] =
-    &[neighborhood::try_nearest_operations, remove_faults, neighborhood::try_nearest_operations];
+    &[neighborhood::try_warmed_up_counterexample, remove_faults, neighborhood::try_nearest_operations];
 
 /// The maximum number of faults for which [`APPLICATION_PASSES`] are used.
 pub(super) const MAX_APPLICATION_FAULTS: usize = 4;
