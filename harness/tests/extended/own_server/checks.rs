@@ -89,15 +89,11 @@ fn a_finding_shrinks_and_replays() {
 #[test]
 fn a_command_gets_the_history_and_its_output_is_quoted() {
     let rules = r#"[eventually]
-    "no sale" = { run = 'echo "$(grep -c invoke "$NETSPLIT_HISTORY") <b>calls"; exit 3', within = "1s" }"#;
+    "no sale" = { run = 'grep -o invoke "$NETSPLIT_HISTORY" | sed "s/^/<b>/"; exit 3', within = "1s" }"#;
     let project = project("none", rules);
     let output = run(&project, 1, "--nemesis none --no-shrink");
-    let invocation_count = project.read("runs/latest/history.jsonl").matches("invoke").count();
-    assert!(
-        output.contains(&format!("status 3. Its last line of output was `{invocation_count} <b>calls`")),
-        "{output}"
-    );
-    assert!(!project.read("runs/latest/report.html").contains("<b>calls"));
+    assert!(output.contains("status 3. Its last line of output was `<b>invoke`"), "{output}");
+    assert!(!project.read("runs/latest/report.html").contains("<b>invoke"));
 }
 
 #[test]
