@@ -14,11 +14,13 @@ impl ClusterView<'_> {
             return crate::application::actions::clients_and_rate(self, seed);
         }
         let defaults = (default_clients, self.rate.unwrap_or(default_rate));
-        if seed == 0 {
+        let (clients, rate) = if seed == 0 {
             defaults
         } else {
             load::random_clients_and_rate(&mut labeled_rng(seed, "clients and rate"), defaults.1)
-        }
+        };
+        let test_commands = self.application.test_commands.as_ref().filter(|_| self.workloads().len() == 1);
+        (clients, test_commands.map_or(rate, |tests| rate.min(tests.max_rate)))
     }
 
     /// Returns the key distribution for a seed and the function that generates operations on those keys. Returns `None`

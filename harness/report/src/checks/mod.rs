@@ -66,6 +66,7 @@ impl<'a> FailedCheck<'a> {
         let Some((kind, _, check)) = checks.find(|(kind, name, _)| is_this_check(*kind, *name)) else {
             return match self.record.kind {
                 CheckKind::Unreachable => format!("{subject} is never reached."),
+                _ if !self.record.is_assertion => "Every test command exits with status 0.".to_owned(),
                 _ => format!("{subject} is true whenever a program reaches it."),
             };
         };

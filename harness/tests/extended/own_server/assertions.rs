@@ -41,9 +41,10 @@ fn with_template(commands: &[(&str, &str)], table: &str) -> Project {
 #[test]
 fn a_failed_assertion_survives_a_power_loss() {
     let script = "sleep 3.5; report always 'balance is not negative' '\"condition\": false'";
-    let project = with_registers(script, "assertions = true").with_fault("at = '600ms'\nfor = '2s'\npower-loss = 'n1'");
+    let project =
+        with_registers(script, "assertions = true").with_fault("at = '3600ms'\nfor = '2s'\npower-loss = 'n1'");
     let run = project.run(1);
-    run.assert_output_contains("bank/always/balance-is-not-negative");
+    run.assert_output_contains("the always checker found an anomaly: balance-is-not-negative");
     let report = project.read("runs/latest/report.html");
     assert!(report.contains("bank.py:12") && report.contains("At 3.5"), "{}", run.output);
     run_expecting_exit(1, &mut project.netsplit("replay runs/latest"));
@@ -109,7 +110,7 @@ fn an_eventually_command_kills_the_drivers_and_its_exit_status_is_checked() {
     let commands = [("parallel_driver_a", "sleep 1000"), ("eventually_b", "echo 'still 3 replicas behind'; exit 4")];
     let project = with_template(&commands, "");
     let run = project.run(1);
-    run.assert_output_contains("bank/eventually/eventually-b-succeeds");
+    run.assert_output_contains("the eventually checker found an anomaly: eventually-b-succeeds");
     assert!(run.count_events("info", "parallel_driver_a") > 1);
     assert!(project.read("runs/latest/report.html").contains("still 3 replicas behind"));
 }
@@ -117,7 +118,7 @@ fn an_eventually_command_kills_the_drivers_and_its_exit_status_is_checked() {
 #[test]
 fn a_command_that_dies_with_its_node_is_not_a_failure_and_prevents_a_finally_command() {
     let project = with_template(&[("parallel_driver_a", "sleep 0.7"), ("finally_b", "false")], "service = 'n'")
-        .with_fault("at = '1200ms'\nfor = '800ms'\ncrash = 'n1'");
+        .with_fault("at = '4200ms'\nfor = '800ms'\ncrash = 'n1'");
     let run = project.run(0);
     for kind in ["ok", "info", "fail"] {
         assert!(run.count_events(kind, "parallel_driver_a") > 0, "{kind}");

@@ -39,6 +39,8 @@ fn parser_keys() -> BTreeSet<String> {
         }
         keys.insert(path);
     }
+    // netsplit fills in this key, and rejects it in a config file.
+    keys.remove("test_commands.found");
     keys
 }
 

@@ -187,7 +187,7 @@ impl Client for TestClient {
             self.last_node = Some(node.unwrap_or(COMMAND_HOST).into());
             match self.run.run(command, node, self.run.time_left(command)).await {
                 Ok(output) if output.is_success() => Ok(Value::Nil),
-                // The output is left out, because the history is part of the digest and output often contains paths.
+                // The output is omitted, because the history is part of the digest and output often contains paths.
                 Ok(output) => Err(CallError::Lost(format!("exit status {}", output.status))),
                 Err(ExecError::TimedOut { .. }) => Err(CallError::Lost("killed at the end of the run".into())),
                 Err(error) if error.may_have_run() => Err(CallError::Lost(error.to_string())),

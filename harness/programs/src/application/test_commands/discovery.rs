@@ -193,6 +193,6 @@ fn read_interpreter(path: &Path) -> io::Result<Option<Vec<String>>> {
     let text = String::from_utf8_lossy(&first_bytes);
     let line = text.strip_prefix("#!").and_then(|rest| rest.lines().next()).map(str::trim);
     // As in Linux, everything after the interpreter is one argument.
-    let to_words = |line: &str| line.splitn(2, [' ', '\t']).map(|word| word.trim().to_owned()).collect();
-    Ok(line.filter(|line| !line.is_empty()).map(to_words))
+    let split_line = |line: &str| line.splitn(2, [' ', '\t']).map(|word| word.trim().to_owned()).collect();
+    Ok(line.filter(|line| !line.is_empty()).map(split_line))
 }
