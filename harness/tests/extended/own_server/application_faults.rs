@@ -132,6 +132,7 @@ fn only_a_program_that_caches_an_address_loses_a_moved_node() {
     let project = relay_project("plain", "").with_fault(fault);
     project.run(0);
     assert_in_order(&project.read("runs/latest/log.txt"), &["the new address is 10.128.0.1", "back started"]);
-    let log = log_of_run(relay_project("cache", ""), "50ms", "stop = 'back1'\nnew_address = true", 3);
+    let project = relay_project("cache", "recovery.max_wait = '2s'");
+    let log = log_of_run(project, "50ms", "stop = 'back1'\nnew_address = true", 3);
     assert_in_order(&log, &["is an old address of back1"]);
 }
