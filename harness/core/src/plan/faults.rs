@@ -59,7 +59,8 @@ impl GeneratedFaults {
         let nemeses: Vec<(&Nemesis, u32)> =
             requested_nemeses.iter().map(with_default_rate).chain(swarm.iter().map(member)).collect();
         let timeouts = registry.deployment().server().map(Server::timeouts);
-        let lead_in = lead_in(registry).min(config.time_limit * 3 / 4);
+        let min_fault_time = Config::default().time_limit.min(config.time_limit / 4);
+        let lead_in = lead_in(registry).min(config.time_limit.saturating_sub(min_fault_time));
         let phase_length = config.time_limit.saturating_sub(lead_in);
         let mut schedule = generate_schedule(seed, &nemeses, cluster, phase_length, timeouts.as_deref());
         if let Some(programs) = registry.cluster().filter(|_| timeouts.is_some()) {
@@ -107,7 +108,7 @@ impl GeneratedFaults {
 /// earlier fault could not destroy anything that must survive.
 pub(super) fn lead_in(registry: &Registry) -> Duration {
     let max_loss = registry.cluster().and_then(|cluster| cluster.application.recovery.as_ref()?.max_data_loss);
-    max_loss.map_or(Duration::ZERO, |max_loss| max_loss + DURABLE_WRITES_TIME)
+    max_loss.map_or(Duration::ZERO, |max_loss| max_loss + DURABLE_WRITES_TIME.max(max_loss / 3))
 }
 
 /// Selects the nemeses of a swarm from the families of one of the system's claims, or from all families if
