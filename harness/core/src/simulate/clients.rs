@@ -224,7 +224,9 @@ impl ClientTask {
             while self.client.can_send(&node, op)
                 && let Err(reason) = self.invoke(&node, op).await
             {
-                if Instant::now() + RETRY_DELAY >= recovery_deadline && (is_retry || self.tracker.is_stuck(&node)) {
+                let is_overdue = Instant::now() + RETRY_DELAY >= recovery_deadline
+                    || recovery::is_crash_looping(plan, &self.history_writer);
+                if is_overdue && (is_retry || self.tracker.is_stuck(&node)) {
                     self.tracker.record_abandoned_read(&node, reason);
                     break;
                 }

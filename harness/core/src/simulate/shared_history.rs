@@ -11,6 +11,9 @@ use netsplit_runtime::net::message_log;
 use crate::recording::Exit;
 use crate::recording::recovery::{RECOVERY_ACTOR, RecoveryEvent};
 
+/// The name of the event that records a process's own exit.
+const EXIT_EVENT: &str = "exit";
+
 /// A shared handle for appending to a run's history.
 #[derive(Clone, Default)]
 pub(crate) struct SharedHistory(Arc<Mutex<History>>);
@@ -72,9 +75,15 @@ impl SharedHistory {
             "supervisor",
             time,
             Some(&exit.host),
-            "exit".into(),
+            EXIT_EVENT.into(),
             format!("{}: {}", exit.host, exit.reason),
         );
+    }
+
+    /// Returns the number of processes that have exited on their own since `time`.
+    pub(crate) fn exit_count_since(&self, time: Duration) -> usize {
+        let is_exit = |event: &&Event| matches!(event.process, Actor::Other(_)) && *event.f == *EXIT_EVENT;
+        self.with_events(|events| events.iter().rev().take_while(|event| event.time >= time).filter(is_exit).count())
     }
 
     /// Records an observation of the recovery checks at the current time.

@@ -43,7 +43,9 @@ pub fn observe_application(cluster: &ProgramCluster) -> Option<ProgramCluster> {
     let mut timeouts = most_frequent_timers(&timers);
     timeouts.sort_unstable();
     observed_cluster.timeouts.get_or_insert_with(|| timeouts.into_iter().map(Timeout).collect());
-    observed_cluster.application.topology = Some(Topology { links, calls });
+    let mut extensions = recording.files_read.iter().filter_map(|path| path.extension());
+    let runs_python = extensions.any(|extension| extension == "py" || extension == "pyc");
+    observed_cluster.application.topology = Some(Topology { links, calls, runs_python });
     // A run that could not start has no recording.
     if !recording.files_read.is_empty() {
         observation_cache::store(cluster, &observed_cluster, &recording.files_read);

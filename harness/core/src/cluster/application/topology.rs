@@ -17,6 +17,9 @@ pub struct Topology {
     pub links: Vec<ServiceLink>,
     /// The kinds of calls on the links whose protocol netsplit decodes.
     pub calls: Vec<ObservedCall>,
+    /// Whether a service runs Python code.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub runs_python: bool,
 }
 
 /// A service that opens connections to another service.

@@ -20,7 +20,7 @@ mod timeline;
 use std::time::Duration;
 
 use netsplit_nemesis::interleave::INTERLEAVE;
-use netsplit_nemesis::{Cluster, Phase, Schedule, Step};
+use netsplit_nemesis::{Cluster, Fault, Phase, Schedule, Step, Target};
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::System;
 
@@ -115,8 +115,26 @@ impl SeedScenario {
             }
             _ => steps.iter().map(fit_step).collect(),
         };
+        if let Some(config) = registry.cluster() {
+            keep_bytecode_caches_whole(&mut schedule, config);
+        }
         schedule.retain(|step| registry.systems().iter().all(|system| is_tolerated(system, step.fault.family())));
         schedule
+    }
+}
+
+/// Removes the torn writes from power losses that may hit a Python program. Python does not sync its bytecode cache and
+/// refuses to start from a truncated cache file, which the application cannot prevent.
+fn keep_bytecode_caches_whole(schedule: &mut Schedule, config: &ProgramCluster) {
+    let runs_python = config.application.topology.as_ref().is_some_and(|topology| topology.runs_python);
+    let is_server = |host: &Target| config.find_service(&host.to_string()).is_some_and(|info| info.is_dependency);
+    for step in schedule {
+        if let Fault::PowerLoss { hosts, torn_permille } = &mut step.fault
+            && runs_python
+            && !hosts.iter().all(is_server)
+        {
+            *torn_permille = 0;
+        }
     }
 }
 

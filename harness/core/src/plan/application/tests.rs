@@ -1,6 +1,5 @@
 //! Tests the scenarios of an application with an API, a worker, a database, a queue and a payment provider.
 
-use netsplit_nemesis::Fault;
 use serde_json::json;
 
 use super::*;

@@ -25,7 +25,7 @@ use crate::judge::recovery::attempts::{find_attempts, last_attempts};
 use crate::judge::recovery::backlog::{Backlog, is_behind};
 use crate::judge::run_checkers;
 use crate::plan::case::Case;
-use crate::plan::to_millis;
+use crate::plan::{Plan, to_millis};
 use crate::recording::recovery::RecoveryEvent;
 use crate::untrusted::sanitize;
 
@@ -45,6 +45,14 @@ const MIN_SKIPPED_OPERATIONS: usize = 10_000;
 
 /// The maximum length of a probe's error in the history, in characters.
 const MAX_ERROR_CHARS: usize = 300;
+
+/// The number of exits after the load at which netsplit stops waiting. Each restart can cost seconds of CPU time.
+const MAX_EXITS: usize = 15;
+
+/// Returns whether the plan uses the recovery checks and a program keeps exiting, so that waiting is not cheap.
+pub(super) fn is_crash_looping(plan: &Plan, history: &SharedHistory) -> bool {
+    plan.recovery_settings().is_some() && history.exit_count_since(Duration::from_millis(plan.length_ms)) >= MAX_EXITS
+}
 
 /// Returns whether the checkers allow reads to miss acknowledged writes for a while.
 fn may_lag(case: &Case) -> bool {
@@ -143,7 +151,9 @@ impl RecoveryPhase<'_> {
         let (load_end, stall_timeout) = (self.load_end(), self.settings.stall_timeout());
         let latest_deadline = load_end + self.settings.late_work_timeout();
         let is_default_wait = self.settings.max_wait.is_none();
-        if backlog.is_stalled(self.healed_at()) {
+        if is_crash_looping(self.case, &self.history) {
+            load_end
+        } else if backlog.is_stalled(self.healed_at()) {
             latest_deadline.min(last_progress + stall_timeout)
         } else if is_default_wait && (backlog.accepted == 0 || wakeups > MAX_WAKEUPS) {
             load_end + stall_timeout
@@ -192,7 +202,7 @@ impl RecoveryPhase<'_> {
                 if self.send_probe(&attempt.node, op).await {
                     continue;
                 }
-                if now() >= deadline && round > 0 {
+                if round > 0 && (now() >= deadline || is_crash_looping(self.case, &self.history)) {
                     return false;
                 }
                 failing.push(attempt);
