@@ -82,7 +82,8 @@ pub struct Outcome {
     pub cut_short: Vec<String>,
     /// The names of the `sometimes` checks and assertions that were true in no run. A single shard has none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) never_observed: Vec<String>,
+    #[doc(hidden)]
+    pub never_observed: Vec<String>,
 }
 
 /// The results for one cell of a campaign.

@@ -122,7 +122,8 @@ pub struct RunSummary {
     pub again: Option<String>,
     /// Whether the run reached each condition that must be true at least once in the campaign.
     #[serde(default, skip_serializing_if = "Goals::is_empty")]
-    pub(crate) sometimes: Goals,
+    #[doc(hidden)]
+    pub sometimes: Goals,
 }
 
 /// A finding of a single run. The enclosing record names the system.
