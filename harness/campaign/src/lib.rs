@@ -59,6 +59,7 @@ pub mod protocol;
 pub mod record;
 pub mod run;
 pub mod scenarios;
+mod seed_load;
 pub mod serve;
 pub mod shard;
 pub mod spec;

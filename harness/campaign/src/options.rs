@@ -45,7 +45,7 @@ pub struct CampaignOptions {
     pub workloads: Vec<String>,
     /// Faults to inject, such as `partition+crash,swarm`. Each comma-separated entry is tested separately. Use `+` to
     /// inject several faults in the same run [default: `swarm` (a random mix of faults), plus a few specific faults
-    /// that depend on the system]
+    /// that depend on the system; for an application, `application`]
     #[arg(long, value_delimiter = ',')]
     pub nemeses: Vec<String>,
     /// Also inject faults that the system does not claim to tolerate
@@ -65,14 +65,16 @@ pub struct CampaignOptions {
     /// Number of nodes [default: 5, or the number in the config file]
     #[arg(long)]
     pub nodes: Option<usize>,
-    /// Number of clients [default: 10]
+    /// Number of clients [default: 10; for an application, the default depends on the seed]
     #[arg(long)]
     pub clients: Option<usize>,
-    /// How long clients send requests in each run, in simulated time [default: 15s]
+    /// How long clients send requests in each run, in simulated time [default: 15s; for an application, the default
+    /// depends on the seed]
     #[arg(long = "duration", alias = "time-limit", value_name = "DURATION", value_parser = real_duration::parse)]
     #[serde(rename = "duration", alias = "time-limit", deserialize_with = "deserialize_duration")]
     pub time_limit: Option<Duration>,
-    /// Total operations per simulated second, across all clients [default: 70]
+    /// Total operations per simulated second, across all clients [default: 70; for an application, the default depends
+    /// on the seed]
     #[arg(long)]
     pub rate: Option<u32>,
     /// Wall-clock time limit for one run. A run that takes longer is killed and reported as a hang [default: 60s, or 5m

@@ -1,14 +1,13 @@
 //! A campaign's full configuration with all defaults applied, as stored in `campaign.json`.
 
 use std::fmt;
-use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use super::options::{CampaignOptions, Seeds};
 use super::scenarios::ScenarioSelection;
 use super::shard::Shard;
-use super::{CampaignError, canary};
+use super::{CampaignError, canary, seed_load};
 #[doc(hidden)]
 pub use crate::cell::RunSize as Size;
 pub use crate::cell::{Cell, RunParams, RunSize};
@@ -50,7 +49,8 @@ pub struct Spec {
     /// The cluster configuration, if the campaign tests real programs. The cluster is then the campaign's only system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster: Option<ProgramCluster>,
-    /// The size of each run.
+    /// The size of each run. For an application, a client count, length or rate of 0 means that the value depends on
+    /// the seed. [`Spec::run_params`] returns the actual values.
     pub size: RunSize,
     /// The first seed to run.
     pub first_seed: u64,
@@ -93,9 +93,13 @@ impl Spec {
         // Runs of real programs are much slower, so they get a longer timeout and fewer shrink candidates.
         let (default_timeout_secs, default_candidates) =
             if registry.deployment().settings().has_expensive_runs { (300, 200) } else { (60, 2000) };
-        // The faults of an application must outlast its timeouts, so its runs cannot be shortened.
-        let default_secs = if crate::plan::default_mix::uses_application_faults(registry) { 30 } else { 15 };
-        let run_duration = options.time_limit.unwrap_or(Duration::from_secs(default_secs));
+        let length_ms = options.time_limit.map(|duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX));
+        let depends_on_seed = registry.cluster().is_some_and(seed_load::applies_to);
+        if depends_on_seed && (options.clients == Some(0) || length_ms == Some(0) || options.rate == Some(0)) {
+            return Err(config_error(&"the number of clients, the duration and the rate must be greater than 0"));
+        }
+        let (default_clients, default_length_ms, default_rate) =
+            if depends_on_seed { (0, 0, 0) } else { (10, 15_000, 70) };
         let spec = Spec {
             what: FILE_TYPE.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),
@@ -104,9 +108,9 @@ impl Spec {
             cluster: registry.cluster().cloned(),
             size: RunSize {
                 nodes: options.nodes.unwrap_or_else(|| Config::default_nodes(registry)),
-                clients: options.clients.unwrap_or(10),
-                length_ms: u64::try_from(run_duration.as_millis()).unwrap_or(u64::MAX),
-                rate: options.rate.unwrap_or(70),
+                clients: options.clients.unwrap_or(default_clients),
+                length_ms: length_ms.unwrap_or(default_length_ms),
+                rate: options.rate.unwrap_or(default_rate),
                 beyond: options.beyond,
                 ..RunSize::default()
             },
@@ -149,7 +153,9 @@ impl Spec {
 
     /// Returns the parameters for running `cell` with `seed`.
     pub fn run_params(&self, cell: &Cell, seed: u64) -> RunParams {
-        RunParams { cell: cell.clone(), size: self.size, seed, cluster: self.cluster.clone() }
+        let application = self.cluster.as_ref().filter(|cluster| seed_load::applies_to(cluster));
+        let size = application.map_or(self.size, |cluster| seed_load::resolve(self.size, cluster, &cell.nemesis, seed));
+        RunParams { cell: cell.clone(), size, seed, cluster: self.cluster.clone() }
     }
 
     /// Formats the seed range as `0..50`, or as `0..` if it is unbounded.

@@ -1,0 +1,98 @@
+//! Gives each seed of an application's campaign the clients, the rate and the duration that `netsplit run` uses.
+//!
+//! The campaign stores 0 for each value that the user did not set. A plan never accepts 0, so the marker cannot be
+//! confused with a value in an older `campaign.json`.
+
+use crate::cell::RunSize;
+use crate::cluster::ProgramCluster;
+use crate::plan::{Config, default_mix};
+use crate::registry::Registry;
+
+/// Returns whether the default load and duration of a campaign for `cluster` depend on the seed.
+pub(crate) fn applies_to(cluster: &ProgramCluster) -> bool {
+    !cluster.application.actions.is_empty() || cluster.application.recovery.is_some()
+}
+
+/// Replaces each 0 in `size` with the default value for `seed`. The names in `nemeses` are separated by commas.
+pub(crate) fn resolve(size: RunSize, cluster: &ProgramCluster, nemeses: &str, seed: u64) -> RunSize {
+    let registry = Registry::builtin().with_cluster(cluster);
+    let load = Config::default().with_default_load(seed, &registry);
+    let length = default_mix::default_duration(&registry, cluster.system(), seed, nemeses);
+    RunSize {
+        clients: if size.clients == 0 { load.clients } else { size.clients },
+        length_ms: if size.length_ms == 0 { RunSize::with_length(length).length_ms } else { size.length_ms },
+        rate: if size.rate == 0 { load.rate } else { size.rate },
+        ..size
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::cluster::application::topology::Topology;
+    use crate::options::CampaignOptions;
+    use crate::plan::case::Case;
+    use crate::shard::Shard;
+    use crate::spec::Spec;
+
+    const CONFIG: &str = "command = ['sh']\nnodes = 1\nport = 8000\n[actions.buy]\npost = '/orders'\n";
+
+    fn application_registry() -> Registry {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("netsplit.toml");
+        std::fs::write(&path, CONFIG).unwrap();
+        let mut cluster = netsplit_programs::cluster::read(&path).unwrap();
+        cluster.application.topology = Some(Topology::default());
+        Registry::builtin().with_cluster(&cluster)
+    }
+
+    fn build_spec(options: CampaignOptions, registry: &Registry) -> Spec {
+        Spec::from_options(options, Shard::default(), registry).unwrap().0
+    }
+
+    #[test]
+    fn an_application_gets_the_same_plans_as_in_a_single_run() {
+        let registry = application_registry();
+        let (spec, system) = (build_spec(CampaignOptions::default(), &registry), registry.systems()[0]);
+        for seed in 0..12 {
+            let (workload, nemesis) = default_mix::choose_workload_and_nemeses(&registry, system, seed, (None, None));
+            let config = Config {
+                system: system.name.into(),
+                nodes: Config::default_nodes(&registry),
+                time_limit: default_mix::default_duration(&registry, system, seed, &nemesis),
+                workload,
+                nemesis,
+                ..Config::default().with_default_load(seed, &registry)
+            };
+            let case = spec.run_params(&spec.cells[0], seed).generate_case(&registry).unwrap();
+            assert_eq!(case.plan, Case::generate(seed, &config, &registry).unwrap().plan, "seed {seed}");
+        }
+    }
+
+    #[test]
+    fn explicit_values_apply_to_every_seed() {
+        let time_limit = Some(Duration::from_secs(40));
+        let options = CampaignOptions { clients: Some(3), rate: Some(2), time_limit, ..CampaignOptions::default() };
+        let spec = build_spec(options, &application_registry());
+        for seed in 0..4 {
+            let size = spec.run_params(&spec.cells[0], seed).size;
+            assert_eq!((size.clients, size.length_ms, size.rate), (3, 40_000, 2));
+        }
+    }
+
+    #[test]
+    fn an_explicit_rate_of_zero_is_rejected() {
+        let options = CampaignOptions { rate: Some(0), ..CampaignOptions::default() };
+        let error = Spec::from_options(options, Shard::default(), &application_registry()).unwrap_err();
+        assert!(error.to_string().contains("greater than 0"), "{error}");
+    }
+
+    #[test]
+    fn other_systems_keep_a_fixed_size() {
+        let options = CampaignOptions { systems: vec!["redis".into()], ..CampaignOptions::default() };
+        let size = build_spec(options, &Registry::builtin()).size;
+        assert_eq!((size.clients, size.length_ms, size.rate), (10, 15_000, 70));
+    }
+}
