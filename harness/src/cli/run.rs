@@ -33,6 +33,8 @@ use crate::report::formatting::format_duration;
 use crate::simulate::{ProgramError, SimulationError, UnfinishedRun, redis_server, require_engine};
 use crate::untrusted::{escape_for_terminal, sanitize};
 use netsplit_campaign::jobs::Jobs;
+use netsplit_checker::{History, Kind};
+use netsplit_core::cluster::application::action_record::is_response;
 use netsplit_core::deployment::Server;
 
 const EXAMPLES: &str = "\
@@ -94,6 +96,8 @@ pub(super) struct FinishedRun {
     coverage: Coverage,
     /// The conditions that must be true in at least one run of the batch.
     goals: Goals,
+    /// The number of actions that the application refused.
+    refusal_count: u64,
     /// Lines that describe the client load of this seed.
     load_description: Vec<String>,
     /// A line that states how long the `eventually` checks took to hold.
@@ -314,9 +318,36 @@ fn run_seed(
         (source.describe_load(&trial.case), trial.case.clone(), trial.results.clone());
     let recovery_time = netsplit_core::judge::recovery::describe_recovery_time(&case, &trial.recording, &results);
     let goals = Goals::from_run(&trial.recording);
+    let refusal_count = if case.runs_actions() { count_refusals(&trial.recording.history) } else { 0 };
     let convergence = describe::convergence(trial.recording.checks(), !case.schedule.is_empty());
     let trial = Some(trial).filter(|trial| !trial.signatures().is_empty());
-    Ok(FinishedRun { case, results, dir, coverage, goals, load_description, convergence, recovery_time, hint, trial })
+    Ok(FinishedRun {
+        case,
+        results,
+        dir,
+        coverage,
+        goals,
+        refusal_count,
+        load_description,
+        convergence,
+        recovery_time,
+        hint,
+        trial,
+    })
+}
+
+/// Counts the actions that failed because the application refused them.
+fn count_refusals(history: &History) -> u64 {
+    history.events.iter().filter(|event| matches!(event.kind, Kind::Fail | Kind::Info) && is_response(event)).count()
+        as u64
+}
+
+/// Formats the share of refused actions, such as `, 87.7% refused`. Returns an empty string if there are no refusals.
+fn format_refusals(refusal_count: u64, operation_count: u64) -> String {
+    match (refusal_count * 1000).checked_div(operation_count) {
+        Some(permille) if refusal_count > 0 => format!(", {}.{}% refused", permille / 10, permille % 10),
+        _ => String::new(),
+    }
 }
 
 /// Saves the log of a run that did not finish to its directory, and returns the corresponding error.
@@ -386,8 +417,9 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
         total => format!("{effective_fault_count} of {total} faults took effect"),
     };
     let availability_permille = overall_stats.availability_permille.unwrap_or(0);
+    let refusals = format_refusals(run.refusal_count, total_operations(overall_stats));
     let mut lines = vec![format!(
-        "{} operations, {}.{}% succeeded, {fault_summary}, {:.1} s simulated",
+        "{} operations, {}.{}% succeeded{refusals}, {fault_summary}, {:.1} s simulated",
         total_operations(overall_stats),
         availability_permille / 10,
         availability_permille % 10,
