@@ -51,7 +51,7 @@ impl fmt::Display for Diagnostic {
 impl std::error::Error for Diagnostic {}
 
 /// Returns ` (did you mean ...?)` if one of `candidates` is similar to `name`, and an empty string otherwise.
-pub(crate) fn did_you_mean<'a>(name: &str, candidates: &mut dyn Iterator<Item = &'a str>) -> String {
+pub(crate) fn did_you_mean(name: &str, candidates: &mut dyn Iterator<Item = &str>) -> String {
     const MAX_NAME_BYTES: usize = 100;
     candidates
         .filter(|candidate| candidate.len().max(name.len()) <= MAX_NAME_BYTES)

@@ -16,7 +16,7 @@ pub fn split_command(text: &str) -> Option<(Vec<String>, &str)> {
     while let Some((offset, character)) = chars.next() {
         match (quote, character) {
             (None | Some('"' | '`'), '\\') => word.get_or_insert_default().push(chars.next()?.1),
-            (Some('`'), '`') | (None, '`') => {
+            (Some('`') | None, '`') => {
                 quote = quote.xor(Some('`'));
                 word.get_or_insert_default().push('`');
             }

@@ -213,7 +213,7 @@ impl Service {
         for item in service.get_list("volumes_from")? {
             match item.text()?.split(':').next().unwrap_or_default() {
                 "container" => {
-                    self.unused.push(UnusedSetting { name: "volumes_from".into(), location: item.location() })
+                    self.unused.push(UnusedSetting { name: "volumes_from".into(), location: item.location() });
                 }
                 name => {
                     self.volumes_from.push(name.to_owned());

@@ -39,6 +39,8 @@
 //! `netsplit` links all three crates, and `netsplit-testing` links the first two. Rust links a dependency only if the
 //! code names it, so a crate that needs only the registration has a line such as `use netsplit_report as _;`.
 
+#![expect(clippy::unnested_or_patterns, reason = "macros for groups of faults expand to or-patterns")]
+
 pub mod builtin;
 pub mod capsule;
 pub mod cluster;

@@ -26,6 +26,8 @@
 //! Rendering is deterministic: the same run always produces the same bytes. All data from a history is untrusted and
 //! must be escaped. `maud` escapes HTML and SVG, while [`markdown`] and [`terminal`] do their own escaping.
 
+#![expect(clippy::unnested_or_patterns, reason = "macros for groups of faults expand to or-patterns")]
+
 pub mod layout;
 
 mod anomaly;
@@ -91,7 +93,7 @@ use netsplit_core::capsule::Reports;
 pub use netsplit_core::pipeline::Frequency;
 use netsplit_core::pipeline::{ReportRenderer, ReportRequest, Trial};
 #[cfg(test)]
-use netsplit_core::{capsule, pipeline, shrink};
+use netsplit_core::{capsule, pipeline};
 use netsplit_core::{cluster, deployment, judge, plan, recording, registry, rerun_command, simulate, untrusted};
 
 use crate::judge::Results;

@@ -101,7 +101,7 @@ fn print_services(project: &ComposeServices, original: &ComposeServices) {
         match (project.programs.get(name), images::describe_installed(image)) {
             (Some(program), _) => print_info(&format!("service {name}: {}", describe_program(program))),
             (None, Ok(server)) => {
-                print_info(&format!("service {name}: {} instead of {image}", server.unwrap_or_default()))
+                print_info(&format!("service {name}: {} instead of {image}", server.unwrap_or_default()));
             }
             (None, Err(error)) => steps.push(format!("service `{name}`: {error}")),
         }

@@ -43,9 +43,9 @@ impl<'a> Copy<'a> {
         sources.retain(|source| !source.starts_with("<<"));
         let mut documents = Vec::new();
         for heredoc in &instruction.heredocs {
-            let content = &heredoc.content;
-            let content = if heredoc.expands_variables { scope.expand_heredoc(content)? } else { content.clone() };
-            documents.push((heredoc.name.as_str(), content));
+            let text = &heredoc.content;
+            let text = if heredoc.expands_variables { scope.expand_heredoc(text)? } else { text.clone() };
+            documents.push((heredoc.name.as_str(), text));
         }
         let sources = sources.iter().map(|source| scope.expand(source)).collect::<Result<_, _>>()?;
         Ok(Copy { instruction, context, sources, documents, destination: scope.expand(&destination)? })

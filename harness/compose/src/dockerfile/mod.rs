@@ -187,7 +187,7 @@ impl Evaluator<'_> {
                 image.command = image.command.take().filter(|_| image.has_own_command);
             }
             "SHELL" => {
-                image.shell = Some(serde_json::from_str(arguments).map_err(|_| "write the shell as a JSON list")?)
+                image.shell = Some(serde_json::from_str(arguments).map_err(|_| "write the shell as a JSON list")?);
             }
             "EXPOSE" => {
                 for word in scope.expand(arguments)?.split_whitespace() {

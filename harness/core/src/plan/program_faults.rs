@@ -100,17 +100,17 @@ fn call_faults(
     tolerates_crashes: bool,
 ) -> Vec<(Fault, u64)> {
     // The replicas of a service make the same calls.
-    let mut intervals_ms: BTreeMap<(CallKind, &str, &str, &str), u64> = BTreeMap::new();
+    let mut shortest_intervals: BTreeMap<(CallKind, &str, &str, &str), u64> = BTreeMap::new();
     for call in calls {
         if let (Some(caller), Some(server)) =
             (cluster.service_name_of(&call.caller), cluster.service_name_of(&call.server))
         {
-            let interval_ms = intervals_ms.entry((call.kind, caller, server, &call.request)).or_insert(u64::MAX);
+            let interval_ms = shortest_intervals.entry((call.kind, caller, server, &call.request)).or_insert(u64::MAX);
             *interval_ms = call.interval_ms.min(*interval_ms);
         }
     }
     let mut faults = Vec::new();
-    for ((kind, caller, server, request), interval_ms) in intervals_ms {
+    for ((kind, caller, server, request), interval_ms) in shortest_intervals {
         let (callers, to) = (cluster.service_nodes(caller, nodes), cluster.service_nodes(server, nodes));
         let mut protected_nodes =
             cluster.application.never_crash.iter().flat_map(|name| cluster.service_nodes(name, nodes));

@@ -158,6 +158,7 @@ fn parse_object(bytes: &[u8]) -> Option<SdkRecord> {
             Some(SdkRecord::SetupComplete)
         }
         Ok(_) => {
+            #[expect(clippy::zero_sized_map_values, reason = "a JSON object can only be deserialized as a map")]
             let keys: BTreeMap<String, IgnoredAny> = serde_json::from_str(&text).unwrap_or_default();
             let is_internal = keys.contains_key("antithesis_sdk") || keys.contains_key("antithesis_guidance");
             (!is_internal).then(|| SdkRecord::Event(text.into_owned()))

@@ -60,7 +60,7 @@ impl<'a> FailedCheck<'a> {
     pub(crate) fn expected_line(self, context: &ReportContext<'_>) -> String {
         let subject = formatting::capitalize(&describe::subject(self.record));
         let application = context.case.plan.cluster.as_ref().map(|cluster| &cluster.application);
-        let mut checks = application.into_iter().flat_map(|application| application.checks());
+        let mut checks = application.into_iter().flat_map(netsplit_core::cluster::application::Application::checks);
         let is_this_check =
             |kind, name| !self.record.is_assertion && (kind, name) == (self.record.kind, &*self.record.name);
         let Some((kind, _, check)) = checks.find(|(kind, name, _)| is_this_check(*kind, *name)) else {

@@ -170,7 +170,7 @@ pub struct DatabaseAccess {
 pub enum DatabaseProtocol {
     /// The protocol of PostgreSQL.
     Postgres,
-    /// The protocol of MySQL and MariaDB.
+    /// The protocol of MySQL and compatible servers.
     Mysql,
     /// The protocol of Redis and Valkey.
     Redis,

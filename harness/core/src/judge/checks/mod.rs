@@ -46,7 +46,7 @@ pub fn anomaly_name(check_name: &str) -> String {
     if name.is_empty() || name.len() > MAX_ANOMALY_CHARS || check_name.contains(is_dropped) {
         name.truncate(MAX_ANOMALY_CHARS);
         let hash = format!("{:x}", Sha256::digest(check_name));
-        name = format!("{}-{}", name.trim_end_matches('-'), &hash[..8]).trim_start_matches('-').to_owned();
+        name = format!("{}-{}", name.trim_end_matches('-'), &hash[..8]).trim_start_matches('-').into();
     }
     name
 }

@@ -67,10 +67,10 @@ impl Timeline {
             }
             Scenario::CrashWhileCutOff(link) => timeline.add_crash_while_cut_off(link),
             Scenario::Resets(link) => timeline.add_resets(link),
-            Scenario::BlackHole((callers, callees)) => {
+            Scenario::BlackHole((callers, servers)) => {
                 timeline.add_long(Fault::BlackHole {
                     hosts: targets(callers),
-                    peers: callees.clone(),
+                    peers: servers.clone(),
                     connection: None,
                 });
             }
@@ -196,10 +196,10 @@ fn crash(nodes: &[String]) -> Fault {
     Fault::Crash { hosts: targets(nodes) }
 }
 
-fn partition((callers, callees): &Link, kind: CutKind) -> Fault {
-    Fault::Cut { kind, sides: vec![callers.clone(), callees.clone()] }
+fn partition((callers, servers): &Link, kind: CutKind) -> Fault {
+    Fault::Cut { kind, sides: vec![callers.clone(), servers.clone()] }
 }
 
-fn reset((callers, callees): &Link, connection: Option<u32>) -> Fault {
-    Fault::Reset { hosts: targets(callers), peers: callees.clone(), connection }
+fn reset((callers, servers): &Link, connection: Option<u32>) -> Fault {
+    Fault::Reset { hosts: targets(callers), peers: servers.clone(), connection }
 }

@@ -78,7 +78,9 @@ type Attempt = Result<Result<Outcome, EvaluationError>, String>;
 
 /// Evaluates the checks until all are decided, and records their results.
 pub(super) async fn run(monitors: &mut [Monitor<'_>], timeline: &Timeline<'_>) -> Result<(), String> {
-    monitors.iter().for_each(|monitor| record_check(&monitor.record));
+    for monitor in &*monitors {
+        record_check(&monitor.record);
+    }
     timeline.sleep_until(timeline.start).await;
     let (mut eventual, mut continuous): (Vec<_>, Vec<_>) =
         monitors.iter_mut().partition(|monitor| monitor.record.kind == CheckKind::Eventually);
@@ -181,7 +183,7 @@ impl<'c> Monitor<'c> {
                 Ok(Outcome::Holds) => self.count(timeline, true),
                 Ok(Outcome::FailsUnlessDisturbed(_)) if timeline.has_fault_started() => {}
                 Ok(Outcome::Fails(observation) | Outcome::FailsUnlessDisturbed(observation)) => {
-                    self.fail(timeline, *observation)
+                    self.fail(timeline, *observation);
                 }
                 Err(_) => {}
             }

@@ -71,7 +71,7 @@ impl ClusterView<'_> {
             None => Some(unknown_name_message(
                 ("action", "actions"),
                 name,
-                &Vec::from_iter(actions.keys().map(String::as_str)),
+                &actions.keys().map(String::as_str).collect::<Vec<_>>(),
             )),
             Some(_) => (!actions::has_id(self, name))
                 .then(|| format!("the action `{name}` has no ID; use {{unique}} in its request, or set its key `id`")),

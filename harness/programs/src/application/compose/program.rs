@@ -120,7 +120,7 @@ impl ProgramFinder<'_> {
         let is_found = self.resolve(&mut words.clone()).is_some();
         if INIT_PROGRAMS.contains(&file_name(&first_word)) {
             let option_count = words[1..].iter().take_while(|word| word.starts_with('-')).count();
-            words.drain(..words.iter().take(4).position(|word| word == "--").unwrap_or(option_count) + 1);
+            words.drain(..=words.iter().take(4).position(|word| word == "--").unwrap_or(option_count));
         } else if ["docker-entrypoint.sh", "docker-php-entrypoint"].contains(&file_name(&first_word)) && !is_found {
             words.remove(0);
         } else if PACKAGE_RUNNERS.contains(&file_name(&first_word))

@@ -95,7 +95,7 @@ fn scan_sql(sql: &str, dialect: Dialect) -> (SqlState, bool) {
         let mut length = character.len_utf8();
         match (state, dollar_tag) {
             (_, Some(tag)) if rest.starts_with(tag) => {
-                (state, dollar_tag, length) = (SqlState::Code, None, str::len(tag))
+                (state, dollar_tag, length) = (SqlState::Code, None, str::len(tag));
             }
             (SqlState::Code, None) if character == '$' && !is_mysql && !before.ends_with(is_word_char) => {
                 if let Some(after) = rest[1..].trim_start_matches(is_word_char).strip_prefix('$') {
@@ -151,7 +151,7 @@ pub(super) fn sql(template: &Template, values: &Values, dialect: Dialect) -> Res
             return Err(placeholder.unusable("contains `$`, which cannot be escaped inside dollar quotes"));
         }
         let follows_backslash = (output.len() - output.trim_end_matches('\\').len()) % 2 == 1;
-        output.push_str(&match (state, value) {
+        let escaped = match (state, value) {
             (SqlState::Comment(_), _) => String::new(),
             (SqlState::Quoted { has_backslash_escapes: true, .. }, _) if follows_backslash => {
                 return Err(placeholder.unusable("follows a backslash"));
@@ -167,7 +167,8 @@ pub(super) fn sql(template: &Template, values: &Values, dialect: Dialect) -> Res
                 let separator = if output.ends_with(['e', 'E', '\'']) { " " } else { "" };
                 format!("{separator}'{}'", escape_quoted(&text, '\'', dialect == Dialect::Mysql))
             }
-        });
+        };
+        output.push_str(&escaped);
     }
     Ok(output)
 }

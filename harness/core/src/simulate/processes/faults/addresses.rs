@@ -63,7 +63,7 @@ impl ProgramsState {
             return Some(Event::Dials { end, node, from, to: SocketAddrV4::new(server.address, to.port()) });
         }
         with_host(&caller.name, || {
-            tracing::warn!("{to} is an old address of {}, so the connection fails", server.name)
+            tracing::warn!("{to} is an old address of {}, so the connection fails", server.name);
         });
         self.engine.refuse(end, Refusal::Unreachable);
         None
