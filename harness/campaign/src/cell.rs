@@ -93,7 +93,11 @@ pub struct RunParams {
     /// The seed from which the plan is generated.
     pub seed: u64,
     /// The cluster configuration, if the system consists of real programs.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "ProgramCluster::deserialize_optional"
+    )]
     pub cluster: Option<ProgramCluster>,
 }
 

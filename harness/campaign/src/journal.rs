@@ -86,7 +86,7 @@ pub fn records(path: &Path) -> Result<impl Iterator<Item = Result<RunRecord, Jou
 fn parse_line(path: &Path, line: &str, line_number: u64) -> Result<RunRecord, JournalError> {
     let line_error = |reason: String| JournalError::Line(path.into(), line_number, reason);
     let record: RunRecord =
-        serde_json::from_str(line).map_err(|error| line_error(sanitize(&error.to_string(), 500)))?;
+        serde_json::from_slice(line.as_bytes()).map_err(|error| line_error(sanitize(&error.to_string(), 500)))?;
     match record.find_invalid_name() {
         Some(name) => Err(line_error(format!(
             "`{}` is not a valid name for a checker, anomaly or fault family",

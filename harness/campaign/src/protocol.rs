@@ -124,11 +124,11 @@ pub(super) fn encode_line(message: &impl Serialize) -> String {
 /// A truncated response, or a response from another version, becomes [`Reply::Failed`] so that the caller does not wait
 /// forever.
 pub(super) fn parse_reply(line: &str) -> Option<Reply> {
-    let reply = serde_json::from_str(line.trim_end().strip_prefix(LINE_PREFIX)?);
+    let reply = serde_json::from_slice(line.trim_end().strip_prefix(LINE_PREFIX)?.as_bytes());
     Some(reply.unwrap_or_else(|error| Reply::Failed(format!("cannot parse the response of a worker process: {error}"))))
 }
 
 /// Parses a request, or returns `None` if the line is not a valid request.
 pub(super) fn parse_request(line: &str) -> Option<Request> {
-    serde_json::from_str(line.trim_end().strip_prefix(LINE_PREFIX)?).ok()
+    serde_json::from_slice(line.trim_end().strip_prefix(LINE_PREFIX)?.as_bytes()).ok()
 }

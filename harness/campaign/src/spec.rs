@@ -47,7 +47,11 @@ pub struct Spec {
     /// The cells to run for every seed.
     pub cells: Vec<Cell>,
     /// The cluster configuration, if the campaign tests real programs. The cluster is then the campaign's only system.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "ProgramCluster::deserialize_optional"
+    )]
     pub cluster: Option<ProgramCluster>,
     /// The size of each run. For an application, a client count, length or rate of 0 means that the value depends on
     /// the seed. [`Spec::run_params`] returns the actual values.

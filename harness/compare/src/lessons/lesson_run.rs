@@ -66,8 +66,8 @@ impl LessonRun {
         registry: &Registry,
     ) -> Result<LessonRun, String> {
         let error_with_context = |message: String| format!("lesson {}, run {}: {message}", lesson.name, scenario.name);
-        let plan: Plan =
-            serde_json::from_str(lesson.plan_json).map_err(|error| error_with_context(error.to_string()))?;
+        let plan: Plan = serde_json::from_slice(lesson.plan_json.as_bytes())
+            .map_err(|error| error_with_context(error.to_string()))?;
         let case = Case::from_plan(apply_variation(plan, &scenario.variation), registry)
             .map_err(|error| error_with_context(error.to_string()))?;
         let Trial { case, recording, results } =

@@ -37,7 +37,7 @@ use std::num::NonZeroU16;
 use std::time::Duration;
 
 use netsplit_runtime::system::Level;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use application::Application;
 use clients::{ClientProgram, Counter, Discover, Lists, Registers, Retry, Set, Transactions};
@@ -194,6 +194,22 @@ impl ProgramCluster {
     /// Returns the maximum number of reads and writes in one operation, if the config sets it, and otherwise 1.
     pub(crate) fn max_steps_per_operation(&self) -> u64 {
         self.maelstrom.as_ref().map_or(1, |options| options.max_txn_length as u64)
+    }
+
+    /// Deserializes an optional config by way of a JSON value.
+    ///
+    /// The derived code for a config is large. This function avoids a copy of that code for each kind of deserializer.
+    #[doc(hidden)]
+    pub fn deserialize_optional<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<Option<ProgramCluster>, D::Error> {
+        let json = Option::<serde_json::Value>::deserialize(deserializer)?;
+        json.map(ProgramCluster::from_json).transpose().map_err(serde::de::Error::custom)
+    }
+
+    /// Converts a JSON value to a config, without validating the config.
+    pub(crate) fn from_json(json: serde_json::Value) -> Result<ProgramCluster, serde_json::Error> {
+        serde_json::from_value(json)
     }
 
     /// Sets the date to `date`, unless the config already has a date.

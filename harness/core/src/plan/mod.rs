@@ -185,7 +185,11 @@ pub struct Plan {
     /// The Redis implementation to use.
     pub redis: RedisKind,
     /// The real programs that the nodes run, if any.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(
+        default,
+        skip_serializing_if = "Option::is_none",
+        deserialize_with = "ProgramCluster::deserialize_optional"
+    )]
     pub cluster: Option<ProgramCluster>,
     /// The names of the nodes.
     pub nodes: Vec<String>,
