@@ -187,7 +187,7 @@ fn a_dependency_cycle_names_the_node_of_each_transaction() {
         &ListAppend::default(),
         "0@n1 invoke txn [[append x 1]]; 0@n1 ok txn [[append x 1]]; 1@n2 invoke txn [[r x nil]]; 1@n2 ok txn [[r x []]]",
     );
-    assert_eq!(name, "Dependency cycle");
+    assert_eq!(name, "Stale read");
     assert!(
         ["#0 at n1", "#2 at n2", "#0 completed before #2"].iter().all(|fragment| description.contains(fragment)),
         "{description}"

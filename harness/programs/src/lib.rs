@@ -5,11 +5,9 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`cluster`] | Parses config files, implements their clients and lists the built-in servers. |
-//! | `application` | Implements the services, actions and checks of an application. |
 //! | [`maelstrom`] | Implements the Maelstrom protocol, services and workloads. |
 //! | `deployment` | Implements [`netsplit_core::cluster::plugin`] and [`netsplit_core::deployment`]. |
 
-pub mod application;
 pub mod cluster;
 mod compat;
 mod deployment;

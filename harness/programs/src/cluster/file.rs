@@ -14,7 +14,7 @@ use super::request_config::Login;
 use super::template::{NodeContext, Template};
 use super::words::Words;
 use super::{ClusterView, ProgramCluster};
-use crate::application::compose::{self, ComposeServices, Diagnostic};
+use crate::cluster::applications::compose::{self, ComposeServices, Diagnostic};
 use crate::suggestions::{
     NameError, RENAMED_KEYS, explain_toml_error, find_equivalent, find_line_with_string, resolve_fault_alias,
     unknown_name_message,
@@ -78,7 +78,7 @@ pub fn read_with_warnings(path: &Path) -> Result<(ProgramCluster, Vec<Diagnostic
     let mut cluster =
         parse_with(&text, project.services, dir).map_err(|(line, reason)| make_error(Some(line), reason))?;
     cluster.file = Some(path.display().to_string());
-    crate::application::test_commands::discover(&mut cluster)
+    crate::cluster::applications::test_commands::discover(&mut cluster)
         .map_err(|reason| make_error(find_key_line(&text, "test_commands"), sanitize(&reason, MAX_REASON_CHARS)))?;
     let resolve_paths = |words: Words<NodeContext>| words.map(|word| resolve_relative_path(word, dir));
     cluster.command = resolve_paths(cluster.command);
@@ -131,15 +131,15 @@ fn parse_with(
         table.get_mut().remove(key);
     }
     let login = take_login(table.get_mut()).map_err(locate_error)?;
-    let mut application = crate::application::take_keys(&mut table).map_err(locate_error)?;
+    let mut application = crate::cluster::applications::take_keys(&mut table).map_err(locate_error)?;
     application.services.extend(compose_services);
-    crate::application::images::config_tables::take_services(table.get_mut(), &mut application.services, dir)
+    crate::cluster::applications::images::config_tables::take_services(table.get_mut(), &mut application.services, dir)
         .map_err(|(offset, reason)| (line_at(offset), sanitize(&reason, MAX_REASON_CHARS)))?;
-    crate::application::services::insert_defaults(&mut table, &document);
+    crate::cluster::applications::services::insert_defaults(&mut table, &document);
     let mut cluster = ProgramCluster::deserialize(Deserializer::from(table)).map_err(locate_error)?;
     cluster.application = application;
-    crate::application::actions::declare_ports(&mut cluster);
-    crate::application::services::complete(&mut cluster, &document)
+    crate::cluster::applications::actions::declare_ports(&mut cluster);
+    crate::cluster::applications::services::complete(&mut cluster, &document)
         .map_err(|(offset, reason)| (line_at(offset), sanitize(&reason, MAX_REASON_CHARS)))?;
     for family in cluster.tolerates.iter_mut().flatten() {
         *family = resolve_fault_alias(family).to_owned();
@@ -159,7 +159,7 @@ fn parse_with(
         let offset = find_key_offset(&document, &path).or_else(|| text.find(&validation_error.search_text));
         return Err((line_at(offset.unwrap_or_default()), sanitize(&validation_error.reason, MAX_REASON_CHARS)));
     }
-    crate::application::actions::apply_defaults(&mut cluster, &document);
+    crate::cluster::applications::actions::apply_defaults(&mut cluster, &document);
     ClusterView(&cluster).validate_requests().map_err(|error| {
         (
             line_at(find_key_offset(&document, &error.path).unwrap_or_default()),

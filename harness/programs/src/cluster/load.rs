@@ -11,7 +11,7 @@ impl ClusterView<'_> {
     /// Returns the number of clients and the request rate for a seed, given their default values.
     pub(crate) fn clients_and_rate(&self, seed: u64, (default_clients, default_rate): (usize, u32)) -> (usize, u32) {
         if !self.application.actions.is_empty() {
-            return crate::application::actions::clients_and_rate(self, seed);
+            return crate::cluster::applications::actions::clients_and_rate(self, seed);
         }
         let defaults = (default_clients, self.rate.unwrap_or(default_rate));
         let (clients, rate) = if seed == 0 {

@@ -31,12 +31,15 @@
 //! | `trust` | Decides which programs are allowed to run on this machine. |
 //! | `real_time` | Defines the restrictions of running without the engine. |
 //! | `system` | Describes the cluster as a system under test, including its guarantees. |
+//! | `applications` | Implements the services, actions and checks of an application. |
 //! | [`built_in`] | Defines the built-in configs for well-known servers. |
 //!
 //! A plan contains the entire config, so a capsule can be replayed without the config file.
 //!
 //! The types that a plan stores are defined in [`netsplit_core::cluster`], and this module re-exports them.
 
+#[doc(hidden)]
+pub mod applications;
 pub mod built_in;
 mod client;
 mod connections;

@@ -10,7 +10,7 @@ use netsplit_runtime::system::{BASELINE_FAULTS, Claim, System};
 
 use super::ClusterView;
 use super::template::Template;
-use crate::application::faults::implied_families;
+use crate::cluster::applications::faults::implied_families;
 use crate::maelstrom::Maelstrom;
 use crate::maelstrom::options::TOLERATED_FAMILIES;
 

@@ -33,10 +33,12 @@ impl ClusterView<'_> {
             .or_else(|| self.find_workload_error())
             .or_else(|| self.find_node_error())
             .or_else(|| self.find_test_command_error())
-            .or_else(|| crate::application::actions::find_error(self))
+            .or_else(|| crate::cluster::applications::actions::find_error(self))
             .or_else(|| self.find_env_or_path_error())
             .or_else(|| self.find_fault_family_error())
-            .or_else(|| crate::application::faults::find_error(self.0).map(|(key, reason)| new_error(&key, reason)))
+            .or_else(|| {
+                crate::cluster::applications::faults::find_error(self.0).map(|(key, reason)| new_error(&key, reason))
+            })
             .or_else(|| self.find_check_error())
             .or_else(|| self.find_fault_setting_error())
     }

@@ -10,7 +10,7 @@ use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Client, Script, Workload, WorkloadShape};
 
-use crate::application::actions::{self, ACTIONS};
+use crate::cluster::applications::actions::{self, ACTIONS};
 use crate::cluster::{ClusterView, NO_REPLAY_REASON, ProgramCluster, ProgramsNotAllowedError, RunContext};
 use netsplit_core::cluster::application::calls::ObservedCall;
 use netsplit_core::cluster::application::recovery::RecoverySettings;

@@ -52,6 +52,16 @@ fn the_first_thirty_seeds_restart_each_service_and_partition_each_link() {
     assert!(steps.iter().all(|step| !step.fault.blocks(&[], "api-1", "payments")), "the API never calls payments");
 }
 
+/// Sorts the sides of each partition, whose order has no meaning.
+fn with_sorted_sides(mut schedule: Vec<Step>) -> Vec<Step> {
+    for step in &mut schedule {
+        if let Fault::Cut { sides, .. } = &mut step.fault {
+            sides.sort();
+        }
+    }
+    schedule
+}
+
 #[test]
 fn every_scenario_is_valid_short_and_within_the_config() {
     for settings in [
@@ -62,7 +72,8 @@ fn every_scenario_is_valid_short_and_within_the_config() {
         let (graph, cluster) = shop(settings);
         for schedule in schedules(&graph) {
             assert!(schedule.len() <= 4, "{schedule:?}");
-            assert_eq!(graph.targeting.restrict(schedule.clone(), &mut labeled_rng(0, "test")), schedule);
+            let restricted = graph.targeting.restrict(schedule.clone(), &mut labeled_rng(0, "test"));
+            assert_eq!(with_sorted_sides(restricted), with_sorted_sides(schedule.clone()));
             for Step { fault, .. } in schedule {
                 assert_eq!((fault.validation_error(&cluster), fault.is_noop()), (None, false), "{fault}");
                 assert!(!fault.resolve_targets(None).contains(&"migrate".to_owned()), "{fault}");

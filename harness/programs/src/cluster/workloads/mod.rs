@@ -31,7 +31,7 @@ use super::outcome::RequestPurpose;
 use super::request::Request;
 use super::requester::Requester;
 use super::{ClusterView, ProgramCluster};
-use crate::application::test_commands;
+use crate::cluster::applications::test_commands;
 
 /// Generates both the mapping from each [`ClientWorkload`] variant to its definition and the list of all definitions,
 /// so that the two stay in sync.
@@ -177,7 +177,7 @@ impl ClusterView<'_> {
         if let Some(maelstrom) = &self.maelstrom {
             return vec![crate::maelstrom::workloads::for_kind(maelstrom.workload)];
         }
-        let actions = (!self.application.actions.is_empty()).then_some(&crate::application::actions::ACTIONS);
+        let actions = (!self.application.actions.is_empty()).then_some(&crate::cluster::applications::actions::ACTIONS);
         let test_commands = self.application.test_commands.as_ref().map(|_| &test_commands::WORKLOAD);
         let other_workloads = self.definitions().map(|definition| &definition.workload);
         actions.into_iter().chain(test_commands).chain(other_workloads).collect()

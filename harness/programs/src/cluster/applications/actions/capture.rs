@@ -4,7 +4,7 @@ use serde_json::Value as Json;
 
 use super::outcome::Reply;
 use super::random_values::select;
-use crate::application::requests::{CookieJar, Response};
+use crate::cluster::applications::requests::{CookieJar, Response};
 
 /// The marker for the captured text in a pattern.
 const VALUE_MARKER: &str = "{value}";

@@ -14,9 +14,9 @@ use serde_json::Value as Json;
 
 use super::rows::{Content, table_to_rows, to_rows};
 use super::{ErrorKind, EvaluationError};
-use crate::application::actions::{adopt_setup_login, exported_names};
-use crate::application::requests::template::TemplateParser;
-use crate::application::requests::{
+use crate::cluster::applications::actions::{adopt_setup_login, exported_names};
+use crate::cluster::applications::requests::template::TemplateParser;
+use crate::cluster::applications::requests::{
     KeyError, RequestTemplate, Response, SendError, ServiceClient, ServiceDirectory, Values, reject_unused_keys,
 };
 use crate::cluster::values::{excerpt, to_plain_text};

@@ -5,7 +5,7 @@ use netsplit_compose::{Diagnostic, Service, paths};
 use super::program::MissingProgram;
 use super::settings::Override;
 use super::{display_path, override_header};
-use crate::application::images;
+use crate::cluster::applications::images;
 
 /// Parts of the names of images for administration and monitoring. An application works without these tools.
 const TOOL_NAMES: &str = "admin backup cadvisor commander dozzle exporter flower grafana insight mongo-express pgweb \

@@ -25,8 +25,8 @@ use super::outcome::{Attempt, Effect, Handling};
 use super::random_values::select;
 use super::run_state::{RunState, Session};
 use super::step::{Step, Task};
-use crate::application::requests::{ServiceClient, Values};
 use crate::cluster::ProgramCluster;
+use crate::cluster::applications::requests::{ServiceClient, Values};
 use crate::cluster::values::{excerpt, to_plain_text};
 
 /// The delay before the first retry. It doubles with each further retry.

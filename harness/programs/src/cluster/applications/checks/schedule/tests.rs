@@ -7,7 +7,7 @@ use futures::future::LocalBoxFuture;
 use netsplit_core::cluster::application::request::Period;
 
 use super::*;
-use crate::application::checks::Evaluation;
+use crate::cluster::applications::checks::Evaluation;
 
 /// The main phase lasts from second 1 to second 10.
 const END: u64 = 10;

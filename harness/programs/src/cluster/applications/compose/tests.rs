@@ -1,5 +1,6 @@
 //! Tests the conversion of Compose projects to services.
 
+#[cfg(unix)]
 use netsplit_core::cluster::application::service::{RestartPolicy, StartCondition};
 
 use super::*;

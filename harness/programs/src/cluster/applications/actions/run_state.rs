@@ -10,8 +10,8 @@ use netsplit_core::deployment::ActionRun;
 use tokio::sync::Mutex;
 
 use super::definition::{Definition, Definitions};
-use crate::application::requests::{CookieJar, ServiceClient, Values};
 use crate::cluster::ProgramCluster;
+use crate::cluster::applications::requests::{CookieJar, ServiceClient, Values};
 
 /// The client number of the operations of `[setup]`.
 pub(super) const SETUP_CLIENT: u32 = 0;

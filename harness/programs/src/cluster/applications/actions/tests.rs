@@ -13,7 +13,7 @@ use super::capture::Capture;
 use super::outcome::{Effect, Handling, OutcomeRules, Reply};
 use super::run_state::RunState;
 use super::*;
-use crate::application::requests::{CookieJar, HttpResponse, Response, Table, Values};
+use crate::cluster::applications::requests::{CookieJar, HttpResponse, Response, Table, Values};
 use crate::cluster::parse;
 
 const SHOP: &str = "command = 'a'

@@ -12,9 +12,9 @@ use netsplit_core::recording::checks::CheckKind;
 use serde_json::Value as Json;
 
 use super::evaluator::Sources;
-use crate::application::actions;
-use crate::application::requests::ServiceDirectory;
 use crate::cluster::ClusterView;
+use crate::cluster::applications::actions;
+use crate::cluster::applications::requests::ServiceDirectory;
 use crate::cluster::validation::{ValidationError, new_error};
 use crate::suggestions::unknown_name_message;
 

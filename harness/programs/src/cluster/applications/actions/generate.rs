@@ -18,8 +18,8 @@ use super::definition::{Definition, Definitions};
 use super::random_values::{RandomNumbers, generate_uuid, generate_values, select};
 use super::run_state::SETUP_CLIENT;
 use super::step::{Step, Task};
-use crate::application::requests::template::Source;
 use crate::cluster::ProgramCluster;
+use crate::cluster::applications::requests::template::Source;
 use crate::cluster::nodes::CLIENT_FACING_PREFIX;
 use crate::cluster::values::to_plain_text;
 

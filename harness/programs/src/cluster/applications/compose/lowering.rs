@@ -12,7 +12,7 @@ use super::program::{LocalProgram, ProgramFinder};
 use super::settings::{Override, Settings};
 use super::shell::provide_extended_shell;
 use super::warnings::Warnings;
-use crate::application::images;
+use crate::cluster::applications::images;
 
 /// Docker's default for both the interval and the timeout of a health check.
 const DEFAULT_HEALTH_CHECK_TIME: Duration = Duration::from_secs(30);

@@ -6,8 +6,8 @@ use netsplit_core::cluster::Mounts;
 use netsplit_core::cluster::application::service::Service;
 use netsplit_core::cluster::node_program::NodeProgram;
 
-use crate::application::images;
 use crate::cluster::ClusterView;
+use crate::cluster::applications::images;
 
 impl ClusterView<'_> {
     /// Returns the commands and the environment of a service. The simulation creates the service's files itself,

@@ -15,7 +15,7 @@ use super::conditions::{self, Offense};
 use super::ids::IdLedger;
 use super::query::{Reply, Session, Source, Status};
 use super::{ErrorKind, Evaluate, Evaluation, EvaluationError, Outcome, keys};
-use crate::application::requests::{KeyError, ServiceClient, ServiceDirectory};
+use crate::cluster::applications::requests::{KeyError, ServiceClient, ServiceDirectory};
 use crate::cluster::values::{excerpt, to_plain_text};
 
 /// The number of lines at the end of each output stream that a finding quotes.

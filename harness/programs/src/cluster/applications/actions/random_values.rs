@@ -7,8 +7,8 @@ use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
 use super::definition::Definition;
-use crate::application::requests::Values;
-use crate::application::requests::template::{Placeholder, Source, Template, TemplateParser};
+use crate::cluster::applications::requests::Values;
+use crate::cluster::applications::requests::template::{Placeholder, Source, Template, TemplateParser};
 
 /// An entry of a `values` table, which is a list of equally likely choices.
 pub(super) struct NamedValue(Vec<Choice>);

@@ -11,8 +11,8 @@ use netsplit_core::simulate::exec::ExecRequest;
 
 use super::capture::Capture;
 use super::outcome::OutcomeRules;
-use crate::application::requests::template::{RenderError, Template, TemplateParser};
-use crate::application::requests::{
+use crate::cluster::applications::requests::template::{RenderError, Template, TemplateParser};
+use crate::cluster::applications::requests::{
     KeyError, RequestTemplate, ServiceDirectory, Values, escape, reject_unused_keys, summarize,
 };
 use crate::untrusted::shell_quote;

@@ -17,9 +17,9 @@ use serde_json::Value as Json;
 
 use super::random_values::NamedValue;
 use super::step::{Step, Task};
-use crate::application::requests::template::{Placeholder, Source, Template, TemplateParser, is_valid_name};
-use crate::application::requests::{KeyError, ServiceDirectory};
 use crate::cluster::ProgramCluster;
+use crate::cluster::applications::requests::template::{Placeholder, Source, Template, TemplateParser, is_valid_name};
+use crate::cluster::applications::requests::{KeyError, ServiceDirectory};
 use crate::cluster::validation::{ValidationError, new_error};
 use crate::suggestions::did_you_mean;
 

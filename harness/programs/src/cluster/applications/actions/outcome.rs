@@ -9,7 +9,7 @@ use netsplit_core::simulate::exec::{ExecOutput, ExecResult};
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
-use crate::application::requests::{HttpResponse, KeyError, Response, SendError, summarize};
+use crate::cluster::applications::requests::{HttpResponse, KeyError, Response, SendError, summarize};
 use crate::cluster::request_config::Matchers;
 use crate::cluster::values::to_plain_text;
 

@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value as Json};
 
-use crate::application::requests::Table;
+use crate::cluster::applications::requests::Table;
 use crate::cluster::selector::apply_selector;
 
 /// The body of a response.
