@@ -1,14 +1,17 @@
 //! Checks the sentences about protocol steps against the parts of the recording that they are not derived from.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::time::Duration;
 
 use netsplit_runtime::node::monitor::states::StateChange;
 
+use crate::capsule::Capsule;
 use crate::context::ReportContext;
 use crate::pipeline::Trial;
-use crate::tests::failing_run::find_failing_run;
-use crate::{Report, protocol_trace};
+use crate::plan::case::Case;
+use crate::registry::Registry;
+use crate::{Report, protocol_trace, untrusted};
 
 fn parse_time(seconds: &str) -> Duration {
     Duration::from_millis(seconds.replace('.', "").parse().unwrap())
@@ -50,15 +53,16 @@ fn check_sentence(context: &ReportContext<'_>, sentence: &str) -> Option<&'stati
 
 #[test]
 fn sentences_about_protocol_steps_match_the_recording() {
-    let scenarios = [
-        ("two-phase-commit-early-release", "swap", "none"),
-        ("two-phase-commit-torn-log", "set", "slow-disk,power-loss,rolling-restart"),
-        ("quorum-sloppy", "retarget", "partition"),
-        ("raft-reply-before-commit", "append", "partition,crash"),
-    ];
+    let gallery_runs =
+        ["two-phase-commit-broken-promise-fractured-read", "quorum-sloppy-stale-read", "raft-reply-before-commit-lost"];
+    let gallery = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/gallery"));
+    let gallery_plans = gallery_runs
+        .map(|name| untrusted::read_json::<Capsule>(&gallery.join(name).join("capsule.json")).unwrap().plan);
+    let torn_log_plan = serde_json::from_str(include_str!("torn_log.json")).unwrap();
     let mut checked_kinds = BTreeSet::new();
-    for (system, workload, nemesis) in scenarios {
-        let (Trial { case, recording, results }, _) = &find_failing_run(system, workload, nemesis);
+    for plan in gallery_plans.into_iter().chain([torn_log_plan]) {
+        let Trial { case, recording, results } =
+            &Trial::run(Case::from_plan(plan, &Registry::builtin()).unwrap()).unwrap();
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
         let steps = protocol_trace::describe_steps(&context).into_iter().map(|(_, sentence)| sentence);
         for text in steps.chain(protocol_trace::describe_leaders(&context)) {
