@@ -143,7 +143,7 @@ pub const RAFT_ANY_LEADER: System = System {
 /// A buggy variant in which a retried command takes effect twice.
 pub const RAFT_REPEATS: System = System {
     name: "raft-repeats",
-    about: "`raft` without idempotency keys, so a retried command is applied twice",
+    about: "`raft` without deduplication, so a retried command is applied twice",
     gives_up: "exactly-once execution: redirects are counted twice, and a successful compare-and-set can be reported \
                as failed",
     claims: BUGGY_CLAIMS,
@@ -156,7 +156,7 @@ pub const RAFT_REPEATS: System = System {
                 "The node retries, and the command is appended to the log a second time.",
                 "Every node applies the command twice.",
             ],
-            remedy: "Give each command an idempotency key, and store the results for each client session (Raft \
+            remedy: "Store each result by session and command number, and return it for a duplicate (Raft \
                      dissertation, section 6.3).",
             variant: Some("raft"),
             cost: "The replicated state must include the results of all commands that may still be retried.",

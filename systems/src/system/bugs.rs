@@ -43,8 +43,8 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
     bug!(
         "cache-fill-race",
         "shortener/cached/broadcast.rs",
-        "cache entries have no version. A slow read can put an old value into the cache after the invalidation, where \
-         it can stay until the next update"
+        "a write deletes the cache entry and broadcasts an invalidation with no version. A slow read can then cache \
+         an old value until the next update"
     ),
     bug!(
         "crdt-lossy",
@@ -184,7 +184,7 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
     bug!(
         "raft-repeats",
         "raft/node.rs",
-        "commands have no idempotency keys. A command that is retried or duplicated can be applied twice"
+        "the state machine does not check for duplicates. A retried command can be applied twice"
     ),
     bug!(
         "raft-reply-before-commit",
@@ -231,7 +231,7 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
     bug!(
         "redis-ring-twice",
         "shortener/cached/owner.rs",
-        "requests between nodes have no idempotency keys. A duplicated request is executed twice, and the client can \
+        "a link's owner does not check idempotency keys. A duplicated request is executed twice, and the client can \
          receive the result of either copy"
     ),
     bug!(
@@ -297,7 +297,7 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
     bug!(
         "tables-dirty-read",
         "shortener/tables/transaction.rs",
-        "transactions read without taking locks. Another transaction can change a record after it was read and before \
+        "transactions do not take read locks. Another transaction can change a record after it was read and before \
          the reader commits"
     ),
     bug!(
@@ -332,7 +332,7 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
     bug!(
         "two-phase-commit-broken-promise",
         "shortener/atomic_commit/shard.rs",
-        "a participant votes yes without saving the transaction to disk. After a restart, it cannot apply its part of \
+        "a participant votes yes without saving the transaction to disk. After a restart, it can lose its part of \
          a committed transaction"
     ),
     bug!(

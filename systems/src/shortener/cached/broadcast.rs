@@ -51,15 +51,15 @@ pub const REDIS_CACHE: System = System {
     ..REDIS
 };
 
-/// A buggy variant whose cache entries have no versions, so a stale entry can replace a newer entry.
+/// A buggy variant whose invalidations have no versions, so a late fill can cache a stale entry.
 pub const CACHE_FILL_RACE: System = System {
     name: "cache-fill-race",
-    about: "`redis-cache` without versions, so a cache fill can race with an invalidation",
+    about: "`redis-cache` with unversioned invalidations, which can race with cache fills",
     gives_up: "convergence: a cached link can stay stale forever, even without faults",
     claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: true }],
     story: SystemDescription {
-        mechanism: "Redis stores the links, and every node caches them without version numbers. A writer broadcasts \
-                    an invalidation. On a cache miss, a node reads from Redis and caches the result shortly \
+        mechanism: "Redis stores the links, and every node caches them. A writer broadcasts an invalidation \
+                    with no version. On a cache miss, a node reads from Redis and caches the result shortly \
                     afterward.",
         failures: &[FailureMode {
             anomalies: STALE_READ_ANOMALIES,
@@ -70,9 +70,9 @@ pub const CACHE_FILL_RACE: System = System {
                  URL.",
                 "No further invalidation arrives, so the cache entry stays stale forever.",
             ],
-            remedy: "Give each link a version number, and never replace a newer version with an older one.",
+            remedy: "Cache and broadcast each new version, so that a slow read cannot replace it.",
             variant: Some("redis-cache"),
-            cost: "One version counter per link in Redis.",
+            cost: "Broadcasts carry the URL and version.",
         }],
     },
     start: |node| start(node, CachePolicy::Unversioned),

@@ -53,7 +53,7 @@ pub const REDIS_RING: System = System {
 /// A buggy variant that executes a write twice if the network duplicates the request.
 pub const REDIS_RING_TWICE: System = System {
     name: "redis-ring-twice",
-    about: "`redis-ring` without idempotency keys, so a duplicated request is executed twice",
+    about: "`redis-ring` without deduplication, so a duplicated request is executed twice",
     gives_up: "exactly-once execution: a duplicated write can restore an old URL, or take effect after being reported \
                as failed",
     source: "Birrell & Nelson 1984, \"Implementing remote procedure calls\" (at most once)",
@@ -68,7 +68,7 @@ pub const REDIS_RING_TWICE: System = System {
                 "The owner sends both copies to Redis. One copy fails, and its response arrives first.",
                 "The node reports to the client that the write failed, but the other copy takes effect.",
             ],
-            remedy: "Give each request an idempotency key, and respond to a duplicate with the original result.",
+            remedy: "Check each write's idempotency key, and respond to a duplicate with the original result.",
             variant: Some("redis-ring"),
             cost: "The owner must remember the results of each node's recent requests.",
         }],

@@ -83,7 +83,7 @@ pub const REDIS_FAILOVER: System = System {
                  primary's log.",
                 "Every write that only the old primary had is lost.",
             ],
-            remedy: "Acknowledge a write only after a majority has received it (WAIT).",
+            remedy: "Make writes wait for a majority (WAIT). Some can still be lost.",
             variant: Some("redis-wait"),
             cost: "One round trip to a majority per write, and no writes on the minority side. WAIT reduces lost \
                    writes but does not eliminate them.",
