@@ -104,9 +104,14 @@ fn label_and_clause(fault: &Fault, subject: &str, host_count: usize) -> (String,
                 MessageFault::Echo => ("late packet duplication", "delivered again later"),
             };
             let probability = formatting::format_percent(Some(u32::from(*permille)));
+            // A client's TCP connection hides duplicated and reordered packets.
+            let messages = match mishap {
+                MessageFault::Duplication | MessageFault::Reordering | MessageFault::Echo => "internal message",
+                MessageFault::Loss | MessageFault::Corruption | MessageFault::Delay => "message",
+            };
             (
                 format!("{noun} at {subject}"),
-                format!("each message to or from {subject} had a {probability} chance of being {effect}"),
+                format!("each {messages} to or from {subject} had a {probability} chance of being {effect}"),
             )
         }
         Fault::Throttle { bytes_per_s, .. } => (
