@@ -14,13 +14,16 @@ use crate::formatting::{self, format_timestamp};
 use crate::judge::checks::describe::code;
 use crate::message_trace::DeliveryOutcome;
 use crate::program_cause;
-use crate::recording::checks::Mismatch;
+use crate::recording::checks::{CheckKind, Mismatch};
 
 /// The maximum number of faults that the line describes.
 const MAX_FAULTS: usize = 2;
 
 /// The maximum number of operations that the line describes one by one.
 const MAX_OPERATIONS: usize = 3;
+
+/// The maximum number of writes that the line lists as the last ones before a violation.
+const MAX_RECENT_WRITES: usize = 6;
 
 /// The maximum number of requests that are compared with all other requests.
 const MAX_CANDIDATES: usize = 100;
@@ -52,7 +55,11 @@ fn operation_facts(context: &ReportContext<'_>, operations: &[&Operation<'_>], c
     if operations.len() <= MAX_OPERATIONS {
         facts.extend(operations.iter().map(|operation| describe_operation(operation)));
     }
-    let acknowledged = || operations.iter().filter(|operation| formatting::is_ok(operation));
+    // Operations that ended while the rule still held did not break it by overlapping.
+    let last_held_at = check.violation.last_held_at.unwrap_or_default();
+    let acknowledged = || {
+        operations.iter().filter(|operation| formatting::is_ok(operation) && context.end_time(operation) > last_held_at)
+    };
     let overlaps = |(earlier, later): &(&&Operation<'_>, &&Operation<'_>)| {
         earlier.index() < later.index() && earlier.completion.is_some_and(|end| end.index > later.index())
     };
@@ -74,7 +81,25 @@ fn operation_facts(context: &ReportContext<'_>, operations: &[&Operation<'_>], c
         );
         (later.invocation.time, sentence)
     }));
+    if overlap.is_none() {
+        facts.extend(writes_before_violation(context, check));
+    }
     facts
+}
+
+/// Names the writes that ran between the last successful evaluation of an `always` rule and its violation.
+fn writes_before_violation(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Option<Fact> {
+    let last_held_at = check.violation.last_held_at.filter(|_| check.record.kind == CheckKind::Always)?;
+    let writes: Vec<String> = (context.operations.iter())
+        .filter(|operation| may_write(context, operation) && !matches!(operation.outcome(), Outcome::Fail))
+        .filter(|operation| {
+            context.end_time(operation) > last_held_at && operation.invocation.time <= check.violation.at
+        })
+        .map(|operation| format!("#{} ({})", operation.index(), code(operation.f())))
+        .collect();
+    let sentence =
+        format!("Between the last evaluation that held and the violation, {} ran.", formatting::format_list(&writes));
+    (1..=MAX_RECENT_WRITES).contains(&writes.len()).then_some((check.violation.at, sentence))
 }
 
 /// Returns `false` if the operation is known to be read-only.
