@@ -227,7 +227,10 @@ fn describe_lost_state(
         format!("{node} lost its {subject} in a restart, although another node relies on it"),
         [
             format!("By {}, {node} had told another node about its {subject}.", format_timestamp(first.at)),
-            format!("{node} restarted at {} and did not recover this state.", format_timestamp(second.at)),
+            format!(
+                "{node} restarted at {} and did not recover this state from its disk.",
+                format_timestamp(second.at)
+            ),
             "A node must store such state durably before it tells another node about it, and restore it after a \
              restart."
                 .to_owned(),

@@ -87,9 +87,14 @@ impl<'r> RecoveryAnalysis<'r> {
 
     fn describe_recovery_time(&self) -> Option<String> {
         let comebacks = find_comebacks(&self.attempts, &self.periods);
-        let recovery_times = comebacks
-            .iter()
-            .filter_map(|comeback| Some(comeback.first_response?.ended_at.saturating_sub(comeback.period.start)));
+        let load_end = Duration::from_millis(self.plan.length_ms);
+        let recovery_times = comebacks.iter().filter_map(|comeback| {
+            let response = comeback.first_response?;
+            // The final actions wait for the checks, so their time says nothing about the recovery.
+            let has_waited_for_checks = self.plan.runs_actions() && response.started_at > load_end;
+            (!has_waited_for_checks || comeback.last_failure.is_some())
+                .then(|| response.ended_at.saturating_sub(comeback.period.start))
+        });
         let has_recovered = last_attempts(&self.attempts).iter().all(|attempt| attempt.error.is_none());
         let request_text = recovery_times
             .max()

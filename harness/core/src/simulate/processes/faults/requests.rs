@@ -295,7 +295,7 @@ mod tests {
 
     #[test]
     fn a_prepared_postgres_statement_is_a_request_each_time_it_is_bound() {
-        let long_query = [b"UPDATE t SET v = '".as_slice(), &[b'x'; 3 * PREFIX_BYTES], b"'\0"].concat();
+        let long_query = [b"UPDATE t SET v = '".as_slice(), &b"x".repeat(3 * PREFIX_BYTES), b"'\0"].concat();
         let stream = [
             b"\0\0\0\x08\x04\xd2\x16\x2f\0\0\0\x10\0\x03\0\0user\0a\0\0".to_vec(),
             postgres_message(b'P', b"s1\0commit\0\0\0"),
