@@ -82,6 +82,9 @@ pub(super) fn list_scenarios(graph: &ServiceGraph) -> Vec<Scenario> {
     let client_links = allowed_links(vec![(vec![CLIENTS.to_owned()], graph.client_facing.clone())]);
     let mut crashable_links = links.clone();
     crashable_links.retain(|(callers, _)| callers.iter().any(|caller| targeting.may_stop(caller)));
+    // A DNS failure is aimed at the callers, not at the link.
+    let mut resolving_links = inbound_links.clone();
+    resolving_links.retain(|(callers, _)| callers.iter().all(|caller| targeting.may_target(caller)));
     let mut backing_services = dependencies.clone();
     // A program that loses power leaves its transactions open in the database for hours, whatever the program does.
     backing_services.retain(|service| graph.links.iter().all(|(callers, _)| !callers.contains(&service[0])));
@@ -109,7 +112,7 @@ pub(super) fn list_scenarios(graph: &ServiceGraph) -> Vec<Scenario> {
         (12, 12, vec![succession; if all_nodes.is_empty() { 0 } else { 2 }]),
         (13, 8, on_services(&targetable(&graph.programs), Scenario::Pause)),
         (14, 8, on_services(&services, Scenario::ClockStep)),
-        (15, 10, on_links(&inbound_links, Scenario::DnsFailure)),
+        (15, 10, on_links(&resolving_links, Scenario::DnsFailure)),
         (16, 10, on_links(&client_links, Scenario::Partition)),
     ];
     let mut ranked_scenarios: Vec<(usize, Scenario)> =
