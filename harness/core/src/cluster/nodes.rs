@@ -59,7 +59,7 @@ impl ProgramCluster {
         let fixed_address = self.service_definition(node).and_then(|service| service.addresses.first());
         let is_free =
             |address: &Ipv4Addr| self.application.services.values().all(|service| !service.addresses.contains(address));
-        // If a service has claimed the usual address, the node moves to the same position in the next /24 network.
+        // If a service has claimed the default address, the node moves to the same position in the next /24 network.
         fixed_address.copied().or_else(|| (0..255).map(|network| node_address(index + 256 * network)).find(is_free))
     }
 

@@ -68,7 +68,7 @@ fn manual_pages() -> Vec<String> {
     pages.map(|path| fs::read_to_string(path).expect("the page is readable")).collect()
 }
 
-/// Returns the TOML examples of a page. Fragments that are not valid TOML on their own are left out.
+/// Returns the TOML examples of a page. Fragments that are not valid TOML on their own are skipped.
 fn example_tables(page: &str) -> impl Iterator<Item = toml::Table> {
     toml_examples(page).filter_map(|example| example.parse().ok())
 }
