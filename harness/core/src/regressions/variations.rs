@@ -125,7 +125,9 @@ fn permute_nodes(plan: &mut Plan, mapping: &BTreeMap<String, String>) {
         return;
     }
     let plan_json = serde_json::to_value(&*plan).expect("plans serialize to JSON");
-    if let Ok(permuted_plan) = serde_json::from_value::<Plan>(rename_strings(plan_json, mapping)) {
+    // Parsing text reuses the code that reads capsules. `from_value` would add a second copy of it to the binary.
+    let renamed_json = rename_strings(plan_json, mapping).to_string();
+    if let Ok(permuted_plan) = serde_json::from_slice::<Plan>(renamed_json.as_bytes()) {
         *plan = Plan { nodes: plan.nodes.clone(), ..permuted_plan };
     }
 }
