@@ -93,7 +93,7 @@ pub fn read_with_warnings(path: &Path) -> Result<(ProgramCluster, Vec<Diagnostic
     for command in cluster.node.values_mut().flat_map(|node| node.command.iter_mut().chain(&mut node.prepare)) {
         *command = resolve_paths(command.clone());
     }
-    cluster.enable_default_recovery_checks();
+    cluster.enable_application_defaults();
     Ok((cluster, project.warnings))
 }
 

@@ -220,6 +220,17 @@ impl Clock {
         }
     }
 
+    /// Overwrites a part of the code that reads the clock.
+    pub(crate) fn patch_code(&self, offset: usize, bytes: &[u8]) {
+        let file_offset = CLOCK_CODE_ADDRESS - CLOCK_PAGE_ADDRESS + offset as u64;
+        self.memfd.write_all_at(bytes, file_offset).expect("the clock's memfd is large enough");
+    }
+
+    /// Returns the number of clock reads since the clock last advanced to the engine's time.
+    pub(crate) fn read_count(&self) -> u64 {
+        self.data_page.get(READ_COUNT_WORD)
+    }
+
     /// Advances the clock by the cost of `read_count` clock reads.
     pub(crate) fn charge_reads(&self, read_count: u64) {
         self.data_page.set(READ_COUNT_WORD, self.data_page.get(READ_COUNT_WORD) + read_count);

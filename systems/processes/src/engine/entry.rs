@@ -15,6 +15,7 @@ impl Engine {
     /// Handles a thread's stop at system call entry. Returns whether the thread can keep running.
     pub(super) fn handle_syscall_entry(&mut self, thread_id: ThreadId) -> Result<bool, Error> {
         let Some(entry_registers) = try_read_registers(self.tasks.threads[&thread_id].tid)? else { return Ok(true) };
+        self.charge_clock_polling(thread_id, &entry_registers);
         self.handle_syscall_with_registers(thread_id, entry_registers)
     }
 

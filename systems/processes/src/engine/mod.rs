@@ -21,7 +21,7 @@
 //! |---|---|
 //! | Randomized thread scheduling | `interleave`, `breakpoints`, `program_code`, `instructions` |
 //! | Scheduling and running a thread's turn | `scheduler`, `turn`, `entry`, `approval` |
-//! | Detecting spin loops | `spin_detection`, `endless_loops`, `taint` |
+//! | Detecting spin loops | `spin_detection`, `endless_loops`, `taint`, `clock_polling` |
 //! | System call dispatch | The table in `dispatch`, and one module for each family of calls |
 //! | System calls that skip the ptrace stop | `direct_calls` |
 //! | Reading, writing and polling descriptors | `transfer`, `partial_transfer`, `poll` |
@@ -50,6 +50,7 @@ mod calls;
 mod captured_file;
 mod children;
 mod clock;
+mod clock_polling;
 mod connect;
 mod connections;
 mod cpu_affinity;
@@ -132,6 +133,7 @@ use crate::engine::breakpoints::Breakpoints;
 use crate::engine::calls::{Call, CallError};
 use crate::engine::captured_file::CapturedFile;
 use crate::engine::clock::Clock;
+use crate::engine::clock_polling::ClockPolling;
 use crate::engine::connections::Sockets;
 use crate::engine::cpu_affinity::CpuPin;
 use crate::engine::descriptor_channel::DescriptorChannel;
@@ -189,6 +191,7 @@ pub struct Engine {
     // The subsystems. `Engine::drop` kills every program before any field is dropped, so no program outlives the
     // clock pages, shared memory segments and descriptors that these fields own.
     time: Timeline,
+    clock_polling: ClockPolling,
     // Indexed by `NodeId`. Nodes are never removed, so every `NodeId` stays valid.
     pub(crate) nodes: Vec<Node>,
     pub(crate) tasks: TaskTable,
@@ -224,6 +227,7 @@ impl Engine {
             handlers: crate::engine::dispatch::build_handler_table(),
             variables: Vec::new(),
             time: Timeline::new(),
+            clock_polling: ClockPolling::default(),
             nodes: Vec::new(),
             tasks: TaskTable::default(),
             run_queue: RunQueue::new(),
@@ -250,6 +254,7 @@ impl Engine {
         let files = FileSystem::new(&self.dir, &machine.name).map_err(Error::system("creating a node's directory"))?;
         let mut rng = crate::engine::random::node_rng(self.seed, node.0, u64::MAX);
         let clock = Clock::new(&mut rng, self.time.start_date())?;
+        self.clock_polling.configure(&clock);
         let mut new_node = Node::new(machine, dir, files, clock, rng);
         new_node.disk.inodes.start_date = self.time.start_date();
         self.nodes.push(new_node);

@@ -93,6 +93,9 @@ impl Engine {
         if !self.can_be_unblocked(id) {
             return Ok(StepOutcome::Continue);
         }
+        if self.is_polling_clock(id) {
+            return Ok(self.preempt_if_overdue(id, time_since_syscall));
+        }
         self.thread(id).spin_inspection_count =
             (self.tasks.threads[&id].spin_inspection_count + 1).min(MAX_INSPECTIONS);
         let (max_steps, memory) =

@@ -261,6 +261,7 @@ impl Engine {
         let max_direct_calls = (MAX_CALLS_PER_TURN - 1)
             .saturating_sub(call_count)
             .min(MAX_CALLS_PER_INSTANT.saturating_sub(self.nodes[node.0].calls_this_instant));
+        self.clock_polling.record_resume(&self.nodes[node.0].clock);
         self.grant_direct_calls(id, max_direct_calls, self.time.turn_start + TIME_SLICE);
         self.run_thread(id, signal)
     }

@@ -162,6 +162,9 @@ impl Engine {
         /// Sets the wall clock time at which the run begins, measured from the Unix epoch. The default is a day in
         /// November 2023. Call it before starting any program. The date is an input to the run, like the seed.
         fn set_date(&mut Engine, since_epoch: Duration);
+        /// Makes time pass 32 times faster for programs that read the clock in a loop. Call it before starting any
+        /// program. This setting is an input to the run, like the seed.
+        fn accelerate_clock_polling(&mut Engine);
         /// Returns the virtual time since the cluster was created.
         fn now(&Engine) -> Duration;
         /// Returns when the earliest thread, timer or alarm is due. Only the network can cause an event before then.

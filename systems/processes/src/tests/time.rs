@@ -20,6 +20,34 @@ fn a_loop_that_polls_the_clock_terminates() {
 }
 
 #[test]
+fn acceleration_shortens_a_loop_that_polls_the_clock() {
+    let script = "
+import time
+start, reads = time.monotonic(), 0
+while (elapsed := time.monotonic() - start) < 0.01: reads += 1
+print(reads, elapsed)";
+    let poll = |is_accelerated: bool| {
+        let (dir, mut engine, node) = single_node_engine(1);
+        if is_accelerated {
+            engine.accelerate_clock_polling();
+        }
+        engine.start(node, &Program::new(find_program("python3")).args(["-c", script])).unwrap();
+        while engine.is_running(node) {
+            engine.run().unwrap();
+            let next_timer = engine.next_timer().unwrap_or(engine.now());
+            engine.advance_to(next_timer);
+        }
+        let log = std::fs::read_to_string(dir.path().join("n1/log")).unwrap();
+        let (reads, elapsed) = log.trim().split_once(' ').unwrap();
+        (reads.parse::<u32>().unwrap(), elapsed.parse::<f64>().unwrap())
+    };
+    let (normal, accelerated) = (poll(false), poll(true));
+    assert!(normal.0 > 300_000 && accelerated.0 < 11_000, "{normal:?} {accelerated:?}");
+    assert!((0.01..0.0112).contains(&accelerated.1), "{accelerated:?}");
+    assert_eq!(accelerated, poll(true));
+}
+
+#[test]
 fn random_numbers_and_pids_are_deterministic() {
     let script = "import os, random, uuid\nprint(random.random(), os.urandom(8), uuid.uuid4(), hash('a'), os.getpid())
 print(open('/dev/urandom', 'rb').read(8), open('/proc/self/stat').read(), os.cpu_count(), os.times())";

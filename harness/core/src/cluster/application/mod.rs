@@ -37,6 +37,10 @@ pub struct Application {
     /// `startup_timeout`. netsplit fills this in.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub measure_startup: bool,
+    /// Whether time passes faster for programs that read the clock in a loop. netsplit fills this in. Capsules that were
+    /// recorded without it keep their timing.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub accelerate_clock_polling: bool,
     /// The service that receives the requests of workloads such as `[set]`. Defaults to the service that publishes
     /// `port`.
     #[serde(skip_serializing_if = "Option::is_none")]

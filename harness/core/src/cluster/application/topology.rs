@@ -53,12 +53,13 @@ impl ProgramCluster {
         (has_services || has_actions) && !is_replicated
     }
 
-    /// Enables the recovery checks if the config describes an application. Other configs enable them with a
-    /// `[recovery]` table.
+    /// Enables the recovery checks and the acceleration of clock polling if the config describes an application. Other
+    /// configs enable the recovery checks with a `[recovery]` table.
     #[doc(hidden)]
-    pub fn enable_default_recovery_checks(&mut self) {
+    pub fn enable_application_defaults(&mut self) {
         if self.is_application() {
             self.application.recovery.get_or_insert_default();
+            self.application.accelerate_clock_polling = true;
         }
     }
 
@@ -67,13 +68,14 @@ impl ProgramCluster {
     #[doc(hidden)]
     pub fn into_real_time(mut self) -> ProgramCluster {
         self.application.recovery.take_if(|settings| *settings == RecoverySettings::default());
+        self.application.accelerate_clock_polling = false;
         ProgramCluster { real_time: true, ..self }
     }
 }
 
 impl Application {
-    /// Returns a copy without the settings that only choose faults or check recovery. These settings cannot change
-    /// which programs run, so the approval of a config does not depend on them.
+    /// Returns a copy without the settings that only choose faults, check recovery or affect timing. These settings
+    /// cannot change which programs run, so the approval of a config does not depend on them.
     #[must_use]
     pub fn without_fault_settings(&self) -> Application {
         Application {
@@ -82,6 +84,7 @@ impl Application {
             fault_targets: Vec::new(),
             recovery: None,
             topology: None,
+            accelerate_clock_polling: false,
             ..self.clone()
         }
     }

@@ -144,6 +144,9 @@ impl Programs {
             if let Some(since_epoch) = clock_start_time {
                 engine.set_date(since_epoch);
             }
+            if case.plan.cluster.as_ref().is_some_and(|cluster| cluster.application.accelerate_clock_polling) {
+                engine.accelerate_clock_polling();
+            }
             Cluster::Virtual(engine.into())
         };
         let (mut nodes, main_phase_start) = (Vec::new(), Duration::from_millis(case.start_ms));
