@@ -7,6 +7,7 @@ use netsplit_nemesis::inject::{Injector, Machines};
 use netsplit_nemesis::{Fault, Step, Target};
 use turmoil::Sim;
 
+use super::debug::Inspector;
 use super::hosts::Hosts;
 use super::oversized_results::OversizedResults;
 use super::processes::Programs;
@@ -36,6 +37,7 @@ pub(super) fn run_main_loop(
     programs: Option<&Programs>,
     supervisor: &Supervisor,
     history_writer: &SharedHistory,
+    inspector: &mut Inspector<'_>,
 ) -> Result<Duration, String> {
     let mut nodes_to_kill: Vec<&String> = plan.dead.iter().collect();
     let mut fault_queue = FaultQueue::new(&plan.schedule, plan.length_ms);
@@ -43,6 +45,10 @@ pub(super) fn run_main_loop(
     loop {
         let now_ms = u64::try_from(sim.elapsed().as_millis()).unwrap_or(u64::MAX);
         log::set_time_between_steps(sim.elapsed());
+        if inspector.is_stop_due(sim.elapsed()) {
+            inspector.stop(sim.elapsed(), programs);
+            return Ok(sim.elapsed());
+        }
         for exit in supervisor.take_new_exits() {
             history_writer.record_exit(sim.elapsed(), &exit);
             injector.mark_exited(sim, &exit.host);

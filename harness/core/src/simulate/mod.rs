@@ -19,11 +19,14 @@
 //! | [`redis_kind`], [`redis_server`] | The simulated or real Redis of a run |
 //! | [`processes`] | Nodes that are real Linux programs |
 //! | [`exec`] | Runs additional commands, such as the checks of an application |
+//! | [`debug`] | Saves the files of a replay, and stops it for inspection |
 //! | `test_commands` | Runs Antithesis test commands as the workload |
 //! | [`direct`] | Injects faults into a plain turmoil simulation |
 
 #[doc(hidden)]
 pub mod checks;
+#[doc(hidden)]
+pub mod debug;
 pub mod direct;
 pub mod exec;
 pub mod observed_calls;
@@ -61,6 +64,7 @@ pub use crate::recording::{EarlyEnd, error_kinds, log, node_errors};
 pub use crate::recording::{EarlyTermination, Exit, Recording, StuckNode};
 use crate::simulate::redis_kind::Redis;
 use clients::ProgressTracker;
+use debug::{DebugOptions, DebugOutput, Inspector};
 use hosts::Hosts;
 pub use processes::ProgramError;
 pub use processes::{probe_engine, require_engine};
@@ -91,9 +95,17 @@ pub fn run(case: &Case) -> Result<Recording, SimulationError> {
 
 /// Like [`run`], but the error includes the log of a run that did not finish.
 pub(crate) fn run_with_log(case: &Case) -> Result<Recording, UnfinishedRun> {
+    run_with_debugging(case, &DebugOptions::default()).0
+}
+
+/// Like [`run`], but also inspects the run. The recording is partial if the run stopped at
+/// [`DebugOptions::stop_at`].
+#[doc(hidden)]
+pub fn run_with_debugging(case: &Case, options: &DebugOptions) -> (Result<Recording, UnfinishedRun>, DebugOutput) {
     on_run_thread(|| {
-        let log_buffer = log::Log::default();
-        run_on_current_thread(case, &log_buffer).map_err(|reason| UnfinishedRun { reason, log: log_buffer.take() })
+        let (log_buffer, mut inspector) = (log::Log::default(), Inspector::new(case, options));
+        let result = run_with_inspector(case, &log_buffer, &mut inspector);
+        (result.map_err(|reason| UnfinishedRun { reason, log: log_buffer.take() }), inspector.into_output())
     })
 }
 
@@ -107,12 +119,21 @@ fn on_run_thread<T: Send>(work: impl FnOnce() -> T + Send) -> T {
 }
 
 fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording, SimulationError> {
+    run_with_inspector(case, log_buffer, &mut Inspector::new(case, &DebugOptions::default()))
+}
+
+fn run_with_inspector(
+    case: &Case,
+    log_buffer: &log::Log,
+    inspector: &mut Inspector<'_>,
+) -> Result<Recording, SimulationError> {
     let redis = Redis::new(case);
     let (history_writer, recorder, tracker) =
         (SharedHistory::default(), Recorder::default(), ProgressTracker::default());
     let (impacts, supervisor, monitor) = (FaultImpacts::default(), Supervisor::default(), InvariantMonitor::default());
     let hosts = Hosts::new(case, recorder.clone(), redis, supervisor.clone(), monitor.clone())?;
     let programs = hosts.programs();
+    inspector.prepare(programs.as_ref(), &recorder);
     let result = log::capture(log_buffer, || {
         panics::catch(|| {
             let mut sim = build_sim(case);
@@ -121,9 +142,18 @@ fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording
             checks::start(&mut sim, case, &hosts, &history_writer);
             set_latencies(&sim, case);
             let injector = Injector::new(case.cluster(), link_latencies_ms(case), hosts, impacts.clone());
-            main_loop::run_main_loop(&mut sim, case, injector, programs.as_ref(), &supervisor, &history_writer)
+            main_loop::run_main_loop(
+                &mut sim,
+                case,
+                injector,
+                programs.as_ref(),
+                &supervisor,
+                &history_writer,
+                inspector,
+            )
         })
     });
+    inspector.finish(programs.as_ref());
     let files_read = programs.as_ref().map(processes::Programs::files_read).unwrap_or_default();
     let exit_statuses = programs.as_ref().map(processes::Programs::exit_statuses).unwrap_or_default();
     let timer_counts = programs.as_ref().map(processes::Programs::timer_counts).unwrap_or_default();
@@ -170,6 +200,7 @@ fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording
             recording.panicked = Some(termination);
         }
     }
+    inspector.save_recording(&recording);
     Ok(recording)
 }
 

@@ -1,5 +1,8 @@
 //! `netsplit replay`: runs a capsule again and compares the result with the recording.
 
+mod debug_flags;
+mod inspect;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -41,6 +44,8 @@ pub(super) struct Arguments {
     shift: Option<u64>,
     #[command(flatten)]
     consent: ProgramConsent,
+    #[command(flatten)]
+    debug: debug_flags::DebugFlags,
 }
 
 /// The user's permission to run the programs that a capsule names. It is required because a capsule from an untrusted
@@ -73,6 +78,9 @@ impl ProgramConsent {
 pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let path = capsule_path(&run_path::resolve(arguments.run.as_deref())?);
     arguments.consent.apply(&path, registry)?;
+    if arguments.debug.is_used() {
+        return inspect::replay(&path, &arguments.debug, registry);
+    }
     if let Some(variation) = arguments.shift {
         return replay_variation(&path, variation, arguments.keep.as_deref(), registry);
     }

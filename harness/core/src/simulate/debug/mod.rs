@@ -1,0 +1,126 @@
+//! Inspects a run for `netsplit replay`: saves its files, and stops it at a given time.
+//!
+//! Debugging options are not part of the plan, and they never change the run before it stops.
+
+use std::io;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use netsplit_runtime::net::message_log::Recorder;
+
+use super::processes::Programs;
+use crate::plan::case::Case;
+use crate::recording::Recording;
+
+/// The options for inspecting a run. The default inspects nothing.
+#[derive(Clone, Debug, Default)]
+pub struct DebugOptions {
+    /// An existing directory that receives the entries in [`DebugOptions::output_names`].
+    pub out_dir: Option<PathBuf>,
+    /// The simulated time at which the run stops. Faults that are due at this time are not applied.
+    pub stop_at: Option<Duration>,
+    /// The action to perform when the run stops.
+    pub stop_action: Option<StopAction>,
+}
+
+impl DebugOptions {
+    /// Returns the names of all files and directories that a run can create directly in [`DebugOptions::out_dir`].
+    pub fn output_names(&self) -> Vec<String> {
+        let mut names = Vec::new();
+        names.push(NODES_DIR.to_owned());
+        names
+    }
+}
+
+/// The subdirectory of the output directory that contains the files of each node.
+pub const NODES_DIR: &str = "nodes";
+
+/// An action on a run that has stopped. The run ends after the action.
+#[derive(Clone, Debug)]
+pub enum StopAction {
+    /// Runs a command on a node, connected to this process's standard streams.
+    Exec {
+        /// The name of the node.
+        node: String,
+        /// The program and its arguments. An empty list starts a shell.
+        argv: Vec<String>,
+    },
+}
+
+/// The results of inspecting a run.
+#[derive(Debug, Default)]
+pub struct DebugOutput {
+    /// The simulated time at which the run stopped, or `None` if the run reached its end.
+    pub stopped_at: Option<Duration>,
+    /// The exit code of the [`StopAction`], if it was performed.
+    pub action_exit_code: Option<u8>,
+    /// The first error that prevented part of the inspection.
+    pub error: Option<DebugError>,
+}
+
+/// The reason that a run could not be inspected.
+#[derive(Debug, thiserror::Error)]
+pub enum DebugError {
+    /// An output file could not be written.
+    #[error("cannot write {}: {error}", path.display())]
+    Write {
+        /// The path of the file or directory.
+        path: PathBuf,
+        /// The operating system's error.
+        error: io::Error,
+    },
+    /// The request cannot be fulfilled in this run. The message suggests a fix.
+    #[error("{0}")]
+    Usage(String),
+    /// The engine or an external tool failed.
+    #[error("{0}")]
+    Failed(String),
+}
+
+/// The inspection of one run. Its methods are the hooks that the simulation calls on the run's thread.
+pub(super) struct Inspector<'a> {
+    case: &'a Case,
+    options: &'a DebugOptions,
+    output: DebugOutput,
+}
+
+impl<'a> Inspector<'a> {
+    pub(super) fn new(case: &'a Case, options: &'a DebugOptions) -> Inspector<'a> {
+        Inspector { case, options, output: DebugOutput::default() }
+    }
+
+    /// Prepares the inspection before any host or program has started.
+    pub(super) fn prepare(&mut self, _programs: Option<&Programs>, _recorder: &Recorder) {}
+
+    /// Returns whether the run must stop at the simulated time `now`, which is between two steps.
+    pub(super) fn is_stop_due(&self, now: Duration) -> bool {
+        self.options.stop_at.is_some_and(|stop_at| now >= stop_at)
+    }
+
+    /// Handles the stop of the run at `now`. All programs are still alive, and all their threads are blocked.
+    pub(super) fn stop(&mut self, now: Duration, programs: Option<&Programs>) {
+        self.output.stopped_at = Some(now);
+        let Some((action, _programs)) = self.options.stop_action.as_ref().zip(programs) else { return };
+        let result = match action {
+            StopAction::Exec { node, .. } => {
+                Err(DebugError::Usage(format!("cannot run a command on {node} of {}", self.case.system.name)))
+            }
+        };
+        self.output.action_exit_code = self.keep_error(result);
+    }
+
+    /// Finishes the inspection after the run has ended, stopped or failed. The engine still exists.
+    pub(super) fn finish(&mut self, _programs: Option<&Programs>) {}
+
+    /// Saves the outputs that are computed from the recording. A run that stopped has a partial recording.
+    pub(super) fn save_recording(&mut self, _recording: &Recording) {}
+
+    pub(super) fn into_output(self) -> DebugOutput {
+        self.output
+    }
+
+    /// Returns the value of `result`, or stores its error unless an earlier error is stored.
+    fn keep_error<T>(&mut self, result: Result<T, DebugError>) -> Option<T> {
+        result.map_err(|error| self.output.error.get_or_insert(error)).ok()
+    }
+}
