@@ -1,0 +1,102 @@
+//! Chooses the workload and the faults for each seed when a command names only the system. All chosen faults are ones
+//! that the system claims to tolerate.
+//!
+//! A bug often appears only with a specific workload and a specific kind of fault. Consecutive seeds therefore rotate
+//! through all workloads, and each *visit* to a workload uses different faults: partitions and crashes, slow disks or
+//! repeated leader failures, power loss on most nodes at once, partitions in the middle of writes and messages, delayed
+//! messages, or no faults. Later visits also use a random mix for each seed. An application instead gets one
+//! scenario of a few faults per seed.
+
+mod nemeses;
+#[cfg(test)]
+mod tests;
+mod workloads;
+
+use std::time::Duration;
+
+use netsplit_nemesis::swarm::SWARM;
+use netsplit_runtime::system::System;
+use netsplit_workloads::Workload;
+
+use super::application::SeedScenario;
+use super::faults::lead_in;
+use crate::builtin::APPLICATION;
+use crate::plan::Config;
+use crate::registry::Registry;
+use nemeses::{INITIAL_FAULTS, nemeses_for_visit, server_nemeses, with_interleaving};
+pub use workloads::rotated_workloads;
+use workloads::{substitute_extended_workload, workload_rotation};
+
+/// Returns the workload name and the comma-separated nemesis names for `seed`. The values in `overrides` override the
+/// rotation.
+pub fn choose_workload_and_nemeses(
+    registry: &Registry,
+    system: &System,
+    seed: u64,
+    overrides: (Option<&str>, Option<&str>),
+) -> (String, String) {
+    let rotation = workload_rotation(registry, system);
+    let rotation_len = rotation.len().max(1) as u64;
+    let slot = usize::try_from(seed % rotation_len).expect("there are few workloads");
+    // If the system supports no workload, the error is reported when the plan is generated.
+    let workload_name =
+        rotation.get(slot).map_or_else(|| Config::default().workload, |workload| workload.name.to_owned());
+    let count_slots =
+        |rotation: &[&Workload]| rotation.iter().filter(|workload| workload.name == workload_name).count() as u64;
+    let (visit_index, slot) = if overrides.0.is_some() {
+        (seed, 0)
+    } else {
+        (seed / rotation_len * count_slots(&rotation) + count_slots(&rotation[..slot]), slot)
+    };
+    let workload_name = substitute_extended_workload(registry, system, &workload_name, visit_index);
+    let has_many_workloads = rotation.len() >= INITIAL_FAULTS.len();
+    let is_server = registry.deployment().settings().uses_server_fault_mix;
+    let select_nemeses = || {
+        if is_server {
+            server_nemeses(system, visit_index)
+        } else {
+            nemeses_for_visit(system, visit_index, slot, has_many_workloads)
+        }
+    };
+    let default_nemeses = || {
+        if uses_application_faults(registry) {
+            APPLICATION.name.to_owned()
+        } else {
+            with_interleaving(system, seed, select_nemeses())
+        }
+    };
+    (overrides.0.map_or(workload_name, str::to_owned), overrides.1.map_or_else(default_nemeses, str::to_owned))
+}
+
+/// Returns whether the default faults are the scenarios of the `application` nemesis.
+pub fn uses_application_faults(registry: &Registry) -> bool {
+    registry.cluster().is_some_and(|cluster| cluster.application.topology.is_some())
+}
+
+/// Returns the default length of the main phase for the seed's `nemeses`, which are separated by commas.
+pub fn default_duration(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> Duration {
+    match registry.cluster() {
+        Some(cluster) if nemeses == APPLICATION.name => {
+            SeedScenario::choose(seed, cluster, system, &cluster.all_nodes()).preferred_length(lead_in(registry))
+        }
+        _ => Config::default().time_limit + lead_in(registry),
+    }
+}
+
+/// Returns the default nemeses under which a campaign runs each workload of `system`: a swarm of the tolerated faults,
+/// plus the faults that swarms never select.
+pub fn campaign_nemeses(system: &System) -> Vec<String> {
+    let non_swarm_nemeses: &[&str] =
+        if system.leads { &["depose", "blackout,busy-disks"] } else { &["partition,uneven-disks"] };
+    [SWARM.name].iter().chain(non_swarm_nemeses).map(|names| (*names).to_owned()).collect()
+}
+
+/// Returns the default nemeses of a campaign for `system` in `registry`.
+pub fn default_campaign_nemeses(registry: &Registry, system: &System) -> Vec<String> {
+    if uses_application_faults(registry) { vec![APPLICATION.name.to_owned()] } else { campaign_nemeses(system) }
+}
+
+#[doc(hidden)]
+pub use crate::compat::in_plan_default_mix::*;
+#[doc(hidden)]
+pub use choose_workload_and_nemeses as suited;

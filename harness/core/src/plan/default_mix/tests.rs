@@ -1,0 +1,104 @@
+//! Tests the default workloads and nemeses of the example systems.
+
+use std::collections::BTreeSet;
+
+use netsplit_nemesis::NONE;
+use netsplit_nemesis::crash::CRASH;
+use netsplit_nemesis::partition::PARTITION;
+use netsplit_nemesis::power::BLACKOUT;
+use netsplit_runtime::system::{Claim, Level, Offer};
+
+use super::nemeses::join_tolerated_nemeses;
+use super::*;
+use crate::plan::case::Case;
+use netsplit_systems::catalog::SYSTEMS;
+
+#[test]
+fn default_faults_stay_within_each_systems_claims() {
+    let registry = Registry::builtin();
+    for system in SYSTEMS {
+        for seed in 0..20 {
+            let (workload, nemesis) = choose_workload_and_nemeses(&registry, system, seed, (None, None));
+            let config = Config { system: system.name.into(), workload, nemesis, ..Config::default() };
+            let case = Case::generate(seed, &config, &registry);
+            let case = case.unwrap_or_else(|error| panic!("{}, seed {seed}: {error}", system.name));
+            assert!(!case.has_unclaimed_faults(), "{}, seed {seed}: {:?}", system.name, case.unclaimed_families());
+        }
+    }
+}
+
+#[test]
+fn single_workload_system_sees_all_tolerated_faults_in_forty_seeds() {
+    let (registry, system) = (Registry::builtin(), &netsplit_systems::leader::LEADER);
+    let choices: Vec<_> =
+        (0..40).map(|seed| choose_workload_and_nemeses(&registry, system, seed, (None, None)).1).collect();
+    let count_choices = |name: &str| choices.iter().filter(|names| names.split(',').next() == Some(name)).count();
+    assert!(["mid-message", "late", "fast-restart", "none"].iter().all(|name| count_choices(name) > 0), "{choices:?}");
+    assert!(count_choices("depose") >= 4, "{choices:?}");
+}
+
+#[test]
+fn crash_tolerant_system_mostly_gets_crash_only_faults() {
+    let (registry, system) = (Registry::builtin(), &netsplit_systems::shortener::atomic_commit::THREE_PHASE_COMMIT);
+    let crash_families = ["none", "crash", "power-loss", "skew"];
+    let is_crash_only = |names: &String| {
+        let nemeses = registry.parse_nemesis_list(names).expect("the names are known");
+        let mut families = nemeses.iter().flat_map(|nemesis| nemesis.families);
+        *names != "swarm" && families.all(|family| crash_families.contains(family))
+    };
+    let choices: Vec<_> =
+        (0..60).map(|seed| choose_workload_and_nemeses(&registry, system, seed, (Some("append"), None)).1).collect();
+    let crash_only_count = choices.iter().filter(|names| is_crash_only(names)).count();
+    assert!((30..=40).contains(&crash_only_count), "{crash_only_count} of {choices:?}");
+}
+
+#[test]
+fn unclaimed_faults_are_filtered_out() {
+    const PARTITION_CLAIM: Claim = Claim { level: Level::Linearizable, under: &["none", "partition"], weakened: false };
+    let system = System { claims: &[PARTITION_CLAIM], ..netsplit_systems::shortener::raft::RAFT };
+    assert_eq!(join_tolerated_nemeses(&system, [PARTITION, CRASH].iter()), "partition");
+    assert_eq!(join_tolerated_nemeses(&system, [BLACKOUT].iter()), "swarm");
+    assert_eq!(join_tolerated_nemeses(&system, [NONE].iter()), "none");
+}
+
+#[test]
+fn first_seeds_cover_all_workloads_and_overrides_win() {
+    let (registry, system) = (Registry::builtin(), &netsplit_systems::shortener::redis::REDIS);
+    let choices: Vec<_> =
+        (0..30).map(|seed| choose_workload_and_nemeses(&registry, system, seed, (None, None))).collect();
+    assert_eq!(choices[0], ("register".to_owned(), "partition,crash".to_owned()));
+    let workload_count = rotated_workloads(&registry, system).len();
+    let first_round: BTreeSet<&str> = choices[..workload_count].iter().map(|(workload, _)| workload.as_str()).collect();
+    assert_eq!(first_round.len(), workload_count);
+    let nemeses_for =
+        |seeds: std::ops::Range<usize>| choices[seeds].iter().map(|(_, nemesis)| &**nemesis).collect::<Vec<_>>();
+    assert_eq!(nemeses_for(0..3), ["partition,crash", "uneven-disks,skew", "blackout"]);
+    assert_eq!(nemeses_for(3..6), ["mid-write,uneven-disks", "power-loss,pause", "partition,crash,uneven-disks"]);
+    let raft = &netsplit_systems::shortener::raft::RAFT;
+    assert_eq!(
+        [1, 2].map(|seed| choose_workload_and_nemeses(&registry, raft, seed, (None, None)).1),
+        ["depose", "blackout,busy-disks"]
+    );
+    let txn_system = &netsplit_systems::shortener::atomic_commit::TWO_PHASE_COMMIT;
+    let choices: Vec<_> =
+        (0..16).map(|seed| choose_workload_and_nemeses(&registry, txn_system, seed, (None, None))).collect();
+    let is_transactional = |name: &str| registry.workload(name).unwrap().needs.contains(&Offer::Transactions);
+    assert_eq!(choices.iter().filter(|(workload, _)| is_transactional(workload)).count(), 8);
+    let list_choices = choices.iter().filter(|(name, _)| ["append", "revisit"].contains(&name.as_str()));
+    let list_choices: Vec<&str> = list_choices.map(|(_, nemesis)| nemesis.as_str()).collect();
+    let faults: BTreeSet<&str> = list_choices.iter().filter_map(|names| names.split(',').next()).collect();
+    assert!(faults.len() >= INITIAL_FAULTS.len() - 1, "{list_choices:?}");
+    let third_round: Vec<_> = (2 * workload_count as u64..)
+        .map(|seed| choose_workload_and_nemeses(&registry, system, seed, (None, None)))
+        .take(workload_count)
+        .collect();
+    let choices = |name: &str| third_round.iter().filter(|(_, nemesis)| nemesis.starts_with(name)).count();
+    let targeted_counts = ["mid-message", "late", "failed-sync", "fast-restart", "none"].map(choices);
+    assert_eq!(targeted_counts.iter().sum::<usize>(), workload_count, "{third_round:?}");
+    assert!(
+        choices("none") > 0 && third_round.iter().any(|(workload, _)| workload == "counter-retarget"),
+        "{third_round:?}"
+    );
+    let overridden = choose_workload_and_nemeses(&registry, system, 7, (Some("set"), Some("skew")));
+    assert_eq!(overridden, ("set".to_owned(), "skew".to_owned()));
+}

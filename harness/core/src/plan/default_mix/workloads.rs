@@ -1,0 +1,62 @@
+//! Chooses the workloads through which consecutive seeds rotate.
+
+use netsplit_runtime::system::{Level, Offer, System};
+use netsplit_workloads::counter::{COUNTER, COUNTER_RETARGET};
+use netsplit_workloads::lock::{LOCK, LOCK_DELETE};
+use netsplit_workloads::{Workload, set_rmw};
+
+use crate::registry::Registry;
+
+/// Returns the extended version of the workload `name` if it is due on this visit and the system supports it. Otherwise
+/// returns `name`.
+pub(super) fn substitute_extended_workload(
+    registry: &Registry,
+    system: &System,
+    name: &str,
+    visit_index: u64,
+) -> String {
+    let is_due = |(base_workload, extended_workload, due_visit): &&(Workload, Workload, u64)| {
+        base_workload.name == name
+            && visit_index % 3 == *due_visit
+            && registry.check_supported(extended_workload, system).is_ok()
+    };
+    EXTENDED_WORKLOADS.iter().find(is_due).map_or(name, |(_, extended_workload, _)| extended_workload.name).to_owned()
+}
+
+/// Each entry lists a base workload, its extended version with additional operations, and the visit (modulo 3) on which
+/// the extended version runs.
+const EXTENDED_WORKLOADS: [(Workload, Workload, u64); 2] = [(COUNTER, COUNTER_RETARGET, 2), (LOCK, LOCK_DELETE, 1)];
+
+/// Returns the order in which workloads rotate. For a transactional system, every other entry is a transaction
+/// workload.
+pub(super) fn workload_rotation(registry: &Registry, system: &System) -> Vec<&'static Workload> {
+    let workloads = rotated_workloads(registry, system);
+    if !system.claims.iter().any(|claim| claim.level == Level::Serializable) {
+        return workloads;
+    }
+    let (txn_workloads, other_workloads): (Vec<_>, Vec<_>) =
+        workloads.iter().copied().partition(|workload| workload.needs.contains(&Offer::Transactions));
+    if txn_workloads.is_empty() || other_workloads.is_empty() {
+        return workloads;
+    }
+    txn_workloads
+        .iter()
+        .copied()
+        .cycle()
+        .zip(other_workloads)
+        .flat_map(|(txn_workload, other_workload)| [txn_workload, other_workload])
+        .collect()
+}
+
+/// The workloads that have no slot in the rotation. [`set_rmw`] tests an application on top of a store. The other two
+/// are extended workloads, which share the slot of their base workload because they perform fewer of its operations.
+const EXCLUDED_FROM_ROTATION: [&str; 3] = [set_rmw::SET_RMW.name, COUNTER_RETARGET.name, LOCK_DELETE.name];
+
+/// Returns the workloads in the rotation: those that the system supports, that a correct implementation passes, and
+/// that exercise their target behavior often enough.
+pub fn rotated_workloads(registry: &Registry, system: &System) -> Vec<&'static Workload> {
+    let is_included = |workload: &&&Workload| {
+        registry.check_supported(workload, system).is_ok() && !EXCLUDED_FROM_ROTATION.contains(&workload.name)
+    };
+    registry.workloads().iter().filter(is_included).copied().collect()
+}
