@@ -69,6 +69,10 @@ pub enum CallEffect {
     Delay,
     /// The message is lost, and the caller crashes. The caller restarts at the end of the step.
     Crash,
+    /// The message is lost, and the caller receives an error response in the protocol of the connection.
+    Error,
+    /// The message arrives, and the connection is then closed.
+    Close,
 }
 
 /// The version name that selects the program with which a node first started.
@@ -170,6 +174,9 @@ impl Fault {
                     CallEffect::Drop => format!("silent loss of {message}"),
                     CallEffect::Delay => format!("delay of {message}"),
                     CallEffect::Crash => format!("crash of the caller that loses {message}"),
+                    CallEffect::Error if *on == CallPhase::Request => format!("error response that rejects {message}"),
+                    CallEffect::Error => format!("error that replaces {message}"),
+                    CallEffect::Close => format!("connection close right after {message}"),
                 }
             }
             Fault::Exec { command, .. } => format!("command `{command}` on {subject}"),

@@ -15,6 +15,7 @@ mod compare;
 mod course;
 mod crdt;
 mod design_table;
+mod error_responses;
 mod explain;
 #[path = "../../report/src/tests/failing_run.rs"]
 mod failing_run;

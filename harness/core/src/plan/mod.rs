@@ -3,6 +3,7 @@
 
 mod application;
 mod backoff;
+mod call_faults;
 pub mod case;
 pub mod default_mix;
 pub(crate) mod faults;

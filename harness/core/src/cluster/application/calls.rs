@@ -1,5 +1,6 @@
 //! The kinds of calls that the services of an application make to each other.
 
+use netsplit_nemesis::CallPhase;
 use serde::{Deserialize, Serialize};
 
 /// One kind of request that a node sent to another node in a run without faults.
@@ -16,6 +17,9 @@ pub struct ObservedCall {
     pub kind: CallKind,
     /// The mean time between two such requests, in milliseconds.
     pub interval_ms: u64,
+    /// The messages that generated faults replace with an error response. The list is empty for an unknown protocol.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub error_phases: Vec<CallPhase>,
 }
 
 /// The consequences that a request can have, starting with the kind whose failure is most likely to reveal a bug.

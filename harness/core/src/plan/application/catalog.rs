@@ -3,9 +3,22 @@
 use netsplit_nemesis::CLIENTS;
 
 use super::services::{Link, Nodes, ServiceGraph};
+use crate::plan::call_faults::CallFailures;
 
-/// The number of scenarios in the list that fail individual calls.
-pub(super) const CALL_ROUNDS: u64 = 6;
+/// The scenarios that fail individual calls, in the order in which they appear in the list.
+const CALL_SCENARIOS: [(CallFailures, u64); 6] = [
+    (CallFailures::Losses, 0),
+    (CallFailures::Losses, 1),
+    (CallFailures::Refusals, 0),
+    (CallFailures::Losses, 3),
+    (CallFailures::Losses, 4),
+    (CallFailures::Losses, 2),
+];
+
+/// Returns the number of rounds of `failures` in one pass through the list.
+pub(super) fn count_call_rounds(failures: CallFailures) -> u64 {
+    CALL_SCENARIOS.iter().filter(|(listed_failures, _)| *listed_failures == failures).count() as u64
+}
 
 /// A few related faults that are aimed at one service or one link.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,7 +50,7 @@ pub(super) enum Scenario {
     Partition(Link),
     /// A link is down until the load ends, and the caller crashes with the work that it has queued for the link.
     CrashWhileCutOff(Link),
-    /// Connections are reset while both ends stay up.
+    /// Connections end while both ends stay up, also while other requests wait for the caller's connection pool.
     Resets(Link),
     /// The open connections of a link stop delivering data, but new connections work.
     BlackHole(Link),
@@ -46,7 +59,7 @@ pub(super) enum Scenario {
     /// The clock of a service jumps and is later corrected.
     ClockStep(Nodes),
     /// Individual calls between services fail. The number selects the calls.
-    Calls(u64),
+    Calls(CallFailures, u64),
     /// Several services fail in quick succession. The programs fail first, so that no restart hides a stuck program.
     Succession {
         /// The programs that may crash.
@@ -90,6 +103,7 @@ pub(super) fn list_scenarios(graph: &ServiceGraph) -> Vec<Scenario> {
     backing_services.retain(|service| graph.links.iter().all(|(callers, _)| !callers.contains(&service[0])));
     let all_nodes = stoppable(&[graph.services.concat()]);
     let succession = Scenario::Succession { programs: programs.clone(), dependencies: dependencies.clone() };
+    let call_scenarios = CALL_SCENARIOS.map(|(failures, round)| Scenario::Calls(failures, round));
     let on_services = |services: &[Nodes], kind: fn(Nodes) -> Scenario| services.iter().cloned().map(kind).collect();
     let on_links = |links: &[Link], kind: fn(Link) -> Scenario| links.iter().cloned().map(kind).collect();
     let kinds: [(usize, usize, Vec<Scenario>); 21] = [
@@ -97,7 +111,7 @@ pub(super) fn list_scenarios(graph: &ServiceGraph) -> Vec<Scenario> {
         (1, 3, on_services(&programs, Scenario::Crashes)),
         (1, 20, vec![Scenario::NoFaults; 2]),
         (2, 3, on_services(&targetable(&graph.dependencies()), Scenario::Pause)),
-        (2, 4, (0..CALL_ROUNDS).filter(|_| !links.is_empty()).map(Scenario::Calls).collect()),
+        (2, 4, call_scenarios.into_iter().filter(|_| !links.is_empty()).collect()),
         (3, 5, on_services(&dependencies, Scenario::QuickRestarts)),
         (4, 5, on_links(&inbound_links, Scenario::Resets)),
         (4, 5, on_services(&dependencies, Scenario::HangAndKill)),

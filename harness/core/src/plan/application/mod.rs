@@ -24,11 +24,11 @@ use netsplit_nemesis::{Cluster, Fault, Phase, Schedule, Step, Target};
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::System;
 
-use super::program_faults::call_schedule;
+use super::call_faults::call_schedule;
 use super::to_millis;
 use crate::cluster::ProgramCluster;
 use crate::registry::Registry;
-use catalog::{CALL_ROUNDS, Scenario, list_scenarios};
+use catalog::{Scenario, count_call_rounds, list_scenarios};
 use services::ServiceGraph;
 use timeline::Timeline;
 
@@ -59,8 +59,12 @@ impl SeedScenario {
         scenarios.retain(|scenario| {
             // A fixed seed keeps the list the same for all seeds.
             let steps = Timeline::generate(scenario, timeout_ms, labeled_rng(0, "scenario")).steps;
-            let main_family = if matches!(scenario, Scenario::Calls(_)) { "call" } else { "none" };
-            is_tolerated(system, main_family) && steps.iter().all(|step| is_tolerated(system, step.fault.family()))
+            match scenario {
+                Scenario::Calls(..) => is_tolerated(system, "call"),
+                // The resets are useful even without the other faults of the scenario.
+                Scenario::Resets(_) => is_tolerated(system, "connection"),
+                _ => is_tolerated(system, "none") && steps.iter().all(|step| is_tolerated(system, step.fault.family())),
+            }
         });
         // Workloads also rotate with the seed. If the two periods are coprime, each workload meets each scenario.
         let workload_count = config.workloads().len();
@@ -103,8 +107,9 @@ impl SeedScenario {
             Step { at_ms, lasts_ms: (fit(step.ends_ms()) - at_ms).max(1), ..step.clone() }
         };
         let mut schedule: Schedule = match self.scenario {
-            Scenario::Calls(round) => call_schedule(
-                self.cycle.wrapping_mul(CALL_ROUNDS).wrapping_add(round),
+            Scenario::Calls(failures, round) => call_schedule(
+                failures,
+                self.cycle.wrapping_mul(count_call_rounds(failures)).wrapping_add(round),
                 length,
                 registry,
                 &cluster.nodes,

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use netsplit_nemesis::{CutKind, Delay, Fault, Schedule, Skew, Step, Target};
+use netsplit_nemesis::{CallEffect, CallPhase, CutKind, Delay, Fault, Schedule, Skew, Step, Target};
 use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
@@ -18,6 +18,8 @@ const RESTART_MS: RangeInclusive<u64> = 300..=1500;
 const LONG_OUTAGE_MS: RangeInclusive<u64> = 10_000..=25_000;
 /// The time in which a restarted service starts to work again.
 const UPTIME_MS: RangeInclusive<u64> = 4000..=6000;
+/// The duration of a stall in which enough requests pile up to exhaust a connection pool.
+const BACKLOG_MS: RangeInclusive<u64> = 2000..=3000;
 /// The duration of a fault that acts once.
 const INSTANT_MS: u64 = 100;
 /// The duration of the load in a scenario that has no faults at fixed times.
@@ -42,7 +44,7 @@ impl Timeline {
         let mut timeline = Timeline { steps: Vec::new(), end_ms: 0, ends_with_load: false, beyond_timeouts_ms, rng };
         timeline.wait(WARM_UP_MS);
         match scenario {
-            Scenario::NoFaults | Scenario::ThreadOrder | Scenario::Calls(_) => {
+            Scenario::NoFaults | Scenario::ThreadOrder | Scenario::Calls(..) => {
                 (timeline.end_ms, timeline.ends_with_load) = (PLAIN_LOAD_MS, true);
             }
             Scenario::LongOutage(nodes) => timeline.add(crash(nodes), LONG_OUTAGE_MS),
@@ -160,13 +162,19 @@ impl Timeline {
         self.ends_with_load = true;
     }
 
-    /// Resets one connection several times, and finally all connections.
+    /// Closes one connection while the caller's pool is exhausted, then resets one connection, and finally all.
+    ///
+    /// A stalled link lets requests pile up. When the link resumes, a connection closes between two requests of its
+    /// user, such as two statements of a transaction. The pool then immediately reconnects it for a waiting user.
     fn add_resets(&mut self, link: &Link) {
-        for _ in 0..3 {
-            let connection = self.rng.random_range(0..3);
-            self.add(reset(link, Some(connection)), INSTANT_MS..=INSTANT_MS);
-            self.wait(1000..=2500);
-        }
+        self.add(partition(link, CutKind::Stall), BACKLOG_MS);
+        let (hosts, to, nth) = (targets(&link.0), link.1.clone(), self.rng.random_range(1..=4));
+        let (on, effect) = (CallPhase::Response, CallEffect::Close);
+        self.add(Fault::Call { hosts, to, request: String::new(), nth, on, effect }, 1000..=1000);
+        self.wait(1000..=2500);
+        let connection = self.rng.random_range(0..3);
+        self.add(reset(link, Some(connection)), INSTANT_MS..=INSTANT_MS);
+        self.wait(1000..=2500);
         self.add(reset(link, None), INSTANT_MS..=INSTANT_MS);
     }
 

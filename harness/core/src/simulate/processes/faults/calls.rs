@@ -1,54 +1,26 @@
-//! Fails one request between two nodes or the response to it, and counts the kinds of requests in a run.
+//! Fails one request between two nodes or the response to it.
 //!
 //! A fault acts on everything that the program sent together with the request, such as a whole Redis pipeline. The
 //! response is the next data that the server sends on that connection.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_nemesis::{CallEffect, CallPhase, Fault};
-use netsplit_processes::{End, OpenConnection, Way};
+use netsplit_processes::{End, Event, Hosts, OpenConnection, Way};
 
 use super::NodeSets;
+use super::call_counts::{count_call, is_counting_calls};
+use super::error_responses::{ErrorResponse, build_error, replace_postgres_error};
 use super::request_names::Request;
 use super::requests::RequestReader;
-use crate::cluster::application::calls::{CallKind, ObservedCall};
+use super::responses::ResponseReader;
 use crate::plan::Plan;
 use crate::recording::log::with_host;
 use crate::simulate::processes::engine::ProgramsState;
 
-/// The number of requests, keyed by caller, server, request name and kind.
-type CallCounts = BTreeMap<(String, String, String, CallKind), u64>;
-
-/// The maximum number of kinds of calls that a run counts. Paths that contain user names can have any number of forms.
-const MAX_COUNTED_KINDS: usize = 500;
-
 /// The number of readers above which the readers of closed connections are removed.
 const MIN_READERS_FOR_CLEANUP: usize = 64;
-
-thread_local! {
-    /// The requests of the current run's main phase, if the run counts them. Each run has its own thread.
-    static CALL_COUNTS: RefCell<Option<CallCounts>> = const { RefCell::new(None) };
-}
-
-/// Makes the next run on this thread count its calls.
-pub(crate) fn start_counting_calls() {
-    CALL_COUNTS.set(Some(CallCounts::new()));
-}
-
-/// Returns the calls that the run of `plan` on this thread made during its main phase.
-pub(crate) fn take_counted_calls(plan: &Plan) -> Vec<ObservedCall> {
-    let main_phase_ms = plan.length_ms - plan.start_ms;
-    let to_call = |((caller, server, request, kind), count): (_, u64)| ObservedCall {
-        caller,
-        server,
-        request,
-        kind,
-        interval_ms: main_phase_ms / count,
-    };
-    CALL_COUNTS.take().into_iter().flatten().map(to_call).collect()
-}
 
 /// The active `call` faults, and the state of the connections that they watch.
 #[derive(Default)]
@@ -58,10 +30,20 @@ pub(super) struct CallFaults {
     reads_requests: bool,
     main_phase_length: Duration,
     /// The reader of each connection, keyed by the caller's end.
-    readers: BTreeMap<End, RequestReader>,
+    readers: BTreeMap<End, ConnectionReader>,
     /// The number of readers after the last cleanup.
     live_reader_count: usize,
     active: BTreeMap<u32, CallFault>,
+    /// The ends of the connections that faults have closed, and whether each end has sent data since.
+    closed_ends: BTreeMap<End, bool>,
+}
+
+/// Reads both directions of one connection.
+struct ConnectionReader {
+    requests: RequestReader,
+    responses: ResponseReader,
+    /// Whether the server is about to reject an [`ErrorResponse::FailingRequest`].
+    awaits_rejection: bool,
 }
 
 struct CallFault {
@@ -70,6 +52,8 @@ struct CallFault {
     phase: CallPhase,
     effect: CallEffect,
     progress: Progress,
+    /// The error for the selected request, if the effect is [`CallEffect::Error`].
+    error: Option<ErrorResponse>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -86,7 +70,7 @@ impl CallFaults {
     pub(super) fn new(plan: &Plan) -> CallFaults {
         let has_call_faults = plan.schedule.iter().any(|step| matches!(step.fault, Fault::Call { .. }));
         CallFaults {
-            reads_requests: has_call_faults || CALL_COUNTS.with_borrow(Option::is_some),
+            reads_requests: has_call_faults || is_counting_calls(),
             main_phase_length: Duration::from_millis(plan.length_ms - plan.start_ms),
             ..CallFaults::default()
         }
@@ -101,8 +85,8 @@ impl CallFaults {
         nth: u32,
         (phase, effect): (CallPhase, CallEffect),
     ) {
-        let progress = Progress::AwaitingRequest(nth);
-        self.active.insert(step_id, CallFault { link, pattern: pattern.to_owned(), phase, effect, progress });
+        let (pattern, progress) = (pattern.to_owned(), Progress::AwaitingRequest(nth));
+        self.active.insert(step_id, CallFault { link, pattern, phase, effect, progress, error: None });
     }
 }
 
@@ -117,55 +101,88 @@ impl CallFault {
 }
 
 impl ProgramsState {
-    /// Inspects the bytes that a program sent. Returns `true` if a fault discards them.
+    /// Inspects the bytes that a program sent. Returns `true` if a fault has consumed them.
     pub(super) fn intercept_call(&mut self, end: End, bytes: &[u8]) -> bool {
         if !self.faults.calls.reads_requests {
             return false;
+        }
+        if let Some(has_sent_data) = self.faults.calls.closed_ends.get_mut(&end) {
+            *has_sent_data = true;
+            return true;
         }
         let Some(connection) = self.transport.connection_of(end) else { return false };
         let nodes = self.node_at(connection.caller_address).zip(self.node_at(connection.server_address));
         let Some((caller_index, server_index)) = nodes else { return false };
         let calls = &mut self.faults.calls;
-        let reader = calls.readers.entry(connection.caller_end);
-        let reader = reader.or_insert_with(|| RequestReader::new(connection.server_address.port()));
-        let mut due_step_id = None;
+        let reader = calls.readers.entry(connection.caller_end).or_insert_with(|| ConnectionReader {
+            requests: RequestReader::new(connection.server_address.port()),
+            responses: ResponseReader::default(),
+            awaits_rejection: false,
+        });
         if end == connection.server_end {
-            reader.read_from_server(bytes);
-            let mut faults = calls.active.iter();
-            due_step_id =
-                faults.find(|(_, fault)| fault.progress == Progress::AwaitingResponse(end)).map(|(id, _)| *id);
-        } else {
-            let requests = reader.read_from_caller(bytes);
-            for (&step_id, fault) in &mut calls.active {
-                if connection.is_healthy
-                    && fault.link.contains(caller_index, server_index)
-                    && fault.count_requests(&requests)
-                {
-                    match fault.phase {
-                        CallPhase::Request => due_step_id = due_step_id.or(Some(step_id)),
-                        CallPhase::Response => fault.progress = Progress::AwaitingResponse(connection.server_end),
-                    }
+            reader.requests.read_from_server(bytes);
+            reader.responses.read(reader.requests.protocol(), bytes);
+            if reader.awaits_rejection
+                && let Some(replacement) = replace_postgres_error(bytes)
+            {
+                reader.awaits_rejection = false;
+                self.replace_message(end, bytes, end, replacement);
+                return true;
+            }
+            let due_fault = calls.active.iter().find(|(_, fault)| fault.progress == Progress::AwaitingResponse(end));
+            let due_step_id = due_fault.map(|(step_id, _)| *step_id);
+            return due_step_id.is_some_and(|id| self.apply_call_fault(id, &connection, end, bytes, caller_index));
+        }
+        let batch = reader.requests.read_from_caller(bytes);
+        let mut due_step_id = None;
+        for (&step_id, fault) in &mut calls.active {
+            if !connection.is_healthy
+                || !fault.link.contains(caller_index, server_index)
+                || !fault.count_requests(&batch.requests)
+            {
+                continue;
+            }
+            if fault.effect == CallEffect::Error {
+                fault.error = build_error(fault.phase, &batch, bytes, &reader.responses);
+                if fault.error.is_none() {
+                    continue;
                 }
             }
-            self.count_call(caller_index, server_index, requests);
+            match fault.phase {
+                CallPhase::Request => due_step_id = due_step_id.or(Some(step_id)),
+                CallPhase::Response => fault.progress = Progress::AwaitingResponse(connection.server_end),
+            }
         }
-        due_step_id.is_some_and(|step_id| self.apply_call_fault(step_id, &connection, end, caller_index))
+        let start = self.services.main_phase_start;
+        if (start..start + calls.main_phase_length).contains(&self.engine.now()) {
+            let (caller, server) = (&self.nodes[caller_index].name, &self.nodes[server_index].name);
+            count_call(caller, server, &batch, bytes, &reader.responses);
+        }
+        let error = due_step_id.and_then(|step_id| calls.active[&step_id].error.as_ref());
+        reader.awaits_rejection |= matches!(error, Some(ErrorResponse::FailingRequest(_)));
+        if !matches!(error, Some(ErrorResponse::Reply(_))) {
+            reader.responses.expect_responses(&batch);
+        }
+        due_step_id.is_some_and(|step_id| self.apply_call_fault(step_id, &connection, end, bytes, caller_index))
     }
 
-    /// Applies a fault to the message that `sender` has sent. Returns `true` if the message is discarded.
+    /// Applies a fault to the message that `sender` has sent. Returns `true` if the message is consumed.
     fn apply_call_fault(
         &mut self,
         step_id: u32,
         connection: &OpenConnection,
         sender: End,
+        bytes: &[u8],
         caller_index: usize,
     ) -> bool {
         let Some(fault) = self.faults.calls.active.get_mut(&step_id) else { return false };
         fault.progress = Progress::Applied(*connection);
-        let (effect, caller) = (fault.effect, self.nodes[caller_index].name.clone());
+        let (effect, error, caller) = (fault.effect, fault.error.take(), self.nodes[caller_index].name.clone());
         let label = match (fault.phase, effect) {
             (CallPhase::Request, CallEffect::Delay) => "requests delayed",
             (CallPhase::Response, CallEffect::Delay) => "responses delayed",
+            (_, CallEffect::Error) => "error responses sent",
+            (_, CallEffect::Close) => "connections closed",
             (CallPhase::Request, _) => "requests lost",
             (CallPhase::Response, _) => "responses lost",
         };
@@ -181,8 +198,39 @@ impl ProgramsState {
                 self.faults.count_effect(step_id, "callers killed");
                 self.faults.take_down(step_id, &caller);
             }
+            CallEffect::Close => {
+                self.replace_message(sender, bytes, sender, bytes.to_vec());
+                self.close_connection(connection);
+            }
+            CallEffect::Error => match error.expect("the fault selects only a request for which it has an error") {
+                ErrorResponse::Reply(reply) => self.replace_message(sender, bytes, connection.server_end, reply),
+                ErrorResponse::FailingRequest(request) => self.replace_message(sender, bytes, sender, request),
+                ErrorResponse::Fatal(reply) => {
+                    self.replace_message(sender, bytes, connection.server_end, reply);
+                    self.close_connection(connection);
+                }
+            },
         }
-        matches!(effect, CallEffect::Reset | CallEffect::Crash)
+        !matches!(effect, CallEffect::Drop | CallEffect::Delay)
+    }
+
+    /// Discards the `bytes` that `sender` has sent, and sends `new_bytes` from `new_sender`.
+    fn replace_message(&mut self, sender: End, bytes: &[u8], new_sender: End, new_bytes: Vec<u8>) {
+        // In real time, a program can send only a limited number of bytes that have not arrived.
+        self.engine.arrived(sender, bytes.len());
+        self.transmit(Event::Sent { end: new_sender, bytes: new_bytes });
+    }
+
+    /// Sends the end of the stream in both directions, after the data that is in flight.
+    fn close_connection(&mut self, connection: &OpenConnection) {
+        for end in [connection.caller_end, connection.server_end] {
+            self.faults.calls.closed_ends.insert(end, false);
+            self.transmit(Event::Finished { end });
+        }
+    }
+
+    fn transmit(&mut self, event: Event) {
+        self.transport.route_event(self.engine.now(), event, &mut self.links);
     }
 
     /// Closes the connections of crashed callers, and forgets the connections that have ended.
@@ -192,6 +240,15 @@ impl ProgramsState {
         });
         for fault in crashes.map(|(_, fault)| fault).collect::<Vec<_>>() {
             self.release_call(&fault);
+        }
+        // TCP responds with a reset to data on a closed connection. The reset must not overtake the last message.
+        let is_due =
+            |end: &End, has_sent_data: &mut bool| *has_sent_data && self.transport.connection_of(*end).is_none();
+        let ends: Vec<End> = self.faults.calls.closed_ends.extract_if(.., is_due).map(|(end, _)| end).collect();
+        for end in ends {
+            if let Err(error) = self.engine.reset(end) {
+                self.fail(error);
+            }
         }
         let CallFaults { readers, live_reader_count, .. } = &mut self.faults.calls;
         if readers.len() > MIN_READERS_FOR_CLEANUP.max(2 * *live_reader_count) {
@@ -213,24 +270,7 @@ impl ProgramsState {
             (CallEffect::Delay, CallPhase::Request) => self.transport.force_way(connection.caller_end, Way::Open),
             (CallEffect::Delay, CallPhase::Response) => self.transport.force_way(connection.server_end, Way::Open),
             (CallEffect::Reset | CallEffect::Drop | CallEffect::Crash, _) => self.reset_connection(&connection),
+            (CallEffect::Error | CallEffect::Close, _) => {}
         }
-    }
-
-    /// Counts the most significant of the requests that a caller has sent together, if the run counts calls.
-    fn count_call(&self, caller_index: usize, server_index: usize, requests: Vec<Request>) {
-        let request = requests.into_iter().min_by_key(|request| request.kind);
-        let start = self.services.main_phase_start;
-        let Some(Request { name, kind }) =
-            request.filter(|_| (start..start + self.faults.calls.main_phase_length).contains(&self.engine.now()))
-        else {
-            return;
-        };
-        CALL_COUNTS.with_borrow_mut(|counts| {
-            let Some(counts) = counts else { return };
-            let key = (self.nodes[caller_index].name.clone(), self.nodes[server_index].name.clone(), name, kind);
-            if counts.len() < MAX_COUNTED_KINDS || counts.contains_key(&key) {
-                *counts.entry(key).or_default() += 1;
-            }
-        });
     }
 }

@@ -3,20 +3,26 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | `connections` | Resets connections, or silently drops their packets |
-//! | `calls` | Fails one request or response, and counts the kinds of calls |
+//! | `calls` | Fails one request or response |
 //! | `requests` | Finds the requests in a connection's bytes |
+//! | `responses` | Tracks whether the server has responded to all requests |
+//! | `error_responses` | Builds the errors that servers and proxies send |
+//! | `call_counts` | Counts the kinds of calls in a run |
 //! | `request_names` | Names HTTP, Redis and SQL requests |
 //! | `processes` | Stops programs gracefully, and kills child processes |
 //! | `commands` | Runs the fault commands of the config |
 //! | `addresses` | Makes host name lookups fail, and gives nodes new addresses |
 
 mod addresses;
+mod call_counts;
 mod calls;
 mod commands;
 mod connections;
+mod error_responses;
 mod processes;
 mod request_names;
 mod requests;
+mod responses;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddrV4;
@@ -30,7 +36,7 @@ use crate::cluster::application::command::UserCommand;
 use crate::cluster::{Mounts, ProgramCluster};
 use crate::plan::{CLIENTS, Plan};
 use crate::simulate::exec::COMMAND_HOST;
-pub(crate) use calls::{start_counting_calls, take_counted_calls};
+pub(crate) use call_counts::{start_counting_calls, take_counted_calls};
 
 /// The state of the faults that this module applies. The maps of active faults are keyed by step ID.
 #[derive(Default)]

@@ -21,6 +21,31 @@ const HTTP_METHODS: [&str; 7] = ["GET ", "POST ", "PUT ", "PATCH ", "DELETE ", "
 /// The first half of the code in PostgreSQL's `SSLRequest`, `GSSENCRequest` and `CancelRequest`.
 const POSTGRES_NEGOTIATION: [u8; 2] = 1234_u16.to_be_bytes();
 
+/// The MySQL command that runs a statement from its text.
+pub(super) const COM_QUERY: u8 = 0x03;
+
+/// A protocol that the reader decodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Protocol {
+    Http,
+    Redis,
+    Postgres,
+    Mysql,
+}
+
+/// The contents of the bytes that a caller has sent together.
+pub(super) struct Batch {
+    pub(super) protocol: Option<Protocol>,
+    /// The requests whose names the bytes complete.
+    pub(super) requests: Vec<Request>,
+    /// The tag of each PostgreSQL message, with 0 for the startup message, or the code of each MySQL command.
+    pub(super) tags: Vec<u8>,
+    /// Whether the first byte starts a message.
+    pub(super) starts_with_message: bool,
+    /// Whether the last byte ends a message.
+    pub(super) ends_with_message: bool,
+}
+
 /// The protocol of a connection, and the part of a request that comes next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
@@ -60,6 +85,8 @@ pub(super) struct RequestReader {
     statements: BTreeMap<Vec<u8>, Request>,
     /// The MySQL statement whose ID the server's next message contains.
     unnamed_statement: Option<Request>,
+    /// The tags of the current batch.
+    tags: Vec<u8>,
 }
 
 impl RequestReader {
@@ -73,6 +100,7 @@ impl RequestReader {
             is_awaiting_server: false,
             statements: BTreeMap::new(),
             unnamed_statement: None,
+            tags: Vec::new(),
         }
     }
 
@@ -90,8 +118,31 @@ impl RequestReader {
         }
     }
 
-    /// Reads bytes that the caller has sent, and returns the requests whose names they complete.
-    pub(super) fn read_from_caller(&mut self, bytes: &[u8]) -> Vec<Request> {
+    /// Returns the protocol, or `None` if it is not known.
+    pub(super) fn protocol(&self) -> Option<Protocol> {
+        match self.state {
+            State::Start | State::Opaque => None,
+            State::HttpHead | State::HttpChunk | State::HttpTrailer => Some(Protocol::Http),
+            State::RedisArray | State::RedisArgument(..) => Some(Protocol::Redis),
+            State::Postgres => Some(Protocol::Postgres),
+            State::Mysql => Some(Protocol::Mysql),
+        }
+    }
+
+    /// Reads bytes that the caller has sent.
+    pub(super) fn read_from_caller(&mut self, bytes: &[u8]) -> Batch {
+        let starts_with_message = self.is_between_messages();
+        let requests = self.read_requests(bytes);
+        let (tags, ends_with_message) = (std::mem::take(&mut self.tags), self.is_between_messages());
+        Batch { protocol: self.protocol(), requests, tags, starts_with_message, ends_with_message }
+    }
+
+    fn is_between_messages(&self) -> bool {
+        let is_in_body = matches!(self.state, State::HttpChunk | State::HttpTrailer | State::RedisArgument(..));
+        !is_in_body && self.buffer.is_empty() && self.skip_bytes == 0
+    }
+
+    fn read_requests(&mut self, bytes: &[u8]) -> Vec<Request> {
         let was_awaiting_server = std::mem::replace(&mut self.is_awaiting_server, true);
         let mut requests = Vec::new();
         let mut buffer = std::mem::take(&mut self.buffer);
@@ -164,6 +215,7 @@ impl RequestReader {
                     [0, 3] => State::Postgres,
                     _ => return Err(ReadError::UnknownProtocol),
                 };
+                self.tags.extend((self.state == State::Postgres).then_some(0));
                 return Ok((usize::from(u16::from_be_bytes([*high, *low])).max(1), None));
             }
             [0, ..] if bytes.len() < 6 => return Err(ReadError::Incomplete),
@@ -199,6 +251,7 @@ impl RequestReader {
         let body_bytes = (u32::from_be_bytes(length) as usize).checked_sub(4).ok_or(ReadError::UnknownProtocol)?;
         let mut strings = read_prefix(rest, body_bytes)?.split(|byte| *byte == 0);
         let (first, second) = (strings.next().unwrap_or_default(), strings.next().unwrap_or_default());
+        self.tags.push(tag);
         let request = match tag {
             b'Q' => Some(Request::sql(first)),
             b'P' => {
@@ -213,13 +266,14 @@ impl RequestReader {
     }
 
     fn read_mysql(&mut self, bytes: &[u8]) -> ReadResult {
-        const COM_QUERY: u8 = 0x03;
         const COM_STMT_PREPARE: u8 = 0x16;
         const COM_STMT_EXECUTE: u8 = 0x17;
         const SSL_REQUEST_BYTES: usize = 32;
         let (&[low, middle, high, number], rest) = bytes.split_first_chunk::<4>().ok_or(ReadError::Incomplete)?;
         let body_bytes = u32::from_le_bytes([low, middle, high, 0]) as usize;
-        let request = match (number, read_prefix(rest, body_bytes)?) {
+        let body = read_prefix(rest, body_bytes)?;
+        self.tags.extend(body.first().filter(|_| number == 0));
+        let request = match (number, body) {
             (1, _) if body_bytes == SSL_REQUEST_BYTES => return Err(ReadError::UnknownProtocol),
             (0, [COM_QUERY, statement @ ..]) => Some(Request::sql(statement)),
             (0, [COM_STMT_PREPARE, statement @ ..]) => {
@@ -260,83 +314,4 @@ fn read_prefix(bytes: &[u8], body_bytes: usize) -> Result<&[u8], ReadError> {
 }
 
 #[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-
-    /// Asserts that a stream has the expected requests, however it is split into segments.
-    #[track_caller]
-    fn assert_requests(greeting: &[u8], stream: &[u8], expected: &[&str]) {
-        for segment_bytes in [1, 2, 3, 7, 100, stream.len()] {
-            let mut reader = RequestReader::new(1);
-            reader.read_from_server(greeting);
-            let requests = stream.chunks(segment_bytes).flat_map(|segment| reader.read_from_caller(segment));
-            assert_eq!(requests.map(|request| request.name).collect::<Vec<_>>(), expected, "{segment_bytes}");
-        }
-    }
-
-    fn postgres_message(tag: u8, body: &[u8]) -> Vec<u8> {
-        [&[tag][..], &u32::try_from(body.len() + 4).unwrap().to_be_bytes(), body].concat()
-    }
-
-    #[test]
-    fn http_bodies_are_not_requests() {
-        let stream = b"POST /a HTTP/1.1\r\nContent-Length: 19\r\n\r\nGET /b HTTP/1.1\r\n\r\n\
-            PUT /c/1 HTTP/1.1\r\ntransfer-encoding: chunked\r\n\r\n4\r\nGET \r\n0\r\n\r\nGET /d?e HTTP/1.1\r\n\r\n";
-        assert_requests(b"", stream, &["POST /a", "PUT /c/*", "GET /d"]);
-    }
-
-    #[test]
-    fn redis_arguments_are_not_requests() {
-        let stream = b"*1\r\n$5\r\nmulti\r\n*3\r\n$5\r\nLPUSH\r\n$0\r\n\r\n$4\r\n*1\r\n\r\n*1\r\n$4\r\nEXEC\r\n";
-        assert_requests(b"", stream, &["MULTI", "LPUSH", "EXEC"]);
-    }
-
-    #[test]
-    fn a_prepared_postgres_statement_is_a_request_each_time_it_is_bound() {
-        let long_query = [b"UPDATE t SET v = '".as_slice(), &b"x".repeat(3 * PREFIX_BYTES), b"'\0"].concat();
-        let stream = [
-            b"\0\0\0\x08\x04\xd2\x16\x2f\0\0\0\x10\0\x03\0\0user\0a\0\0".to_vec(),
-            postgres_message(b'P', b"s1\0commit\0\0\0"),
-            postgres_message(b'Q', &long_query),
-            postgres_message(b'B', b"\0s1\0\0\0"),
-            postgres_message(b'S', b""),
-            postgres_message(b'B', b"\0s1\0\0\0"),
-        ];
-        assert_requests(b"", &stream.concat(), &["UPDATE t", "COMMIT", "COMMIT"]);
-    }
-
-    #[test]
-    fn reads_mysql_queries_and_prepared_statements() {
-        let greeting = b"\x4a\0\0\0\x0a8.0";
-        assert_requests(greeting, b"\x02\0\0\x01\x03a\x09\0\0\0\x03\0\x01COMMIT", &["COMMIT"]);
-        let mut reader = RequestReader::new(3306);
-        reader.read_from_server(greeting);
-        assert_eq!(reader.read_from_caller(b"\x0e\0\0\0\x16DELETE FROM t"), []);
-        reader.read_from_server(b"\x0c\0\0\x01\0\x07\0\0\0");
-        assert_eq!(reader.read_from_caller(b"\x06\0\0\0\x17\x07\0\0\0\0")[0].name, "DELETE t");
-    }
-
-    #[test]
-    fn an_unknown_protocol_has_one_request_per_turn() {
-        let mut reader = RequestReader::new(443);
-        assert_eq!(reader.read_from_caller(b"\x16\x03\x01"), [Request::opaque(443)]);
-        assert_eq!(reader.read_from_caller(b"more"), []);
-        reader.read_from_server(b"response");
-        assert_eq!(reader.read_from_caller(b"next"), [Request::opaque(443)]);
-    }
-
-    proptest! {
-        #[test]
-        fn arbitrary_bytes_never_cause_a_panic(start in 0..5_usize, tail in any::<Vec<Vec<u8>>>()) {
-            let starts: [&[u8]; 5] = [b"", b"*2\r\n$", b"GET / HTTP/1.1\r\n", b"\0\0\0\x08\0\x03\0\0", b"\0\0"];
-            let mut reader = RequestReader::new(1);
-            reader.read_from_caller(starts[start]);
-            for bytes in tail {
-                reader.read_from_caller(&bytes);
-                reader.read_from_server(&bytes);
-            }
-        }
-    }
-}
+mod tests;
