@@ -89,7 +89,7 @@ pub enum CapsuleError {
     NotOurs,
     /// The capsule uses a format that this version of netsplit does not support.
     #[error(
-        "the capsule uses format {format}, but this version of netsplit supports only formats {FORMAT} and {PROGRAMS_FORMAT}; \
+        "the capsule uses format {format}, but this version of netsplit supports only formats {FORMAT} to {PROGRAMS_FORMAT}; \
          replay it with {}, or run the seed again with `netsplit run`",
         writer(version)
     )]
@@ -204,7 +204,7 @@ impl Capsule {
         if let Some(format) = header
             .plan
             .and_then(|plan| plan.format)
-            .filter(|format| ![FORMAT, PROGRAMS_FORMAT].map(u64::from).contains(format))
+            .filter(|format| !(u64::from(FORMAT)..=u64::from(PROGRAMS_FORMAT)).contains(format))
         {
             let version = header.netsplit.map_or("(unknown version)".into(), |version| sanitize(&version, 32));
             return Err(CapsuleError::Format { format, version });

@@ -48,7 +48,8 @@ use maelstrom::Maelstrom;
 pub use mounts::Mounts;
 use request::Request;
 use template::{NodeContext, PeerContext, Template};
-pub use version::{ClientVersion, PROGRAMS_FORMAT};
+pub(crate) use version::MOUNTED_PROJECT_FORMAT;
+pub use version::{ClientVersion, PORTABLE_FORMAT, PROGRAMS_FORMAT};
 use words::Words;
 
 use crate::date;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use netsplit_processes::{PROJECT_DIRECTORY, Program};
 
-use super::{PROGRAMS_FORMAT, ProgramCluster};
+use super::{MOUNTED_PROJECT_FORMAT, ProgramCluster};
 
 /// The host directories that are mounted for the nodes of a run.
 #[derive(Clone, Debug, Default)]
@@ -24,7 +24,7 @@ impl ProgramCluster {
             // Real-time runs have no private file system.
             _ if self.real_time => None,
             // Older capsules were recorded with the host's path, and may only replay with that path.
-            _ if plan_format < PROGRAMS_FORMAT => None,
+            _ if plan_format < MOUNTED_PROJECT_FORMAT => None,
             (Some(_), _) => Some(self.config_dir()),
             // `netsplit maelstrom test` has no config file, only the absolute path of a program.
             (None, Some(_)) => Path::new(self.command[0].as_str()).parent().map(Path::to_owned),

@@ -3,7 +3,13 @@
 use super::ProgramCluster;
 
 /// The plan format of new runs of real programs. Plans of simulated systems keep [`crate::plan::FORMAT`].
-pub const PROGRAMS_FORMAT: u32 = 5;
+pub const PROGRAMS_FORMAT: u32 = PORTABLE_FORMAT;
+
+/// The first plan format with the current clients and with a fixed path for the project directory.
+pub(crate) const MOUNTED_PROJECT_FORMAT: u32 = 5;
+
+/// The first plan format whose programs do not see the host's resource limits, CPU features and file metadata.
+pub const PORTABLE_FORMAT: u32 = 6;
 
 /// The behavior of the clients in a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,7 +29,7 @@ impl ProgramCluster {
     #[doc(hidden)]
     pub fn client_version(&self, plan_format: u32) -> ClientVersion {
         match (plan_format, &self.date) {
-            (PROGRAMS_FORMAT.., _) => ClientVersion::Current,
+            (MOUNTED_PROJECT_FORMAT.., _) => ClientVersion::Current,
             (_, Some(_)) => ClientVersion::Format4,
             (_, None) => ClientVersion::Format4Undated,
         }

@@ -32,8 +32,8 @@ use crate::deployment::Settings;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 pub use latency::LinkLatency;
 
-/// The format version of plans for simulated systems. Plans for real programs have format 5, or this format in older
-/// capsules.
+/// The format version of plans for simulated systems. Plans for real programs have format 6, or format 4 or 5 in
+/// older capsules.
 pub const FORMAT: u32 = 4;
 
 /// The nemesis name of a plan with a hand-written schedule. The fault families of such a plan are derived from its

@@ -55,6 +55,12 @@ impl HostFiles {
         self.patched_libraries.entry(library.to_owned()).or_insert_with(|| patch(index)).clone()
     }
 
+    /// Returns the library of which `path` is the patched copy, if any.
+    pub(crate) fn original_library(&self, path: &Path) -> Option<&Path> {
+        let mut libraries = self.patched_libraries.iter();
+        libraries.find(|(_, copy)| copy.as_deref() == Some(path)).map(|(library, _)| library.as_path())
+    }
+
     /// Updates a generated file and returns its inode number. Returns `None` if the file has not been created yet.
     pub(crate) fn update_generated(&mut self, path: &Path, content: &str) -> io::Result<Option<u64>> {
         let Some(generated_file) = self.generated_files.get_mut(path) else { return Ok(None) };

@@ -39,6 +39,7 @@
 //! | Programs that install seccomp filters | `seccomp`, `seccomp_filters` |
 //! | Interpreter scripts | `scripts` |
 //! | Process IDs, process groups and waiting for children | `identity`, `children` |
+//! | Independence of the host's limits, CPU and checkout | `portable` |
 //! | System V IPC | `ipc` |
 //! | Architecture-specific code | `arch` |
 //! | All `unsafe` code | `sys` |
@@ -84,6 +85,7 @@ mod output_counters;
 mod partial_transfer;
 mod paths;
 mod poll;
+mod portable;
 mod process_files;
 mod program_code;
 mod program_lookup;
@@ -142,6 +144,7 @@ use crate::engine::event_log::EventLog;
 use crate::engine::host_files::HostFiles;
 use crate::engine::node::Node;
 use crate::engine::output_counters::OutputCounters;
+use crate::engine::portable::host_identity::HostIdentities;
 use crate::engine::run_queue::RunQueue;
 use crate::engine::signal_queues::SignalQueues;
 #[cfg(test)]
@@ -183,6 +186,8 @@ pub struct Engine {
     pub(crate) limits: Bounds,
     /// Whether direct calls are disabled, so that every system call traps. Tests use this as a baseline.
     pub(crate) direct_calls_disabled: bool,
+    /// Whether [`Engine::hide_host_details`] was called.
+    hides_host_details: bool,
     /// The system call handlers, indexed by system call number.
     handlers: Vec<Option<Handler>>,
     /// The environment variables that are added to every program.
@@ -202,6 +207,7 @@ pub struct Engine {
     pub(crate) sockets: Sockets,
     descriptor_channel: DescriptorChannel,
     host_files: HostFiles,
+    host_identities: HostIdentities,
     breakpoints: Breakpoints,
     vdso: Vdso,
     events: EventLog,
@@ -224,6 +230,7 @@ impl Engine {
             dir: dir.canonicalize().map_err(Error::system("creating the cluster's directory"))?,
             limits: bounds,
             direct_calls_disabled: false,
+            hides_host_details: false,
             handlers: crate::engine::dispatch::build_handler_table(),
             variables: Vec::new(),
             time: Timeline::new(),
@@ -236,6 +243,7 @@ impl Engine {
             descriptor_channel: DescriptorChannel::new()?,
             sockets: Sockets::new()?,
             host_files: HostFiles::default(),
+            host_identities: HostIdentities::new(),
             breakpoints: Breakpoints::new(),
             vdso: Vdso::default(),
             events: EventLog::default(),
@@ -251,7 +259,9 @@ impl Engine {
     pub fn add_node(&mut self, machine: Machine) -> Result<NodeId, Error> {
         let node = NodeId(self.nodes.len());
         let dir = self.dir.join(&machine.name);
-        let files = FileSystem::new(&self.dir, &machine.name).map_err(Error::system("creating a node's directory"))?;
+        let mut files =
+            FileSystem::new(&self.dir, &machine.name).map_err(Error::system("creating a node's directory"))?;
+        files.hides_host_details = self.hides_host_details;
         let mut rng = crate::engine::random::node_rng(self.seed, node.0, u64::MAX);
         let clock = Clock::new(&mut rng, self.time.start_date())?;
         self.clock_polling.configure(&clock);

@@ -109,13 +109,14 @@ impl Node {
         let mut needs_rewrite = file.needs_rewrite();
         let mut interpreter_arguments = Vec::new();
         for depth in 0.. {
-            let Some(interpreter_line) = read_interpreter_line(&file) else { break };
+            let Some(mut interpreter_line) = read_interpreter_line(&file) else { break };
             if depth == MAX_INTERPRETER_DEPTH {
                 return Err(Errno::ELOOP);
             }
             if depth == 0 {
                 interpreter_arguments.push(path.to_vec());
             }
+            interpreter_line[0] = self.files.visible_interpreter(&file.logical_path, &interpreter_line[0]);
             file = resolve(&interpreter_line[0])?;
             needs_rewrite |= file.needs_rewrite();
             interpreter_arguments.splice(..0, interpreter_line);

@@ -21,6 +21,7 @@ use crate::engine::arch::{self, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS, SYSCALL_
 use crate::engine::direct_calls::stub_filter_prefix;
 use crate::engine::dispatch::PASSTHROUGH_SYSCALLS;
 use crate::engine::memory::Memory;
+use crate::engine::portable;
 use crate::engine::stdio::StdioPipes;
 use crate::engine::sys::{
     self, CLOCK_PAGE_FD, ExecImage, Exit, ResumeMode, SpawnConfig, StopReason, UNTRACED_EXIT_FLAG,
@@ -86,7 +87,7 @@ impl Engine {
         let (page_fd, channel_sender, file_size_bytes) =
             (node_state.clock.page_fd(), self.descriptor_channel.sender(), self.limits.written_bytes);
         let image = ExecImage::new(program, exec_plan).map_err(start_error)?;
-        let filter = build_seccomp_filter(&image).map_err(start_error)?;
+        let filter = build_seccomp_filter(&image, self.hides_host_details).map_err(start_error)?;
         let dir = File::open(&self.nodes[node.0].dir).map_err(start_error)?.into();
         sys::configure_tracing(
             &mut command,
@@ -98,6 +99,7 @@ impl Engine {
                 max_file_size_bytes: file_size_bytes,
                 landlock_ruleset: landlock,
                 image,
+                resets_inherited_state: self.hides_host_details,
             },
         );
         // The child has closed its copies of the engine's descriptors by the time it first stops.
@@ -156,7 +158,8 @@ impl Engine {
             inject_syscall_at_entry(tid, libc::SYS_mmap as u64, arguments).map_err(prepare_error())?;
         }
         let stack_pointer = ptrace::getregs(tid).map_err(prepare_error())?.rsp;
-        for (aux_type, value) in read_auxv(memory, stack_pointer).map_err(prepare_error())? {
+        let auxv = read_auxv(memory, stack_pointer).map_err(prepare_error())?;
+        for &(aux_type, value) in &auxv {
             match aux_type {
                 libc::AT_RANDOM => {
                     let bytes = crate::engine::random::random_bytes(&mut self.nodes[node.0].rng, 16);
@@ -165,6 +168,9 @@ impl Engine {
                 libc::AT_SYSINFO_EHDR => self.vdso.redirect_clock_functions(tid, value).map_err(prepare_error())?,
                 _ => {}
             }
+        }
+        if self.hides_host_details {
+            Engine::rewrite_initial_stack(tid, &auxv).map_err(prepare_error())?;
         }
         Ok(())
     }
@@ -210,7 +216,9 @@ fn create_stdio_pipes() -> io::Result<(OwnedFd, OwnedFd, StdioPipes)> {
 /// - `fcntl` with `F_GETFD`, `F_SETFD` or `F_GETFL`.
 /// - `rt_sigaction` for signals other than `SIGCHLD`.
 /// - `mmap`, unless it creates a shared, writable mapping of a program's file.
-fn build_seccomp_filter(image: &ExecImage) -> io::Result<BpfProgram> {
+///
+/// If `hides_host_details` is set, the filter also traces the calls that [`portable`] emulates.
+fn build_seccomp_filter(image: &ExecImage, hides_host_details: bool) -> io::Result<BpfProgram> {
     let condition = |arg_index, arg_width, operator, value| {
         SeccompCondition::new(arg_index, arg_width, operator, value)
             .and_then(|condition| SeccompRule::new(vec![condition]))
@@ -238,6 +246,7 @@ fn build_seccomp_filter(image: &ExecImage) -> io::Result<BpfProgram> {
     let failure_exit = (libc::SYS_exit_group, vec![load_failure_rule]);
     let rules = kernel_calls
         .chain([initial_execve, failure_exit, prlimit_self, fcntl_flags, sigaction, (libc::SYS_mmap, mmap_rules)])
+        .filter(|(number, _)| !(hides_host_details && portable::is_emulated(*number)))
         .collect();
     let filter = SeccompFilter::new(rules, SeccompAction::Trace(0), SeccompAction::Allow, TargetArch::x86_64);
     let filter: BpfProgram = filter.and_then(TryInto::try_into).map_err(io::Error::other)?;

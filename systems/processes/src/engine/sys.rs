@@ -38,7 +38,7 @@ pub(crate) const CHANNEL_FD: RawFd = 1023;
 
 /// The `RLIMIT_NOFILE` of traced programs. It is enough for every program, and a fixed limit makes `getrlimit` return
 /// the same value on every host.
-const MAX_OPEN_FILES: u64 = 4096;
+pub(crate) const MAX_OPEN_FILES: u64 = 4096;
 
 /// A flag in the exit status that lets `exit_group` bypass the seccomp filter before the engine handles seccomp stops.
 /// The kernel ignores the upper 32 bits of the status.
@@ -55,6 +55,8 @@ pub(crate) struct SpawnConfig {
     /// The Landlock ruleset that restricts the program's writes, if the kernel supports Landlock.
     pub(crate) landlock_ruleset: Option<OwnedFd>,
     pub(crate) image: ExecImage,
+    /// Whether the program starts without the soft limits and the ignored signals of the engine's caller.
+    pub(crate) resets_inherited_state: bool,
 }
 
 /// A program's path, arguments and environment, in the format that `execve` takes.
@@ -105,6 +107,14 @@ pub(crate) fn configure_tracing(command: &mut Command, config: SpawnConfig) {
             let max = getrlimit(resource)?.1.min(max);
             setrlimit(resource, max, max)
         };
+        if config.resets_inherited_state {
+            crate::engine::portable::limits::reset_soft_limits()?;
+            // For example, `nohup` and background jobs of a shell ignore signals.
+            for signal in 1..=libc::SIGSYS {
+                // SAFETY: the default action runs no code in this process. The call fails for `SIGKILL` and `SIGSTOP`.
+                unsafe { libc::signal(signal, libc::SIG_DFL) };
+            }
+        }
         set_limit(Resource::RLIMIT_FSIZE, config.max_file_size_bytes)?;
         set_limit(Resource::RLIMIT_CORE, 0)?;
         // SAFETY: these calls take no pointers.
@@ -178,6 +188,18 @@ pub(crate) fn raise_descriptor_limit() {
     {
         // Small clusters still run with the old limit, and large ones report EMFILE.
         let _ = setrlimit(Resource::RLIMIT_NOFILE, hard_limit, hard_limit);
+    }
+}
+
+/// Sets a soft limit of another process, or raises it to the hard limit if that is lower.
+pub(crate) fn set_soft_limit(pid: Pid, resource: Resource, soft_limit: u64) -> Result<(), Errno> {
+    let (pid, resource, no_limit) = (pid.as_raw(), resource as u32, null_mut::<u64>());
+    let mut limits = [0_u64; 2];
+    // SAFETY: `limits` has the layout of `struct rlimit64`, and is valid for reads and writes.
+    unsafe {
+        Errno::result(libc::syscall(libc::SYS_prlimit64, pid, resource, no_limit, limits.as_mut_ptr()))?;
+        limits[0] = soft_limit.min(limits[1]);
+        Errno::result(libc::syscall(libc::SYS_prlimit64, pid, resource, limits.as_ptr(), no_limit)).map(drop)
     }
 }
 

@@ -18,6 +18,7 @@ use crate::engine::descriptors::Descriptors;
 use crate::engine::direct_calls::CallSites;
 use crate::engine::event_files::EventFile;
 use crate::engine::partial_transfer::PartialTransfer;
+use crate::engine::portable::limits::VirtualLimits;
 use crate::engine::seccomp::PatchedFilter;
 use crate::engine::seccomp_filters::SeccompFilters;
 use crate::engine::siginfo::Siginfo;
@@ -201,6 +202,7 @@ pub(crate) struct Process {
     pub(crate) is_subreaper: bool,
     pub(crate) restrictions: SecurityRestrictions,
     pub(crate) seccomp_filters: SeccompFilters,
+    pub(crate) virtual_limits: VirtualLimits,
     /// Whether a signal has stopped the process.
     pub(crate) is_stopped: bool,
     /// Whether a signal was pending when the engine last searched for a thread to deliver it to.
@@ -266,6 +268,7 @@ impl Process {
             is_subreaper: false,
             restrictions: SecurityRestrictions::default(),
             seccomp_filters: SeccompFilters::new(),
+            virtual_limits: VirtualLimits::default(),
             is_stopped: false,
             has_pending_signal: false,
             ignores_child_stops: false,
@@ -295,6 +298,7 @@ impl Process {
             session_id: self.session_id,
             restrictions: self.restrictions,
             seccomp_filters: self.seccomp_filters.clone(),
+            virtual_limits: self.virtual_limits.clone(),
             ignores_child_stops: self.ignores_child_stops,
             event_files: signalfds.map(|(&fd, file)| (fd, file.clone())).collect(),
             call_sites: self.call_sites.clone(),

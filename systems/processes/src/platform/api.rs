@@ -103,6 +103,12 @@ impl Engine {
 
     // Nodes and programs.
     forward! {
+        /// Makes runs independent of the host's resource limits, CPU features, user and checkout. Call it before adding
+        /// a node. The setting is an input to the run, like the seed.
+        ///
+        /// Returns a description of each limit of the host that is lower than the limit that programs see. Fails if a
+        /// limit is too low to start any program.
+        fn hide_host_details(&mut Engine) -> Result<Vec<String>, Error>;
         /// Adds an idle node. Its directory is named after the machine.
         fn add_node(&mut Engine, machine: Machine) -> Result<NodeId, Error>;
         /// Starts a program in a node's directory. The next [`Engine::run`] returns its first events.

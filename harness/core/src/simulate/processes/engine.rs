@@ -9,9 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_nemesis::inject::Machine;
-use netsplit_processes::{
-    Bounds, Carrier, Cluster, End, Engine, Error, Event, InitialEntry, Program, RealTime, Refusal,
-};
+use netsplit_processes::{Carrier, Cluster, End, Engine, Error, Event, InitialEntry, Program, RealTime, Refusal};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::ProgramError;
@@ -27,6 +25,7 @@ use super::log::LogFile;
 use super::machine::MachineState;
 use super::output_limits::{self, StdoutMeter};
 use super::platform_support;
+use super::portability;
 use super::services::{Container, Services};
 use super::slowdown::SlowdownMonitor;
 use crate::cluster::Mounts;
@@ -140,7 +139,7 @@ impl Programs {
         let mut engine = if let Some(ports) = ports_in_real_time {
             Cluster::Real(RealTime::new(dir.path(), ports)?.into())
         } else {
-            let mut engine = Engine::new(case.seed, dir.path(), Bounds::default())?;
+            let mut engine = portability::new_engine(case.seed, dir.path(), case.format)?;
             if let Some(since_epoch) = clock_start_time {
                 engine.set_date(since_epoch);
             }
@@ -209,7 +208,7 @@ impl Programs {
         // Other configs keep the `/etc/hosts` with which their capsules were recorded.
         if let Some(config) = config.filter(|_| case.is_application()) {
             state.register_host_names(config);
-            state.load_prepared_disks(config)?;
+            state.load_prepared_disks(config, case.format)?;
         }
         Ok(Some(Programs(Rc::new(RefCell::new(state)))))
     }

@@ -19,6 +19,7 @@
 //! | `files` | Creates the run's directory and the programs' initial files |
 //! | `log` | Copies program output to the run's log |
 //! | `output_limits` | Limits the output of programs |
+//! | `portability` | Hides the details of the host from the programs of new plans |
 //! | `prepared_disks` | Runs the setup command of an image once, and caches the resulting disk |
 //! | `services` | Starts and restarts the services of an application |
 //! | `health_checks` | Waits until the nodes pass their health checks |
@@ -43,6 +44,7 @@ mod machine;
 mod monotonic;
 mod output_limits;
 mod platform_support;
+mod portability;
 mod prepared_disks;
 mod recovery_watch;
 mod services;

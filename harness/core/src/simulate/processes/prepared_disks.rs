@@ -14,11 +14,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use std::{fs, thread};
 
-use netsplit_processes::{Bounds, Engine, Event, InitialEntry, Machine, Program};
+use netsplit_processes::{Engine, Event, InitialEntry, Machine, Program};
 
 use super::ProgramError;
 use super::engine::ProgramsState;
 use super::files::RunDir;
+use super::portability;
 use crate::cluster::ProgramCluster;
 use crate::simulate::cache::{CacheEntry, CacheKey, MAX_CACHE_BYTES};
 
@@ -57,11 +58,16 @@ struct Recipe<'a> {
     peer_names: BTreeSet<&'a str>,
     /// The files in the mounted directories. A new initialization script changes the result without having been read.
     mounted_names: Vec<PathBuf>,
+    plan_format: u32,
 }
 
 impl ProgramsState {
     /// Finds or prepares the disks of the nodes that run an image with a setup command.
-    pub(super) fn load_prepared_disks(&mut self, cluster: &ProgramCluster) -> Result<(), ProgramError> {
+    pub(super) fn load_prepared_disks(
+        &mut self,
+        cluster: &ProgramCluster,
+        plan_format: u32,
+    ) -> Result<(), ProgramError> {
         // A disk does not contain the writes to shared directories.
         let Some(date) = cluster.initial_clock_time().filter(|_| cluster.share.is_empty()) else { return Ok(()) };
         let services = &cluster.application.services;
@@ -77,6 +83,7 @@ impl ProgramsState {
                 date,
                 peer_names: host_names.iter().copied().filter(|name| *name != node.name).collect(),
                 mounted_names: service.mounts.values().flat_map(|source| list_names(cluster, source)).collect(),
+                plan_format,
             };
             node.prepared_disk = recipe.load_or_prepare()?;
         }
@@ -103,8 +110,8 @@ impl ProgramsState {
 impl Recipe<'_> {
     /// Returns the disk from memory, from the cache or from running the setup command.
     fn load_or_prepare(&self) -> Result<Option<Arc<CacheEntry>>, ProgramError> {
-        let Recipe { host_name, program, entries, date, peer_names, mounted_names } = self;
-        let key = CacheKey::new(&("disk", host_name, program, entries, date, peer_names, mounted_names));
+        let Recipe { host_name, program, entries, date, peer_names, mounted_names, plan_format } = self;
+        let key = CacheKey::new(&("disk", host_name, program, entries, date, peer_names, mounted_names, plan_format));
         let slot = {
             let mut slots = SLOTS.lock().unwrap_or_else(PoisonError::into_inner);
             if slots.len() >= MAX_LOADED_DISKS && !slots.contains_key(&key) {
@@ -135,7 +142,7 @@ impl Recipe<'_> {
     /// Runs the setup command. Returns `None` if the command has to run inside each run.
     fn prepare(&self) -> Result<Option<CacheEntry>, ProgramError> {
         let dir = RunDir::new()?;
-        let mut engine = Engine::new(0, dir.path(), Bounds::default())?;
+        let mut engine = portability::new_engine(0, dir.path(), self.plan_format)?;
         engine.set_date(self.date.saturating_sub(MAX_SETUP_TIME));
         let node = engine.add_node(Machine { name: self.host_name.to_owned(), address: Ipv4Addr::new(10, 0, 0, 1) })?;
         let peer_name = format!("{}-peer", self.host_name);

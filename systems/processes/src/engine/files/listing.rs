@@ -78,9 +78,13 @@ impl Engine {
             (left, left_name).cmp(&(right, right_name))
         });
         let private_device = self.dir.metadata().map_err(to_errno)?.dev();
-        let inodes = &mut self.node(call).disk.inodes;
         let with_visible_inode = |((offset, inode, d_type, name), is_private): (DirEntry, bool)| {
-            let inode = if is_private {
+            let inodes = &mut self.nodes[call.node.0].disk.inodes;
+            let is_host_file =
+                if is_private { inodes.original_inode(private_device, inode).is_some() } else { !is_pseudo_fs(device) };
+            let inode = if is_host_file && self.hides_host_details {
+                self.host_entry_inode(call.node, &real_path, &name)
+            } else if is_private {
                 inodes
                     .original_inode(private_device, inode)
                     .unwrap_or_else(|| inodes.virtual_inode(private_device, inode))
@@ -151,6 +155,6 @@ fn dir_offset(name: &[u8]) -> u64 {
 }
 
 /// Computes the 64-bit FNV-1a hash of a name.
-pub(super) fn fnv1a(name: &[u8]) -> u64 {
+pub(crate) fn fnv1a(name: &[u8]) -> u64 {
     name.iter().fold(0xcbf2_9ce4_8422_2325, |hash: u64, &byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
 }

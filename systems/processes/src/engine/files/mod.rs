@@ -24,7 +24,7 @@ pub(crate) mod inodes;
 pub(crate) mod inotify;
 pub(crate) mod libraries;
 mod links;
-mod listing;
+pub(crate) mod listing;
 pub(crate) mod locks;
 pub(crate) mod open;
 mod read_tracking;

@@ -100,7 +100,10 @@ impl Engine {
 
     /// Writes a generated file that programs open instead of the host's file, and returns its inode.
     fn write_generated_file(&mut self, call: &Call, path: &Path, content: String) -> io::Result<u64> {
-        if let Some(inode) = self.host_files.update_generated(path, &content)? {
+        if path.as_os_str().as_bytes().ends_with(b"_maps") && self.hides_host_details && path.exists() {
+            // Reading the memory map takes many calls, so another process may still have the old file open.
+            fs::remove_file(path)?;
+        } else if let Some(inode) = self.host_files.update_generated(path, &content)? {
             return Ok(inode);
         }
         let (metadata, wall_time) = (self.host_files.create_generated(path, content)?, self.wall_time(call));

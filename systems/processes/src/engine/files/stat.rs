@@ -21,6 +21,7 @@ use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::files::inodes::Times;
 use crate::engine::files::listing::fnv1a;
 use crate::engine::identity::VIRTUAL_UID;
+use crate::engine::portable::host_identity::{FIXED_TIMESTAMP, HostIdentity};
 use crate::engine::sys::{CHANNEL_FD, NODE_DIR_FD};
 use crate::engine::tasks::ExitAction;
 
@@ -154,7 +155,7 @@ impl Engine {
         for (owner_offset, host_id) in
             layout.uid_and_gid.into_iter().zip([Uid::effective().as_raw(), Gid::effective().as_raw()])
         {
-            if read_field(bytes, (owner_offset, 4)) == u64::from(host_id) {
+            if self.hides_host_details || read_field(bytes, (owner_offset, 4)) == u64::from(host_id) {
                 write_field(bytes, (owner_offset, 4), u64::from(VIRTUAL_UID));
             }
         }
@@ -171,7 +172,12 @@ impl Engine {
         let times = self.node(call).disk.inodes.times(inode);
         let file_type = read_field(bytes, (layout.mode, 2)) as u32 & libc::S_IFMT;
         layout.write_size(bytes, file_type);
-        if let Some(original_inode) = self.node(call).disk.inodes.original_inode(device, inode) {
+        let original_inode = self.node(call).disk.inodes.original_inode(device, inode);
+        let identity = self.host_identity(call, device, inode, file_type);
+        if let Some(identity) = identity {
+            layout.write_host_identity(bytes, identity, original_inode.is_some());
+        }
+        if let Some(original_inode) = original_inode {
             // A private copy keeps the identity of the host's file. A link count of 1 means "unknown" for a directory,
             // as on overlayfs.
             let hidden_links = self.node(call).disk.journal.hidden_link_count(inode);
@@ -181,7 +187,7 @@ impl Engine {
                 read_field(bytes, layout.link_count).saturating_sub(hidden_links)
             };
             write_field(bytes, layout.link_count, link_count);
-            write_field(bytes, (layout.inode, 8), original_inode);
+            write_field(bytes, (layout.inode, 8), identity.map_or(original_inode, |identity| identity.inode));
             layout.write_device(bytes, SYSTEM_DISK_DEVICE);
             return layout.write_times(bytes, (self.time.host_start_time(), self.time.start_date()), times);
         }
@@ -208,7 +214,7 @@ impl Engine {
 
     /// Returns whether the cluster's directory is on this device. The same inode number on another device is a
     /// different file.
-    fn is_cluster_device(&self, device: u64) -> bool {
+    pub(crate) fn is_cluster_device(&self, device: u64) -> bool {
         fs::metadata(&self.dir).is_ok_and(|metadata| metadata.dev() == device)
     }
 
@@ -257,6 +263,28 @@ impl StatLayout {
             write_field(bytes, (STATX_MOUNT_ID_OFFSET, 8), 1);
         } else {
             write_field(bytes, (0, 8), device);
+        }
+    }
+
+    /// Replaces the fields of a host file that differ between checkouts. A private copy keeps the node's changes.
+    fn write_host_identity(&self, bytes: &mut [u8], identity: HostIdentity, is_copy: bool) {
+        let is_hidden = |offset: &usize| identity.hidden_mtime == Some(read_timestamp(bytes, *offset));
+        let mut offsets: Vec<usize> = [self.mtime, self.atime].into_iter().filter(is_hidden).collect();
+        if !is_copy {
+            offsets.extend(identity.hidden_mtime.map(|_| self.mtime).into_iter().chain([self.ctime]).chain(self.btime));
+            write_field(bytes, (self.inode, 8), identity.inode);
+            let mode = read_field(bytes, (self.mode, 2));
+            if identity.is_in_project || mode as u32 & libc::S_IFMT == libc::S_IFDIR {
+                write_field(bytes, self.link_count, 1);
+            }
+            if identity.is_in_project {
+                // The write permissions of the group and of others depend on the umask of the checkout.
+                write_field(bytes, (self.mode, 2), mode & !0o022);
+            }
+        }
+        for offset in offsets {
+            write_field(bytes, (offset, 8), FIXED_TIMESTAMP.0);
+            write_field(bytes, (offset + 8, 4), FIXED_TIMESTAMP.1);
         }
     }
 

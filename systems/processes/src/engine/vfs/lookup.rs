@@ -101,7 +101,8 @@ impl FileSystem {
         }
     }
 
-    /// Returns whether a host file could connect the node to a host process or to another node.
+    /// Returns whether a host file could connect the node to a host process or to another node, or exists only in
+    /// some checkouts.
     fn is_hidden(&self, logical_path: &Path, file_type: FileType, mount: &Mount) -> bool {
         let is_shared_memory =
             mount.kind == MountKind::Memory && !file_type.is_dir() && logical_path.parent() == Some(&mount.target);
@@ -110,6 +111,7 @@ impl FileSystem {
             || is_shared_memory
             || file_type.is_file() && is_lock_file(logical_path)
             || self.belongs_to_other_node(logical_path)
+            || self.is_project_bytecode(logical_path)
     }
 
     fn belongs_to_other_node(&self, logical_path: &Path) -> bool {

@@ -19,12 +19,14 @@
 //! | `resolve` | Walks a path as described in `path_resolution(7)`. |
 //! | `copy_up` | Makes a file private before it is modified. |
 //! | `initial_entries` | Creates the files and links that exist before the first program starts. |
+//! | `project_files` | Hides the bytecode and the interpreter paths that differ between checkouts. |
 //! | `landlock` | Makes the kernel refuse any write to the host that the engine misses. |
 
 mod copy_up;
 mod initial_entries;
 mod landlock;
 mod lookup;
+mod project_files;
 mod resolve;
 
 use std::cell::RefCell;
@@ -102,6 +104,9 @@ pub(crate) struct FileSystem {
     detached_paths: BTreeSet<PathBuf>,
     /// The host's directories and symbolic links that were looked up. They are assumed not to change during a run.
     host_file_types: RefCell<BTreeMap<OsString, FileType>>,
+    /// Whether the node sees the same project in every checkout. See `project_files`.
+    pub(crate) hides_host_details: bool,
+    package_roots: project_files::PackageRoots,
 }
 
 impl FileSystem {
@@ -122,6 +127,8 @@ impl FileSystem {
             project_dir: None,
             detached_paths: BTreeSet::new(),
             host_file_types: RefCell::default(),
+            hides_host_details: false,
+            package_roots: RefCell::default(),
         };
         for (mount_point, kind, private_dir) in layered_mounts.into_iter().chain(other_mounts) {
             private_dir.iter().try_for_each(fs::create_dir_all)?;
