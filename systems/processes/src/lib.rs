@@ -51,6 +51,7 @@ pub use exec::{
     MAX_EXEC_STDOUT_BYTES,
 };
 pub use network::{Carrier, Client, Hosts, Links, Network, NetworkEvent, OpenConnection, Packet, PacketKind, Way};
+pub use network::{Tap, TappedContent, TappedPacket, TappedSegment};
 pub use platform::{Emulator, Engine, Platform};
 pub use program::{Bounds, DiskFault, DiskUse, InitialEntry, Machine, NodeId, PROJECT_DIRECTORY, Program};
 pub use real_time::{RealTime, listen_address};

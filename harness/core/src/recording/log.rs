@@ -67,6 +67,11 @@ pub(crate) fn set_time_between_steps(now: Duration) {
     TIME_BETWEEN_STEPS.set(now);
 }
 
+/// Returns the simulated time at the most recent boundary between two steps.
+pub(crate) fn time_between_steps() -> Duration {
+    TIME_BETWEEN_STEPS.get()
+}
+
 /// Returns the simulated time, both during a step and between steps.
 pub(crate) fn now() -> Duration {
     turmoil::sim_elapsed().unwrap_or_else(|| TIME_BETWEEN_STEPS.get())

@@ -38,6 +38,12 @@ pub(super) struct DebugFlags {
     /// When the replay stops, run COMMAND on this node. Without a COMMAND, start a shell
     #[arg(long, value_names = ["NODE", "COMMAND"], num_args = 1.., allow_hyphen_values = true, requires = "until")]
     exec: Vec<String>,
+    /// Write all network traffic to DIR/capture.pcapng, for Wireshark or tshark
+    #[arg(long, requires = "out")]
+    pcap: bool,
+    /// Write the system calls of this node to DIR/strace-NODE.txt. Repeat the flag for several nodes
+    #[arg(long, value_name = "NODE", requires = "out")]
+    strace: Vec<String>,
 }
 
 impl DebugFlags {
@@ -52,6 +58,10 @@ impl DebugFlags {
         if let Some((node, argv)) = self.exec.split_first() {
             let node = find_program_node(case, "--exec", node)?;
             options.stop_action = Some(StopAction::Exec { node, argv: argv.to_vec() });
+        }
+        options.traces.captures_packets = self.pcap;
+        for node in &self.strace {
+            options.traces.strace_nodes.insert(find_program_node(case, "--strace", node)?);
         }
         Ok(options)
     }

@@ -41,6 +41,7 @@
 //! | Process IDs, process groups and waiting for children | `identity`, `children` |
 //! | Independence of the host's limits, CPU and checkout | `portable` |
 //! | System V IPC | `ipc` |
+//! | Logging the system calls of a node | `strace` |
 //! | Architecture-specific code | `arch` |
 //! | All `unsafe` code | `sys` |
 
@@ -108,6 +109,7 @@ mod spin_detection;
 mod stable_hash;
 mod start;
 mod stdio;
+mod strace;
 mod sys;
 mod syscall_counts;
 mod system_files;
@@ -213,6 +215,7 @@ pub struct Engine {
     events: EventLog,
     output_counters: OutputCounters,
     captured_file: Option<CapturedFile>,
+    syscall_logs: strace::SyscallLogs,
     pub(crate) watchdog: Watchdog,
     // Created after `watchdog`, so that the watchdog's thread does not share a CPU with a spinning program.
     _cpu_pin: CpuPin,
@@ -249,6 +252,7 @@ impl Engine {
             events: EventLog::default(),
             output_counters: OutputCounters::default(),
             captured_file: None,
+            syscall_logs: strace::SyscallLogs::default(),
             watchdog: Watchdog::new(bounds),
             _cpu_pin: CpuPin::new(),
             _not_send: PhantomData,

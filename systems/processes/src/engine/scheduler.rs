@@ -205,6 +205,7 @@ impl Engine {
         if !self.tasks.threads.contains_key(&id) {
             return None;
         }
+        self.log_thread_exit(id);
         self.clear_wait(id);
         self.run_queue.remove(id);
         self.tasks.remove_thread(id)

@@ -293,7 +293,7 @@ impl Engine {
     }
 
     /// Single-steps a thread through the given number of instructions.
-    fn single_step(&self, id: ThreadId, instruction_count: usize) -> Result<StepOutcome, Error> {
+    fn single_step(&mut self, id: ThreadId, instruction_count: usize) -> Result<StepOutcome, Error> {
         let tid = self.tasks.threads[&id].tid;
         let mut remaining_steps = instruction_count;
         while remaining_steps > 0 {
@@ -301,7 +301,10 @@ impl Engine {
             match sys::wait(Some(tid)).map_err(Error::system("waiting for a program"))? {
                 // A late interruption by the watchdog arrives before the instruction has run.
                 (_, StopReason::Signal(libc::SIGSTOP)) => {}
-                (_, StopReason::Signal(libc::SIGTRAP)) if is_step_trap(tid) => remaining_steps -= 1,
+                (_, StopReason::Signal(libc::SIGTRAP)) if is_step_trap(tid) => {
+                    self.log_single_step(id);
+                    remaining_steps -= 1;
+                }
                 (tid, stop) => return Ok(StepOutcome::Stopped(tid, stop)),
             }
         }

@@ -139,6 +139,7 @@ impl Engine {
         self.tasks.processes.insert(process, Process::new(pid, virtual_pid, node, self.time.now(), file_name));
         self.tasks.insert_thread(id, Thread::new(pid, virtual_pid, process, node, entry_registers));
         self.run_queue.insert(id);
+        self.log_program_start(id, program);
 
         self.prepare_loaded_program(id).map(|()| process)
     }

@@ -89,7 +89,7 @@ impl Engine {
         loop {
             let (tid, stop) = match pending_stop.take() {
                 Some(stop) => stop,
-                None => sys::wait(self.tasks.waitpid_target(id)).map_err(Error::system("waiting for a program"))?,
+                None => self.wait_and_log(id)?,
             };
             if stop == StopReason::Signal(libc::SIGSTOP) && tid == self.tasks.threads[&id].tid {
                 let Some(time_since_syscall) = self.watchdog.record_stop(false).filter(|_| self.can_inspect_thread(id))
@@ -147,7 +147,10 @@ impl Engine {
                 continue;
             }
             call_count += u32::from(stop == StopReason::Event(libc::PTRACE_EVENT_SECCOMP));
-            if !self.handle_stop(id, stopped_id, stop, call_count)? {
+            self.log_before_stop(stopped_id, stop);
+            let can_continue = self.handle_stop(id, stopped_id, stop, call_count)?;
+            self.log_after_stop(stopped_id, stop);
+            if !can_continue {
                 return Ok(());
             }
             if stopped_id == id {
@@ -277,7 +280,8 @@ impl Engine {
             ResumeMode::Continue
         };
         self.watchdog.record_resume(thread.tid, resume_mode != ResumeMode::UntilSyscallExit);
-        ignore_esrch(sys::resume(thread.tid, resume_mode, signal))
+        let tid = thread.tid;
+        ignore_esrch(sys::resume(tid, self.logging_resume_mode(id, resume_mode), signal))
     }
 
     /// Handles a signal-delivery-stop. A `SIGSEGV` may instead be a trapped read of the time stamp counter, which this

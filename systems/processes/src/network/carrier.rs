@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use super::flow::{Flow, InFlightSegment, Segment, Side};
 use super::retransmission::{CONNECT_TIMEOUT, IDLE_CHECK_INTERVAL};
-use super::{Hosts, Links, NetworkEvent, Packet, PacketKind, Way};
+use super::tap::report;
+use super::{Hosts, Links, NetworkEvent, Packet, PacketKind, Tap, TappedContent, Way};
 use crate::{Error, Event, NodeId, Refusal};
 
 /// Tracks and delivers all traffic that is in flight between the hosts of a cluster.
@@ -22,6 +23,7 @@ pub struct Carrier {
     /// The time of the next keepalive check of idle connections.
     pub(super) next_idle_check: Option<Duration>,
     pub(super) client_events: Vec<NetworkEvent>,
+    pub(super) tap: Option<Tap>,
 }
 
 /// A network action that is scheduled for a specific time.
@@ -85,7 +87,9 @@ impl Carrier {
             Event::Reset { end } => self.send(now, Side::Program(end), Segment::Reset, links),
             Event::Datagram { from, to, bytes, .. } => {
                 let packet = Packet { from, to, kind: PacketKind::Datagram, bytes: &bytes, is_repeated: false };
-                for latency in links.send(now, &packet) {
+                let latencies = links.send(now, &packet);
+                report(self.tap, now, (from, to), TappedContent::Datagram(&bytes), latencies.len());
+                for latency in latencies {
                     self.schedule_step(now + latency, ScheduledStep::Datagram { from, to, bytes: bytes.clone() });
                 }
             }
@@ -195,6 +199,7 @@ impl Carrier {
             links.queued(now, &Packet { is_repeated: false, ..flow.packet_for(&segment) });
         }
         let arrival_time = if is_queued { None } else { flow.transmit(now, &segment, links) };
+        flow.report(self.tap, now, TappedContent::Segment(segment.to_tapped()), arrival_time.is_some());
         flow.in_flight.push_back(InFlightSegment { sent_at: now, arrives_at: arrival_time, segment });
         match arrival_time {
             Some(arrival_time) => self.schedule_step(arrival_time, ScheduledStep::Arrival(side)),
@@ -261,6 +266,9 @@ impl Carrier {
             return Ok(self.handle_syn(now, side, hosts, links));
         }
         let Some(peer) = flow.peer else { return Ok(true) };
+        if self.tap.is_some() && self.flows.contains_key(&peer) {
+            flow.report_ack(self.tap, now, segment, links);
+        }
         let Some(peer_flow) = self.flows.get_mut(&peer) else {
             if !matches!(segment, Segment::Reset | Segment::Refuse(_)) {
                 self.respond_from_kernel(now, side, Segment::Reset, links);
@@ -369,7 +377,9 @@ impl Carrier {
         if !hosts.deliver_datagram(node, from, to, bytes) {
             let kind = PacketKind::Segment { dialled: false };
             let response = Packet { from: to, to: from, kind, bytes: &[], is_repeated: false };
-            if let Some(&latency) = links.send(now, &response).first() {
+            let latency = links.send(now, &response).first().copied();
+            report(self.tap, now, (to, from), TappedContent::PortUnreachable, usize::from(latency.is_some()));
+            if let Some(latency) = latency {
                 self.schedule_step(now + latency, ScheduledStep::DatagramRefused { from, to });
             }
         }

@@ -10,6 +10,7 @@ mod flow;
 mod hosts;
 mod links;
 mod retransmission;
+pub(crate) mod tap;
 
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
@@ -20,6 +21,7 @@ pub use connection_faults::OpenConnection;
 use flow::{Segment, Side};
 pub use hosts::Hosts;
 pub use links::{Links, Packet, PacketKind, Way};
+pub use tap::{Tap, TappedContent, TappedPacket, TappedSegment};
 
 /// An engine's nodes, and the network between them.
 #[derive(Debug)]

@@ -67,7 +67,9 @@ impl Carrier {
             self.schedule_step(deadline.min(now + IDLE_CHECK_INTERVAL), ScheduledStep::Retransmit(side));
             return Ok(());
         };
-        match flow.transmit(now, &first_lost_segment.segment, links) {
+        let arrival_time = flow.transmit(now, &first_lost_segment.segment, links);
+        flow.report_retransmission(self.tap, now, arrival_time.is_some());
+        match arrival_time {
             None => self.mark_lost(now, side, Some(deadline)),
             Some(arrival_time) => {
                 flow.in_flight.iter_mut().for_each(|in_flight| in_flight.arrives_at = Some(arrival_time));

@@ -257,6 +257,16 @@ impl Engine {
         fn sync_disk(&mut Engine, node: NodeId);
     }
 
+    // Tracing, which never changes a run.
+    forward! {
+        /// Writes the system calls, signals and exits of a node's programs to `file` from now on, as `strace` would.
+        fn start_syscall_log(&mut Engine, node: NodeId, file: std::fs::File);
+        /// Ends a node's system call log, and returns the first error that occurred while writing it.
+        fn finish_syscall_log(&mut Engine, node: NodeId) -> io::Result<()>;
+        /// Reports every TCP and UDP packet that stays within a node to `tap` from now on.
+        fn set_loopback_tap(&mut Engine, tap: crate::Tap);
+    }
+
     // Statistics.
     forward! {
         /// Returns a digest of all [events](Event) so far and their times. Equal runs of one build have equal digests.

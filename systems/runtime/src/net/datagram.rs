@@ -13,6 +13,7 @@ use turmoil::net::UdpSocket;
 
 use super::conditions::DeliveryOutcome;
 use super::message_log::{Connection, MessageEvent, now};
+use super::tap::SocketAction;
 use super::{Backend, Net, SegmentState};
 #[doc(hidden)]
 pub use crate::compat::in_net_datagram::*;
@@ -94,6 +95,7 @@ impl DatagramSocket {
             DeliveryOutcome::Echoed(delay) => (MessageEvent::Send, vec![Duration::ZERO, delay]),
         };
         net.record_event(&net.local_host, host, connection, event, &logged_bytes);
+        net.report(self.port(), (host, destination.1), false, SocketAction::Datagram(bytes, delivery_delays.len()));
         let departure_time = self.enqueue(host, bytes.len());
         let packet: Rc<[u8]> = [&number.to_le_bytes()[..], &[u8::from(is_response)], bytes].concat().into();
         for delay in delivery_delays {

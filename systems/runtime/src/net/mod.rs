@@ -8,6 +8,7 @@
 //! | [`conditions`] | Message loss, duplication, reordering, corruption and queuing on links |
 //! | [`traffic`] | Messages between nodes, classified by kind |
 //! | [`message_log`], [`contents`], [`message_text`] | The log of every send and delivery, and the message payloads |
+//! | [`tap`] | Reports the activity of simulated sockets to a packet capture |
 //! | [`peers`] | Links between a system's nodes, with concurrent requests and one-way messages |
 //! | [`datagram`] | Connectionless messages |
 //! | [`packets`] | Packets from real programs, which manage their own connections |
@@ -37,6 +38,8 @@ pub mod peers;
 pub mod rpc;
 mod socket;
 #[doc(hidden)]
+pub mod tap;
+#[doc(hidden)]
 pub mod traffic;
 
 use std::collections::BTreeMap;
@@ -55,6 +58,7 @@ use crate::net::call::CallError;
 use crate::net::conditions::{DeliveryOutcome, LinkConditions, RETRANSMISSION_TIMEOUT};
 use crate::net::message_log::{Connection, MessageEvent, Recorder};
 use socket::{Acceptor, Socket};
+use tap::{ConnectTap, StreamTap};
 
 /// Maps each host and port to a real socket address.
 pub type AddressBook = BTreeMap<(Arc<str>, u16), SocketAddr>;
@@ -128,7 +132,12 @@ impl Net {
         );
         let connect_future = async {
             match &self.backend {
-                Backend::Simulated { .. } => Socket::connect_simulated(host, port).await,
+                Backend::Simulated { .. } => {
+                    let tap = ConnectTap::new(self, host, port);
+                    let result = Socket::connect_simulated(host, port).await;
+                    tap.finish(result.is_ok());
+                    result
+                }
                 Backend::Real(address_book) => Socket::connect_real(lookup_address(address_book, host, port)?).await,
             }
         };
@@ -214,6 +223,7 @@ pub struct Stream {
     segment_state: SegmentState,
     /// Whether the stream carries frames. If so, faults apply to each frame instead of each segment.
     is_framed: bool,
+    tap: Option<Box<StreamTap>>,
 }
 
 /// The state of the next segment to be written.
@@ -235,7 +245,8 @@ const QUEUE_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl Stream {
     fn new(socket: Socket, connection: Connection, peer: Arc<str>, net: Net) -> Stream {
-        Stream { socket, connection, peer, net, segment_state: SegmentState::Undecided, is_framed: false }
+        let tap = StreamTap::new(&socket, &net, &peer, !connection.is_initiator);
+        Stream { socket, connection, peer, net, segment_state: SegmentState::Undecided, is_framed: false, tap }
     }
 
     /// Returns the name of the remote host.
@@ -295,6 +306,9 @@ impl AsyncRead for Stream {
         let previous_len = buffer.filled().len();
         let result = ready!(Pin::new(&mut self.socket).poll_read(cx, buffer));
         let received_bytes = &buffer.filled()[previous_len..];
+        if let Some(tap) = &mut self.tap {
+            tap.report_read(&result, received_bytes, buffer.remaining() > 0);
+        }
         if !received_bytes.is_empty() {
             let sender_connection = Connection { is_initiator: !self.connection.is_initiator, ..self.connection };
             self.net.record_event(
@@ -314,6 +328,9 @@ impl AsyncWrite for Stream {
         ready!(self.poll_link(cx, buffer.len()));
         let result = ready!(Pin::new(&mut self.socket).poll_write(cx, buffer));
         self.segment_state = SegmentState::Undecided;
+        if let Some(tap) = &mut self.tap {
+            tap.report_write(&result, buffer);
+        }
         if let Ok(bytes_written) = result {
             self.net.record_event(
                 &self.net.local_host,
@@ -336,6 +353,10 @@ impl AsyncWrite for Stream {
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.socket).poll_shutdown(cx)
+        let result = ready!(Pin::new(&mut self.socket).poll_shutdown(cx));
+        if let (Ok(()), Some(tap)) = (&result, &mut self.tap) {
+            tap.report_shutdown();
+        }
+        Poll::Ready(result)
     }
 }

@@ -2,6 +2,9 @@
 //!
 //! Debugging options are not part of the plan, and they never change the run before it stops.
 
+pub(super) mod capture;
+mod traces;
+
 use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -11,6 +14,7 @@ use netsplit_runtime::net::message_log::Recorder;
 use super::processes::Programs;
 use crate::plan::case::Case;
 use crate::recording::Recording;
+pub use traces::TraceOptions;
 
 /// The options for inspecting a run. The default inspects nothing.
 #[derive(Clone, Debug, Default)]
@@ -21,6 +25,8 @@ pub struct DebugOptions {
     pub stop_at: Option<Duration>,
     /// The action to perform when the run stops.
     pub stop_action: Option<StopAction>,
+    /// The packet capture and the system call logs to write.
+    pub traces: TraceOptions,
 }
 
 impl DebugOptions {
@@ -28,6 +34,7 @@ impl DebugOptions {
     pub fn output_names(&self) -> Vec<String> {
         let mut names = Vec::new();
         names.push(NODES_DIR.to_owned());
+        names.extend(self.traces.file_names());
         names
     }
 }
@@ -90,7 +97,9 @@ impl<'a> Inspector<'a> {
     }
 
     /// Prepares the inspection before any host or program has started.
-    pub(super) fn prepare(&mut self, _programs: Option<&Programs>, _recorder: &Recorder) {}
+    pub(super) fn prepare(&mut self, programs: Option<&Programs>, _recorder: &Recorder) {
+        self.start_traces(programs);
+    }
 
     /// Returns whether the run must stop at the simulated time `now`, which is between two steps.
     pub(super) fn is_stop_due(&self, now: Duration) -> bool {
@@ -110,7 +119,9 @@ impl<'a> Inspector<'a> {
     }
 
     /// Finishes the inspection after the run has ended, stopped or failed. The engine still exists.
-    pub(super) fn finish(&mut self, _programs: Option<&Programs>) {}
+    pub(super) fn finish(&mut self, programs: Option<&Programs>) {
+        self.finish_traces(programs);
+    }
 
     /// Saves the outputs that are computed from the recording. A run that stopped has a partial recording.
     pub(super) fn save_recording(&mut self, _recording: &Recording) {}

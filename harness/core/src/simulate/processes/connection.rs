@@ -64,6 +64,11 @@ const FIRST_INCOMING_PORT: u16 = 10_000;
 /// The first ephemeral port of the simulated network.
 const FIRST_SIMULATED_PORT: u16 = 49_152;
 
+/// Returns the source port that a program sees for a connection from this port of the simulated network.
+pub(in crate::simulate) fn incoming_source_port(simulated_port: u16) -> u16 {
+    FIRST_INCOMING_PORT + simulated_port.saturating_sub(FIRST_SIMULATED_PORT)
+}
+
 impl Programs {
     /// Passes an incoming connection on `port` to the program. Fails if the program is not currently accepting
     /// connections on that port.
@@ -80,8 +85,7 @@ impl Programs {
             .iter()
             .find(|peer_node| peer_node.name == **peer)
             .map_or(CLIENTS_ADDRESS, |peer_node| peer_node.address);
-        let source_address =
-            SocketAddrV4::new(address, FIRST_INCOMING_PORT + stream.port().saturating_sub(FIRST_SIMULATED_PORT));
+        let source_address = SocketAddrV4::new(address, incoming_source_port(stream.port()));
         let id = state.nodes[node_index].id;
         let endpoint = match state.engine.dial(id, port, source_address) {
             // Clients can also reach a program that listens only on its loopback address.

@@ -11,6 +11,7 @@ use netsplit_runtime::net::packets::{self, Passage};
 
 use super::engine::{Programs, ProgramsState};
 use crate::plan::{CLIENTS, Plan};
+use crate::simulate::debug::capture;
 use crate::simulate::exec::COMMAND_HOST;
 
 /// The latency of a packet that stays within a node.
@@ -54,6 +55,7 @@ impl SimulatedLinks {
     /// Registers the host name for `address`.
     pub(super) fn add_host(&mut self, address: Ipv4Addr, name: &str) {
         self.host_by_address.insert(address, name.into());
+        capture::add_host(address, name);
     }
 
     /// Attaches the links to the simulated network of `net`, unless they are already attached.

@@ -27,6 +27,7 @@
 //! | `test_setup` | Waits for `setup_complete`, and runs the `first_` test command |
 //! | `assertions` | Captures the assertions inside the programs |
 //! | `monotonic` | Polls nodes for counters that must never decrease |
+//! | `traces` | Connects the programs to a packet capture and to system call logs |
 //! | `platform_support` | Checks whether this machine can run real programs |
 
 mod assertions;
@@ -51,6 +52,7 @@ mod services;
 mod slowdown;
 mod startup_loops;
 mod test_setup;
+mod traces;
 
 use std::time::Duration;
 
@@ -61,6 +63,7 @@ pub use crate::cluster::node_program::{NodeProgram, address};
 #[doc(hidden)]
 pub use crate::compat::in_simulate_processes::*;
 use crate::recording::{EarlyEnd, EarlyTermination};
+pub(super) use connection::incoming_source_port;
 pub(crate) use engine::Programs;
 pub(crate) use faults::{start_counting_calls, take_counted_calls};
 pub use platform_support::{probe_engine, require_engine};

@@ -197,6 +197,11 @@ pub(crate) fn is_in_stub(address: u64) -> bool {
     STUB_ZONE_ADDRESSES.into_iter().any(|zone| (zone..zone + ZONE_BYTES).contains(&address))
 }
 
+/// Returns whether an instruction address lies in the fast half of a stub.
+pub(crate) fn is_in_fast_half(address: u64) -> bool {
+    STUB_ZONE_ADDRESSES.into_iter().any(|zone| (zone..zone + SLOW_HALVES_OFFSET).contains(&address))
+}
+
 /// Encodes a jump from address `from` to address `to`.
 fn encode_jump(from: u64, to: u64) -> [u8; JUMP_BYTES] {
     let [a, b, c, d] = (to.wrapping_sub(from + JUMP_BYTES as u64) as u32).to_le_bytes();

@@ -24,7 +24,7 @@ use crate::engine::direct_calls::code::{
     BRANCH_SCAN_BYTES, CALL_SITE_BYTES, JUMP_BYTES, MAX_STUBS_PER_ZONE, Stub, StubKind, ZONE_BYTES,
     has_branch_into_site, zone_near,
 };
-pub(crate) use crate::engine::direct_calls::code::{is_in_stub, stub_filter_prefix};
+pub(crate) use crate::engine::direct_calls::code::{is_in_fast_half, is_in_stub, stub_filter_prefix};
 use crate::engine::memory::Memory;
 use crate::engine::poll::FREE_EMPTY_POLLS;
 use crate::engine::start::poke;

@@ -10,6 +10,7 @@ use crate::engine::calls::Call;
 use crate::engine::connections::ConnectionState;
 use crate::engine::descriptors::DescriptorKind;
 use crate::engine::direct_calls::{OTHER_TRANSFER_CALLS, POLL_CALLS, READ_CALLS};
+use crate::engine::sockets::loopback_tap::LoopbackTap;
 use crate::error::Error;
 use crate::event::{End, Event, Refusal};
 use crate::program::NodeId;
@@ -40,6 +41,7 @@ pub(crate) struct Loopback {
     active_nodes: BTreeSet<NodeId>,
     /// The nodes whose programs may have sent loopback data since the last collection.
     dirty_nodes: BTreeSet<NodeId>,
+    pub(super) tap: LoopbackTap,
 }
 
 #[derive(Debug)]
@@ -123,6 +125,7 @@ impl Engine {
     /// otherwise becomes an event for the caller.
     pub(crate) fn forward_segment(&mut self, end: End, local_peer: Option<End>, segment: Segment) {
         if let Some(to) = local_peer {
+            self.report_loopback_segment(end, &segment);
             return self
                 .sockets
                 .loopback
@@ -159,6 +162,7 @@ impl Engine {
                 Packet::Connect(end, retries) => self.connect_loopback(end, retries)?,
                 Packet::Segment { from, to, segment: Segment::Bytes(bytes) } => {
                     if !self.try_deliver(to, &bytes) {
+                        self.report_loopback_segment(to, &Segment::Reset);
                         self.reset(from)?;
                     }
                 }
@@ -180,6 +184,7 @@ impl Engine {
                     let endpoint = self.sockets.connections.entry(endpoint);
                     endpoint.and_modify(|endpoint| (endpoint.peer, endpoint.is_loopback) = (Some(peer_end), true));
                 }
+                self.report_loopback_handshake(end, Some(peer));
                 self.connected(end)
             }
             Err(Refusal::TimedOut) if retries < MAX_CONNECT_RETRIES => {
@@ -188,6 +193,7 @@ impl Engine {
                 Ok(())
             }
             Err(refusal) => {
+                self.report_loopback_handshake(end, None);
                 self.refuse(end, refusal);
                 Ok(())
             }

@@ -6,7 +6,7 @@
 //! | `addresses`, `options`, `option_validation` | Socket addresses and options |
 //! | `ports` | Port bindings |
 //! | `connect` | Opening connections |
-//! | `loopback` | Connections within a node |
+//! | `loopback`, `loopback_tap` | Connections within a node |
 //! | `messages`, `buffers` | `send` and `recv` |
 //! | `udp`, `netlink`, `inbox`, `control` | Message-oriented sockets |
 //! | `interfaces` | Interface queries through `ioctl` |
@@ -19,6 +19,7 @@ mod control;
 pub(crate) mod inbox;
 mod interfaces;
 pub(crate) mod loopback;
+mod loopback_tap;
 mod messages;
 mod netlink;
 mod option_validation;

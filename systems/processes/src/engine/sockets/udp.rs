@@ -137,6 +137,7 @@ impl Engine {
         self.count_written_by_call(call, byte_count as u64)?;
         for datagram in datagrams {
             if self.is_local_ip(call.node, destination.ip()) {
+                self.report_loopback_datagram(call.node, source_address, destination, datagram);
                 if !self.enqueue_datagram(call.node, source_address, destination, settings.header, datagram) {
                     self.report_datagram_refused(call.node, source_address, destination);
                 }

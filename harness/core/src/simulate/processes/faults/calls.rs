@@ -188,6 +188,9 @@ impl ProgramsState {
         };
         with_host(&caller, || tracing::info!("nemesis: fault {step_id} hit a call to {}", connection.server_address));
         self.faults.count_effect(step_id, label);
+        if matches!(effect, CallEffect::Reset | CallEffect::Crash) {
+            self.transport.report_discarded_bytes(self.engine.now(), sender, bytes);
+        }
         match effect {
             CallEffect::Reset => self.reset_connection(connection),
             CallEffect::Drop => self.silence_connection(connection),

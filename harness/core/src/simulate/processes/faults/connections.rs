@@ -79,6 +79,7 @@ impl ProgramsState {
 
     /// Resets both ends of a connection, unless it has already ended.
     pub(super) fn reset_connection(&mut self, connection: &OpenConnection) {
+        self.transport.report_injected_reset(self.engine.now(), connection);
         if let Err(error) = self.transport.reset_connection(connection, &mut self.engine) {
             self.fail(error);
         }

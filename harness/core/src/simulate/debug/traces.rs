@@ -1,0 +1,79 @@
+//! Starts and ends the packet capture and the system call logs of a replay.
+
+use std::collections::BTreeSet;
+use std::fs::File;
+use std::io;
+use std::path::PathBuf;
+
+use super::{DebugError, Inspector, capture};
+use crate::simulate::processes::Programs;
+
+/// The name of the packet capture in the output directory.
+const CAPTURE_FILE: &str = "capture.pcapng";
+
+/// The traces that a replay writes to its output directory. The default writes none.
+#[derive(Clone, Debug, Default)]
+pub struct TraceOptions {
+    /// Whether to capture all packets.
+    pub captures_packets: bool,
+    /// The nodes whose system calls are logged.
+    pub strace_nodes: BTreeSet<String>,
+}
+
+impl TraceOptions {
+    /// Returns the names of the files that the traces are written to.
+    pub(super) fn file_names(&self) -> impl Iterator<Item = String> {
+        let capture_file = self.captures_packets.then(|| CAPTURE_FILE.to_owned());
+        capture_file.into_iter().chain(self.strace_nodes.iter().map(|node| strace_file_name(node)))
+    }
+}
+
+fn strace_file_name(node: &str) -> String {
+    format!("strace-{node}.txt")
+}
+
+impl Inspector<'_> {
+    /// Creates the files of the traces, before any host or program has started.
+    pub(super) fn start_traces(&mut self, programs: Option<&Programs>) {
+        let options = self.options;
+        if options.traces.captures_packets
+            && let Some(file) = self.create_trace_file(CAPTURE_FILE)
+        {
+            capture::start(file, &self.case.cluster().hosts());
+            if let Some(programs) = programs {
+                programs.start_capture();
+            }
+        }
+        for node in &options.traces.strace_nodes {
+            if let Some(file) = self.create_trace_file(&strace_file_name(node))
+                && !programs.is_some_and(|programs| programs.start_syscall_log(node, file))
+            {
+                let message = format!("cannot log the system calls of {node}, which is not a real program");
+                self.keep_error::<()>(Err(DebugError::Usage(message)));
+            }
+        }
+    }
+
+    /// Completes the files of the traces.
+    pub(super) fn finish_traces(&mut self, programs: Option<&Programs>) {
+        let options = self.options;
+        self.keep_write_error(CAPTURE_FILE, capture::finish());
+        for node in &options.traces.strace_nodes {
+            let result = programs.map_or(Ok(()), |programs| programs.finish_syscall_log(node));
+            self.keep_write_error(&strace_file_name(node), result);
+        }
+    }
+
+    fn create_trace_file(&mut self, name: &str) -> Option<File> {
+        self.keep_write_error(name, File::create(self.trace_path(name)?))
+    }
+
+    fn keep_write_error<T>(&mut self, name: &str, result: io::Result<T>) -> Option<T> {
+        let path = self.trace_path(name)?;
+        self.keep_error(result.map_err(|error| DebugError::Write { path, error }))
+    }
+
+    fn trace_path(&self, name: &str) -> Option<PathBuf> {
+        Some(self.options.out_dir.as_ref()?.join(name))
+    }
+}

@@ -1,0 +1,40 @@
+//! Connects the programs of a run to its packet capture and its system call logs.
+
+use std::fs::File;
+use std::io;
+
+use netsplit_processes::Cluster;
+
+use super::engine::{Programs, ProgramsState};
+use crate::simulate::debug::capture;
+
+impl Programs {
+    /// Adds the programs' addresses and packets to the capture that has been started on this thread.
+    pub(in crate::simulate) fn start_capture(&self) {
+        let ProgramsState { engine, nodes, transport, .. } = &mut *self.0.borrow_mut();
+        for node in nodes {
+            capture::add_host(node.address, &node.name);
+        }
+        transport.set_tap(capture::record_packet);
+        if let Cluster::Virtual(engine) = engine {
+            engine.set_loopback_tap(capture::record_packet);
+        }
+    }
+
+    /// Logs a node's system calls to `file`. Returns `false` unless the node runs a program in simulated time.
+    pub(in crate::simulate) fn start_syscall_log(&self, node_name: &str, file: File) -> bool {
+        let node_index = self.find_node_index(node_name);
+        let ProgramsState { engine, nodes, .. } = &mut *self.0.borrow_mut();
+        let (Cluster::Virtual(engine), Some(node_index)) = (engine, node_index) else { return false };
+        engine.start_syscall_log(nodes[node_index].id, file);
+        true
+    }
+
+    /// Ends a node's system call log, and returns the first error that occurred while writing it.
+    pub(in crate::simulate) fn finish_syscall_log(&self, node_name: &str) -> io::Result<()> {
+        let node_index = self.find_node_index(node_name);
+        let ProgramsState { engine, nodes, .. } = &mut *self.0.borrow_mut();
+        let (Cluster::Virtual(engine), Some(node_index)) = (engine, node_index) else { return Ok(()) };
+        engine.finish_syscall_log(nodes[node_index].id)
+    }
+}
