@@ -1,5 +1,6 @@
 //! The types for running an additional command on a node, and for capturing the writes to a file.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::program::NodeId;
@@ -54,6 +55,30 @@ pub struct ExecOutcome {
     pub stderr: Vec<u8>,
     /// Whether the standard output was longer than `stdout`.
     pub is_truncated: bool,
+}
+
+/// The state of a command that [`Engine::open_console`](crate::Engine::open_console) has started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ConsoleState {
+    /// Input or output was copied, so the command can continue at the current virtual time.
+    Active,
+    /// Only input can make the command continue.
+    NeedsInput,
+    /// The command waits for input, and also for a timer, the disk or the network.
+    NeedsInputOrTime,
+    /// The command waits for a timer, the disk or the network.
+    NeedsTime,
+    /// The command has ended with this exit code or negated signal number, and the console is closed.
+    Exited(i32),
+}
+
+/// A host directory that stores part of the files that a node has written.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FileLayer {
+    /// The mount point without its leading slash, or `project` for the project directory.
+    pub name: PathBuf,
+    /// The directory on the host. It may not exist, and it may be inside the directory of another layer.
+    pub host_dir: PathBuf,
 }
 
 /// One write to the file of [`Engine::capture_file`](crate::Engine::capture_file).

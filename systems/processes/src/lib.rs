@@ -47,8 +47,8 @@ pub use cluster::Cluster;
 pub use error::Error;
 pub use event::{End, Event, Refusal, Timeouts};
 pub use exec::{
-    CAPTURE_DIRECTORY, CapturedWrite, ExecEnd, ExecId, ExecOutcome, InputFile, MAX_EXEC_STDERR_BYTES,
-    MAX_EXEC_STDOUT_BYTES,
+    CAPTURE_DIRECTORY, CapturedWrite, ConsoleState, ExecEnd, ExecId, ExecOutcome, FileLayer, InputFile,
+    MAX_EXEC_STDERR_BYTES, MAX_EXEC_STDOUT_BYTES,
 };
 pub use network::{Carrier, Client, Hosts, Links, Network, NetworkEvent, OpenConnection, Packet, PacketKind, Way};
 pub use network::{Tap, TappedContent, TappedPacket, TappedSegment};

@@ -15,6 +15,7 @@ use nix::fcntl::{FcntlArg, OFlag, fcntl};
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::console::Console;
 use crate::engine::start::start_error;
 use crate::engine::tasks::ProcessId;
 use crate::engine::transfer::{STDOUT_WRITE_COST, write_buffers};
@@ -31,6 +32,8 @@ pub(crate) struct Execs {
     // An entry outlives `finish_exec` while the command has background processes, which may still write to its pipes.
     by_number: BTreeMap<u64, Exec>,
     last_number: u64,
+    /// The command that is connected to this process's standard streams, if any.
+    pub(crate) console: Option<Console>,
 }
 
 #[derive(Debug)]
@@ -162,6 +165,9 @@ impl Execs {
 
     /// Records the exit of a process. This ends a command if the process is the command's root.
     pub(crate) fn record_exit(&mut self, process: ProcessId, status: i32) {
+        if let Some(console) = &mut self.console {
+            console.record_exit(process, status);
+        }
         if let Some(exec) = self.by_number.values_mut().find(|exec| exec.root == process) {
             exec.end.get_or_insert(ExecEnd::Exited(status));
         }

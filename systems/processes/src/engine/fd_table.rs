@@ -151,6 +151,9 @@ impl Engine {
 
     fn handle_ioctl(&mut self, call: &Call) -> Result<Action, CallError> {
         let request = call.args[1] as u32;
+        if let Some(action) = self.handle_console_ioctl(call, u64::from(request))? {
+            return Ok(action);
+        }
         match u64::from(request) {
             libc::FIONBIO => self.set_nonblocking(call, call.memory().read_u32(call.args[2])? != 0),
             libc::FIOASYNC

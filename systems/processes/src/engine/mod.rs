@@ -33,7 +33,7 @@
 //! | Each node's private file system | `vfs`, `paths` |
 //! | Generated system files, such as those in `/proc` | `system_files`, `process_files`, `network_files` |
 //! | Standard input and output | `stdio`, `output`, `output_counters`, `terminals` |
-//! | Starting programs, and additional commands on a node | `start`, `program_lookup`, `exec` |
+//! | Starting programs, and additional commands on a node | `start`, `program_lookup`, `exec`, `console` |
 //! | Files that the engine's caller provides or captures | `memory_files`, `captured_file` |
 //! | Signals and their delivery | `signals`, `delivery`, `siginfo`, `signalfd` |
 //! | Programs that install seccomp filters | `seccomp`, `seccomp_filters` |
@@ -55,6 +55,7 @@ mod clock;
 mod clock_polling;
 mod connect;
 mod connections;
+mod console;
 mod cpu_affinity;
 mod delivery;
 mod descriptor_channel;

@@ -324,6 +324,19 @@ pub(crate) fn kill(tid: Pid, signal: i32) {
     unsafe { libc::kill(tid.as_raw(), signal) };
 }
 
+/// Gives the terminal `to` the window size of the terminal `from`. Returns whether its size has changed.
+pub(crate) fn copy_window_size(from: &impl AsRawFd, to: &impl AsRawFd) -> bool {
+    // A `winsize` consists of four 16-bit fields.
+    let (mut new_size, mut old_size) = ([0_u16; 4], [0_u16; 4]);
+    // SAFETY: each request reads or writes one `winsize`, and both arrays have that layout.
+    unsafe {
+        libc::ioctl(from.as_raw_fd(), libc::TIOCGWINSZ, new_size.as_mut_ptr()) == 0
+            && libc::ioctl(to.as_raw_fd(), libc::TIOCGWINSZ, old_size.as_mut_ptr()) == 0
+            && new_size != old_size
+            && libc::ioctl(to.as_raw_fd(), libc::TIOCSWINSZ, new_size.as_ptr()) == 0
+    }
+}
+
 /// Sends a signal to one thread of a process.
 pub(crate) fn signal_thread(pid: Pid, tid: Pid, signal: i32) {
     // SAFETY: the call takes no pointers.

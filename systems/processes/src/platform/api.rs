@@ -153,6 +153,14 @@ impl Engine {
         /// Returns the outcome of a command, and removes its input files. A command that is still running is killed
         /// with all its processes. The background processes of a command that has exited keep running.
         fn finish_exec(&mut Engine, id: ExecId) -> Result<ExecOutcome, Error>;
+        /// Starts an additional program on a node, connected to this process's standard streams. A terminal is in raw
+        /// mode until the program has ended. The run is no longer deterministic afterward.
+        fn open_console(&mut Engine, node: NodeId, program: &Program) -> Result<(), Error>;
+        /// Copies pending input and output of the program that [`Engine::open_console`] started. If there is none,
+        /// waits for up to `max_wait` of real time. Call it after each [`Engine::run`] until the program has ended.
+        fn relay_console(&mut Engine, node: NodeId, max_wait: Duration) -> Result<crate::ConsoleState, Error>;
+        /// Returns the host directories that store the files on a node's disk.
+        fn file_layers(&Engine, node: NodeId) -> Vec<crate::FileLayer>;
         /// Sets an environment variable for every program that starts from now on. The value takes precedence over the
         /// program's own value.
         fn set_variable(&mut Engine, name: &str, value: &str);

@@ -24,8 +24,10 @@ impl Engine {
             return Ok(());
         }
         let path = file.logical_path.to_str().unwrap_or_default();
+        let console = self.nodes[call.node.0].execs.console.as_ref();
         match path.strip_prefix(PTS_DIR).and_then(|rest| rest.strip_prefix('/')) {
             Some(index) if index == "ptmx" || self.node_owns_pty(call, index) => Ok(()),
+            Some(_) if console.is_some_and(|console| console.has_terminal_at(&file.logical_path)) => Ok(()),
             None if HARMLESS_DEVICES.contains(&path) => Ok(()),
             // A node has no controlling terminal.
             None if path == "/dev/tty" => Err(Errno::ENXIO),

@@ -20,11 +20,13 @@
 //! | `copy_up` | Makes a file private before it is modified. |
 //! | `initial_entries` | Creates the files and links that exist before the first program starts. |
 //! | `project_files` | Hides the bytecode and the interpreter paths that differ between checkouts. |
+//! | `layers` | Lists the directories that store a node's files. |
 //! | `landlock` | Makes the kernel refuse any write to the host that the engine misses. |
 
 mod copy_up;
 mod initial_entries;
 mod landlock;
+mod layers;
 mod lookup;
 mod project_files;
 mod resolve;

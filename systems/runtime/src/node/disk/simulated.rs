@@ -99,6 +99,12 @@ impl SimulatedDisk {
         false
     }
 
+    /// Returns the name and the contents of each file, including data that has not been synced.
+    #[doc(hidden)]
+    pub fn files(&self) -> Vec<(String, Vec<u8>)> {
+        self.lock_state().files.iter().map(|(name, file)| (name.clone(), file.bytes.clone())).collect()
+    }
+
     /// Returns `true` if a sync is in progress.
     pub fn is_syncing(&self) -> bool {
         self.lock_state().active_syncs > 0
