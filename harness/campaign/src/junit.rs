@@ -2,6 +2,7 @@
 //! scenario.
 
 use std::fmt::Write;
+use std::path::Path;
 
 use super::findings::{Finding, FirstRun};
 use super::known_issues::KnownIssueReport;
@@ -147,8 +148,9 @@ fn scenario_case(outcome: &Outcome, cell: &CellOutcome) -> TestCase {
     let tally = &cell.runs;
     let unfinished_group = outcome.unfinished.iter().find(|entry| entry.first.cell == cell.cell);
     let status = if let Some(first) = new_findings.first() {
-        let mut lines = vec![describe_finding(first)];
-        lines.extend(new_findings[1..].iter().flat_map(|finding| [finding.title(), describe_finding(finding)]));
+        let mut lines = vec![describe_finding(first, outcome)];
+        lines
+            .extend(new_findings[1..].iter().flat_map(|finding| [finding.title(), describe_finding(finding, outcome)]));
         TestStatus::Failure(first.title(), lines.join("\n"))
     } else if let (Some([first, ..]), true) = (known_issues.as_deref(), tally.failed_runs() > 0) {
         TestStatus::Skipped(first.describe())
@@ -187,7 +189,7 @@ fn scenario_case(outcome: &Outcome, cell: &CellOutcome) -> TestCase {
 }
 
 /// Describes a finding and how to reproduce it. The caller adds the title.
-fn describe_finding(finding: &Finding) -> String {
+fn describe_finding(finding: &Finding, outcome: &Outcome) -> String {
     let mut lines = vec![format!("{}, first with seed {}", summary::describe_frequency(finding), finding.first.seed)];
     if let Some(shrunk) = &finding.shrunk {
         lines.push(shrunk.summary.clone());
@@ -195,6 +197,7 @@ fn describe_finding(finding: &Finding) -> String {
     }
     lines.extend(finding.not_shrunk.clone());
     lines.extend(finding.folder.as_ref().map(|folder| summary::replay_command(finding, folder)));
+    lines.extend(finding.folder.as_ref().and_then(|dir| summary::debug_command(finding, Path::new(dir), outcome)));
     lines.join("\n")
 }
 
@@ -250,7 +253,7 @@ fn self_check_suite(outcome: &Outcome) -> Suite {
     cases.extend(carried_findings.map(|finding| TestCase {
         name: finding.title(),
         output: String::new(),
-        status: TestStatus::Failure(finding.title(), describe_finding(finding)),
+        status: TestStatus::Failure(finding.title(), describe_finding(finding, outcome)),
         simulated_ms: 0,
     }));
     if outcome.missing > 0 || !outcome.missing_shards.is_empty() || !outcome.cut_short.is_empty() {

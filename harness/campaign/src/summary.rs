@@ -15,6 +15,8 @@ use super::regressions::RegressionStatus;
 use super::verdict;
 #[doc(hidden)]
 pub use crate::compat::in_summary::*;
+use crate::judge::violation_time::{SAVE_FLAGS, SHELL_FLAGS};
+use crate::registry::Registry;
 use crate::report::{escaped_for_markdown, format_count};
 use crate::rerun_command::Launcher;
 use netsplit_report::table::Table;
@@ -252,6 +254,16 @@ pub(super) fn replay_command(finding: &Finding, dir: &str) -> String {
     Launcher::for_system(&finding.signature.system).replay_command(&Path::new(dir).join("capsule.json"))
 }
 
+/// Returns the command that stops the run in `dir` at its violation. Returns `None` if the run cannot be replayed.
+pub fn debug_command(finding: &Finding, dir: &Path, outcome: &Outcome) -> Option<String> {
+    let (system, cluster) = (&finding.signature.system, outcome.campaign.cluster.as_ref());
+    let is_server =
+        cluster.is_some() || Registry::builtin().builtin_servers().iter().any(|server| server.name == system);
+    let flags = if is_server { SHELL_FLAGS } else { SAVE_FLAGS };
+    let command = Launcher::for_system(system).debug_command(&dir.join("capsule.json"), flags);
+    command.filter(|_| !cluster.is_some_and(|cluster| cluster.real_time))
+}
+
 /// Returns the command that finds the commit that introduced a finding, if the finding is new since a known commit.
 pub fn bisect_command(finding: &Finding, dir: &Path, outcome: &Outcome) -> Option<String> {
     let diff = outcome.since.as_ref().filter(|diff| diff.commit.is_some() && diff.commit != outcome.commit)?;
@@ -318,6 +330,10 @@ pub fn issue_body(finding: &Finding, outcome: &Outcome) -> String {
             replay_command(finding, dir)
         )
         .expect(WRITE_CANNOT_FAIL);
+        text.extend(
+            debug_command(finding, Path::new(dir), outcome)
+                .map(|command| format!("# Stop the recorded run at the violation, and inspect it:\n{command}\n")),
+        );
         text.extend(
             bisect_command(finding, Path::new(dir), outcome)
                 .map(|command| format!("# Find the commit that introduced the failure:\n{command}\n")),

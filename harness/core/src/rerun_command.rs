@@ -83,6 +83,12 @@ impl Launcher {
         }
     }
 
+    /// Returns the command that replays a capsule with debugging `flags`. Returns `None` for a test, which accepts no
+    /// flags.
+    pub fn debug_command(&self, capsule_path: &Path, flags: &str) -> Option<String> {
+        matches!(self, Launcher::Program(_)).then(|| format!("{} {flags}", self.replay_command(capsule_path)))
+    }
+
     /// Returns the command line for the arguments `args`. A test does not accept arguments, so its command uses
     /// `netsplit` instead.
     pub fn command(&self, args: &str) -> String {

@@ -7,6 +7,8 @@ use super::{
     availability, clocks, convergence_chart, counterexample, fault_analysis, frequency, glossary, headline, latency,
     mechanism, model, rates, run_setup, statistics,
 };
+use crate::judge::violation_time::ViolationTime;
+use crate::rerun_command::Launcher;
 
 /// Returns all chapters that follow the summary. Only the first chapter and the chapter with the replay command are
 /// initially expanded.
@@ -55,11 +57,21 @@ fn replay_blocks(context: &ReportContext<'_>) -> Vec<Block> {
     if let Some(reason) = context.case.settings().no_replay_reason {
         return vec![Block::Text(format!("This run cannot be replayed: {reason}."))];
     }
-    vec![
+    let mut blocks = vec![
         Block::Text("This command replays the run exactly:".to_owned()),
         Block::Command(context.replay_command.to_owned()),
         Block::Note(format!("Digest (SHA-256 of the history and the message log): {}", context.results.digest)),
-    ]
+    ];
+    // A replay inside a `#[test]` function accepts no flags.
+    let accepts_flags = matches!(Launcher::for_system(context.case.system.name), Launcher::Program(_));
+    let flags = ViolationTime::replay_flags(context.case, context.recording, context.results);
+    if let Some(flags) = flags.filter(|_| accepts_flags && !context.replay_command.is_empty()) {
+        blocks.push(Block::Text(
+            "This command stops the replay at the violation, so that you can inspect it:".to_owned(),
+        ));
+        blocks.push(Block::Command(format!("{} {flags}", context.replay_command)));
+    }
+    blocks
 }
 
 fn chart_blocks(context: &ReportContext<'_>) -> Vec<Block> {

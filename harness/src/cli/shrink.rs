@@ -120,6 +120,7 @@ fn print_result(original_size: &Size, shrink_result: &ShrinkResult, dir: &Path, 
     print_summary(trial, trial.results.evidence_of(signature));
     print_info(&format!("report  {}", dir.join("report.html").display()));
     print_info(&format!("replay  {}", Launcher::current().replay_command(&dir.join("capsule.json"))));
+    super::summary::print_debug_command(trial, dir);
 }
 
 /// Formats a table that compares the run's size before and after shrinking.

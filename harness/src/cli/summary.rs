@@ -18,6 +18,7 @@ use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::report::Report;
 use crate::rerun_command::Launcher;
+use netsplit_core::judge::violation_time::ViolationTime;
 
 /// The results of a batch, for printing the final summary.
 pub(super) struct Summary<'a> {
@@ -58,6 +59,10 @@ impl Summary<'_> {
         }
         print_info(&format!("report  {}", dir.join("report.html").display()));
         print_info(&format!("replay  {}", replay_command(&worst_run.case, dir)));
+        let shown_trial = leading_failures.first().map(|failure| &failure.shrunk.trial).or(worst_run.trial.as_ref());
+        if let Some(trial) = shown_trial {
+            print_debug_command(trial, dir);
+        }
         if let Some(primary_failure) = leading_failures.first() {
             let original_run =
                 self.finished_runs.iter().find(|run| run.case.seed == primary_failure.shrunk.trial.case.seed);
@@ -124,6 +129,15 @@ pub(super) fn print_summary(Trial { case, recording, results }: &Trial, evidence
             print_steps(evidence);
         }
         _ => {}
+    }
+}
+
+/// Prints the command that opens the failure of the run in `dir`, if the run has a failure.
+pub(super) fn print_debug_command(Trial { case, recording, results }: &Trial, dir: &Path) {
+    let flags = ViolationTime::replay_flags(case, recording, results);
+    if let Some(command) = flags.and_then(|flags| Launcher::current().debug_command(&dir.join("capsule.json"), &flags))
+    {
+        print_info(&format!("debug   {command}"));
     }
 }
 

@@ -35,7 +35,8 @@ fn extract_commands(script: &str) -> Vec<Vec<String>> {
 /// Returns the parser's error message if it rejects the arguments.
 fn parse_error(arguments: &[String]) -> Option<String> {
     let directory = tempfile::tempdir().expect("a temporary directory can be created");
-    let options = arguments.iter().take_while(|word| *word != "--");
+    // These two arguments pass all later ones to another program.
+    let options = arguments.iter().take_while(|word| *word != "--" && *word != "--exec");
     let help_flag = arguments.first().is_none_or(|command| command != "help").then_some("--help");
     let output = run_to_completion(netsplit().args(options).args(help_flag).current_dir(&directory));
     // Ignore errors about shell variables, because their values are not known here.

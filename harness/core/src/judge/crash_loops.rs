@@ -11,6 +11,9 @@ use crate::plan::case::Case;
 use crate::recording::{NodeFailure, Recording};
 use crate::untrusted::sanitize;
 
+/// The anomaly name of this finding.
+pub(super) const ERROR_KIND: &str = "crash-loop";
+
 /// Minimum number of failures in a crash loop.
 const MIN_FAILURES: usize = 3;
 
@@ -33,7 +36,7 @@ pub(super) fn find_crash_loops(case: &Case, recording: &Recording) -> Vec<NodeFa
         let node_exits = recording.exits.iter().filter(|node_exits| node_exits.host == *node);
         let reason = &node_exits.min_by_key(|exit| Duration::from_millis(exit.at_ms).abs_diff(at))?.reason;
         let text = format!("is in a crash loop and failed {} times: {}", failure_times.len(), sanitize(reason, 300));
-        Some(NodeFailure { at, node: node.clone(), kind: "crash-loop", text })
+        Some(NodeFailure { at, node: node.clone(), kind: ERROR_KIND, text })
     };
     recording.statuses.iter().filter_map(detect_crash_loop).collect()
 }

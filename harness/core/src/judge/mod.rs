@@ -24,6 +24,8 @@ pub mod recovery;
 pub mod signature;
 pub mod stack_trace;
 mod unanswered;
+#[doc(hidden)]
+pub mod violation_time;
 
 use std::time::Duration;
 

@@ -35,6 +35,15 @@ pub(super) fn check_readings(readings: &[MonotonicReading]) -> Option<CheckerRes
     (!counter_names.is_empty()).then(|| CheckerResult { checker: CHECKER_NAME.into(), verdict })
 }
 
+/// Returns the reading that shows the decrease in `evidence`.
+pub(super) fn find_decrease<'r>(readings: &'r [MonotonicReading], evidence: &Evidence) -> Option<&'r MonotonicReading> {
+    let counter_names: BTreeSet<&str> = readings.iter().map(|reading| reading.name.as_str()).collect();
+    let pairs_of =
+        |name| consecutive_pairs(&readings.iter().filter(|reading| reading.name == name).collect::<Vec<_>>());
+    let mut decreases = counter_names.into_iter().flat_map(pairs_of).filter(|[before, after]| after.0 < before.0);
+    decreases.find(|pair| decrease_evidence(*pair) == *evidence).map(|[_, (_, reading)]| reading)
+}
+
 /// Returns each pair of consecutive values that were reported by the same process.
 fn consecutive_pairs<'r>(readings: &[&'r MonotonicReading]) -> Vec<[Sample<'r>; 2]> {
     let mut previous_by_process = BTreeMap::new();

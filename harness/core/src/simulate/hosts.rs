@@ -119,6 +119,11 @@ impl Hosts {
         });
     }
 
+    /// Returns the simulated disk of each host. Real programs do not store their files there.
+    pub(crate) fn disks(&self) -> BTreeMap<String, SimulatedDisk> {
+        self.machines.iter().map(|(host, machine)| (host.clone(), machine.disk.clone())).collect()
+    }
+
     /// Returns the real programs of the run, if there are any.
     pub(crate) fn programs(&self) -> Option<Programs> {
         self.programs.clone()

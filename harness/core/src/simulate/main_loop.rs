@@ -76,7 +76,7 @@ pub(super) fn run_main_loop(
             }
             programs.advance_to(sim.elapsed())?;
         }
-        if is_finished {
+        if is_finished && !inspector.is_stop_due(sim.elapsed()) {
             return Ok(sim.elapsed());
         }
         if now_ms > plan.latest_end_ms() {

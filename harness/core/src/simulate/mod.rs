@@ -133,6 +133,7 @@ fn run_with_inspector(
     let (impacts, supervisor, monitor) = (FaultImpacts::default(), Supervisor::default(), InvariantMonitor::default());
     let hosts = Hosts::new(case, recorder.clone(), redis, supervisor.clone(), monitor.clone())?;
     let programs = hosts.programs();
+    inspector.observe(hosts.disks(), history_writer.clone());
     inspector.prepare(programs.as_ref(), &recorder);
     let result = log::capture(log_buffer, || {
         panics::catch(|| {

@@ -64,6 +64,22 @@ impl SharedHistory {
         self.record_info("nemesis", time, None, event_name, format!("{}: {}", step.id, step.fault.describe(hosts)));
     }
 
+    /// Returns the descriptions of the faults that have started and not ended.
+    pub(crate) fn active_faults(&self) -> Vec<String> {
+        let is_nemesis = |event: &&Event| matches!(&event.process, Actor::Other(actor) if &**actor == "nemesis");
+        let mut faults: Vec<String> = Vec::new();
+        self.with_events(|events| {
+            // The start and the end of a fault have the same description.
+            for description in events.iter().filter(is_nemesis).filter_map(|event| event.value.as_text()) {
+                match faults.iter().position(|fault| fault == description) {
+                    Some(position) => drop(faults.remove(position)),
+                    None => faults.push(description.to_owned()),
+                }
+            }
+        });
+        faults
+    }
+
     /// Records that a node is permanently down.
     pub(crate) fn record_permanent_crash(&self, time: Duration, node: &str) {
         self.record_info("nemesis", time, Some(node), "dead".into(), format!("{node} is dead and does not come back"));

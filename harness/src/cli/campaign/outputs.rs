@@ -126,6 +126,9 @@ pub(in crate::cli) fn report_outcome(
                 "         {}",
                 Launcher::current().replay_command(&finding_dir.join("capsule.json"))
             ));
+            if let Some(debug_command) = summary::debug_command(finding, &finding_dir, outcome) {
+                print_important(&format!("         {debug_command}"));
+            }
             if let Some(bisect_command) = summary::bisect_command(finding, &finding_dir, outcome) {
                 print_important(&format!("         {bisect_command}"));
             }

@@ -30,20 +30,21 @@ fn parse_until(text: &str) -> Result<Until, String> {
 #[command(next_help_heading = "Debugging")]
 pub(super) struct DebugFlags {
     /// Write the logs, history and report of the replay to this directory, and each node's files to DIR/nodes
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", conflicts_with = "keep")]
     pub(super) out: Option<PathBuf>,
     /// Stop the replay at a simulated time such as `9.6s`, or at the `violation`
-    #[arg(long, value_name = "TIME", value_parser = parse_until)]
+    #[arg(long, value_name = "TIME", value_parser = parse_until, conflicts_with = "keep")]
     pub(super) until: Option<Until>,
-    /// When the replay stops, run COMMAND on this node. Without a COMMAND, start a shell
-    #[arg(long, value_names = ["NODE", "COMMAND"], num_args = 1.., allow_hyphen_values = true, requires = "until")]
-    exec: Vec<String>,
     /// Write all network traffic to DIR/capture.pcapng, for Wireshark or tshark
     #[arg(long, requires = "out")]
     pcap: bool,
     /// Write the system calls of this node to DIR/strace-NODE.txt. Repeat the flag for several nodes
     #[arg(long, value_name = "NODE", requires = "out")]
     strace: Vec<String>,
+    /// When the replay stops, run COMMAND on NODE. The defaults are a shell and the node that shows the violation. This
+    /// flag must come last
+    #[arg(long, value_names = ["NODE", "COMMAND"], num_args = 0.., allow_hyphen_values = true, requires = "until")]
+    exec: Option<Vec<String>>,
 }
 
 impl DebugFlags {
@@ -52,12 +53,16 @@ impl DebugFlags {
         self.out.is_some() || self.until.is_some()
     }
 
+    /// Returns whether `--exec` is set without a node.
+    pub(super) fn lacks_exec_node(&self) -> bool {
+        self.exec.as_ref().is_some_and(Vec::is_empty)
+    }
+
     /// Checks the flags against `case`, and converts them to options. The caller sets the time of the stop.
     pub(super) fn to_options(&self, case: &Case) -> Result<DebugOptions, CliError> {
         let mut options = DebugOptions { out_dir: self.out.clone(), ..DebugOptions::default() };
-        if let Some((node, argv)) = self.exec.split_first() {
-            let node = find_program_node(case, "--exec", node)?;
-            options.stop_action = Some(StopAction::Exec { node, argv: argv.to_vec() });
+        if let Some(words) = &self.exec {
+            options.stop_action = Some(parse_exec(case, words)?);
         }
         options.traces.captures_packets = self.pcap;
         for node in &self.strace {
@@ -67,15 +72,30 @@ impl DebugFlags {
     }
 }
 
-/// Returns the node that the value `name` of `flag` refers to. Fails unless the node runs a real program in simulated
-/// time.
+/// Parses the values of `--exec`. The default node is the first one that receives requests.
+fn parse_exec(case: &Case, words: &[String]) -> Result<StopAction, CliError> {
+    let default_nodes = [case.client_facing_nodes(), case.nodes.clone()].concat();
+    let (name, argv) = words.split_first().unwrap_or((&default_nodes[0], &[]));
+    let argv = if argv.first().is_some_and(|word| word == "--") { &argv[1..] } else { argv };
+    if let Some(flag) = [name].into_iter().chain(argv.first()).find(|word| word.starts_with('-')) {
+        return Err(CliError::usage(format!("--exec takes all remaining arguments; move `{flag}` before --exec")));
+    }
+    Ok(StopAction::Exec { node: find_program_node(case, "--exec", name)?, argv: argv.to_vec() })
+}
+
+/// Returns the node that the value `name` of `flag` refers to. The name of a service refers to its first node. Fails
+/// unless the node runs a real program in simulated time.
 pub(super) fn find_program_node(case: &Case, flag: &str, name: &str) -> Result<String, CliError> {
-    if case.plan.cluster.is_none() || case.is_nondeterministic() {
-        return Err(CliError::usage(format!("{flag} needs real programs that run in simulated time")));
+    let Some(cluster) = &case.plan.cluster else {
+        return Err(CliError::usage(format!(
+            "{flag} applies only to real programs, but {} is a simulated system; use --out DIR to get its log and files",
+            case.system.name
+        )));
+    };
+    if case.is_nondeterministic() {
+        return Err(CliError::usage(format!("{flag} is not available for a run in real time")));
     }
-    let nodes = case.cluster().hosts();
-    if nodes.iter().any(|node| node == name) {
-        return Ok(name.to_owned());
-    }
-    Err(CliError::usage(format!("{flag}: there is no node `{name}`; the nodes are {}", nodes.join(", "))))
+    cluster.service_nodes(name, &case.nodes).into_iter().next().ok_or_else(|| {
+        CliError::usage(format!("{flag}: there is no node `{name}`; the nodes are {}", case.nodes.join(", ")))
+    })
 }

@@ -1,7 +1,11 @@
 //! `netsplit replay`: runs a capsule again and compares the result with the recording.
 
+mod changes;
 mod debug_flags;
+mod failure;
 mod inspect;
+mod out_dir;
+mod stop;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -20,6 +24,8 @@ use crate::recording::Recording;
 use crate::registry::Registry;
 use crate::simulate::{redis_server, require_engine};
 use netsplit_campaign::regressions::{self, RegressionStatus};
+use netsplit_core::cluster::built_in::BuiltInServer;
+use netsplit_programs::cluster::applications::images;
 use serde_json::json;
 
 /// Arguments of `replay`.
@@ -27,6 +33,12 @@ use serde_json::json;
 #[command(after_help = "Examples:
   Replay the latest run:
     netsplit replay
+
+  Replay a run with more logging, and save its log and each node's files:
+    netsplit replay RUN --env LOG_LEVEL=debug --out debug
+
+  Query the service `db` at the moment of the failure:
+    netsplit replay RUN --until violation --exec db psql
 
   Save the latest run as a regression test:
     netsplit replay --keep netsplit-regressions/lost-write.json")]
@@ -44,6 +56,8 @@ pub(super) struct Arguments {
     shift: Option<u64>,
     #[command(flatten)]
     consent: ProgramConsent,
+    #[command(flatten)]
+    changes: changes::ChangeFlags,
     #[command(flatten)]
     debug: debug_flags::DebugFlags,
 }
@@ -78,8 +92,8 @@ impl ProgramConsent {
 pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let path = capsule_path(&run_path::resolve(arguments.run.as_deref())?);
     arguments.consent.apply(&path, registry)?;
-    if arguments.debug.is_used() {
-        return inspect::replay(&path, &arguments.debug, registry);
+    if arguments.debug.is_used() || arguments.changes.is_used() {
+        return inspect::replay(&path, arguments, registry);
     }
     if let Some(variation) = arguments.shift {
         return replay_variation(&path, variation, arguments.keep.as_deref(), registry);
@@ -117,6 +131,9 @@ pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     if comparison.is_err() && capsule.has_different_engine_version() {
         print_info(&engine_mismatch_message(&capsule, &trial));
         return Ok(results.overall.exit_code());
+    }
+    if comparison.is_err() {
+        print_info(&failure::FailureStatus::new(&path, &capsule, &trial).describe());
     }
     comparison?;
     print_info(if is_replayable {
@@ -212,9 +229,23 @@ pub(super) fn read_capsule(path: &Path, registry: &Registry) -> Result<(Capsule,
 
 /// Reads a capsule and runs it again. Fails if the capsule is invalid or cannot run on this machine.
 pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial), CliError> {
-    let file_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", path.display()));
     let (capsule, case) = read_capsule(path, registry)?;
-    warn_if_programs_changed(&capsule, &case);
+    require_runnable(path, &capsule, &case)?;
+    let trial = Trial::run(case).map_err(CliError::internal)?;
+    Ok((capsule, trial))
+}
+
+/// Fails if a server that the run needs is not installed, and warns if the run's programs have changed.
+fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> Result<(), CliError> {
+    let file_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", path.display()));
+    if let Some(cluster) = &case.plan.cluster {
+        let mut image_names = cluster.application.services.values().filter_map(|service| service.image.as_deref());
+        image_names.try_for_each(images::require_installed).map_err(CliError::internal)?;
+        if let Some(hint) = cluster.built_in_server().and_then(BuiltInServer::install_hint) {
+            return Err(CliError::internal(hint));
+        }
+    }
+    warn_if_programs_changed(capsule, case);
     if case.redis == RedisKind::Server {
         require_engine().map_err(CliError::internal)?;
         let installed_version = redis_server::installed_version().map_err(CliError::usage)?;
@@ -226,8 +257,7 @@ pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial)
             )));
         }
     }
-    let trial = Trial::run(case).map_err(CliError::internal)?;
-    Ok((capsule, trial))
+    Ok(())
 }
 
 /// Returns an error if the run cannot be replayed exactly, which shrinking requires.

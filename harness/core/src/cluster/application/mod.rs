@@ -7,6 +7,7 @@ pub mod actions;
 pub mod calls;
 pub mod checks;
 pub mod command;
+pub(crate) mod database_client;
 pub mod faults;
 mod known_servers;
 pub mod lookup;

@@ -46,6 +46,24 @@ impl RecoveryFinding {
         }
     }
 
+    /// Returns the time at which the problem was last seen, and the node that had it. Returns `None` if the last
+    /// operation in the evidence determines both.
+    pub(in crate::judge) fn observed_at(
+        &self,
+        load_end: Duration,
+        run_end: Duration,
+    ) -> Option<(Duration, Option<String>)> {
+        match &self.0 {
+            Problem::Stalled { .. } => None,
+            Problem::NotRecovered { failure, .. } | Problem::SlowRequests { failure, .. } => {
+                Some((failure.ended_at, Some(failure.node.clone())))
+            }
+            Problem::HungRequests { node, .. } => Some((run_end, Some(node.clone()))),
+            Problem::LateWork { behind_after, .. } => Some((load_end + *behind_after, None)),
+            Problem::LowSuccessRate { .. } => Some((load_end, None)),
+        }
+    }
+
     /// Returns the headline of a report about the system named `system`.
     pub fn title(&self, system: &str) -> String {
         match &self.0 {

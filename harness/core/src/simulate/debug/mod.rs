@@ -3,17 +3,22 @@
 //! Debugging options are not part of the plan, and they never change the run before it stops.
 
 pub(super) mod capture;
+mod node_files;
 mod traces;
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use netsplit_runtime::net::message_log::Recorder;
+use netsplit_runtime::node::disk::SimulatedDisk;
 
 use super::processes::Programs;
+use super::shared_history::SharedHistory;
+use crate::notice;
 use crate::plan::case::Case;
-use crate::recording::Recording;
+use crate::recording::{Recording, format_timestamp};
 pub use traces::TraceOptions;
 
 /// The options for inspecting a run. The default inspects nothing.
@@ -89,11 +94,24 @@ pub(super) struct Inspector<'a> {
     case: &'a Case,
     options: &'a DebugOptions,
     output: DebugOutput,
+    disks: BTreeMap<String, SimulatedDisk>,
+    history: SharedHistory,
 }
 
 impl<'a> Inspector<'a> {
     pub(super) fn new(case: &'a Case, options: &'a DebugOptions) -> Inspector<'a> {
-        Inspector { case, options, output: DebugOutput::default() }
+        Inspector {
+            case,
+            options,
+            output: DebugOutput::default(),
+            disks: BTreeMap::new(),
+            history: SharedHistory::default(),
+        }
+    }
+
+    /// Gives the inspector access to the hosts' simulated disks and to the history.
+    pub(super) fn observe(&mut self, disks: BTreeMap<String, SimulatedDisk>, history: SharedHistory) {
+        (self.disks, self.history) = (disks, history);
     }
 
     /// Prepares the inspection before any host or program has started.
@@ -109,11 +127,13 @@ impl<'a> Inspector<'a> {
     /// Handles the stop of the run at `now`. All programs are still alive, and all their threads are blocked.
     pub(super) fn stop(&mut self, now: Duration, programs: Option<&Programs>) {
         self.output.stopped_at = Some(now);
-        let Some((action, _programs)) = self.options.stop_action.as_ref().zip(programs) else { return };
+        let faults = self.history.active_faults();
+        let fault_list = if faults.is_empty() { "none".to_owned() } else { faults.join("; ") };
+        notice::emit(&format!("stopped at {}; active faults: {fault_list}", format_timestamp(now)));
+        self.save_node_files(programs);
+        let Some((action, programs)) = self.options.stop_action.as_ref().zip(programs) else { return };
         let result = match action {
-            StopAction::Exec { node, .. } => {
-                Err(DebugError::Usage(format!("cannot run a command on {node} of {}", self.case.system.name)))
-            }
+            StopAction::Exec { node, argv } => programs.run_session(self.case, node, argv),
         };
         self.output.action_exit_code = self.keep_error(result);
     }
@@ -121,6 +141,9 @@ impl<'a> Inspector<'a> {
     /// Finishes the inspection after the run has ended, stopped or failed. The engine still exists.
     pub(super) fn finish(&mut self, programs: Option<&Programs>) {
         self.finish_traces(programs);
+        if self.output.stopped_at.is_none() {
+            self.save_node_files(programs);
+        }
     }
 
     /// Saves the outputs that are computed from the recording. A run that stopped has a partial recording.
@@ -128,6 +151,21 @@ impl<'a> Inspector<'a> {
 
     pub(super) fn into_output(self) -> DebugOutput {
         self.output
+    }
+
+    /// Copies the files of every node to the output directory, if there is one.
+    fn save_node_files(&mut self, programs: Option<&Programs>) {
+        let Some(out_dir) = &self.options.out_dir else { return };
+        let result = self.disks.iter().try_for_each(|(node, disk)| {
+            let path = out_dir.join(NODES_DIR).join(node_files::to_file_name(node));
+            let layers = programs.and_then(|programs| Some(programs.file_layers(programs.find_node_index(node)?)));
+            let result = match layers {
+                Some(layers) => node_files::save_layers(&layers, &path),
+                None => node_files::save_simulated_disk(disk, &path),
+            };
+            result.map_err(|error| DebugError::Write { path, error })
+        });
+        self.keep_error(result);
     }
 
     /// Returns the value of `result`, or stores its error unless an earlier error is stored.

@@ -10,6 +10,7 @@ use netsplit_runtime::net::Net;
 use netsplit_runtime::net::packets::{self, Passage};
 
 use super::engine::{Programs, ProgramsState};
+use super::session::FrozenNodes;
 use crate::plan::{CLIENTS, Plan};
 use crate::simulate::debug::capture;
 use crate::simulate::exec::COMMAND_HOST;
@@ -32,6 +33,7 @@ pub(super) struct SimulatedLinks {
     /// The end time of the current simulation step. Packets are logged with this time, because the hosts have already
     /// logged their messages for the step.
     pub(super) step_end: Duration,
+    pub(super) frozen_nodes: FrozenNodes,
 }
 
 impl SimulatedLinks {
@@ -49,6 +51,7 @@ impl SimulatedLinks {
             default_latency: Duration::from_millis(plan.tick_ms),
             uniform_until: Duration::from_millis(if has_services { plan.start_ms } else { 0 }),
             step_end: Duration::ZERO,
+            frozen_nodes: FrozenNodes::default(),
         }
     }
 
@@ -103,6 +106,7 @@ impl Programs {
 
 impl Links for SimulatedLinks {
     fn send(&mut self, _now: Duration, packet: &Packet<'_>) -> Vec<Duration> {
+        self.frozen_nodes.record_packet(packet);
         let Some((net, sim_packet)) = self.to_sim_packet(packet) else { return vec![LOOPBACK_LATENCY] };
         let is_node = |host: &str| host != CLIENTS && host != COMMAND_HOST;
         if is_node(sim_packet.from) && is_node(sim_packet.to) && !sim_packet.is_repeated {
@@ -118,6 +122,9 @@ impl Links for SimulatedLinks {
     }
 
     fn way(&self, _now: Duration, from: Ipv4Addr, to: Ipv4Addr) -> Way {
+        if self.frozen_nodes.contains(from) {
+            return Way::Held;
+        }
         let (Some(net), Some(from), Some(to)) =
             (&self.net, self.host_by_address.get(&from), self.host_by_address.get(&to))
         else {

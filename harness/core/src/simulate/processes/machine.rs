@@ -80,6 +80,11 @@ impl MachineState {
         Ok(())
     }
 
+    /// Returns whether the nemesis has paused the node in the engine.
+    pub(super) fn is_paused(&self) -> bool {
+        self.is_paused
+    }
+
     /// Reports to the nemesis how many operations its disk and thread faults affected.
     pub(super) fn report_impact(&self, engine: &mut Cluster, node: NodeId) {
         let DiskUse { refused_writes, syncs, is_syncing } = engine.take_disk_use(node);

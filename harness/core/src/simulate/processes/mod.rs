@@ -10,6 +10,7 @@
 //! | `host` | Starts a node's program and accepts client connections for it |
 //! | `client` | Clients that are external programs |
 //! | `commands` | Runs additional commands on the nodes, or on a separate machine |
+//! | `session` | Runs the user's command on a node of a replay that has stopped |
 //! | `connection` | Forwards the bytes of a client connection in both directions |
 //! | `links` | Routes packets between programs, subject to network faults |
 //! | `machine` | Applies clock faults, disk faults, pauses and crashes |
@@ -49,6 +50,7 @@ mod portability;
 mod prepared_disks;
 mod recovery_watch;
 mod services;
+mod session;
 mod slowdown;
 mod startup_loops;
 mod test_setup;

@@ -41,12 +41,8 @@ pub fn program_dirs(service: &Service) -> Vec<PathBuf> {
 /// `PostgreSQL 15.4 (/usr/bin/postgres)`. Returns `None` if the image is not supported.
 pub fn describe_installed(reference: &str) -> Result<Option<String>, NotInstalledError> {
     let Some(parsed_reference) = Reference::parse(reference) else { return Ok(None) };
-    let Image { servers, install, products, version_command: (version_program, argument), .. } = parsed_reference.image;
-    let server = find_server(parsed_reference).ok_or_else(|| NotInstalledError {
-        reference: sanitize(reference, MAX_REFERENCE_CHARS),
-        program: servers[0],
-        install,
-    })?;
+    let Image { products, version_command: (version_program, argument), .. } = parsed_reference.image;
+    let server = require_server(reference, parsed_reference)?;
     let mut command = Command::new(version_program.map_or_else(|| server.clone(), |name| server.with_file_name(name)));
     let output = Engine::between_runs(|| command.arg(argument).stdin(Stdio::null()).output());
     let output = output.map(|output| [output.stdout, output.stderr].concat()).unwrap_or_default();
@@ -54,6 +50,19 @@ pub fn describe_installed(reference: &str) -> Result<Option<String>, NotInstalle
     let product = products.iter().find(|product| output.contains(**product)).or(products.last()).unwrap_or(&"");
     let version = find_version(&output).unwrap_or("of an unknown version");
     Ok(Some(format!("{product} {version} ({})", server.display())))
+}
+
+/// Fails if the image `reference` is supported but its server is not installed.
+pub fn require_installed(reference: &str) -> Result<(), NotInstalledError> {
+    Reference::parse(reference).map_or(Ok(()), |parsed_reference| require_server(reference, parsed_reference).map(drop))
+}
+
+fn require_server(text: &str, reference: Reference<'_>) -> Result<PathBuf, NotInstalledError> {
+    find_server(reference).ok_or_else(|| NotInstalledError {
+        reference: sanitize(text, MAX_REFERENCE_CHARS),
+        program: reference.image.servers[0],
+        install: reference.image.install,
+    })
 }
 
 /// Returns the path of the server. Prefers the version that the tag names, if several versions are installed.

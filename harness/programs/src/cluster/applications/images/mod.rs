@@ -25,7 +25,7 @@ use std::path::Path;
 
 use netsplit_core::cluster::application::service::Service;
 
-pub use self::installed::{NotInstalledError, describe_installed, program_dirs};
+pub use self::installed::{NotInstalledError, describe_installed, program_dirs, require_installed};
 use self::reference::Reference;
 use self::setup::Setup;
 

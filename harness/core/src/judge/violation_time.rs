@@ -1,0 +1,218 @@
+//! Finds the simulated time and the node at which each finding of a run can be inspected.
+//!
+//! | Finding | Time |
+//! |---|---|
+//! | A rule or an assertion | Directly after the service answered the query, or the program made the assertion |
+//! | A consistency violation, such as a lost write | When the operation that shows the violation completed |
+//! | A crash | The last step before the process ended |
+//! | A failed recovery | When the last request failed, or when netsplit stopped waiting |
+
+use std::time::Duration;
+
+use netsplit_checker::{Evidence, Kind, Operation, Verdict};
+use netsplit_runtime::node::monitor::Violation;
+
+use super::recovery::RecoveryAnalysis;
+use super::signature::{RECOVERY_CHECKER, Signature};
+use super::{Results, checks, child_exits, crash_loops, crashes, invariants, monotonic};
+use crate::cluster::application::database_client;
+use crate::plan::case::Case;
+use crate::recording::{NodeFailure, Recording};
+use crate::untrusted::shell_quote;
+
+/// The maximum number of operations, and of faults, that lead up to a violation.
+const MAX_EVENTS_OF_A_KIND: usize = 4;
+
+/// The time and the place at which a finding is visible.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ViolationTime {
+    /// The type of the finding.
+    pub signature: Signature,
+    /// The simulated time at which a replay stops to show the finding.
+    pub time: Duration,
+    /// The node that shows the finding, if there is one.
+    pub node: Option<String>,
+    /// The events that lead up to the finding, in chronological order.
+    pub earlier_events: Vec<(Duration, EarlierEvent)>,
+    /// Whether the node's program keeps exiting, so that it may not be running at `time`.
+    may_be_down: bool,
+}
+
+/// An event before a violation at which a user may want to stop.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum EarlierEvent {
+    /// An operation in the evidence succeeded.
+    Acknowledged {
+        /// The index of the invocation.
+        index: u64,
+        /// The name of the operation.
+        name: String,
+    },
+    /// The violated rule held for the last time.
+    RuleHeld,
+    /// A fault is about to start. The string describes the fault.
+    Fault(String),
+}
+
+impl ViolationTime {
+    /// Returns one entry for each signature of a run. The first entry is the finding that the report explains.
+    pub fn find_all(case: &Case, recording: &Recording, results: &Results) -> Vec<ViolationTime> {
+        let operations = recording.history.operations().unwrap_or_default();
+        let run = Run { case, recording, results, operations };
+        Signature::from_results(case, results).into_iter().map(|signature| run.locate(signature)).collect()
+    }
+
+    /// Returns the flags of `netsplit replay` that open the first finding of a run. Returns `None` if the run has no
+    /// finding or cannot be replayed.
+    pub fn replay_flags(case: &Case, recording: &Recording, results: &Results) -> Option<String> {
+        let violation = ViolationTime::find_all(case, recording, results).into_iter().next();
+        let violation = violation.filter(|_| !case.is_nondeterministic())?;
+        let Some(cluster) = case.plan.cluster.as_ref().filter(|_| !violation.may_be_down) else {
+            return Some(SAVE_FLAGS.to_owned());
+        };
+        let words =
+            violation.node.iter().flat_map(|node| [vec![node.clone()], database_client::command(cluster, node)]);
+        Some(words.flatten().fold(SHELL_FLAGS.to_owned(), |flags, word| format!("{flags} {}", shell_quote(&word))))
+    }
+}
+
+/// The flags of `netsplit replay` that open a shell on the node that shows the violation.
+pub const SHELL_FLAGS: &str = "--until violation --exec";
+
+/// The flags of `netsplit replay` that save the log and the nodes' files at the violation.
+pub const SAVE_FLAGS: &str = "--until violation --out netsplit-debug";
+
+struct Run<'r> {
+    case: &'r Case,
+    recording: &'r Recording,
+    results: &'r Results,
+    operations: Vec<Operation<'r>>,
+}
+
+/// A time, and the node to look at.
+type Location = (Duration, Option<String>);
+
+impl Run<'_> {
+    fn locate(&self, signature: Signature) -> ViolationTime {
+        let (checker, evidence) = (signature.checker.as_str(), self.results.evidence_of(&signature));
+        let location = evidence.and_then(|evidence| {
+            self.locate_check(checker, evidence)
+                .or_else(|| self.locate_node_state(checker, evidence))
+                .or_else(|| self.locate_recovery(checker, evidence))
+                .or_else(|| self.locate_operation(evidence))
+                .or_else(|| self.locate_exit(evidence))
+        });
+        let stuck_node = self.results.stuck.first().filter(|_| evidence.is_none()).map(|stuck| stuck.node.clone());
+        let (time, node) = location.unwrap_or((self.recording.simulated, stuck_node));
+        let (time, node) = (time.min(self.recording.simulated), node.filter(|node| self.case.nodes.contains(node)));
+        let has_exited = self.recording.exits.iter().any(|exit| Some(&exit.host) == node.as_ref());
+        let may_be_down = has_exited && (checker == RECOVERY_CHECKER || signature.anomaly == crash_loops::ERROR_KIND);
+        let earlier_events = self.earlier_events(checker, evidence, time);
+        ViolationTime { signature, time, node, earlier_events, may_be_down }
+    }
+
+    fn tick(&self) -> Duration {
+        Duration::from_millis(self.case.tick_ms)
+    }
+
+    /// Returns the start of the simulation step that contains `time`.
+    fn step_start(&self, time: Duration) -> Duration {
+        let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+        Duration::from_millis(millis - millis % self.case.tick_ms)
+    }
+
+    fn locate_check(&self, checker: &str, evidence: &Evidence) -> Option<Location> {
+        let (record, violation) = checks::find_violation(self.recording, checker, evidence)?;
+        let step_start = self.step_start(violation.at);
+        // The result of a query is in transit for one step, in which a brief violation could disappear.
+        let time = if record.is_assertion { step_start + self.tick() } else { step_start.saturating_sub(self.tick()) };
+        Some((time, violation.observation.node.clone()))
+    }
+
+    /// Locates a violated invariant, a counter that decreased or a protocol error.
+    fn locate_node_state(&self, checker: &str, evidence: &Evidence) -> Option<Location> {
+        let after = |time, node: &str| Some((self.step_start(time) + self.tick(), Some(node.to_owned())));
+        if checker == monotonic::CHECKER_NAME {
+            let reading = monotonic::find_decrease(&self.recording.readings, evidence)?;
+            return Some((reading.at, Some(reading.node.clone())));
+        }
+        if let Some(mistake) = self.recording.mistakes.iter().find(|mistake| mistake.kind == evidence.anomaly) {
+            return after(mistake.at, &mistake.node);
+        }
+        let is_reported = |violation: &&Violation| {
+            let result = invariants::violation_to_result(violation);
+            matches!(result.verdict, Verdict::Invalid(all_evidence) if all_evidence.contains(evidence))
+        };
+        let violation = self.recording.contradictions.iter().find(is_reported)?;
+        after(violation.second.at.max(violation.first.at), &violation.second.node)
+    }
+
+    fn locate_recovery(&self, checker: &str, evidence: &Evidence) -> Option<Location> {
+        let analysis = RecoveryAnalysis::new(self.case, self.recording, &self.results.verdicts);
+        let findings = analysis.filter(|_| checker == RECOVERY_CHECKER)?.findings();
+        let finding = findings.iter().find(|finding| finding.anomaly() == evidence.anomaly)?;
+        finding.observed_at(Duration::from_millis(self.case.length_ms), self.recording.simulated)
+    }
+
+    fn locate_operation(&self, evidence: &Evidence) -> Option<Location> {
+        let last_event = |index: &u64| {
+            let operation = self.operation(*index)?;
+            Some(operation.completion.unwrap_or(operation.invocation))
+        };
+        let last_operation = || evidence.operations.iter().filter_map(last_event).max_by_key(|event| event.index);
+        let event = evidence.culprit.as_ref().and_then(last_event).or_else(last_operation)?;
+        Some((event.time, event.node.as_deref().map(str::to_owned)))
+    }
+
+    fn locate_exit(&self, evidence: &Evidence) -> Option<Location> {
+        let find = |failures: Vec<NodeFailure>| failures.into_iter().find(|failure| failure.kind == evidence.anomaly);
+        if let Some(failure) = find(child_exits::find_successful_exits(self.recording)) {
+            return Some((failure.at, Some(failure.node)));
+        }
+        let failure = find(crashes::find_crashes(self.case, self.recording))
+            .or_else(|| find(crash_loops::find_crash_loops(self.case, self.recording)))?;
+        // An exit is noticed in the step after the one in which the process ended.
+        Some((self.step_start(failure.at).saturating_sub(self.tick()), Some(failure.node)))
+    }
+
+    fn operation(&self, index: u64) -> Option<&Operation<'_>> {
+        self.operations.binary_search_by_key(&index, Operation::index).ok().map(|position| &self.operations[position])
+    }
+
+    /// Lists the operations in the evidence, and the faults that can have caused the violation at `time`.
+    fn earlier_events(
+        &self,
+        checker: &str,
+        evidence: Option<&Evidence>,
+        time: Duration,
+    ) -> Vec<(Duration, EarlierEvent)> {
+        let indices = evidence.into_iter().flat_map(|evidence| &evidence.operations);
+        let operations: Vec<_> = indices.filter_map(|index| self.operation(*index)).collect();
+        let acknowledgments = operations.iter().filter_map(|operation| {
+            let completion = operation.completion.filter(|event| event.kind == Kind::Ok && event.time < time)?;
+            let event = EarlierEvent::Acknowledged { index: operation.index(), name: operation.f().to_string() };
+            Some((completion.time, event))
+        });
+        let mut events: Vec<_> = acknowledgments.take(MAX_EVENTS_OF_A_KIND).collect();
+        let check = evidence.and_then(|evidence| checks::find_violation(self.recording, checker, evidence));
+        let held_at = check.and_then(|(_, violation)| violation.last_held_at).filter(|held_at| *held_at < time);
+        events.extend(held_at.map(|held_at| (held_at, EarlierEvent::RuleHeld)));
+
+        let effects = self.results.effects.iter().filter(|effect| effect.is_effective());
+        let mut faults: Vec<_> = effects.filter(|effect| Duration::from_millis(effect.window_ms.0) <= time).collect();
+        faults.sort_by_key(|effect| effect.window_ms);
+        // A write is lost to a fault during or after the write. If there is no such fault, the last faults matter most.
+        let first_operation_time = operations.iter().map(|operation| operation.invocation.time).min();
+        let is_later = |end_ms| first_operation_time.is_some_and(|start| Duration::from_millis(end_ms) >= start);
+        if faults.iter().any(|effect| is_later(effect.window_ms.1)) {
+            faults.retain(|effect| is_later(effect.window_ms.1));
+            faults.truncate(MAX_EVENTS_OF_A_KIND);
+        }
+        let faults = faults.iter().skip(faults.len().saturating_sub(MAX_EVENTS_OF_A_KIND));
+        events.extend(
+            faults.map(|effect| (Duration::from_millis(effect.window_ms.0), EarlierEvent::Fault(effect.fault.clone()))),
+        );
+        events.sort_by_key(|(time, _)| *time);
+        events
+    }
+}

@@ -1,0 +1,97 @@
+//! Decides whether the failure of a recorded run still occurs in its replay.
+
+use std::path::Path;
+
+use crate::capsule::Capsule;
+use crate::judge::{Overall, Results, Signature};
+use crate::pipeline::Trial;
+use crate::untrusted;
+use netsplit_campaign::findings::Finding;
+
+/// The relation between the failure of a recorded run and the result of its replay.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum FailureStatus {
+    /// The recorded failure occurs again.
+    Same(Signature),
+    /// The recorded failure does not occur, but the replay has another failure.
+    Different { recorded: Signature, current: Signature },
+    /// Both runs failed, but the recorded failure is unknown.
+    Unidentified(Signature),
+    /// Only the replay failed.
+    New(Signature),
+    /// The recorded run failed, and the replay is valid.
+    Gone,
+    /// The recorded run failed, and the replay is inconclusive.
+    Inconclusive,
+    /// Neither run failed.
+    NoFailure,
+}
+
+/// Returns the failure that the capsule at `path` was saved for. A capsule stores the failure only if it is a
+/// regression test. Otherwise the files next to the capsule are used.
+pub(super) fn recorded_signature(path: &Path, capsule: &Capsule) -> Option<Signature> {
+    let from_run_dir = || {
+        let results: Results = untrusted::read_json(&path.with_file_name("results.json")).ok()?;
+        let signatures = Signature::from_results(&capsule.plan, &results);
+        let finding: Option<Finding> = untrusted::read_json(&path.with_file_name("finding.json")).ok();
+        let signature = finding.map(|finding| finding.signature).filter(|signature| signatures.contains(signature));
+        signature.or(signatures.into_iter().next()).filter(|_| results.digest == capsule.digest)
+    };
+    capsule.bug.as_ref().and_then(|bug| bug.signature.clone()).or_else(from_run_dir)
+}
+
+impl FailureStatus {
+    /// Compares the replay `trial` with the capsule at `path`.
+    pub(super) fn new(path: &Path, capsule: &Capsule, trial: &Trial) -> FailureStatus {
+        let (recorded, signatures) = (recorded_signature(path, capsule), trial.signatures());
+        let has_failed = recorded.is_some() || capsule.verdict >= Overall::Liveness;
+        let is_identical = (&trial.results.digest, trial.results.overall) == (&capsule.digest, capsule.verdict);
+        match (recorded, signatures.first().cloned()) {
+            (Some(recorded), _) if signatures.contains(&recorded) => FailureStatus::Same(recorded),
+            (Some(recorded), Some(current)) => FailureStatus::Different { recorded, current },
+            (None, Some(current)) if is_identical => FailureStatus::Same(current),
+            (None, Some(current)) if has_failed => FailureStatus::Unidentified(current),
+            (None, Some(current)) => FailureStatus::New(current),
+            (_, None) if !has_failed => FailureStatus::NoFailure,
+            (_, None) if trial.results.overall == Overall::Valid => FailureStatus::Gone,
+            (_, None) => FailureStatus::Inconclusive,
+        }
+    }
+
+    /// Returns the stable identifier for JSON output.
+    pub(super) fn as_str(&self) -> &'static str {
+        match self {
+            FailureStatus::Same(_) => "same",
+            FailureStatus::Different { .. } => "different",
+            FailureStatus::Unidentified(_) => "unidentified",
+            FailureStatus::New(_) => "new",
+            FailureStatus::Gone => "gone",
+            FailureStatus::Inconclusive => "inconclusive",
+            FailureStatus::NoFailure => "none",
+        }
+    }
+
+    /// Describes the status in complete sentences.
+    pub(super) fn describe(&self) -> String {
+        match self {
+            FailureStatus::Same(signature) => format!("The same failure still occurs: {signature}"),
+            FailureStatus::Different { recorded, current } => {
+                format!("The recorded failure {recorded} no longer occurs, but the run now fails with {current}")
+            }
+            FailureStatus::Unidentified(signature) => format!(
+                "The run still fails, with {signature}. The recorded failure is unknown, because its results.json is \
+                 not next to the capsule."
+            ),
+            FailureStatus::New(signature) => {
+                format!("The recorded run did not fail, but the replay fails with {signature}")
+            }
+            FailureStatus::Gone => "The failure no longer occurs in this run. Different timing can hide a bug, so \
+                                    confirm a fix with a regression test or more seeds."
+                .to_owned(),
+            FailureStatus::Inconclusive => {
+                "The failure did not occur, but the replay is inconclusive, so the bug may still exist.".to_owned()
+            }
+            FailureStatus::NoFailure => "Neither the recorded run nor the replay failed.".to_owned(),
+        }
+    }
+}
