@@ -24,6 +24,7 @@ struct Readme;
 mod affinity;
 mod cluster;
 mod compat;
+mod debugging;
 mod error;
 mod event;
 mod exec;
@@ -44,6 +45,7 @@ mod tests;
 pub use crate::compat::in_root::*;
 pub use affinity::run_pinned_to_cpu;
 pub use cluster::Cluster;
+pub use debugging::{CoreContents, CoreFile, Crash, ProcessInfo};
 pub use error::Error;
 pub use event::{End, Event, Refusal, Timeouts};
 pub use exec::{

@@ -177,6 +177,7 @@ impl Engine {
         let Some(process) = self.tasks.processes.remove(&id) else { return };
         self.watchdog.unwatch(process.pid);
         self.log_process_exit(&process, exit);
+        self.record_exit_for_gdb(id, exit);
         let node = &mut self.nodes[process.node.0];
         node.exited_pids.insert(process.pid.as_raw(), process.virtual_pid);
         node.needs_readiness_check = true;

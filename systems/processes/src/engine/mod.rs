@@ -40,6 +40,7 @@
 //! | Interpreter scripts | `scripts` |
 //! | Process IDs, process groups and waiting for children | `identity`, `children` |
 //! | Independence of the host's limits, CPU and checkout | `portable` |
+//! | Crashes, core dumps and gdb | `debugging` |
 //! | System V IPC | `ipc` |
 //! | Logging the system calls of a node | `strace` |
 //! | Architecture-specific code | `arch` |
@@ -57,6 +58,7 @@ mod connect;
 mod connections;
 mod console;
 mod cpu_affinity;
+mod debugging;
 mod delivery;
 mod descriptor_channel;
 mod descriptors;
@@ -212,6 +214,7 @@ pub struct Engine {
     host_files: HostFiles,
     host_identities: HostIdentities,
     breakpoints: Breakpoints,
+    debugging: debugging::Debugging,
     vdso: Vdso,
     events: EventLog,
     output_counters: OutputCounters,
@@ -249,6 +252,7 @@ impl Engine {
             host_files: HostFiles::default(),
             host_identities: HostIdentities::new(),
             breakpoints: Breakpoints::new(),
+            debugging: debugging::Debugging::default(),
             vdso: Vdso::default(),
             events: EventLog::default(),
             output_counters: OutputCounters::default(),

@@ -178,7 +178,11 @@ impl Engine {
         let postponed_info = self.signals.take_postponed(id, signal);
         let info = postponed_info.or_else(|| sys::siginfo(tid).ok().map(|info| self.translate_siginfo(process, info)));
         let signal_status = SignalStatus::read(tid);
-        if signal_status.is_some_and(|signal_status| signal_status.is_fatal(signal)) {
+        let is_fatal = signal_status.is_some_and(|signal_status| signal_status.is_fatal(signal));
+        if let Some(info) = &info {
+            self.observe_signal(id, info, is_fatal);
+        }
+        if is_fatal {
             self.release_all_robust_mutexes(process);
         }
         if signal_status.is_some_and(|signal_status| signal_status.caught_mask & signal_bit(signal) != 0)

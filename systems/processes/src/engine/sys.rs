@@ -21,6 +21,7 @@ use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, SealFlag, fcntl};
 use nix::libc;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use nix::sys::signal::{SaFlags, SigAction, SigHandler, SigSet, Signal, sigaction};
 use nix::sys::socket::{ControlMessageOwned, MsgFlags, recvmsg};
 use nix::unistd::Pid;
 use seccompiler::BpfProgram;
@@ -290,6 +291,45 @@ pub(crate) fn set_breakpoints(tid: Pid, addresses: &[u64]) {
         set_debug_register(register, address);
     }
     set_debug_register(7, (0..addresses.len()).map(|register| 1 << (2 * register)).sum());
+}
+
+/// Fills `bytes` with the register set of a stopped thread that has the ELF note type `note_type`.
+pub(crate) fn read_register_set(tid: Pid, note_type: i32, bytes: &mut [u8]) -> Result<(), Errno> {
+    let mut iov = libc::iovec { iov_base: bytes.as_mut_ptr().cast(), iov_len: bytes.len() };
+    // SAFETY: the kernel writes to `iov` and to at most `iov_len` bytes of `bytes`.
+    let result = unsafe { libc::ptrace(libc::PTRACE_GETREGSET, tid.as_raw(), note_type as usize, &raw mut iov) };
+    Errno::result(result).map(drop)
+}
+
+/// Replaces a register set that [`read_register_set`] has read.
+pub(crate) fn write_register_set(tid: Pid, note_type: i32, bytes: &[u8]) -> Result<(), Errno> {
+    let mut iov = libc::iovec { iov_base: bytes.as_ptr().cast_mut().cast(), iov_len: bytes.len() };
+    // SAFETY: the kernel writes only to `iov`, and reads at most `iov_len` bytes of `bytes`.
+    let result = unsafe { libc::ptrace(libc::PTRACE_SETREGSET, tid.as_raw(), note_type as usize, &raw mut iov) };
+    Errno::result(result).map(drop)
+}
+
+/// A guard that keeps Ctrl-C from terminating this process. It installs an empty handler, because programs that start
+/// in the meantime would inherit `SIG_IGN`.
+#[derive(Debug)]
+pub(crate) struct InterruptGuard(Option<SigAction>);
+
+impl InterruptGuard {
+    pub(crate) fn new() -> InterruptGuard {
+        extern "C" fn do_nothing(_: libc::c_int) {}
+        let action = SigAction::new(SigHandler::Handler(do_nothing), SaFlags::SA_RESTART, SigSet::empty());
+        // SAFETY: the handler does nothing, and the previous action is only ever installed again.
+        InterruptGuard(unsafe { sigaction(Signal::SIGINT, &action) }.ok())
+    }
+}
+
+impl Drop for InterruptGuard {
+    fn drop(&mut self) {
+        if let Some(previous_action) = &self.0 {
+            // SAFETY: this action was installed before. The call cannot fail for `SIGINT`.
+            let _ = unsafe { sigaction(Signal::SIGINT, previous_action) };
+        }
+    }
 }
 
 /// Receives one message from a Unix socket without blocking, and returns the descriptor that it passes by `SCM_RIGHTS`.

@@ -89,7 +89,7 @@ impl Engine {
         loop {
             let (tid, stop) = match pending_stop.take() {
                 Some(stop) => stop,
-                None => self.wait_and_log(id)?,
+                None => self.wait_for_stop(id)?,
             };
             if stop == StopReason::Signal(libc::SIGSTOP) && tid == self.tasks.threads[&id].tid {
                 let Some(time_since_syscall) = self.watchdog.record_stop(false).filter(|_| self.can_inspect_thread(id))
@@ -270,7 +270,7 @@ impl Engine {
     }
 
     /// Resumes a thread with this signal, or with none if it is 0.
-    fn run_thread(&mut self, id: ThreadId, signal: i32) -> Result<(), Error> {
+    pub(super) fn run_thread(&mut self, id: ThreadId, signal: i32) -> Result<(), Error> {
         let thread = &self.tasks.threads[&id];
         let resume_mode = if thread.exit_action.is_some() || thread.in_long_call {
             ResumeMode::UntilSyscallExit
@@ -279,8 +279,8 @@ impl Engine {
         } else {
             ResumeMode::Continue
         };
-        self.watchdog.record_resume(thread.tid, resume_mode != ResumeMode::UntilSyscallExit);
-        let tid = thread.tid;
+        let (tid, resume_mode) = (thread.tid, self.arm_debugger(id, resume_mode));
+        self.watchdog.record_resume(tid, resume_mode != ResumeMode::UntilSyscallExit);
         ignore_esrch(sys::resume(tid, self.logging_resume_mode(id, resume_mode), signal))
     }
 

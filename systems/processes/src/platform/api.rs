@@ -275,6 +275,29 @@ impl Engine {
         fn set_loopback_tap(&mut Engine, tap: crate::Tap);
     }
 
+    // Crashes and debugging.
+    forward! {
+        /// Writes core dumps of later crashes to `dir`, which is created at the first crash. A run has at most five
+        /// core dumps, and a program that crashes again on the same node at the same instruction gets no new dump.
+        fn enable_core_dumps(&mut Engine, dir: &Path, contents: crate::CoreContents);
+        /// Returns the crashes since the last call, in order. Only the first 1,000 crashes of a run are recorded.
+        fn take_crashes(&mut Engine) -> Vec<crate::Crash>;
+        /// Returns the running processes of a node in the order of their creation.
+        fn processes(&Engine, node: NodeId) -> Vec<crate::ProcessInfo>;
+        /// Starts gdb on this process's terminal with additional `arguments`, to debug the process `pid` of a node.
+        /// Returns when gdb has resumed the process or has disconnected. [`Engine::run`] then blocks whenever gdb has
+        /// control. No other engine may run in this process while gdb starts.
+        fn attach_gdb(&mut Engine, node: NodeId, pid: i32, arguments: &[String]) -> Result<(), Error>;
+        /// Like [`Engine::attach_gdb`], but starts gdb later, at the faulting instruction of the crash with this index.
+        fn attach_gdb_at_crash(&mut Engine, crash_index: usize, arguments: &[String]);
+        /// Handles Ctrl-C in gdb and the exit of the debugged process. Call this regularly between runs. Returns
+        /// whether gdb has started and disconnected.
+        fn poll_gdb(&mut Engine) -> bool;
+        /// Tells gdb that the run has ended, and waits until gdb exits. Returns gdb's exit code, or `None` if gdb has
+        /// not been started.
+        fn finish_gdb(&mut Engine) -> Result<Option<u8>, Error>;
+    }
+
     // Statistics.
     forward! {
         /// Returns a digest of all [events](Event) so far and their times. Equal runs of one build have equal digests.

@@ -202,6 +202,13 @@ pub(crate) fn is_in_fast_half(address: u64) -> bool {
     STUB_ZONE_ADDRESSES.into_iter().any(|zone| (zone..zone + SLOW_HALVES_OFFSET).contains(&address))
 }
 
+/// Returns the zone and the index of the stub whose space contains `address`.
+pub(super) fn find_stub(address: u64) -> Option<(u64, u64)> {
+    let zone = STUB_ZONE_ADDRESSES.into_iter().find(|&zone| (zone..zone + ZONE_BYTES).contains(&address))?;
+    let slow_offset = (address - zone).checked_sub(SLOW_HALVES_OFFSET);
+    Some((zone, slow_offset.map_or((address - zone) / FAST_HALF_BYTES, |offset| offset / SLOW_HALF_BYTES)))
+}
+
 /// Encodes a jump from address `from` to address `to`.
 fn encode_jump(from: u64, to: u64) -> [u8; JUMP_BYTES] {
     let [a, b, c, d] = (to.wrapping_sub(from + JUMP_BYTES as u64) as u32).to_le_bytes();

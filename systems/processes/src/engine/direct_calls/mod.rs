@@ -57,6 +57,15 @@ pub(crate) struct CallSites {
     stub_counts: BTreeMap<u64, u64>,
 }
 
+impl CallSites {
+    /// If `address` is in a stub, returns the address after the `syscall` instruction that the stub replaces.
+    pub(crate) fn address_after_call(&self, address: u64) -> Option<u64> {
+        let (zone, index) = code::find_stub(address)?;
+        let mut stubs = self.stub_indexes.iter();
+        stubs.find(|&(&site, &stub)| stub == index && zone_near(site) == Some(zone)).map(|(site, _)| site + 2)
+    }
+}
+
 /// The direct call budget of a node.
 #[derive(Debug, Default)]
 pub(crate) struct DirectCallBudget {
@@ -140,7 +149,7 @@ impl Engine {
     /// Marks the descriptor as direct if that holds for every such call, and patches the call site once it is hot. If
     /// the site was patched, returns the registers that continue the call in the stub.
     pub(crate) fn try_make_direct(&mut self, call: &Call, is_direct_close: bool) -> Result<Option<Registers>, Error> {
-        let must_trap = self.direct_calls_disabled || self.nodes[call.node.0].interleaving.is_some();
+        let must_trap = self.direct_calls_disabled || self.nodes[call.node.0].interleaving.is_some() || self.is_debugged(call.node);
         if must_trap || !is_direct_close && !self.mark_direct_if_eligible(call) {
             return Ok(None);
         }
