@@ -9,6 +9,7 @@ mod check;
 mod check_determinism;
 mod compare;
 mod config;
+mod crashes;
 mod dependency;
 mod doctor;
 mod explain;

@@ -104,6 +104,8 @@ pub(super) struct FinishedRun {
     convergence: Option<String>,
     /// A line that states how long the system needed to recover.
     recovery_time: Option<String>,
+    /// The description and backtrace of the first crash, if the run is not valid.
+    crash_lines: Vec<String>,
     /// A troubleshooting hint, if the history suggests that the test is misconfigured.
     pub(super) hint: Option<&'static str>,
     /// The complete run, retained only if it is the first run with one of its findings. It is used for shrinking and
@@ -320,6 +322,7 @@ fn run_seed(
     let goals = Goals::from_run(&trial.recording);
     let refusal_count = if case.runs_actions() { count_refusals(&trial.recording.history) } else { 0 };
     let convergence = describe::convergence(trial.recording.checks(), !case.schedule.is_empty());
+    let crash_lines = super::crashes::summarize(&trial);
     let trial = Some(trial).filter(|trial| !trial.signatures().is_empty());
     Ok(FinishedRun {
         case,
@@ -331,6 +334,7 @@ fn run_seed(
         load_description,
         convergence,
         recovery_time,
+        crash_lines,
         hint,
         trial,
     })
@@ -436,6 +440,7 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
         let key_suffix = if evidence.key.is_empty() { String::new() } else { format!(" on {}", evidence.key) };
         lines.push(format!("the {checker} checker found an anomaly: {}{key_suffix}", evidence.anomaly));
     }
+    lines.extend(run.crash_lines.iter().cloned());
     if let (Overall::Vacuous, Some(reason)) = (results.overall, &results.vacuous) {
         lines.push(if results.was_checked() {
             reason.clone()

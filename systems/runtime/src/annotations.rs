@@ -4,6 +4,8 @@
 //! records its meaning here. Annotations are not part of a run's digest.
 
 pub mod checks;
+#[doc(hidden)]
+pub mod crashes;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -144,6 +146,9 @@ pub struct Annotations {
     pub placements: Vec<PlacementEvent>,
     /// The results of an application's checks and assertions.
     pub checks: checks::CheckLog,
+    /// The crashes of real programs, in order.
+    #[doc(hidden)]
+    pub crashes: Vec<crashes::ProgramCrash>,
     /// The protocol steps that nodes reported, in order.
     pub protocol_events: Vec<ProtocolEvent>,
 }

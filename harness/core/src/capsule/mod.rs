@@ -268,7 +268,7 @@ pub fn output_files(
         ("results.json", untrusted::pretty_json(results).into_bytes()),
         ("history.jsonl", serialize_history(Format::Jsonl)?),
         ("history.csv", serialize_history(Format::Csv)?),
-        (LOG_FILE, recording.log.as_bytes().to_vec()),
+        (LOG_FILE, recording.log_with_crashes().into_bytes()),
         ("report.html", reports.html.into_bytes()),
         ("report.md", reports.markdown.into_bytes()),
     ])

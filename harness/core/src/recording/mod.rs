@@ -3,6 +3,8 @@
 
 #[doc(hidden)]
 pub mod checks;
+#[doc(hidden)]
+pub mod crashes;
 pub mod digest;
 pub mod error_kinds;
 pub mod log;

@@ -45,6 +45,7 @@ pub(super) fn run_main_loop(
     loop {
         let now_ms = u64::try_from(sim.elapsed().as_millis()).unwrap_or(u64::MAX);
         log::set_time_between_steps(sim.elapsed());
+        inspector.poll_gdb(sim.elapsed(), programs);
         if inspector.is_stop_due(sim.elapsed()) {
             inspector.stop(sim.elapsed(), programs);
             return Ok(sim.elapsed());

@@ -64,7 +64,7 @@ pub use crate::recording::{EarlyEnd, error_kinds, log, node_errors};
 pub use crate::recording::{EarlyTermination, Exit, Recording, StuckNode};
 use crate::simulate::redis_kind::Redis;
 use clients::ProgressTracker;
-use debug::{DebugOptions, DebugOutput, Inspector};
+use debug::{DebugOptions, DebugOutput, Inspector, core_dumps};
 use hosts::Hosts;
 pub use processes::ProgramError;
 pub use processes::{probe_engine, require_engine};
@@ -134,6 +134,7 @@ fn run_with_inspector(
     let hosts = Hosts::new(case, recorder.clone(), redis, supervisor.clone(), monitor.clone())?;
     let programs = hosts.programs();
     inspector.observe(hosts.disks(), history_writer.clone());
+    let crash_collector = core_dumps::CrashCollector::new(programs.as_ref(), inspector);
     inspector.prepare(programs.as_ref(), &recorder);
     let result = log::capture(log_buffer, || {
         panics::catch(|| {
@@ -155,6 +156,7 @@ fn run_with_inspector(
         })
     });
     inspector.finish(programs.as_ref());
+    let crashes = crash_collector.finish(programs.as_ref());
     let files_read = programs.as_ref().map(processes::Programs::files_read).unwrap_or_default();
     let exit_statuses = programs.as_ref().map(processes::Programs::exit_statuses).unwrap_or_default();
     let timer_counts = programs.as_ref().map(processes::Programs::timer_counts).unwrap_or_default();
@@ -162,7 +164,9 @@ fn run_with_inspector(
     let stopped_services: Vec<String> = case.nodes.iter().filter(stays_down).cloned().collect();
     let readings = programs.as_ref().map(processes::Programs::take_readings).unwrap_or_default();
     let result = match (programs.map(|programs| programs.take_error()), result) {
-        (Some(Some(error)), _) => Err(error.into_finding()?),
+        (Some(Some(error)), _) => {
+            Err(error.into_finding().map_err(|error| core_dumps::explain_error(error, &crashes, log_buffer))?)
+        }
         (Some(None), Err(termination)) if termination.end == EarlyEnd::Panic => {
             log_buffer.append(&termination.to_string());
             let EarlyTermination { message, location, .. } = termination;
@@ -172,6 +176,7 @@ fn run_with_inspector(
     };
     let (message_log, mut contents) = recorder.take_with_contents();
     contents.annotations = monitor.take_annotations();
+    contents.annotations.crashes = crashes;
     contents.annotations.errors = error_kinds::take_error_kinds();
     contents.annotations.checks = crate::recording::checks::take(Duration::from_millis(case.length_ms));
     let mut recording = Recording {

@@ -45,6 +45,8 @@ pub(super) struct DebugFlags {
     /// flag must come last
     #[arg(long, value_names = ["NODE", "COMMAND"], num_args = 0.., allow_hyphen_values = true, requires = "until")]
     exec: Option<Vec<String>>,
+    #[command(flatten)]
+    gdb: super::gdb_flags::GdbFlags,
 }
 
 impl DebugFlags {
@@ -68,6 +70,7 @@ impl DebugFlags {
         for node in &self.strace {
             options.traces.strace_nodes.insert(find_program_node(case, "--strace", node)?);
         }
+        options.gdb = self.gdb.to_options(case)?;
         Ok(options)
     }
 }

@@ -42,7 +42,7 @@ pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) ->
     match flags.until {
         Some(Until::Time(time)) => options.stop_at = Some(time),
         Some(Until::Violation) => {
-            let violation = stop::find_violation(path, &capsule, &case)?;
+            let violation = stop::find_violation(path, &capsule, &case, options.gdb.as_mut())?;
             options.stop_at = Some(violation.time);
             if let Some((StopAction::Exec { node, .. }, violation_node)) =
                 options.stop_action.as_mut().zip(violation.node).filter(|_| flags.lacks_exec_node())
@@ -54,7 +54,12 @@ pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) ->
     }
 
     let (recording, debug_output) = run(&case, &options, out_dir.as_ref())?;
-    let exit_code = if let Some(stop_time) = options.stop_at {
+    if options.stop_action.is_none() {
+        crate::cli::crashes::print_crashes(&recording);
+    }
+    // gdb can continue the run to its end.
+    let was_completed_in_gdb = debug_output.stopped_at.is_none() && debug_output.action_exit_code.is_some();
+    let exit_code = if let Some(stop_time) = options.stop_at.filter(|_| !was_completed_in_gdb) {
         report_stop(path, stop_time, &recording, &debug_output)?
     } else {
         let trial = Trial { results: check_run(&case, &recording), case, recording };
@@ -62,7 +67,7 @@ pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) ->
             out_dir.write_run(&trial, capsule.redis_version.as_deref())?;
         }
         report_run(path, &capsule, &trial);
-        trial.results.overall.exit_code()
+        debug_output.action_exit_code.unwrap_or(trial.results.overall.exit_code())
     };
     let names = [vec!["report.html".to_owned(), LOG_FILE.to_owned()], options.output_names()].concat();
     let print = if options.stop_action.is_some() { print_progress } else { print_info };

@@ -3,6 +3,7 @@
 mod changes;
 mod debug_flags;
 mod failure;
+mod gdb_flags;
 mod inspect;
 mod out_dir;
 mod stop;
@@ -102,6 +103,7 @@ pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     let results = &trial.results;
     print_info(&format!("verdict  {} (capsule: {})", results.overall.label(), capsule.verdict.label()));
     print_info(&format!("digest   {} (capsule: {})", results.digest, capsule.digest));
+    super::crashes::print_crashes(&trial.recording);
     let is_replayable = !trial.case.is_nondeterministic();
     let comparison = if is_replayable { verify_replay(&path, &capsule, &trial) } else { Ok(()) };
     let document =

@@ -84,7 +84,7 @@ impl OutDir {
         formats::write(Format::Jsonl, &recording.history, &mut history)
             .map_err(|error| write_error(&self.path, &error))?;
         self.write_file(HISTORY_FILE, &history)?;
-        self.write_file(LOG_FILE, recording.log.as_bytes())
+        self.write_file(LOG_FILE, recording.log_with_crashes().as_bytes())
     }
 
     pub(super) fn write_file(&self, name: &str, bytes: &[u8]) -> Result<(), CliError> {

@@ -16,6 +16,7 @@ use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::recording::Recording;
 use netsplit_core::judge::violation_time::{EarlierEvent, ViolationTime};
+use netsplit_core::simulate::debug::GdbOptions;
 
 /// The maximum number of stored values that are printed for each node.
 const MAX_PRINTED_VALUES: usize = 8;
@@ -26,8 +27,13 @@ pub(super) fn format_time(time: Duration) -> String {
 }
 
 /// Runs `case` to its end, and returns the violation to stop at. Prints the other times at which a user may want to
-/// stop.
-pub(super) fn find_violation(path: &Path, capsule: &Capsule, case: &Case) -> Result<ViolationTime, CliError> {
+/// stop. If the violation is a crash, `gdb` is set to start at the faulting instruction.
+pub(super) fn find_violation(
+    path: &Path,
+    capsule: &Capsule,
+    case: &Case,
+    gdb: Option<&mut GdbOptions>,
+) -> Result<ViolationTime, CliError> {
     print_progress("Replaying the whole run to find the violation.");
     let trial = Trial::run(case.clone()).map_err(CliError::internal)?;
     let status = FailureStatus::new(path, capsule, &trial);
@@ -42,6 +48,9 @@ pub(super) fn find_violation(path: &Path, capsule: &Capsule, case: &Case) -> Res
     let recorded = recorded_signature(path, capsule);
     let position = violations.iter().position(|violation| Some(&violation.signature) == recorded.as_ref());
     let violation = violations.remove(position.unwrap_or(0));
+    if let Some(gdb) = gdb {
+        gdb.stop_at_crash(&trial.recording, violation.time);
+    }
     print_progress(&status.describe());
     let describe_node = |violation: &ViolationTime| violation.node.as_ref().map(|node| format!(" on {node}"));
     let mut lines: Vec<(Duration, String)> =

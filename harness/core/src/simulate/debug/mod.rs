@@ -3,6 +3,8 @@
 //! Debugging options are not part of the plan, and they never change the run before it stops.
 
 pub(super) mod capture;
+pub(super) mod core_dumps;
+mod gdb;
 mod node_files;
 mod traces;
 
@@ -14,6 +16,7 @@ use std::time::Duration;
 use netsplit_runtime::net::message_log::Recorder;
 use netsplit_runtime::node::disk::SimulatedDisk;
 
+pub use self::gdb::GdbOptions;
 use super::processes::Programs;
 use super::shared_history::SharedHistory;
 use crate::notice;
@@ -32,6 +35,8 @@ pub struct DebugOptions {
     pub stop_action: Option<StopAction>,
     /// The packet capture and the system call logs to write.
     pub traces: TraceOptions,
+    /// The process to debug. The run then continues past [`DebugOptions::stop_at`] until gdb disconnects.
+    pub gdb: Option<GdbOptions>,
 }
 
 impl DebugOptions {
@@ -40,6 +45,7 @@ impl DebugOptions {
         let mut names = Vec::new();
         names.push(NODES_DIR.to_owned());
         names.extend(self.traces.file_names());
+        names.push(core_dumps::CORES_DIR.to_owned());
         names
     }
 }
@@ -96,6 +102,7 @@ pub(super) struct Inspector<'a> {
     output: DebugOutput,
     disks: BTreeMap<String, SimulatedDisk>,
     history: SharedHistory,
+    gdb_state: gdb::GdbState,
 }
 
 impl<'a> Inspector<'a> {
@@ -106,6 +113,7 @@ impl<'a> Inspector<'a> {
             output: DebugOutput::default(),
             disks: BTreeMap::new(),
             history: SharedHistory::default(),
+            gdb_state: gdb::GdbState::default(),
         }
     }
 
@@ -121,6 +129,9 @@ impl<'a> Inspector<'a> {
 
     /// Returns whether the run must stop at the simulated time `now`, which is between two steps.
     pub(super) fn is_stop_due(&self, now: Duration) -> bool {
+        if self.options.gdb.is_some() {
+            return self.gdb_state == gdb::GdbState::Ended;
+        }
         self.options.stop_at.is_some_and(|stop_at| now >= stop_at)
     }
 
@@ -140,6 +151,7 @@ impl<'a> Inspector<'a> {
 
     /// Finishes the inspection after the run has ended, stopped or failed. The engine still exists.
     pub(super) fn finish(&mut self, programs: Option<&Programs>) {
+        self.finish_gdb(programs);
         self.finish_traces(programs);
         if self.output.stopped_at.is_none() {
             self.save_node_files(programs);

@@ -29,12 +29,14 @@
 //! | `assertions` | Captures the assertions inside the programs |
 //! | `monotonic` | Polls nodes for counters that must never decrease |
 //! | `traces` | Connects the programs to a packet capture and to system call logs |
+//! | `debugger` | Exposes the crashes of programs and the gdb server |
 //! | `platform_support` | Checks whether this machine can run real programs |
 
 mod assertions;
 mod client;
 mod commands;
 mod connection;
+mod debugger;
 mod engine;
 mod faults;
 mod files;

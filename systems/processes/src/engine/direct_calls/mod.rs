@@ -149,7 +149,8 @@ impl Engine {
     /// Marks the descriptor as direct if that holds for every such call, and patches the call site once it is hot. If
     /// the site was patched, returns the registers that continue the call in the stub.
     pub(crate) fn try_make_direct(&mut self, call: &Call, is_direct_close: bool) -> Result<Option<Registers>, Error> {
-        let must_trap = self.direct_calls_disabled || self.nodes[call.node.0].interleaving.is_some() || self.is_debugged(call.node);
+        let must_trap =
+            self.direct_calls_disabled || self.nodes[call.node.0].interleaving.is_some() || self.is_debugged(call.node);
         if must_trap || !is_direct_close && !self.mark_direct_if_eligible(call) {
             return Ok(None);
         }
