@@ -5,11 +5,12 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use super::{CliError, cpu_count, interrupt, progress_bar, write_error};
+use super::shrink_progress::with_progress;
+use super::{CliError, cpu_count, interrupt, write_error};
 use crate::capsule;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
-use crate::shrink::{Options, ShrinkResult, Size, search_limits, shrink_within, work};
+use crate::shrink::{Options, ShrinkError, ShrinkResult, Size, search_limits, shrink_within, work};
 
 /// The total wall-clock time for shrinking failures of real programs. Simulated systems have a work limit for each
 /// failure instead.
@@ -63,12 +64,23 @@ fn try_shrink(trial: &Trial, signature: &Signature, time_left: Duration) -> Opti
     if budget.is_zero() || interrupt::stop_requested() {
         return None;
     }
-    let bar = progress_bar::shrink_spinner();
-    let report_progress = |size: &Size, run_count: usize| progress_bar::show_shrink_progress(&bar, size, run_count);
-    let options = Options { jobs: cpu_count(), budget, stop: &interrupt::stop_requested, progress: &report_progress };
-    let shrink_result = shrink_within(trial.clone(), signature, &options, max_work).ok();
-    bar.finish_and_clear();
+    let shrink_result = shrink_with_progress(trial.clone(), signature, (cpu_count(), budget, max_work)).ok();
     shrink_result.filter(|shrink_result| shrink_result.trial.case.plan != trial.case.plan)
+}
+
+/// Shrinks `trial` with the given number of jobs, time budget and work limit, and shows the progress.
+pub(super) fn shrink_with_progress(
+    trial: Trial,
+    signature: &Signature,
+    (jobs, budget, max_work): (usize, Duration, u64),
+) -> Result<ShrinkResult, ShrinkError> {
+    let is_slow = trial.case.settings().has_expensive_runs;
+    with_progress("shrinking", |display| {
+        let progress = &|size: &Size, run_count: usize| display.update(size, run_count, is_slow);
+        progress(&Size::from_plan(&trial.case), 0);
+        let options = Options { jobs, budget, stop: &interrupt::stop_requested, progress };
+        shrink_within(trial, signature, &options, max_work)
+    })
 }
 
 impl ShrunkRun {

@@ -37,6 +37,7 @@ mod run_path;
 mod serve;
 mod shell;
 mod shrink;
+mod shrink_progress;
 mod strongest_model;
 mod summary;
 mod usage;

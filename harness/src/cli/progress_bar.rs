@@ -3,8 +3,6 @@
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::interrupt;
-use crate::report::format_count;
-use crate::shrink::Size;
 use netsplit_campaign::jobs::Jobs;
 
 /// Creates a progress bar for `total_runs` runs. The bar is hidden for a single run.
@@ -15,18 +13,6 @@ pub(super) fn progress_bar(total_runs: u64) -> ProgressBar {
     let style =
         ProgressStyle::with_template("{bar:30} {pos}/{len} runs, {eta} left").expect("the template is well formed");
     ProgressBar::new(total_runs).with_style(style)
-}
-
-/// Creates a spinner for shrinking, whose duration is not known in advance.
-pub(super) fn shrink_spinner() -> ProgressBar {
-    ProgressBar::new_spinner()
-}
-
-/// Updates the spinner with the size of the smallest failing run so far.
-pub(super) fn show_shrink_progress(bar: &ProgressBar, size: &Size, run_count: usize) {
-    let (faults, operations) = (format_count(size.faults, "fault"), format_count(size.operations, "operation"));
-    bar.set_message(format!("shrinking: {faults}, {operations} after {}", format_count(run_count, "run")));
-    bar.tick();
 }
 
 /// Calls `work` with a progress bar and a pool of `parallelism` parallel jobs. An interrupt stops the jobs.

@@ -3,16 +3,17 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::auto_shrink::{ShrunkRun, now};
+use super::auto_shrink::{ShrunkRun, now, shrink_with_progress};
 use super::output::{self, print_info};
 use super::replay::{ProgramConsent, engine_mismatch_message, require_replayable, rerun, verify_replay};
+use super::shrink_progress::with_progress;
 use super::summary::print_summary;
-use super::{CliError, cpu_count, interrupt, progress_bar, run_path};
+use super::{CliError, cpu_count, interrupt, run_path};
 use crate::capsule;
 use crate::real_duration;
 use crate::registry::Registry;
 use crate::rerun_command::Launcher;
-use crate::shrink::{Options, ShrinkResult, Size, search_limits, shrink_within, work};
+use crate::shrink::{ShrinkResult, Size, search_limits, work};
 
 /// The default time budget for real programs.
 const REAL_PROGRAM_BUDGET: Duration = Duration::from_mins(5);
@@ -55,7 +56,7 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     arguments.consent.apply(&path, registry)?;
     require_replayable(&path, registry)?;
     let started_at = now();
-    let (capsule, trial) = rerun(&path, registry)?;
+    let (capsule, trial) = with_progress("replaying the original run", |_| rerun(&path, registry))?;
     match verify_replay(&path, &capsule, &trial) {
         Err(_) if capsule.has_different_engine_version() => print_info(&engine_mismatch_message(&capsule, &trial)),
         comparison => comparison?,
@@ -69,18 +70,11 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     };
     super::create_output_dir(out_dir)?;
     let original_size = Size::from_plan(&trial.case);
-    let bar = progress_bar::shrink_spinner();
     let (budget, max_work) =
         search_limits(&trial.case, arguments.budget, REAL_PROGRAM_BUDGET, work::THOROUGH_WORK_LIMIT);
-    let options = Options {
-        jobs: arguments.jobs.map_or_else(cpu_count, usize::from),
-        budget: budget.saturating_sub(started_at.elapsed()),
-        stop: &interrupt::stop_requested,
-        progress: &|size, runs| progress_bar::show_shrink_progress(&bar, size, runs),
-    };
-    let result = shrink_within(trial, &signature, &options, max_work);
-    bar.finish_and_clear();
-    let shrink_result = result.map_err(CliError::internal)?;
+    let limits =
+        (arguments.jobs.map_or_else(cpu_count, usize::from), budget.saturating_sub(started_at.elapsed()), max_work);
+    let shrink_result = shrink_with_progress(trial, &signature, limits).map_err(CliError::internal)?;
     let dir = out_dir.join(format!("{}-shrunk", capsule::run_dir_name(&shrink_result.trial.case)));
     shrink_result
         .trial
