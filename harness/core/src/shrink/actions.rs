@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_checker::Kind;
 
-use super::passes::OpPosition;
+use super::passes::{OpPosition, all_op_positions};
 use crate::cluster::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
@@ -23,6 +23,20 @@ pub(super) fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
     invocations
         .filter_map(|event| Some((event.index, positions_by_number.remove(&ActionRecord::from_event(event)?.number)?)))
         .collect()
+}
+
+/// Adds to `positions` the actions whose responses provide values for those actions, directly or indirectly.
+pub(super) fn add_providers(plan: &Plan, positions: &mut BTreeSet<OpPosition>) {
+    let action_at = |(client, index): OpPosition| PlannedAction::from_op(&plan.scripts[client][index].op);
+    let actions =
+        all_op_positions(plan).into_iter().filter_map(|position| Some((action_at(position)?.number, position)));
+    let positions_by_number: BTreeMap<u32, OpPosition> = actions.collect();
+    let mut pending: Vec<OpPosition> = positions.iter().copied().collect();
+    while let Some(position) = pending.pop() {
+        let sources = action_at(position).into_iter().flat_map(|action| action.sources.into_values());
+        let providers = sources.filter_map(|number| positions_by_number.get(&number).copied());
+        pending.extend(providers.filter(|provider| positions.insert(*provider)));
+    }
 }
 
 /// Removes the setup of the clients that have no actions left.

@@ -6,6 +6,9 @@
 //! | `final_read_guard` | Rejects candidates that fail only because their final reads were removed. |
 //! | `heuristics` | Tries only the operations in the evidence and the nearby faults. |
 //! | `neighborhood` | Applies similar heuristics to real programs, whose runs take seconds. |
+//! | `application` | Goes straight to the requests that an application's finding names. |
+//! | `fault_alignment` | Moves faults so that they hit the same step of a request in a smaller run. |
+//! | `short_waits` | Runs candidates with shorter time limits, and confirms the result with the real limits. |
 //! | `retiming` | Tries the transactions in the evidence at different times. |
 //! | `delayed_writes` | Tries a write that a fault delayed at different times before the fault. |
 //! | `merge_faults` | Merges overlapping faults into a single fault. |
@@ -21,9 +24,11 @@
 //! the anomaly disappear.
 
 mod actions;
+mod application;
 mod ddmin;
 mod delayed_writes;
 mod experiments;
+mod fault_alignment;
 mod final_read_guard;
 mod heuristics;
 mod merge_faults;
@@ -32,6 +37,7 @@ mod nodes;
 mod oracle;
 mod passes;
 mod retiming;
+mod short_waits;
 mod times;
 pub mod work;
 
@@ -56,7 +62,8 @@ pub struct Options<'a> {
     pub budget: Duration,
     /// A callback that is polled during the search. If it returns `true`, the search stops with the best result so far.
     pub stop: &'a (dyn Fn() -> bool + Sync),
-    /// A callback that receives the current plan size and the number of runs so far after each successful step.
+    /// A callback that receives the current plan size and the number of runs so far after each successful step. For
+    /// real programs, it is also called after each run.
     pub progress: &'a (dyn Fn(&Size, usize) + Sync),
 }
 
@@ -184,19 +191,11 @@ pub fn shrink_within(
     options: &Options<'_>,
     max_work: u64,
 ) -> Result<ShrinkResult, ShrinkError> {
-    let oracle = Oracle::new(&trial, signature.clone(), options, max_work);
-    let passes =
-        if trial.case.settings().has_expensive_runs { passes::PROGRAM_PASSES } else { passes::SIMULATED_SYSTEM_PASSES };
-    let mut search = Search { trial, oracle };
-    if search.plan().is_application() && search.plan().schedule.len() <= passes::MAX_APPLICATION_FAULTS {
-        passes::APPLICATION_PASSES.iter().try_for_each(|pass| pass(&mut search))?;
-    }
+    let mut search = Search::new(trial, signature, options, max_work);
+    search.oracle.uses_short_waits = short_waits::saves_time(&search.trial);
     loop {
-        let size_before = Size::from_plan(search.plan());
-        for pass in passes {
-            pass(&mut search)?;
-        }
-        if Size::from_plan(search.plan()) == size_before || search.oracle.is_exhausted() {
+        let is_complete = passes::run_passes(&mut search)?;
+        if short_waits::confirm(&mut search)? && is_complete {
             break;
         }
     }
@@ -227,8 +226,7 @@ pub fn shrink_within(
 /// run.
 pub fn with_experiments(trial: Trial, signature: &Signature) -> Result<Trial, NoRedis> {
     let options = Options { jobs: 1, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
-    let oracle = Oracle::new(&trial, signature.clone(), &options, u64::MAX);
-    let mut search = Search { trial, oracle };
+    let mut search = Search::new(trial, signature, &options, u64::MAX);
     search.trial.results.experiments = experiments::run_experiments(&search)?;
     Ok(search.trial)
 }
@@ -237,9 +235,18 @@ pub fn with_experiments(trial: Trial, signature: &Signature) -> Result<Trial, No
 struct Search<'a> {
     trial: Trial,
     oracle: Oracle<'a>,
+    /// The smallest run that has failed with the real time limits, if `trial` has failed only with the short limits.
+    last_confirmed: Option<Trial>,
+    /// Whether a result of the short limits has held with the real limits.
+    has_confirmed_short_waits: bool,
 }
 
-impl Search<'_> {
+impl<'a> Search<'a> {
+    fn new(trial: Trial, signature: &Signature, options: &'a Options<'a>, max_work: u64) -> Search<'a> {
+        let oracle = Oracle::new(&trial, signature.clone(), options, max_work);
+        Search { trial, oracle, last_confirmed: None, has_confirmed_short_waits: false }
+    }
+
     fn workload(&self) -> &'static Workload {
         self.trial.case.workload
     }
@@ -251,8 +258,16 @@ impl Search<'_> {
     /// Accepts the first of `candidates` that reproduces the failure, and returns its index.
     fn try_candidates(&mut self, candidates: impl Iterator<Item = Plan> + Send) -> Result<Option<usize>, NoRedis> {
         let Some((index, trial)) = self.oracle.find_first_failing(candidates)? else { return Ok(None) };
-        self.trial = trial;
-        self.oracle.report_progress(self.plan());
+        self.accept(trial);
         Ok(Some(index))
+    }
+
+    /// Continues the search from an attempt that has reproduced the failure.
+    fn accept(&mut self, trial: Trial) {
+        let previous_trial = std::mem::replace(&mut self.trial, trial);
+        if self.oracle.uses_short_waits {
+            self.last_confirmed.get_or_insert(previous_trial);
+        }
+        self.oracle.report_progress(self.plan());
     }
 }

@@ -244,7 +244,7 @@ fn accept_first_smaller(search: &mut Search<'_>, candidates: Vec<Plan>) -> Resul
 }
 
 /// Shifts the plan's operations and faults earlier, to the start of the main phase.
-fn shift_to_start(search: &Search<'_>, plan: &Plan) -> Plan {
+pub(super) fn shift_to_start(search: &Search<'_>, plan: &Plan) -> Plan {
     let invocation_times = plan.scripts.iter().flatten().map(|planned| planned.at_ms);
     let first_event_ms = plan.schedule.iter().map(|step| step.at_ms).chain(invocation_times).min().unwrap_or(0);
     // Shift by whole seconds, so that events keep their phase relative to a server's once-per-second tasks.

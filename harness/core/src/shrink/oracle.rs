@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use sha2::{Digest, Sha256};
 
+use super::short_waits::{ShortenedCase, wait_after_main_phase};
 use super::{Options, Size, final_read_guard, work};
 use crate::judge::Overall;
 use crate::judge::experiment::{Change, Experiment};
@@ -36,6 +37,8 @@ pub(crate) struct Oracle<'a> {
     /// Whether the original run was conclusive, in which case the search accepts only conclusive runs. See
     /// [`final_read_guard`].
     must_be_conclusive: bool,
+    /// Whether the candidates of the search run with [short time limits](super::short_waits).
+    pub(super) uses_short_waits: bool,
     options: &'a Options<'a>,
     /// The work limit for the search, in the units of [`work::run_cost`]. The experiments may exceed this limit by 50%.
     max_work: u64,
@@ -50,8 +53,22 @@ struct SearchProgress {
     /// The wall-clock duration of the smallest failing run.
     run_duration: Duration,
     is_exhausted: bool,
+    /// The size of the smallest failing run.
+    size: Option<Size>,
     /// The digests of the plans that do not reproduce the failure. Every round of passes proposes many of them again.
     rejected_digests: BTreeSet<[u8; 32]>,
+}
+
+impl SearchProgress {
+    fn record(&mut self, attempt: &Attempt, purpose: BatchPurpose) {
+        self.run_count += 1;
+        self.work_spent += attempt.cost;
+        if purpose == BatchPurpose::Search && attempt.failing_trial.is_some() {
+            self.run_duration = attempt.duration;
+        } else if purpose == BatchPurpose::Search && attempt.verdict.is_some() {
+            self.rejected_digests.insert(attempt.digest);
+        }
+    }
 }
 
 /// The reason for running a batch of plans.
@@ -73,6 +90,8 @@ struct Attempt {
     verdict: Option<Overall>,
     /// The run, if it reproduces the failure.
     failing_trial: Option<Trial>,
+    /// The run, if it does not reproduce the failure. A batch does not keep it.
+    other_trial: Option<Trial>,
 }
 
 /// The state that the workers of one batch share.
@@ -90,7 +109,17 @@ struct Batch<'p> {
 impl<'a> Oracle<'a> {
     pub(crate) fn new(original: &Trial, signature: Signature, options: &'a Options<'a>, max_work: u64) -> Oracle<'a> {
         let (case, must_be_conclusive) = (original.case.clone(), final_read_guard::is_conclusive(original, &signature));
-        Oracle { case, signature, must_be_conclusive, options, max_work, start_time: now(), state: Mutex::default() }
+        let state = Mutex::new(SearchProgress { size: Some(Size::from_plan(&case)), ..SearchProgress::default() });
+        Oracle {
+            case,
+            signature,
+            must_be_conclusive,
+            uses_short_waits: false,
+            options,
+            max_work,
+            start_time: now(),
+            state,
+        }
     }
 
     /// Returns the index and the run of the first valid candidate that reproduces the failure, if one is found within
@@ -101,6 +130,25 @@ impl<'a> Oracle<'a> {
     ) -> Result<Option<(usize, Trial)>, SimulationError> {
         let last_attempt = self.run_batch(&mut candidates.enumerate(), BatchPurpose::Search)?.pop();
         Ok(last_attempt.and_then(|(index, attempt)| Some((index, attempt.failing_trial?))))
+    }
+
+    /// Runs one candidate within the limits. Returns the run and whether it reproduces the failure.
+    pub(super) fn probe(&self, plan: Plan) -> Result<Option<(Trial, bool)>, SimulationError> {
+        let digest = plan_digest(&plan);
+        let Some(case) = self.case.with_plan(plan).ok().filter(|_| !self.is_out_of_time()) else { return Ok(None) };
+        let attempt = self.run_candidate(case, digest)?;
+        self.state().record(&attempt, BatchPurpose::Search);
+        self.report_runs(0);
+        let failing_result = attempt.failing_trial.map(|trial| (trial, true));
+        Ok(failing_result.or(attempt.other_trial.map(|trial| (trial, false))))
+    }
+
+    /// Runs `case` with its own time limits, regardless of the budget. Returns the run if it reproduces the failure.
+    pub(super) fn run_with_real_limits(&self, case: Case) -> Result<Option<Trial>, SimulationError> {
+        let digest = plan_digest(&case);
+        let attempt = self.run_attempt(case, digest, BatchPurpose::Search)?;
+        self.state().record(&attempt, BatchPurpose::Search);
+        Ok(attempt.failing_trial)
     }
 
     /// Runs each of the given experiments, as far as the limits allow.
@@ -138,14 +186,8 @@ impl<'a> Oracle<'a> {
                 break;
             }
             let attempt = attempt?;
-            state.run_count += 1;
-            state.work_spent += attempt.cost;
+            state.record(&attempt, purpose);
             let is_reproduced = is_search && attempt.failing_trial.is_some();
-            if is_reproduced {
-                state.run_duration = attempt.duration;
-            } else if is_search && attempt.verdict.is_some() {
-                state.rejected_digests.insert(attempt.digest);
-            }
             attempts.push((index, attempt));
             if is_reproduced {
                 break;
@@ -166,7 +208,7 @@ impl<'a> Oracle<'a> {
                 return;
             }
             let Some((index, plan)) = batch_state.plans.next() else { return };
-            let digest = Sha256::digest(serde_json::to_vec(&plan).expect("plans serialize to JSON")).into();
+            let digest = plan_digest(&plan);
             if is_search
                 && (self.state().rejected_digests.contains(&digest) || !batch_state.started_digests.insert(digest))
             {
@@ -174,13 +216,30 @@ impl<'a> Oracle<'a> {
             }
             drop(batch_state);
             let Ok(case) = self.case.with_plan(plan) else { continue };
-            let attempt = self.run_attempt(case, digest, purpose);
+            let attempt =
+                if is_search { self.run_candidate(case, digest) } else { self.run_attempt(case, digest, purpose) };
+            let attempt = attempt.map(|attempt| Attempt { other_trial: None, ..attempt });
             let mut batch_state = batch.lock().expect("no worker thread panicked");
             batch_state.work_spent += attempt.as_ref().map_or(0, |attempt| attempt.cost);
             batch_state.should_stop |=
                 attempt.as_ref().map_or(true, |attempt| is_search && attempt.failing_trial.is_some());
             batch_state.results.insert(index, attempt);
+            self.report_runs(batch_state.results.len());
         }
+    }
+
+    /// Runs a candidate of the search, with the short time limits if they are in use.
+    fn run_candidate(&self, case: Case, digest: [u8; 32]) -> Result<Attempt, SimulationError> {
+        if let Some(shortened) = self.uses_short_waits.then(|| ShortenedCase::new(&case)).flatten() {
+            let mut attempt = self.run_attempt(shortened.case, digest, BatchPurpose::Search)?;
+            let has_reached_limit = |trial: &Trial| wait_after_main_phase(trial) >= shortened.smallest_limit;
+            if !attempt.other_trial.as_ref().is_some_and(has_reached_limit) {
+                // Later candidates are derived from this plan, so it must have the real limits.
+                attempt.failing_trial = attempt.failing_trial.map(|trial| Trial { case, ..trial });
+                return Ok(attempt);
+            }
+        }
+        self.run_attempt(case, digest, BatchPurpose::Search)
     }
 
     fn run_attempt(&self, case: Case, digest: [u8; 32], purpose: BatchPurpose) -> Result<Attempt, SimulationError> {
@@ -194,13 +253,11 @@ impl<'a> Oracle<'a> {
             trial.signatures().contains(&self.signature)
                 && (!must_be_conclusive || final_read_guard::is_conclusive(trial, &self.signature))
         };
-        Ok(Attempt {
-            digest,
-            cost: trial.as_ref().map_or(0, work::run_cost),
-            duration: start_time.elapsed(),
-            verdict: trial.as_ref().map(|trial| trial.results.overall),
-            failing_trial: trial.filter(reproduces_failure),
-        })
+        let (cost, verdict) =
+            (trial.as_ref().map_or(0, work::run_cost), trial.as_ref().map(|trial| trial.results.overall));
+        let (failing_trial, other_trial) =
+            if trial.as_ref().is_some_and(reproduces_failure) { (trial, None) } else { (None, trial) };
+        Ok(Attempt { digest, cost, duration: start_time.elapsed(), verdict, failing_trial, other_trial })
     }
 
     fn state(&self) -> MutexGuard<'_, SearchProgress> {
@@ -245,8 +302,22 @@ impl<'a> Oracle<'a> {
 
     /// Reports the smallest plan so far to the progress callback.
     pub(crate) fn report_progress(&self, plan: &Plan) {
-        (self.options.progress)(&Size::from_plan(plan), self.run_count());
+        let size = Size::from_plan(plan);
+        self.state().size = Some(size);
+        (self.options.progress)(&size, self.run_count());
     }
+
+    /// Reports a finished run to the progress callback, if runs are slow. `pending_count` runs are not recorded yet.
+    fn report_runs(&self, pending_count: usize) {
+        let size = self.state().size.filter(|_| self.case.settings().has_expensive_runs);
+        if let Some(size) = size {
+            (self.options.progress)(&size, self.run_count() + pending_count);
+        }
+    }
+}
+
+fn plan_digest(plan: &Plan) -> [u8; 32] {
+    Sha256::digest(serde_json::to_vec(plan).expect("plans serialize to JSON")).into()
 }
 
 #[expect(clippy::disallowed_methods, reason = "the time budget is measured in real time")]

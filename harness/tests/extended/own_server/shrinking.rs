@@ -91,3 +91,36 @@ fn a_lost_update_shrinks_to_the_write_that_a_pause_delayed() {
     );
     assert!(read_report(&project, &shrink_result).contains("k0c"));
 }
+
+/// Creates an application whose orders must be paid within 61 s. `payer` is the service that lists the payments.
+fn payments_project(mode: &str, payer: &str) -> Project {
+    let python = "/usr/bin/python3 -I -S payments.py";
+    Project::new(&format!(
+        "nodes = 1\nstart = '1s'\ntimeouts = []\ncommand = '{python} {mode}'
+        services.ledger = {{ nodes = 1, command = '{python} ledger' }}
+        actions.buy.post = '/orders/{{unique}}'
+        eventually.paid = {{ get = 'http://{payer}/paid', contains = 'buy', within = '61s' }}"
+    ))
+    .with_file("payments.py", include_str!("payments.py"))
+}
+
+/// Without earlier requests, the lost order is 400 ms slower, so the crash has to move with it.
+#[test]
+fn a_fault_follows_the_only_remaining_request_and_progress_is_logged() {
+    let project = payments_project("background", "ledger1").with_fault("at = '3s'\nfor = '20ms'\ncrash = 'n1'");
+    project.run(1);
+    let output = run_expecting_exit(1, &mut project.netsplit("shrink runs/latest --jobs 1 --budget 1h"));
+    assert!(output.stderr.contains("shrinking: 1 fault, 1 operation after 2 runs"), "{}", output.stderr);
+    assert!(output.stdout.contains("Minimal after"), "{}", output.stdout);
+    assert!(project.read("runs/latest/report.md").contains("within 61 s"), "the result has the real time limit");
+}
+
+/// One order is late enough to fail with the short time limit of an attempt, but only three orders break the rule.
+#[test]
+fn late_work_is_not_mistaken_for_the_failure() {
+    let project = payments_project("batches", "n1");
+    let arguments = "run netsplit.toml --out runs --duration 2s --clients 1 --rate 2 --nemesis none --no-shrink";
+    run_expecting_exit(1, &mut project.netsplit(arguments));
+    let shrink_result = shrink_latest_run(&project, 1);
+    assert!(shrink_result["after"]["operations"] == 3 && shrink_result["is_minimal"] == true, "{shrink_result}");
+}
