@@ -5,7 +5,7 @@
 
 use crate::cell::RunSize;
 use crate::cluster::ProgramCluster;
-use crate::plan::{Config, default_mix};
+use crate::plan::default_mix;
 use crate::registry::Registry;
 
 /// Returns whether the default load and duration of a campaign for `cluster` depend on the seed.
@@ -16,12 +16,12 @@ pub(crate) fn applies_to(cluster: &ProgramCluster) -> bool {
 /// Replaces each 0 in `size` with the default value for `seed`. The names in `nemeses` are separated by commas.
 pub(crate) fn resolve(size: RunSize, cluster: &ProgramCluster, nemeses: &str, seed: u64) -> RunSize {
     let registry = Registry::builtin().with_cluster(cluster);
-    let load = Config::default().with_default_load(seed, &registry);
+    let (clients, rate) = default_mix::default_load(&registry, cluster.system(), seed, nemeses);
     let length = default_mix::default_duration(&registry, cluster.system(), seed, nemeses);
     RunSize {
-        clients: if size.clients == 0 { load.clients } else { size.clients },
+        clients: if size.clients == 0 { clients } else { size.clients },
         length_ms: if size.length_ms == 0 { RunSize::with_length(length).length_ms } else { size.length_ms },
-        rate: if size.rate == 0 { load.rate } else { size.rate },
+        rate: if size.rate == 0 { rate } else { size.rate },
         ..size
     }
 }
@@ -33,6 +33,7 @@ mod tests {
     use super::*;
     use crate::cluster::application::topology::Topology;
     use crate::options::CampaignOptions;
+    use crate::plan::Config;
     use crate::plan::case::Case;
     use crate::shard::Shard;
     use crate::spec::Spec;
@@ -58,13 +59,16 @@ mod tests {
         let (spec, system) = (build_spec(CampaignOptions::default(), &registry), registry.systems()[0]);
         for seed in 0..12 {
             let (workload, nemesis) = default_mix::choose_workload_and_nemeses(&registry, system, seed, (None, None));
+            let (clients, rate) = default_mix::default_load(&registry, system, seed, &nemesis);
             let config = Config {
                 system: system.name.into(),
                 nodes: Config::default_nodes(&registry),
                 time_limit: default_mix::default_duration(&registry, system, seed, &nemesis),
                 workload,
                 nemesis,
-                ..Config::default().with_default_load(seed, &registry)
+                clients,
+                rate,
+                ..Config::default()
             };
             let case = spec.run_params(&spec.cells[0], seed).generate_case(&registry).unwrap();
             assert_eq!(case.plan, Case::generate(seed, &config, &registry).unwrap().plan, "seed {seed}");

@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::cluster::nodes::CLIENT_FACING_PREFIX;
 use crate::deployment::RunSelection;
 use crate::plan::case::Case;
+use crate::plan::default_mix::default_load;
 use crate::plan::{Config, LinkLatency};
 use crate::rerun_command::Launcher;
 
@@ -69,8 +70,8 @@ fn infer_config(case: &Case) -> Option<Config> {
     // implies.
     let with_lower_rate = Config { rate: rate_for(gap_count.saturating_sub(1))?, ..config.clone() };
     let with_default_rate = Config { rate: Config::default().rate, ..config.clone() };
-    let with_seed_load =
-        Config { clients: config.clients, ..config.clone().with_default_load(case.seed, &case.registry) };
+    let (_, seed_rate) = default_load(&case.registry, case.system, case.seed, &case.nemesis);
+    let with_seed_load = Config { rate: seed_rate, ..config.clone() };
     let total_operations = case.scripts.iter().map(Vec::len).sum::<usize>() as u64;
     let with_average_rate = Config { rate: u32::try_from(total_operations * 1000 / length_ms).ok()?, ..config.clone() };
     let with_unclaimed_faults = |config: &Config| Config { beyond: !case.swarm.is_empty(), ..config.clone() };

@@ -285,17 +285,17 @@ impl PlanSource {
     }
 
     fn config_for_seed(&self, seed: u64) -> Config {
-        let seed_config = self.config.clone().with_default_load(seed, &self.registry);
         let explicit_names = (self.workload.as_deref(), self.nemesis.as_deref());
         let (workload, nemesis) = choose_workload_and_nemeses(&self.registry, self.system, seed, explicit_names);
+        let (clients, rate) = default_mix::default_load(&self.registry, self.system, seed, &nemesis);
         let default_duration = || default_mix::default_duration(&self.registry, self.system, seed, &nemesis);
         Config {
             time_limit: self.time_limit.unwrap_or_else(default_duration),
             workload,
             nemesis,
-            clients: self.clients.unwrap_or(seed_config.clients),
-            rate: self.rate.unwrap_or(seed_config.rate),
-            ..seed_config
+            clients: self.clients.unwrap_or(clients),
+            rate: self.rate.unwrap_or(rate),
+            ..self.config.clone()
         }
     }
 

@@ -29,6 +29,8 @@ pub(super) enum Scenario {
     ThreadOrder,
     /// A dependency is down for longer than most clients keep retrying.
     LongOutage(Nodes),
+    /// A dependency is stopped gracefully and stays down for minutes, which exhausts limits on reconnection attempts.
+    Maintenance(Nodes),
     /// A dependency restarts twice, quickly enough for retries to reach the new process.
     QuickRestarts(Nodes),
     /// A dependency stops responding and is then killed, as after a failed liveness probe. Its callers have many
@@ -40,7 +42,7 @@ pub(super) enum Scenario {
     Slow(Nodes),
     /// A program crashes several times in the middle of its work. The last crash lasts until the load ends.
     Crashes(Nodes),
-    /// A program is stopped gracefully. After its restart, one of its child processes is killed.
+    /// A program is stopped gracefully several times. After its last restart, one of its child processes is killed.
     StopAndKillChild(Nodes),
     /// A dependency loses power, so its callers are not notified.
     PowerLoss(Nodes),
@@ -67,6 +69,21 @@ pub(super) enum Scenario {
         /// The dependencies that may crash.
         dependencies: Vec<Nodes>,
     },
+}
+
+impl Scenario {
+    /// Returns the fault families of which a config must tolerate at least one. The scenario then runs without its
+    /// other faults. An empty list means that the scenario needs all of its faults.
+    pub(super) fn key_families(&self) -> &'static [&'static str] {
+        match self {
+            Scenario::Calls(..) => &["call"],
+            Scenario::Resets(_) => &["connection"],
+            Scenario::StopAndKillChild(_) => &["stop", "kill-child"],
+            Scenario::Blackout(_) => &["power-loss"],
+            Scenario::DnsFailure(_) => &["dns"],
+            _ => &[],
+        }
+    }
 }
 
 /// Returns all scenarios for `graph`.
@@ -106,10 +123,12 @@ pub(super) fn list_scenarios(graph: &ServiceGraph) -> Vec<Scenario> {
     let call_scenarios = CALL_SCENARIOS.map(|(failures, round)| Scenario::Calls(failures, round));
     let on_services = |services: &[Nodes], kind: fn(Nodes) -> Scenario| services.iter().cloned().map(kind).collect();
     let on_links = |links: &[Link], kind: fn(Link) -> Scenario| links.iter().cloned().map(kind).collect();
+    // A maintenance run is long, so only the busiest dependency has one.
+    let maintenance = dependencies.first().cloned().map_or(Scenario::NoFaults, Scenario::Maintenance);
     let kinds: [(usize, usize, Vec<Scenario>); 21] = [
         (0, 2, on_services(&dependencies, Scenario::LongOutage)),
         (1, 3, on_services(&programs, Scenario::Crashes)),
-        (1, 20, vec![Scenario::NoFaults; 2]),
+        (1, 20, vec![Scenario::NoFaults, maintenance]),
         (2, 3, on_services(&targetable(&graph.dependencies()), Scenario::Pause)),
         (2, 4, call_scenarios.into_iter().filter(|_| !links.is_empty()).collect()),
         (3, 5, on_services(&dependencies, Scenario::QuickRestarts)),

@@ -38,6 +38,9 @@ const TIMEOUT_RANGE: (Duration, Duration) = (Duration::from_secs(5), Duration::f
 /// The minimum time for which the load continues after the last fault.
 const RECOVERY_LOAD: Duration = Duration::from_secs(10);
 
+/// The maximum number of requests per second in a scenario that lasts for minutes.
+const LIGHT_RATE: u32 = 2;
+
 /// The scenario of one seed.
 pub(super) struct SeedScenario {
     seed: u64,
@@ -59,11 +62,10 @@ impl SeedScenario {
         scenarios.retain(|scenario| {
             // A fixed seed keeps the list the same for all seeds.
             let steps = Timeline::generate(scenario, timeout_ms, labeled_rng(0, "scenario")).steps;
-            match scenario {
-                Scenario::Calls(..) => is_tolerated(system, "call"),
-                // The resets are useful even without the other faults of the scenario.
-                Scenario::Resets(_) => is_tolerated(system, "connection"),
-                _ => is_tolerated(system, "none") && steps.iter().all(|step| is_tolerated(system, step.fault.family())),
+            let is_complete = || steps.iter().all(|step| is_tolerated(system, step.fault.family()));
+            match scenario.key_families() {
+                [] => is_tolerated(system, "none") && is_complete(),
+                families => families.iter().any(|family| is_tolerated(system, family)),
             }
         });
         // Workloads also rotate with the seed. If the two periods are coprime, each workload meets each scenario.
@@ -81,7 +83,8 @@ impl SeedScenario {
         let load_ms = timeline.end_ms + if timeline.ends_with_load { 0 } else { to_millis(recovery_load) };
         // Most requests should arrive while no fault is active.
         let longest_fault_ms = timeline.steps.iter().map(|step| step.lasts_ms).max().unwrap_or_default();
-        let preferred_length_ms = load_ms.max(longest_fault_ms * 5 / 2).next_multiple_of(1000);
+        let length_in_half_faults = if matches!(scenario, Scenario::Maintenance(_)) { 3 } else { 5 };
+        let preferred_length_ms = load_ms.max(longest_fault_ms * length_in_half_faults / 2).next_multiple_of(1000);
         SeedScenario { seed, scenario, cycle: seed / scenario_count, timeline, preferred_length_ms }
     }
 
@@ -90,6 +93,18 @@ impl SeedScenario {
     pub(super) fn preferred_length(&self, lead_in: Duration) -> Duration {
         let stops_processes = self.timeline.steps.iter().any(|step| step.fault.stops_processes());
         Duration::from_millis(self.preferred_length_ms) + if stops_processes { lead_in } else { Duration::ZERO }
+    }
+
+    /// Returns the number of clients and the rate that suit the scenario. `seed_load` is the seed's random load, and
+    /// `full_load` is the load that the config describes.
+    pub(super) fn preferred_load(&self, seed_load: (usize, u32), full_load: (usize, u32)) -> (usize, u32) {
+        let is_light = 2 * seed_load.0 < full_load.0 || seed_load.1.saturating_mul(2) < full_load.1;
+        match self.scenario {
+            // These scenarios need enough waiting requests to exhaust a connection pool.
+            Scenario::Pause(_) | Scenario::Resets(_) if is_light => full_load,
+            Scenario::Maintenance(_) => (seed_load.0, seed_load.1.min(LIGHT_RATE)),
+            _ => seed_load,
+        }
     }
 
     /// Returns the faults for a main phase of `length`. A longer phase delays the faults, and a shorter phase

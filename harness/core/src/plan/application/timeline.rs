@@ -16,6 +16,8 @@ const WARM_UP_MS: RangeInclusive<u64> = 2500..=5000;
 const RESTART_MS: RangeInclusive<u64> = 300..=1500;
 /// The duration of an outage that exhausts typical retry policies.
 const LONG_OUTAGE_MS: RangeInclusive<u64> = 10_000..=25_000;
+/// The duration of an outage that exhausts common limits on reconnection, such as 60 attempts every 2 seconds.
+const MAINTENANCE_MS: RangeInclusive<u64> = 130_000..=140_000;
 /// The time in which a restarted service starts to work again.
 const UPTIME_MS: RangeInclusive<u64> = 4000..=6000;
 /// The duration of a stall in which enough requests pile up to exhaust a connection pool.
@@ -48,6 +50,7 @@ impl Timeline {
                 (timeline.end_ms, timeline.ends_with_load) = (PLAIN_LOAD_MS, true);
             }
             Scenario::LongOutage(nodes) => timeline.add(crash(nodes), LONG_OUTAGE_MS),
+            Scenario::Maintenance(nodes) => timeline.add(Fault::graceful_stop(targets(nodes)), MAINTENANCE_MS),
             Scenario::QuickRestarts(nodes) => timeline.add_quick_restarts(nodes),
             Scenario::HangAndKill(nodes) => timeline.add_hang_and_kill(nodes),
             Scenario::Pause(nodes) => timeline.add_long(Fault::Pause { hosts: targets(nodes) }),
@@ -144,8 +147,11 @@ impl Timeline {
 
     fn add_stop_and_kill_child(&mut self, nodes: &[String]) {
         let (hosts, child) = (targets(&self.one_of(nodes)), self.rng.random_range(0..16));
-        self.add(Fault::graceful_stop(hosts.clone()), RESTART_MS);
-        self.wait(UPTIME_MS);
+        // A stop reveals a bug only if work is in progress, so one stop is not enough.
+        for _ in 0..3 {
+            self.add(Fault::graceful_stop(hosts.clone()), RESTART_MS);
+            self.wait(UPTIME_MS);
+        }
         self.add(Fault::KillChild { hosts, child }, INSTANT_MS..=INSTANT_MS);
     }
 

@@ -83,6 +83,21 @@ pub fn default_duration(registry: &Registry, system: &System, seed: u64, nemeses
     }
 }
 
+/// Returns the default number of clients and the default rate for the seed's `nemeses`, which are separated by commas.
+pub fn default_load(registry: &Registry, system: &System, seed: u64, nemeses: &str) -> (usize, u32) {
+    let load_of = |seed| {
+        let config = Config::default().with_default_load(seed, registry);
+        (config.clients, config.rate)
+    };
+    match registry.cluster() {
+        // Seed 0 has the load that the config describes.
+        Some(cluster) if nemeses == APPLICATION.name => {
+            SeedScenario::choose(seed, cluster, system, &cluster.all_nodes()).preferred_load(load_of(seed), load_of(0))
+        }
+        _ => load_of(seed),
+    }
+}
+
 /// Returns the default nemeses under which a campaign runs each workload of `system`: a swarm of the tolerated faults,
 /// plus the faults that swarms never select.
 pub fn campaign_nemeses(system: &System) -> Vec<String> {
