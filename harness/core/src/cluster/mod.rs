@@ -28,6 +28,7 @@ pub mod nodes;
 pub mod plugin;
 pub mod request;
 pub mod request_config;
+mod string_or_list;
 pub mod template;
 mod version;
 pub mod words;

@@ -5,12 +5,12 @@
 //! path, command or statement.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
-use serde::de::{Error, SeqAccess, Visitor};
+use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::request::Request;
+use super::string_or_list::{self, StringOrList};
 use super::template::{RequestContext, Template};
 use super::words::Words;
 
@@ -217,41 +217,32 @@ impl Serialize for Matchers {
 
 impl<'de> Deserialize<'de> for Matchers {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Matchers, D::Error> {
-        deserializer.deserialize_any(MatchersVisitor)
+        string_or_list::deserialize(deserializer)
     }
 }
 
-struct MatchersVisitor;
+impl StringOrList for Matchers {
+    type Element = Matchers;
+    const EXPECTED: &'static str = "HTTP statuses or response texts, such as [503, \"no quorum\"]";
 
-impl<'de> Visitor<'de> for MatchersVisitor {
-    type Value = Matchers;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("HTTP statuses or response texts, such as [503, \"no quorum\"]")
-    }
-
-    fn visit_i64<E: Error>(self, number: i64) -> Result<Matchers, E> {
+    fn from_integer<E: Error>(number: i64) -> Result<Matchers, E> {
         let status = u16::try_from(number).ok().filter(|status| (100..600).contains(status)).ok_or_else(|| {
             E::custom(format!("{number} is not an HTTP status (100 to 599); write an error code as \"{number}\""))
         })?;
         Ok(Matchers { statuses: vec![status], texts: Vec::new() })
     }
 
-    fn visit_u64<E: Error>(self, number: u64) -> Result<Matchers, E> {
-        self.visit_i64(number.try_into().unwrap_or(i64::MAX))
-    }
-
-    fn visit_str<E: Error>(self, text: &str) -> Result<Matchers, E> {
+    fn from_string<E: Error>(text: &str) -> Result<Matchers, E> {
         Ok(Matchers { statuses: Vec::new(), texts: vec![text.to_owned()] })
     }
 
-    fn visit_unit<E: Error>(self) -> Result<Matchers, E> {
+    fn from_null<E: Error>() -> Result<Matchers, E> {
         Ok(Matchers::default())
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut entries: A) -> Result<Matchers, A::Error> {
+    fn from_list<E: Error>(entries: Vec<Matchers>) -> Result<Matchers, E> {
         let mut matchers = Matchers::default();
-        while let Some(Matchers { statuses, texts }) = entries.next_element()? {
+        for Matchers { statuses, texts } in entries {
             matchers.statuses.extend(statuses);
             matchers.texts.extend(texts);
         }

@@ -1,12 +1,11 @@
 //! A command in a config file, written either as a list of words or as a string that is split on whitespace.
 
-use std::fmt;
-use std::marker::PhantomData;
 use std::ops::Deref;
 
-use serde::de::{Error, SeqAccess, Visitor};
+use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
 
+use super::string_or_list::{self, StringOrList};
 use super::template::{Template, TemplateContext};
 
 /// The words of a command. A command contains at least one word.
@@ -43,7 +42,7 @@ impl<P> Deref for Words<P> {
 
 impl<'de, P: TemplateContext> Deserialize<'de> for Words<P> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Words<P>, D::Error> {
-        let words = deserializer.deserialize_any(WordsVisitor(PhantomData))?;
+        let Words(words) = string_or_list::deserialize(deserializer)?;
         if words.is_empty() {
             return Err(Error::custom("a command needs at least one word"));
         }
@@ -51,29 +50,21 @@ impl<'de, P: TemplateContext> Deserialize<'de> for Words<P> {
     }
 }
 
-struct WordsVisitor<P>(PhantomData<P>);
+impl<P: TemplateContext> StringOrList for Words<P> {
+    type Element = Template<P>;
+    const EXPECTED: &'static str = "a command, such as \"./store --port 80\" or [\"./store\", \"--port\", \"80\"]";
 
-impl<'de, P: TemplateContext> Visitor<'de> for WordsVisitor<P> {
-    type Value = Vec<Template<P>>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a command, such as \"./store --port 80\" or [\"./store\", \"--port\", \"80\"]")
-    }
-
-    fn visit_str<E: Error>(self, text: &str) -> Result<Vec<Template<P>>, E> {
+    fn from_string<E: Error>(text: &str) -> Result<Words<P>, E> {
         if text.contains(['"', '\'', '\\', '$', '|', '>', '<']) {
             return Err(E::custom(
                 "commands do not run in a shell, so quotes, `$`, pipes and redirections have no effect; use a list such as [\"./store\", \"a b\"] or [\"sh\", \"-c\", \"...\"]",
             ));
         }
-        text.split_whitespace().map(|word| Template::new(word).map_err(E::custom)).collect()
+        let words = text.split_whitespace().map(|word| Template::new(word).map_err(E::custom));
+        words.collect::<Result<_, _>>().map(Words)
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Vec<Template<P>>, A::Error> {
-        let mut words = Vec::new();
-        while let Some(word) = seq.next_element()? {
-            words.push(word);
-        }
-        Ok(words)
+    fn from_list<E: Error>(words: Vec<Template<P>>) -> Result<Words<P>, E> {
+        Ok(Words(words))
     }
 }

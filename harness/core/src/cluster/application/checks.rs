@@ -1,17 +1,17 @@
 //! The rules of an application, as the tables `[always]`, `[eventually]` and `[sometimes]` define them.
 
-use std::fmt;
 use std::time::Duration;
 
 use netsplit_runtime::annotations::checks::CheckKind;
-use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
-use serde::de::{Error, MapAccess, SeqAccess, Visitor};
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{Error, MapAccess};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Number, Value as Json};
 
 use super::Application;
 use super::command::UserCommand;
 use super::request::{Period, RequestKeys, with_request_keys};
+use crate::cluster::string_or_list::{self, StringOrList};
 
 /// The default time that an `eventually` check has to become true. It covers the retry delays and the lock timeouts of
 /// common job queues. Only a failing run waits this long.
@@ -232,28 +232,24 @@ impl Application {
 
 impl<'de> Deserialize<'de> for Keys {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Keys, D::Error> {
-        deserializer.deserialize_any(KeysVisitor)
+        string_or_list::deserialize(deserializer)
     }
 }
 
-struct KeysVisitor;
+impl StringOrList for Keys {
+    type Element = Json;
+    const EXPECTED: &'static str =
+        "a range such as \"1..20\", a list, or a query such as { sql = \"SELECT id FROM users\" }";
 
-impl<'de> Visitor<'de> for KeysVisitor {
-    type Value = Keys;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a range such as \"1..20\", a list, or a query such as { sql = \"SELECT id FROM users\" }")
-    }
-
-    fn visit_str<E: Error>(self, text: &str) -> Result<Keys, E> {
+    fn from_string<E: Error>(text: &str) -> Result<Keys, E> {
         Ok(Keys::Range(text.to_owned()))
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, items: A) -> Result<Keys, A::Error> {
-        Vec::deserialize(SeqAccessDeserializer::new(items)).map(Keys::List)
+    fn from_list<E: Error>(keys: Vec<Json>) -> Result<Keys, E> {
+        Ok(Keys::List(keys))
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, entries: A) -> Result<Keys, A::Error> {
+    fn from_table<'de, A: MapAccess<'de>>(entries: A) -> Result<Keys, A::Error> {
         Box::deserialize(MapAccessDeserializer::new(entries)).map(Keys::Query)
     }
 }

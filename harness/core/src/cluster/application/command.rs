@@ -2,9 +2,10 @@
 
 use std::fmt;
 
-use serde::de::{Error, SeqAccess, Visitor};
+use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::cluster::string_or_list::{self, StringOrList};
 use crate::untrusted::shell_quote;
 
 /// The maximum length of one argument, which is also the limit of Linux.
@@ -60,28 +61,19 @@ impl fmt::Display for UserCommand {
 
 impl<'de> Deserialize<'de> for UserCommand {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<UserCommand, D::Error> {
-        deserializer.deserialize_any(CommandVisitor)
+        string_or_list::deserialize(deserializer)
     }
 }
 
-struct CommandVisitor;
+impl StringOrList for UserCommand {
+    type Element = String;
+    const EXPECTED: &'static str = "a command, such as \"python check.py\" or [\"python\", \"check.py\"]";
 
-impl<'de> Visitor<'de> for CommandVisitor {
-    type Value = UserCommand;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a command, such as \"python check.py\" or [\"python\", \"check.py\"]")
-    }
-
-    fn visit_str<E: Error>(self, script: &str) -> Result<UserCommand, E> {
+    fn from_string<E: Error>(script: &str) -> Result<UserCommand, E> {
         UserCommand::Shell(script.to_owned()).validate()
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<UserCommand, A::Error> {
-        let mut arguments = Vec::new();
-        while let Some(argument) = seq.next_element()? {
-            arguments.push(argument);
-        }
+    fn from_list<E: Error>(arguments: Vec<String>) -> Result<UserCommand, E> {
         UserCommand::Argv(arguments).validate()
     }
 }

@@ -1,10 +1,11 @@
 //! The config keys that describe one HTTP request, SQL query or Redis command. Actions and checks share these keys.
 
-use std::fmt;
 use std::time::Duration;
 
-use serde::de::{Error, SeqAccess, Visitor};
+use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
+
+use crate::cluster::string_or_list::{self, StringOrList};
 
 /// Defines a config struct that has the keys of a request in addition to its own fields.
 ///
@@ -129,7 +130,7 @@ impl RedisCommand {
 
 impl<'de> Deserialize<'de> for RedisCommand {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<RedisCommand, D::Error> {
-        let words = deserializer.deserialize_any(RedisWordsVisitor)?;
+        let RedisCommand(words) = string_or_list::deserialize(deserializer)?;
         if words.is_empty() {
             return Err(Error::custom("the Redis command is empty; write a command such as \"GET cart:1\""));
         }
@@ -137,16 +138,11 @@ impl<'de> Deserialize<'de> for RedisCommand {
     }
 }
 
-struct RedisWordsVisitor;
+impl StringOrList for RedisCommand {
+    type Element = serde_json::Value;
+    const EXPECTED: &'static str = "a Redis command, such as \"GET cart:1\" or [\"GET\", \"cart:1\"]";
 
-impl<'de> Visitor<'de> for RedisWordsVisitor {
-    type Value = Vec<String>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a Redis command, such as \"GET cart:1\" or [\"GET\", \"cart:1\"]")
-    }
-
-    fn visit_str<E: Error>(self, text: &str) -> Result<Vec<String>, E> {
+    fn from_string<E: Error>(text: &str) -> Result<RedisCommand, E> {
         let (mut words, mut rest) = (Vec::new(), text.trim_start());
         while let Some(first_char) = rest.chars().next() {
             let split = if matches!(first_char, '"' | '\'') {
@@ -163,19 +159,16 @@ impl<'de> Visitor<'de> for RedisWordsVisitor {
             words.push(word.to_owned());
             rest = after.trim_start();
         }
-        Ok(words)
+        Ok(RedisCommand(words))
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Vec<String>, A::Error> {
-        let mut words = Vec::new();
-        while let Some(item) = items.next_element()? {
-            words.push(match item {
-                serde_json::Value::String(word) => word,
-                serde_json::Value::Number(number) => number.to_string(),
-                _ => return Err(Error::custom("each word of a Redis command must be a string or a number")),
-            });
-        }
-        Ok(words)
+    fn from_list<E: Error>(items: Vec<serde_json::Value>) -> Result<RedisCommand, E> {
+        let to_word = |item| match item {
+            serde_json::Value::String(word) => Ok(word),
+            serde_json::Value::Number(number) => Ok(number.to_string()),
+            _ => Err(E::custom("each word of a Redis command must be a string or a number")),
+        };
+        items.into_iter().map(to_word).collect::<Result<_, _>>().map(RedisCommand)
     }
 }
 
