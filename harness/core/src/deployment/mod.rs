@@ -206,9 +206,9 @@ pub struct ActionPhases {
     /// The operations of `[setup]`, followed by one operation of `[client_setup]` for each client.
     pub setup: Vec<Op>,
     /// One operation of each action, which shows whether the action works again after the faults.
-    pub finale: Vec<Op>,
-    /// The nodes that can receive an operation of `finale`.
-    pub finale_nodes: Vec<String>,
+    pub final_ops: Vec<Op>,
+    /// The nodes that can receive an operation of `final_ops`.
+    pub final_nodes: Vec<String>,
 }
 
 /// The parts of a plan that the clients of the `actions` workload need.

@@ -96,11 +96,11 @@ impl Case {
                 script.retain(is_outside_idle_periods);
             }
         }
-        let ActionPhases { setup: setup_ops, finale, finale_nodes } =
+        let ActionPhases { setup: setup_ops, final_ops, final_nodes } =
             deployment.generate_action_phases(workload, seed, &shape).unwrap_or_else(|| ActionPhases {
                 setup: (workload.setup)(&scripts),
-                finale: (workload.finale)(&scripts),
-                finale_nodes: target_nodes,
+                final_ops: (workload.finale)(&scripts),
+                final_nodes: target_nodes,
             });
         let timing = deployment.timing(config.rate, config.clients, !setup_ops.is_empty());
         let start_ms = to_millis(timing.startup_time);
@@ -137,9 +137,9 @@ impl Case {
             deadline_ms: to_millis(timing.request_timeout),
             swarm,
             schedule,
-            finale_nodes: finale_nodes.into_iter().filter(|node| !dead.contains(node)).collect(),
+            finale_nodes: final_nodes.into_iter().filter(|node| !dead.contains(node)).collect(),
             dead,
-            finale,
+            finale: final_ops,
             scripts,
             nodes,
         };

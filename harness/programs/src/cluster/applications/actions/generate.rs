@@ -128,11 +128,11 @@ impl<'d> Generator<'d> {
             }
         }
         for (name, action) in actions.iter().filter(|(_, action)| action.weight > 0) {
-            phases.finale.push(self.generate_op(name, 1, &mut SharedChoices::default()).0);
-            phases.finale_nodes.extend(self.nodes_for(action));
+            phases.final_ops.push(self.generate_op(name, 1, &mut SharedChoices::default()).0);
+            phases.final_nodes.extend(self.nodes_for(action));
         }
-        phases.finale_nodes.sort();
-        phases.finale_nodes.dedup();
+        phases.final_nodes.sort();
+        phases.final_nodes.dedup();
         phases
     }
 
