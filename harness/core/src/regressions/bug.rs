@@ -12,10 +12,11 @@ use std::io::BufReader;
 use std::path::Path;
 
 use netsplit_checker::formats::{self, Format};
-use netsplit_checker::{Event, Evidence, History, Outcome};
+use netsplit_checker::{Event, Evidence, History, Operation};
 use netsplit_workloads::Op;
 
 use crate::capsule::{Bug, Capsule, RequiredOperation};
+use crate::cluster::application::action_record::{ActionRecord, PlannedAction, is_response};
 use crate::judge::signature::Signature;
 use crate::judge::{Effect, Overall, Results};
 use crate::pipeline::Trial;
@@ -42,7 +43,7 @@ impl BugTrigger {
             if let Some((node, op)) =
                 planned_requests(plan).find(|(node, op)| is_invocation_of(operation.invocation, node, op))
             {
-                let succeeded = matches!(operation.outcome(), Outcome::Ok(_));
+                let succeeded = has_succeeded(operation);
                 operations.push(RequiredOperation { node: node.into(), op: op.clone(), answered: succeeded });
             }
         }
@@ -74,9 +75,19 @@ pub(super) fn read_from_run_dir(path: &Path, capsule: &Capsule) -> Option<BugTri
     (results.digest == capsule.digest).then(|| BugTrigger::new(&capsule.plan, &history, signature.clone(), evidence))
 }
 
+/// Returns whether the system handled an operation. A fixed application often refuses the actions that broke a rule.
+fn has_succeeded(operation: &Operation<'_>) -> bool {
+    operation.completion.is_some_and(is_response)
+}
+
 /// Returns `true` if `event` is an invocation of `op` on `node`.
 fn is_invocation_of(event: &Event, node: &str, op: &Op) -> bool {
-    event.node.as_deref() == Some(node) && *event.f == *op.f && event.key == op.key_value() && event.value == op.value()
+    // The history of an action has the rendered request instead of the planned values.
+    let has_same_arguments = || match ActionRecord::from_event(event).zip(PlannedAction::from_op(op)) {
+        Some((record, planned)) => record.number == planned.number,
+        None => event.value == op.value(),
+    };
+    event.node.as_deref() == Some(node) && *event.f == *op.f && event.key == op.key_value() && has_same_arguments()
 }
 
 /// Returns every client operation in the plan, paired with the node that it is sent to.
@@ -165,16 +176,15 @@ impl RequiredOperation {
         let operations = trial.recording.history.operations().unwrap_or_default();
         let invocations =
             operations.iter().filter(|operation| is_invocation_of(operation.invocation, &self.node, &self.op));
-        invocations
-            .map(|operation| matches!(operation.outcome(), Outcome::Ok(_)))
-            .reduce(|any_ok, is_ok| any_ok || is_ok)
+        invocations.map(has_succeeded).reduce(|any_ok, is_ok| any_ok || is_ok)
     }
 }
 
 /// Formats the operation as, for example, ``the request `write k0 102` to n3``.
 impl std::fmt::Display for RequiredOperation {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let arguments = self.op.args.iter().map(ToString::to_string);
+        let is_action = PlannedAction::from_op(&self.op).is_some();
+        let arguments = self.op.args.iter().filter(|_| !is_action).map(ToString::to_string);
         let parts: Vec<String> = [self.op.f.clone(), self.op.key().to_owned()].into_iter().chain(arguments).collect();
         let non_empty_parts: Vec<&str> = parts.iter().map(String::as_str).filter(|word| !word.is_empty()).collect();
         write!(f, "the request `{}` to {}", sanitize(&non_empty_parts.join(" "), 80), sanitize(&self.node, 32))
