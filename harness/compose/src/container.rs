@@ -107,7 +107,8 @@ impl Container {
             VolumeSource::Bind(path) if belongs_to_machine(path, target) => self.add_unused(target, location),
             VolumeSource::External => self.add_unused(target, location),
             VolumeSource::Bind(path) if path.extension().is_some() => {
-                let output = BuildOutput { local_path: Some(path.clone()), location: location.clone() };
+                let output =
+                    BuildOutput { local_path: Some(path.clone()), go_package: None, location: location.clone() };
                 self.missing_outputs.insert(target.to_owned(), output);
             }
             // Docker creates a missing bind mount as an empty directory. It fills a new volume with the image's files,

@@ -120,7 +120,13 @@ impl<'a> Copy<'a> {
                 .map(|rest| join_in_container(&directory, rest))
         };
         let local_path = stage.mounts.resolve(path);
-        if let Some(content) = stage.files.get(path) {
+        let missing_programs = || stage.missing_outputs.iter().filter(|(_, output)| output.go_package.is_some());
+        let nested_programs: Vec<_> =
+            missing_programs().filter_map(|(nested, output)| Some((nested_target(nested)?, output.clone()))).collect();
+        if let Some((_, output)) = missing_programs().find(|(program, _)| *program == path) {
+            let target = self.file_target(path, image);
+            image.missing_outputs.insert(target, output.clone());
+        } else if let Some(content) = stage.files.get(path) {
             let target = self.file_target(path, image);
             image.files.insert(target, content.clone());
         } else if let Some(local_path) = local_path.as_ref().filter(|path| !expand_wildcards(path).is_empty()) {
@@ -128,7 +134,8 @@ impl<'a> Copy<'a> {
         } else if let Some(program) = find_local_program(self.context, file_name(path)) {
             let target = self.file_target(path, image);
             image.mounts.copy(&target, &program);
-        } else if !stage.mounts.iter().any(|(nested, _)| nested_target(nested).is_some()) {
+        } else if nested_programs.is_empty() && !stage.mounts.iter().any(|(nested, _)| nested_target(nested).is_some())
+        {
             // A compiled program is usually written to a directory outside the sources, and has no extension.
             let is_program = !file_name(path).contains('.') && !is_package_directory(path);
             let program_path = is_program.then(|| self.context.join(file_name(path)));
@@ -141,17 +148,18 @@ impl<'a> Copy<'a> {
         }
         let nested_files = stage.files.iter().filter_map(|(nested, text)| Some((nested_target(nested)?, text.clone())));
         image.files.extend(nested_files);
+        image.missing_outputs.extend(nested_programs);
     }
 
     fn add_missing(&self, source: &str, local_path: Option<PathBuf>, image: &mut Image) {
-        let output = BuildOutput { local_path, location: self.instruction.location.clone() };
+        let output = BuildOutput { local_path, go_package: None, location: self.instruction.location.clone() };
         let target = self.file_target(source, image);
         image.missing_outputs.insert(target, output);
     }
 }
 
 /// Returns a locally built program that can replace the program `name` of a build stage.
-fn find_local_program(context: &Path, name: &str) -> Option<PathBuf> {
+pub(super) fn find_local_program(context: &Path, name: &str) -> Option<PathBuf> {
     PROGRAM_DIRECTORIES.iter().map(|directory| join(&context.join(directory), name)).find(|path| path.is_file())
 }
 

@@ -1,6 +1,7 @@
 //! Evaluates a Dockerfile without running its commands, as described in Docker's "Dockerfile reference".
 
 mod copy;
+mod go_build;
 mod instructions;
 mod words;
 
@@ -8,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use copy::{Copy, Origin};
+use go_build::GoBuild;
 use instructions::{Instruction, split_first_word};
 use words::Scope;
 
@@ -30,7 +32,9 @@ const PLATFORM_ARGUMENTS: [(&str, &str); 3] = [("PLATFORM", "linux/amd64"), ("OS
 pub struct BuildOutput {
     /// The path at which a local build is expected to create it, if that path is known.
     pub local_path: Option<PathBuf>,
-    /// The location of the instruction that copies it.
+    /// The local directory of the Go package that it is compiled from, if it is a Go program.
+    pub go_package: Option<PathBuf>,
+    /// The location of the instruction that creates or copies it.
     pub location: Location,
 }
 
@@ -213,9 +217,13 @@ impl Evaluator<'_> {
             }
             "RUN" | "USER" | "ONBUILD" => {
                 let directories = created_directories(instruction, scope);
+                let builds = GoBuild::find_all(instruction, &image.working_dir, scope);
                 image
                     .created_directories
                     .extend(directories.iter().map(|path| join_in_container(&image.working_dir, path)));
+                for build in builds.iter().filter(|_| instruction.keyword == "RUN") {
+                    build.apply(instruction, self.context, image);
+                }
                 image.unused.entry(instruction.keyword.clone()).or_insert_with(|| instruction.location.clone());
             }
             "LABEL" | "MAINTAINER" => {}

@@ -153,3 +153,25 @@ fn a_mistake_is_reported_at_its_line() {
         assert!(error.message.contains(expected) && error.location.line == Some(line), "{error}");
     }
 }
+
+#[test]
+fn a_go_program_is_found_by_its_package() {
+    let sources = ["cmd/api/main.go", "cmd/worker/main.go"];
+    for (build, built_file, is_found) in [
+        ("go build -o /out/app ./cmd/$NAME", "bin/api", true),
+        ("go build -o /out/app ./cmd/$NAME", "app", false),
+        ("go build -o /out/app ./cmd/api", "app", false),
+        ("go vet && CGO_ENABLED=0 go build -ldflags \"-s -w\" -o=/out/app cmd/api/main.go && ls", "api", true),
+        ("cd cmd/api; go build -o /out/app", "cmd/api/api", true),
+        ("go build -o /out/app .", "app", true),
+    ] {
+        for last_stage in ["", "FROM scratch\nCOPY --from=0 /out/app /out/app", "FROM scratch\nCOPY --from=0 /out /out"]
+        {
+            let dockerfile = format!("FROM golang\nARG NAME=api\nWORKDIR /src\nCOPY . .\nRUN {build}\n{last_stage}");
+            let (container, mounts) = try_container(BUILD, &dockerfile, &[sources[0], sources[1], built_file]).unwrap();
+            assert_eq!(mounts.contains(&format!("/out/app={built_file}")), is_found, "{dockerfile}: {mounts:?}");
+            let expected_path = container.missing_outputs.get("/out/app").and_then(|output| output.local_path.as_ref());
+            assert_eq!(expected_path.is_some_and(|path| path.ends_with("bin/api")), !is_found, "{dockerfile}");
+        }
+    }
+}

@@ -61,8 +61,11 @@ impl BrokenService<'_> {
             ),
             (None, _) => format!("it has no command, and the default command of the image `{image}` is unknown"),
             (Some(program), Some(path)) => format!(
-                "`{program}` is created by the Docker build, which netsplit does not run; build it locally as `{}`",
-                display_path(path)
+                "`{program}` is created by the Docker build, which netsplit does not run; build it locally as `{}`{}",
+                display_path(path),
+                (missing.go_package.as_deref())
+                    .map(|directory| format!(" from the Go package in `{}`", display_path(directory)))
+                    .unwrap_or_default()
             ),
             (Some(program), None) => format!(
                 "`{program}` was not found in the project, the active virtualenv or the PATH; netsplit does not run \

@@ -6,8 +6,8 @@
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::{Path, PathBuf};
 
-use netsplit_compose::Container;
 use netsplit_compose::paths::{file_name, join_in_container};
+use netsplit_compose::{BuildOutput, Container};
 use netsplit_core::cluster::find_installed_program;
 
 use crate::untrusted;
@@ -73,6 +73,8 @@ pub(super) struct MissingProgram {
     pub(super) program: Option<String>,
     /// The local path at which the program is expected, if the Docker build creates the program.
     pub(super) build_output: Option<PathBuf>,
+    /// The local directory of the Go package that the program is compiled from, if that is known.
+    pub(super) go_package: Option<PathBuf>,
     /// Whether the base image provides only a language or an operating system.
     pub(super) is_runtime_image: bool,
 }
@@ -92,6 +94,7 @@ impl ProgramFinder<'_> {
             return Err(MissingProgram {
                 program: words.first().cloned(),
                 build_output,
+                go_package: words.first().and_then(|program| self.find_missing_output(program)?.go_package.clone()),
                 is_runtime_image: runtime.is_some(),
             });
         };
@@ -211,11 +214,16 @@ impl ProgramFinder<'_> {
 
     /// Returns the local path at which the user can provide a program that the Docker build creates.
     fn expected_build_output(&self, program: &str) -> Option<PathBuf> {
-        let paths = self.container_paths(program);
-        match paths.iter().find_map(|path| self.container.missing_outputs.get(path)) {
+        match self.find_missing_output(program) {
             Some(output) => output.local_path.clone(),
-            None => self.container.mounts.resolve(paths.first().filter(|_| program.contains('/'))?),
+            None => {
+                self.container.mounts.resolve(self.container_paths(program).first().filter(|_| program.contains('/'))?)
+            }
         }
+    }
+
+    fn find_missing_output(&self, program: &str) -> Option<&BuildOutput> {
+        self.container_paths(program).iter().find_map(|path| self.container.missing_outputs.get(path))
     }
 }
 
