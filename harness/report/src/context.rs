@@ -14,6 +14,7 @@ use super::fixes::FixResult;
 use super::{Frequency, Report, formatting, message_trace};
 use crate::judge::{Overall, Results};
 use crate::plan::case::Case;
+use crate::plan::logins::Logins;
 use crate::recording::Recording;
 
 /// The data about a run that all sections of a report share.
@@ -40,6 +41,7 @@ pub struct ReportContext<'a> {
     pub fix_result: OnceCell<Option<FixResult>>,
     /// Maps the history index of each invocation to the position of its operation in `operations`.
     positions_by_index: BTreeMap<u64, usize>,
+    logins: Logins,
     findings: OnceCell<Vec<Finding>>,
     states: OnceCell<Vec<NodeState>>,
 }
@@ -82,6 +84,7 @@ impl<'a> ReportContext<'a> {
             end: last_event_time.max(report.results.simulated),
             fix_result: OnceCell::new(),
             positions_by_index,
+            logins: Logins::from_plan(report.case),
             findings: OnceCell::new(),
             states: OnceCell::new(),
         }
@@ -90,6 +93,11 @@ impl<'a> ReportContext<'a> {
     /// Returns the typed findings of the checkers that found a violation. The first call runs these checkers again.
     pub(super) fn findings(&self) -> &[Finding] {
         self.findings.get_or_init(|| crate::judge::collect_findings(self.case, self.recording, self.results))
+    }
+
+    /// Formats the request of an operation. An action also shows whose login it uses, as in `buy (login 2): POST /buy`.
+    pub(crate) fn format_request(&self, operation: &Operation<'_>) -> String {
+        crate::formatting::format_request_with_login(operation, self.logins.find(operation))
     }
 
     /// Returns the operation whose invocation has this history index.

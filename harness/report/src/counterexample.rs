@@ -145,7 +145,7 @@ impl<'s, 'a> Counterexample<'s, 'a> {
         if self.operations.is_empty() {
             return vec![Block::Text(formatting::truncate_to(&self.evidence.summary, MAX_STEP_CHARS))];
         }
-        let mut table = operations_table(self.evidence, &self.operations);
+        let mut table = operations_table(self.context, self.evidence, &self.operations);
         table.omitted_rows = self.omitted_count;
         let (figure, caption) = timeline::render_figure(
             self.context,
@@ -199,7 +199,7 @@ pub(super) fn mentioned_indices(text: &str) -> impl Iterator<Item = u64> {
 }
 
 /// Returns a table with one row for each of `operations`.
-fn operations_table(evidence: &Evidence, operations: &[&Operation<'_>]) -> CaptionedTable {
+fn operations_table(context: &ReportContext<'_>, evidence: &Evidence, operations: &[&Operation<'_>]) -> CaptionedTable {
     let headings = ["operation", "process", "node", "started", "completed", "request", "outcome", "result or error"];
     let mut table = CaptionedTable::new_text("Operations in the counterexample", &headings);
     for operation in operations {
@@ -216,7 +216,7 @@ fn operations_table(evidence: &Evidence, operations: &[&Operation<'_>]) -> Capti
                 operation.invocation.node.as_deref().unwrap_or("–").to_owned(),
                 formatting::format_timestamp(operation.invocation.time),
                 completion_text,
-                formatting::truncate(&formatting::format_request(operation)),
+                formatting::truncate(&context.format_request(operation)),
                 format!("{}{}", formatting::outcome(operation), if is_culprit { ", anomalous" } else { "" }),
                 formatting::format_response(operation)
                     .map_or_else(|| "–".to_owned(), |response| formatting::truncate(&response)),

@@ -166,11 +166,11 @@ fn build_table(
     let last_completion_time =
         operations.iter().map(|operation| completion_time(operation).unwrap_or(operation.invocation.time)).max()?;
     let window_end = if program_cause::is_lost_until_end(evidence) { context.end } else { last_completion_time };
-    let mut events: Vec<Event> = operations.iter().flat_map(|operation| operation_events(operation)).collect();
+    let mut events: Vec<Event> = operations.iter().flat_map(|operation| operation_events(context, operation)).collect();
     events.extend(
         supporting_operations(context, evidence)
             .filter(|supporting| operations.iter().all(|listed| listed.index() != supporting.index()))
-            .flat_map(operation_events)
+            .flat_map(|operation| operation_events(context, operation))
             .filter(|event| event.time <= window_end),
     );
     events.extend(fault_events(context, window_end));
@@ -238,7 +238,7 @@ fn abbreviate(text: &str) -> String {
 }
 
 /// Returns the events for an operation's invocation and, if present, its completion.
-fn operation_events(operation: &Operation<'_>) -> Vec<Event> {
+fn operation_events(context: &ReportContext<'_>, operation: &Operation<'_>) -> Vec<Event> {
     let index = operation.index();
     let event = |at, text| Event {
         time: at,
@@ -248,7 +248,7 @@ fn operation_events(operation: &Operation<'_>) -> Vec<Event> {
         operation_index: Some(index),
     };
     let node = operation.invocation.node.as_deref().unwrap_or("the system");
-    let request_text = format!("#{index}: sends {} to {node}", abbreviate(&formatting::format_request(operation)));
+    let request_text = format!("#{index}: sends {} to {node}", abbreviate(&context.format_request(operation)));
     let response = match formatting::format_response(operation) {
         Some(response) => abbreviate(&response),
         None if formatting::is_ok(operation) => "ok".to_owned(),
@@ -344,6 +344,8 @@ fn message_events(
 ) -> Vec<Event> {
     let mut events: Vec<Event> = Vec::new();
     let mut previous_key: Option<(u16, Duration, String)> = None;
+    // The number of messages in the last row.
+    let mut message_count = 0;
     // A single character would match every message.
     let terms = SearchTerms::new(terms.iter().filter(|name| name.len() > 1));
     for message in message_trace::trace_messages(context, |sent, _| sent >= window_start && sent <= window_end) {
@@ -354,11 +356,18 @@ fn message_events(
         let Some(text) = message.text_mentioning(&terms) else { continue };
         let text = format!("{}{}", formatting::truncate_to(&text, MAX_TEXT_CHARS), delivery_suffix(&message));
         let dedup_key = (message.from, message.sent_at, text.clone());
+        message_count = if previous_key.as_ref() == Some(&dedup_key) { message_count + 1 } else { 1 };
         match events.last_mut() {
-            Some(Event { source: Source::Message { to: receivers, .. }, .. })
+            Some(Event { source: Source::Message { to: receivers, .. }, text: row_text, .. })
                 if previous_key.as_ref() == Some(&dedup_key) =>
             {
-                receivers.push(endpoints[1].to_owned());
+                if !receivers.iter().any(|receiver| receiver == endpoints[1]) {
+                    receivers.push(endpoints[1].to_owned());
+                }
+                // Several connections to one node can carry the same message at the same time.
+                if message_count > receivers.len() {
+                    *row_text = format!("{text} (sent {message_count} times)");
+                }
             }
             _ => events.push(Event {
                 time: message.sent_at,
@@ -418,7 +427,7 @@ mod tests {
         let (events, _) =
             build_table(&context, &evidence, &[operation], &BTreeSet::new()).expect("the table has an operation");
         let row_count = events.iter().filter(|event| event.operation_index == Some(operation.index())).count();
-        assert_eq!(row_count, operation_events(operation).len());
+        assert_eq!(row_count, operation_events(&context, operation).len());
     }
 
     #[test]

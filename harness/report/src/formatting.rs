@@ -120,8 +120,14 @@ pub fn outcome_class(operation: &Operation<'_>) -> &'static str {
 /// Formats an operation's request, such as `read "k2"`, `write "k2" "a"` or `cas "k2" from "a" to "b"`. An
 /// action shows its last step, such as `checkout: POST /orders {"amount":17}`.
 pub fn format_request(operation: &Operation<'_>) -> String {
+    format_request_with_login(operation, None)
+}
+
+/// Formats a request like [`format_request`]. `login` is the number of the client whose login an action uses.
+pub(crate) fn format_request_with_login(operation: &Operation<'_>, login: Option<u32>) -> String {
     if let Some(record) = ActionRecord::from_event(operation.completion.unwrap_or(operation.invocation)) {
-        return format!("{}: {}", operation.f(), record.request);
+        let login = login.map(|client| format!(" (login {client})")).unwrap_or_default();
+        return format!("{}{login}: {}", operation.f(), record.display_request());
     }
     let (function, key, value) = (operation.f(), &operation.invocation.key, &operation.invocation.value);
     match (function, key.is_nil(), value.is_nil(), value.as_list()) {
@@ -174,7 +180,7 @@ pub fn format_response(operation: &Operation<'_>) -> Option<String> {
 
 /// Formats the status and the body of an action's response, or else its error.
 fn format_action_response(completion: &Event, record: &ActionRecord) -> Option<String> {
-    let response = record.format_response().or_else(|| completion.error.as_deref().map(str::to_owned))?;
+    let response = record.display_response().or_else(|| completion.error.as_deref().map(str::to_owned))?;
     Some(if record.attempts > 1 { format!("{response} (attempt {})", record.attempts) } else { response })
 }
 

@@ -236,6 +236,16 @@ fn with_measured_startup(registry: Registry) -> Registry {
     measured_cluster.map(|cluster| registry.with_cluster(&cluster)).unwrap_or(registry)
 }
 
+/// Describes how the operations of a plan with setup actions are divided. The history has the operations of all phases,
+/// but shrinking counts the phases separately.
+fn describe_action_phases(plan: &Plan) -> Option<String> {
+    let size = netsplit_core::shrink::Size::from_plan(plan);
+    (plan.runs_actions() && size.setup > 0).then(|| {
+        let (setup, main_phase) = (format_count(size.setup, "setup operation"), size.operations);
+        format!("the plan has {setup}, {main_phase} in the main phase, and then each action once per replica")
+    })
+}
+
 /// Validates the value of `--date`.
 fn parse_date(text: &str) -> Result<String, String> {
     date::parse_date(text).map(|_| text.to_owned())
@@ -308,7 +318,7 @@ impl PlanSource {
         let load_summary =
             format!("{}, {} per second", format_count(clients, "client"), format_count(rate as usize, "operation"));
         let keys = server.key_distribution(case.workload, case.seed).map(|keys| keys.to_string());
-        std::iter::once(load_summary).chain(keys).collect()
+        std::iter::once(load_summary).chain(keys).chain(describe_action_phases(case)).collect()
     }
 
     /// Generates the test case for `seed`.

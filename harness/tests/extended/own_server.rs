@@ -17,6 +17,7 @@ mod protocols;
 mod recovery;
 mod responses;
 mod routes;
+mod rule_reports;
 mod services;
 mod shrinking;
 mod verdicts;

@@ -41,8 +41,8 @@ impl Completion<'_> {
 
     /// Formats the request and its result, such as `POST /orders -> 404 Not Found`.
     fn describe(&self) -> String {
-        let result = self.record.format_response().or_else(|| self.event.error.as_deref().map(str::to_owned));
-        sanitize(&format!("{} -> {}", self.record.request, result.unwrap_or_default()), MAX_DESCRIPTION_CHARS)
+        let result = self.record.display_response().or_else(|| self.event.error.as_deref().map(str::to_owned));
+        sanitize(&format!("{} -> {}", self.record.display_request(), result.unwrap_or_default()), MAX_DESCRIPTION_CHARS)
     }
 
     /// Suggests a change to the config.
@@ -161,7 +161,7 @@ pub(super) fn add_open_actions(result: &mut CheckerResult, crash: &NodeFailure, 
     let latest_operations = operations.iter().skip(operations.len().saturating_sub(MAX_OPEN_ACTIONS));
     let steps = latest_operations.filter_map(|operation| {
         let record = ActionRecord::from_event(operation.completion.unwrap_or(operation.invocation))?;
-        let request = sanitize(&record.request, MAX_DESCRIPTION_CHARS);
+        let request = sanitize(&record.display_request(), MAX_DESCRIPTION_CHARS);
         Some(format!("Action #{} was in progress. {}: {request}", operation.index(), operation.f()))
     });
     if let Some(first_evidence) = evidence.first_mut() {

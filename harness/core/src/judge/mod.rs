@@ -44,6 +44,7 @@ use crate::judge::effects::measure_effects;
 use crate::judge::experiment::Experiment;
 use crate::judge::signature::Signature;
 use crate::plan::case::Case;
+use crate::plan::logins::Logins;
 use crate::recording::error_kinds::ErrorKinds;
 use crate::recording::{EarlyEnd, EarlyTermination, NodeFailure, Recording, StuckNode, digest};
 
@@ -211,7 +212,7 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
         verdicts.push(CheckerResult { checker: "no-panic".into(), verdict: early_end_verdict(panicked) });
     }
     if setup_error.is_none() {
-        verdicts.extend(checks::check_records(recording, !case.schedule.is_empty()));
+        verdicts.extend(checks::check_records(recording, &Logins::from_plan(case), !case.schedule.is_empty()));
     }
     // Invariants between nodes are only required to hold under faults that the system claims to tolerate.
     if !case.has_unclaimed_faults() {

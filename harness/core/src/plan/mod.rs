@@ -9,6 +9,7 @@ pub mod default_mix;
 pub(crate) mod faults;
 pub mod latency;
 pub(crate) mod limits;
+pub mod logins;
 mod outages;
 pub(crate) mod program_faults;
 pub(crate) mod recovery;

@@ -4,14 +4,12 @@
 //! without hiding a write.
 
 use netsplit_checker::Value;
+use netsplit_core::cluster::application::action_record::MAX_EXCERPT_CHARS;
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
 use super::protocol::framing::{MAX_DEPTH, MAX_ELEMENTS, WireError};
 use crate::recording::error_kinds::{ErrorKind, record_error_kind};
-
-/// The maximum number of characters of a response that are kept in an error message or a history.
-const MAX_EXCERPT_CHARS: usize = 200;
 
 /// The spellings of null and false in common languages, and other words for an absent value.
 const NULL_WORDS: &[&str] =
@@ -42,6 +40,13 @@ fn indeterminate_response_error(kind: ErrorKind, reason: &dyn std::fmt::Display)
 /// Truncates a response to at most `MAX_EXCERPT_CHARS` characters, for use in an error message.
 pub(crate) fn excerpt(text: &str) -> String {
     text.trim_end().chars().take(MAX_EXCERPT_CHARS).collect()
+}
+
+/// Truncates a text like [`excerpt`], and appends an ellipsis if characters were removed. The history uses [`excerpt`]
+/// instead, because the digests of existing capsules depend on it.
+pub(crate) fn excerpt_with_ellipsis(text: &str) -> String {
+    let start = excerpt(text);
+    if start.len() < text.trim_end().len() { format!("{start}…") } else { start }
 }
 
 /// Formats a value as text, without quotes around a string.

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use netsplit_checker::{Operation, Outcome};
 
-use super::FailedCheck;
 use super::statements::{self, Statement};
+use super::{FailedCheck, disagreement};
 use crate::context::{FaultWindow, ReportContext};
 use crate::formatting::{self, format_timestamp};
 use crate::judge::checks::describe::code;
@@ -29,15 +29,23 @@ const MAX_RECENT_WRITES: usize = 6;
 const MAX_CANDIDATES: usize = 100;
 
 /// A timestamp and a sentence.
-type Fact = (Duration, String);
+pub(super) type Fact = (Duration, String);
 
 /// Returns the `Cause` line, or `None` if there are no facts.
 pub(super) fn cause_line(context: &ReportContext<'_>, check: FailedCheck<'_>) -> Option<String> {
     let operations: Vec<&Operation<'_>> =
         check.evidence.operations.iter().filter_map(|index| context.operation(*index)).collect();
     let statements = statements::find(context, check);
-    let mut facts = operation_facts(context, &operations, check);
-    facts.extend(fault_facts(context, check, &operations));
+    let mut facts = disagreement::request_facts(context, check, &statements);
+    if let Some((write, value)) = disagreement::find_last_write(context, &operations, check) {
+        let (time, sentence) = describe_operation(write);
+        facts.push((time, format!("{sentence} It sent {}, which only one of the queries returned.", code(value))));
+        facts.extend(concurrency_fact(context, &operations, check, Some(write.index())));
+        facts.extend(fault_facts(context, check, &[write]));
+    } else {
+        facts.extend(operation_facts(context, &operations, check));
+        facts.extend(fault_facts(context, check, &operations));
+    }
     let repetition = matches!(check.mismatch(), Mismatch::Duplicates(_)).then(|| repeated_request(&statements, check));
     facts.extend(
         repetition
@@ -55,36 +63,52 @@ fn operation_facts(context: &ReportContext<'_>, operations: &[&Operation<'_>], c
     if operations.len() <= MAX_OPERATIONS {
         facts.extend(operations.iter().map(|operation| describe_operation(operation)));
     }
+    facts
+        .extend(concurrency_fact(context, operations, check, None).or_else(|| writes_before_violation(context, check)));
+    facts
+}
+
+/// Names two acknowledged operations that overlapped and that are not both reads. If `required_index` is given, one of
+/// them is the operation with that index.
+fn concurrency_fact(
+    context: &ReportContext<'_>,
+    operations: &[&Operation<'_>],
+    check: FailedCheck<'_>,
+    required_index: Option<u64>,
+) -> Option<Fact> {
     // Operations that ended while the rule still held did not break it by overlapping.
     let last_held_at = check.violation.last_held_at.unwrap_or_default();
     let acknowledged = || {
-        operations.iter().filter(|operation| formatting::is_ok(operation) && context.end_time(operation) > last_held_at)
+        let operations = operations.iter().copied();
+        operations.filter(|operation| formatting::is_ok(operation) && context.end_time(operation) > last_held_at)
     };
-    let overlaps = |(earlier, later): &(&&Operation<'_>, &&Operation<'_>)| {
+    let overlaps = |earlier: &Operation<'_>, later: &Operation<'_>| {
         earlier.index() < later.index() && earlier.completion.is_some_and(|end| end.index > later.index())
     };
-    let write_count = |(earlier, later): &(&&Operation<'_>, &&Operation<'_>)| {
+    let write_count = |(earlier, later): &(&Operation<'_>, &Operation<'_>)| {
         usize::from(may_write(context, earlier)) + usize::from(may_write(context, later))
     };
     let pairs = acknowledged().flat_map(|later| acknowledged().map(move |earlier| (earlier, later)));
     // Two reads cannot conflict. `max_by_key` returns the last of the best pairs.
-    let overlap = pairs.filter(overlaps).filter(|pair| write_count(pair) > 0).max_by_key(write_count);
-    facts.extend(overlap.map(|(earlier, later)| {
-        let sentence = format!(
-            "#{} ({}) and #{} ({}) both mention {}. They ran concurrently at {}, and both succeeded.",
-            earlier.index(),
-            code(earlier.f()),
-            later.index(),
-            code(later.f()),
-            code(&check.evidence.key),
-            format_timestamp(later.invocation.time)
-        );
-        (later.invocation.time, sentence)
-    }));
-    if overlap.is_none() {
-        facts.extend(writes_before_violation(context, check));
-    }
-    facts
+    let (earlier, later) = pairs
+        .filter(|(earlier, later)| required_index.is_none_or(|index| [earlier.index(), later.index()].contains(&index)))
+        .filter(|pair| overlaps(pair.0, pair.1) && write_count(pair) > 0)
+        .max_by_key(write_count)?;
+    let other_count = acknowledged()
+        .filter(|other| other.index() != earlier.index() && overlaps(other, later) && may_write(context, other))
+        .count();
+    let others = (other_count > 0).then(|| format!(" So did {}.", formatting::format_count(other_count, "more write")));
+    let sentence = format!(
+        "#{} ({}) and #{} ({}) both involve {}. They ran concurrently at {} and succeeded.{}",
+        earlier.index(),
+        code(earlier.f()),
+        later.index(),
+        code(later.f()),
+        code(&check.evidence.key),
+        format_timestamp(later.invocation.time),
+        others.unwrap_or_default()
+    );
+    Some((later.invocation.time, sentence))
 }
 
 /// Names the writes that ran between the last successful evaluation of an `always` rule and its violation.
@@ -103,7 +127,7 @@ fn writes_before_violation(context: &ReportContext<'_>, check: FailedCheck<'_>) 
 }
 
 /// Returns `false` if the operation is known to be read-only.
-fn may_write(context: &ReportContext<'_>, operation: &Operation<'_>) -> bool {
+pub(super) fn may_write(context: &ReportContext<'_>, operation: &Operation<'_>) -> bool {
     let action = context.case.plan.cluster.as_ref().and_then(|cluster| cluster.application.actions.get(operation.f()));
     match action {
         Some(action) => action.all_steps().iter().any(|step| step.get.is_none() && step.head.is_none()),
@@ -140,7 +164,7 @@ fn fault_facts(context: &ReportContext<'_>, check: FailedCheck<'_>, operations: 
     facts
 }
 
-fn has_arrived(outcome: DeliveryOutcome) -> bool {
+pub(super) fn has_arrived(outcome: DeliveryOutcome) -> bool {
     matches!(outcome, DeliveryOutcome::Arrived(_) | DeliveryOutcome::Delayed(_))
 }
 

@@ -3,9 +3,11 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | `cause` | Builds the `Cause` line from recorded facts. |
+//! | `disagreement` | Traces the values on which two queries disagree. |
 //! | `statements` | Finds the requests between services that mention the offending row. |
 
 mod cause;
+mod disagreement;
 mod statements;
 
 use netsplit_checker::Evidence;

@@ -49,6 +49,15 @@ struct Exchange<'m, 'a> {
 
 /// Returns the requests up to the violation that mention the offending row, in the order in which they were sent.
 pub(super) fn find<'a>(context: &ReportContext<'a>, check: FailedCheck<'_>) -> Vec<Statement<'a>> {
+    find_with_values(context, check, &[])
+}
+
+/// Returns the requests of [`find`] that also mention one of `values`, or all of those requests if `values` is empty.
+pub(super) fn find_with_values<'a>(
+    context: &ReportContext<'a>,
+    check: FailedCheck<'_>,
+    values: &[String],
+) -> Vec<Statement<'a>> {
     // A single character would match every message.
     if check.evidence.key.len() < 2 {
         return Vec::new();
@@ -56,7 +65,10 @@ pub(super) fn find<'a>(context: &ReportContext<'a>, check: FailedCheck<'_>) -> V
     let terms = SearchTerms::new([&check.evidence.key]);
     let messages = message_trace::trace_messages(context, |sent_at, _| sent_at <= check.violation.at);
     let mut exchanges = group_exchanges(context, &messages);
-    exchanges.retain(|exchange| exchange.request.iter().any(|packet| packet.has_word(&terms)));
+    let value_terms = (!values.is_empty()).then(|| SearchTerms::new(values));
+    for terms in std::iter::once(terms).chain(value_terms) {
+        exchanges.retain(|exchange| exchange.request.iter().any(|packet| packet.has_word(&terms)));
+    }
     let statements = exchanges.iter().filter_map(|Exchange { request, response }| {
         let (first_packet, last_packet) = (request.first()?, request.last()?);
         Some(Statement {

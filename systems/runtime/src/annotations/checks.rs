@@ -160,6 +160,8 @@ pub enum Mismatch {
         other_query: String,
         /// The node that answered the other query, if any.
         other_node: Option<String>,
+        /// The values that only the first row of `actual` has, and the same for `expected`.
+        distinct_values: [Vec<String>; 2],
         /// Whether both results also have rows in common.
         has_common_rows: bool,
     },

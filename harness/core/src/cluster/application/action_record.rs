@@ -16,6 +16,9 @@ pub const SETUP: &str = "setup";
 /// The name of the operations that `[client_setup]` defines.
 pub const CLIENT_SETUP: &str = "client_setup";
 
+/// The maximum number of characters of a request or a response that are kept in an error message or a history.
+pub const MAX_EXCERPT_CHARS: usize = 200;
+
 /// The random choices of one action. They are the only argument of the action's operation in a plan.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -114,6 +117,22 @@ impl ActionRecord {
             (None, response) => response.clone(),
         }
     }
+
+    /// Returns the summary of the request for a report, with an ellipsis if it was truncated.
+    pub fn display_request(&self) -> String {
+        format!("{}{}", self.request, truncation_mark(&self.request))
+    }
+
+    /// Formats the response like [`ActionRecord::format_response`], with an ellipsis if it was truncated.
+    pub fn display_response(&self) -> Option<String> {
+        Some(self.format_response()? + truncation_mark(self.response.as_deref().unwrap_or_default()))
+    }
+}
+
+/// Returns an ellipsis if an excerpt has the maximum length. The history stores excerpts without an ellipsis.
+fn truncation_mark(excerpt: &str) -> &'static str {
+    // An excerpt also ends after 100 words, which have at least 199 characters.
+    if excerpt.chars().count() + 1 >= MAX_EXCERPT_CHARS { "…" } else { "" }
 }
 
 /// Returns whether an event shows that the system handled a request: an `ok` completion, or a refused action.

@@ -111,7 +111,7 @@ fn result(kind: CheckKind, observation: &Observation) -> String {
             let items = list(values, |(value, count)| format!("{} ({count} times)", code(value)));
             format!("{source} returned {} more than once: {items}", format_count(values.total, "value"))
         }
-        Mismatch::Disagreement { actual, expected, other_query, other_node, has_common_rows } => {
+        Mismatch::Disagreement { actual, expected, other_query, other_node, has_common_rows, .. } => {
             let (other_source, actual, expected) =
                 (self::source(other_query, other_node.as_deref()), list_rows(actual), list_rows(expected));
             if *has_common_rows {

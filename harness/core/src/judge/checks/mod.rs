@@ -17,7 +17,9 @@ mod tests;
 use netsplit_checker::{Evidence, Verdict};
 use sha2::{Digest, Sha256};
 
+pub use self::related::request_mentions;
 use super::CheckerResult;
+use crate::plan::logins::Logins;
 use crate::recording::Recording;
 use crate::recording::checks::{CheckKind, CheckRecord, CheckViolation, Inconclusive};
 
@@ -80,7 +82,7 @@ pub(super) fn find_misconfiguration(recording: &Recording) -> Option<String> {
 }
 
 /// Returns one result for each kind of check that can decide the verdict of a single run.
-pub(super) fn check_records(recording: &Recording, has_faults: bool) -> Vec<CheckerResult> {
+pub(super) fn check_records(recording: &Recording, logins: &Logins, has_faults: bool) -> Vec<CheckerResult> {
     let violations = violations(recording);
     let result_for = |checker: &str| {
         let is_reported = |record: &CheckRecord| checker_name(record.kind) == checker;
@@ -88,7 +90,7 @@ pub(super) fn check_records(recording: &Recording, has_faults: bool) -> Vec<Chec
         for (record, violation) in violations.iter().filter(|(record, _)| is_reported(record)) {
             // Assertions with similar names can share a signature, and a report finds only the first of them.
             if evidence.iter().all(|earlier| earlier.anomaly != anomaly_name(&record.name)) {
-                evidence.push(to_evidence(recording, record, violation, has_faults));
+                evidence.push(to_evidence(recording, logins, record, violation, has_faults));
             }
         }
         let mut records = recording.checks().records.iter().filter(|record| is_reported(record)).peekable();
@@ -106,8 +108,14 @@ pub(super) fn check_records(recording: &Recording, has_faults: bool) -> Vec<Chec
     kinds.into_iter().map(checker_name).filter_map(result_for).collect()
 }
 
-fn to_evidence(recording: &Recording, record: &CheckRecord, violation: &CheckViolation, has_faults: bool) -> Evidence {
-    let related::Related { identifier, operations, culprit } = related::find(&recording.history, violation);
+fn to_evidence(
+    recording: &Recording,
+    logins: &Logins,
+    record: &CheckRecord,
+    violation: &CheckViolation,
+    has_faults: bool,
+) -> Evidence {
+    let related::Related { identifier, operations, culprit } = related::find(&recording.history, logins, violation);
     let observed = describe::violation(recording.checks(), record, violation, has_faults);
     Evidence {
         anomaly: anomaly_name(&record.name),

@@ -1,11 +1,14 @@
 //! Finds the operations that touched the offending rows of a failed check.
 //!
 //! netsplit does not know the application's schema. An operation counts as related if its request mentions a value
-//! from the first offending row.
+//! from the first offending row, or if it uses a login that mentions such a value.
+
+use std::collections::BTreeSet;
 
 use netsplit_checker::{History, Operation, Outcome};
 
-use crate::cluster::application::action_record::ActionRecord;
+use crate::cluster::application::action_record::{ActionRecord, CLIENT_SETUP};
+use crate::plan::logins::Logins;
 use crate::recording::checks::{CheckViolation, Mismatch};
 
 /// The maximum number of operations in the evidence.
@@ -26,7 +29,7 @@ pub(super) struct Related {
 }
 
 /// Returns the operations that started before the violation and that mention the offending row.
-pub(super) fn find(history: &History, violation: &CheckViolation) -> Related {
+pub(super) fn find(history: &History, logins: &Logins, violation: &CheckViolation) -> Related {
     let observation = &violation.observation;
     if let Mismatch::Ids { missing, refused, .. } = &observation.mismatch
         && let Some((id, index)) = missing.items.first().or(refused.items.first())
@@ -34,13 +37,20 @@ pub(super) fn find(history: &History, violation: &CheckViolation) -> Related {
         return Related { identifier: Some(id.clone()), operations: vec![*index], culprit: Some(*index) };
     }
     let operations = history.operations().unwrap_or_default();
-    let requests: Vec<(&Operation<'_>, String)> = operations
+    let requests: Vec<(&Operation<'_>, String, Option<u32>)> = operations
         .iter()
         .filter(|operation| operation.invocation.time <= violation.at)
-        .map(|operation| (operation, searchable_text(operation)))
+        .map(|operation| (operation, searchable_text(operation), logins.find(operation)))
         .collect();
     let mentioning = |value: &str| -> Vec<&Operation<'_>> {
-        requests.iter().filter(|(_, text)| contains_word(text, value)).map(|(operation, _)| *operation).collect()
+        let setups =
+            requests.iter().filter(|(operation, text, _)| operation.f() == CLIENT_SETUP && contains_word(text, value));
+        // A value that several logins have, such as a password, does not identify a user.
+        let matching_logins: BTreeSet<u32> = setups.filter_map(|(_, _, login)| *login).collect();
+        let user = matching_logins.first().copied().filter(|_| matching_logins.len() == 1);
+        let related =
+            requests.iter().filter(|(_, text, login)| contains_word(text, value) || user.is_some() && *login == user);
+        related.map(|(operation, ..)| *operation).collect()
     };
     let candidates = || observation.key.iter().chain(&observation.identifiers).filter(|value| is_distinctive(value));
     // A value that many requests share, such as a status, says less about the row than a value that few requests have.
@@ -56,6 +66,11 @@ pub(super) fn find(history: &History, violation: &CheckViolation) -> Related {
     let mut operations: Vec<u64> = related.iter().rev().take(MAX_OPERATIONS).map(|related| related.index()).collect();
     operations.sort_unstable();
     Related { identifier: Some(identifier.clone()), operations, culprit: None }
+}
+
+/// Returns whether `value` is a word in the request of an operation, or in a value that the operation captured.
+pub fn request_mentions(operation: &Operation<'_>, value: &str) -> bool {
+    !value.is_empty() && contains_word(&searchable_text(operation), value)
 }
 
 /// Returns the parts of an operation that can name a row.

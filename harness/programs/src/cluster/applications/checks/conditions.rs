@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use netsplit_core::recording::checks::{CheckKind, Mismatch, Sample};
 use serde_json::{Number, Value as Json};
 
-use crate::cluster::values::{excerpt, to_plain_text};
+use crate::cluster::values::{excerpt, excerpt_with_ellipsis, to_plain_text};
 
 /// The maximum number of values by which a row is identified.
 const MAX_IDENTIFIERS: usize = 30;
@@ -101,7 +101,12 @@ pub(super) fn same_rows(
 ) -> Option<Offense> {
     let (actual, expected) = (subtract(rows, other_rows), subtract(other_rows, rows));
     let first_row = actual.first().or(expected.first())?;
+    let [own_cells, other_cells] =
+        [&actual, &expected].map(|rows| rows.first().map(|row| identifiers(&parse_row(row))).unwrap_or_default());
+    let distinct_values = [(&own_cells, &other_cells), (&other_cells, &own_cells)]
+        .map(|(cells, others)| cells.iter().filter(|cell| !others.contains(cell)).cloned().collect());
     let mismatch = Mismatch::Disagreement {
+        distinct_values,
         has_common_rows: actual.len() < values(rows).count(),
         actual: sample(actual.iter().copied()),
         expected: sample(expected.iter().copied()),
@@ -109,6 +114,11 @@ pub(super) fn same_rows(
         other_node: other_node.map(str::to_owned),
     };
     Some((mismatch, identifiers(first_row)))
+}
+
+/// Parses a row that is a string with a JSON object, as caches often store it. Returns other rows unchanged.
+fn parse_row(row: &Json) -> Json {
+    row.as_str().and_then(|text| serde_json::from_str(text).ok()).filter(Json::is_object).unwrap_or_else(|| row.clone())
 }
 
 /// Returns the values of `rows` that remain after each value of `other_rows` has removed one equal value.
@@ -144,9 +154,7 @@ pub(super) fn values(rows: &[Json]) -> impl Iterator<Item = &Json> {
 }
 
 fn display(value: &Json) -> String {
-    let text = to_plain_text(value);
-    let start = excerpt(&text);
-    if start.len() < text.trim_end().len() { format!("{start}…") } else { start }
+    excerpt_with_ellipsis(&to_plain_text(value))
 }
 
 fn sample<'r>(rows: impl IntoIterator<Item = &'r Json>) -> Sample<String> {

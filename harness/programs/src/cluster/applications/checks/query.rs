@@ -19,7 +19,7 @@ use crate::cluster::applications::requests::template::TemplateParser;
 use crate::cluster::applications::requests::{
     KeyError, RequestTemplate, Response, SendError, ServiceClient, ServiceDirectory, Values, reject_unused_keys,
 };
-use crate::cluster::values::{excerpt, to_plain_text};
+use crate::cluster::values::{excerpt_with_ellipsis, to_plain_text};
 
 /// The name of the placeholder for the current key of `for_each`.
 const KEY_PLACEHOLDER: &str = "key";
@@ -211,8 +211,8 @@ impl Reply {
     /// Returns the beginning of the response.
     pub(super) fn excerpt(&self) -> String {
         match &self.content {
-            Content::Text(text) => excerpt(text),
-            Content::Structured(json) => excerpt(&to_plain_text(json)),
+            Content::Text(text) => excerpt_with_ellipsis(text),
+            Content::Structured(json) => excerpt_with_ellipsis(&to_plain_text(json)),
         }
     }
 
