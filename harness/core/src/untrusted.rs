@@ -78,6 +78,11 @@ pub fn sanitize(text: &str, max_chars: usize) -> String {
     escape::text(&text.chars().take(max_chars).collect::<String>(), &[])
 }
 
+/// Escapes and truncates `text` like [`sanitize`], and appends an ellipsis if characters were removed.
+pub(crate) fn sanitize_excerpt(text: &str, max_chars: usize) -> String {
+    sanitize(text, max_chars) + if text.chars().nth(max_chars).is_some() { "…" } else { "" }
+}
+
 /// Formats an error in the TOML document `text` as one line. The parser's own message spans several lines.
 pub fn format_toml_error(text: &str, error: &toml::de::Error) -> String {
     let preceding_text = text.get(..error.span().unwrap_or_default().start).unwrap_or_default();

@@ -117,7 +117,7 @@ fn print_services(project: &ComposeServices, original: &ComposeServices) {
         };
         print_info(&format!("note    the image of `{name}` is not supported, so {} {change}", override_header(name)));
     }
-    for warning in &project.warnings {
+    for warning in project.warnings.iter().chain(&project.build_note) {
         print_info(&format!("note    {warning}"));
     }
     for step in steps {

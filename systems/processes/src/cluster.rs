@@ -77,6 +77,7 @@ impl Cluster {
     }
 
     engine_only! {
+        enable_dns_server(&mut Cluster) = ();
         add_host_alias(&mut Cluster, node: NodeId, alias: &str) = ();
         create_entry(&mut Cluster, node: NodeId, program: &Program, path: &Path, entry: &InitialEntry)
             -> io::Result<()> = Ok(());

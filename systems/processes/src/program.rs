@@ -166,6 +166,13 @@ pub enum InitialEntry {
     /// A symbolic link to this absolute path, which replaces any existing entry. A directory that the node cannot do
     /// without, such as `/usr/bin`, instead gets a link to each entry of the target directory.
     Link(PathBuf),
+    /// A link to a directory that all nodes with this volume share. Storage faults do not affect the directory.
+    SharedVolume {
+        /// The name of the volume, which must be a valid file name.
+        name: String,
+        /// The absolute path of a directory whose contents are copied into the volume if the volume is empty.
+        initial_contents: Option<PathBuf>,
+    },
     /// An existing file that is made executable. Nothing happens if the file does not exist.
     Executable,
 }

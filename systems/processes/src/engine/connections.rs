@@ -15,6 +15,7 @@ use nix::sys::socket::UnixAddr;
 
 use crate::engine::Engine;
 use crate::engine::calls::Call;
+use crate::engine::sockets::dns::DnsServer;
 use crate::engine::sockets::loopback::Loopback;
 use crate::engine::sockets::ports::{Socket, SocketState};
 use crate::error::Error;
@@ -48,6 +49,8 @@ pub(crate) struct Sockets {
     pub(crate) backlogged_ends: BTreeSet<End>,
     /// Traffic in flight between sockets on the same node.
     pub(crate) loopback: Loopback,
+    /// The DNS server, if it is enabled.
+    pub(crate) dns_server: Option<DnsServer>,
     /// The inode of each message-oriented socket, by the engine's end.
     pub(crate) message_socket_inodes: BTreeMap<End, u64>,
     /// The current call of a thread that is stopped at system call entry to check for input.
@@ -121,6 +124,7 @@ impl Sockets {
             reset_on_accept: BTreeSet::new(),
             backlogged_ends: BTreeSet::new(),
             loopback: Loopback::default(),
+            dns_server: None,
             message_socket_inodes: BTreeMap::new(),
             current_call: None,
             powered_off_nodes: BTreeSet::new(),

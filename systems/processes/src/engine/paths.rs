@@ -84,9 +84,11 @@ impl Engine {
         }
         if let [Some(source), Some(target)] = &files {
             // A hard link or a rename would make a shared file subject to this node's power losses.
-            let is_shared =
-                |file: &ResolvedPath| self.nodes[call.node.0].files.mount_kind(&file.logical_path) == MountKind::Shared;
-            if is_shared(source) != is_shared(target) {
+            let shared_kind = |file: &ResolvedPath| {
+                let kind = self.nodes[call.node.0].files.mount_kind(&file.logical_path);
+                matches!(kind, MountKind::Shared | MountKind::Volume).then_some(kind)
+            };
+            if shared_kind(source) != shared_kind(target) {
                 return Err(Errno::EXDEV.into());
             }
         }

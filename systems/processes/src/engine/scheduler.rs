@@ -106,6 +106,7 @@ impl Engine {
     /// Wakes the threads whose descriptors are ready, on every node that had activity. Returns whether any thread was
     /// woken.
     fn wake_ready_threads(&mut self) -> bool {
+        self.share_readiness_checks();
         let mut ready_threads = Vec::new();
         let (mut fd_counts_by_thread, mut watched_fds) = (Vec::new(), Vec::new());
         for id in self.wait_queues.polling_threads() {

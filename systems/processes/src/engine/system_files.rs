@@ -11,6 +11,7 @@ use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::node::Node;
+use crate::engine::sockets::dns::RESOLVER_FILES;
 use crate::engine::stable_hash::hash_name;
 use crate::engine::time::to_clock_ticks;
 use crate::program::{NODE_DIR_PATH, NodeId};
@@ -61,17 +62,23 @@ SwapCached: 0 kB\nActive: 0 kB\nInactive: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\
 SReclaimable: 0 kB\nSUnreclaim: 0 kB\nCommitLimit: 4194304 kB\nCommitted_AS: 0 kB\n";
 
 impl Engine {
-    /// Adds a host name for a node to `/etc/hosts` on all nodes.
+    /// Adds a host name for a node, which all nodes can resolve.
     pub fn add_host_alias(&mut self, node: NodeId, alias: &str) {
         self.nodes[node.0].aliases.push(alias.to_owned());
     }
 
     /// Returns the simulated contents of a system file, or `None` if the engine does not replace this path.
     pub(crate) fn simulated_file_contents(&mut self, call: &Call, path: &str) -> Option<String> {
-        if let Some((_, content)) = STATIC_FILES.iter().find(|(name, _)| *name == path) {
+        let has_dns_server = self.sockets.dns_server.is_some();
+        let resolver_files = RESOLVER_FILES.iter().filter(|_| has_dns_server);
+        if let Some((_, content)) = resolver_files.chain(&STATIC_FILES).find(|(name, _)| *name == path) {
             return Some((*content).to_owned());
         }
         Some(match path {
+            "/etc/hosts" if has_dns_server => {
+                let machine = &self.node(call).machine;
+                format!("127.0.0.1 localhost\n{} {}\n", machine.address, machine.name)
+            }
             "/etc/hosts" if self.node(call).has_failed_lookup.is_some() => {
                 let node = self.node(call);
                 node.has_failed_lookup = Some(true);

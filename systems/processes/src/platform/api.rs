@@ -113,7 +113,9 @@ impl Engine {
         fn add_node(&mut Engine, machine: Machine) -> Result<NodeId, Error>;
         /// Starts a program in a node's directory. The next [`Engine::run`] returns its first events.
         fn start(&mut Engine, node: NodeId, program: &Program) -> Result<(), Error>;
-        /// Adds a host name for a node to `/etc/hosts` on all nodes. Several nodes can have the same alias.
+        /// Makes all nodes resolve each other's names through a DNS server at `127.0.0.11` instead of `/etc/hosts`.
+        fn enable_dns_server(&mut Engine);
+        /// Adds a host name for a node, which all nodes can resolve. Several nodes can have the same alias.
         fn add_host_alias(&mut Engine, node: NodeId, alias: &str);
         /// Creates an entry at the absolute `path`, with its missing parent directories, in the file system that
         /// `program` will see on a node. The host's files do not change. No program may be running on the node.

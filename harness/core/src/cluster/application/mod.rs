@@ -42,6 +42,9 @@ pub struct Application {
     /// recorded without it keep their timing.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub accelerate_clock_polling: bool,
+    /// Whether a DNS server resolves the host names. Otherwise, they are in `/etc/hosts`. netsplit fills this in.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub dns_server: bool,
     /// The service that receives the requests of workloads such as `[set]`. Defaults to the service that publishes
     /// `port`.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -28,6 +28,9 @@ pub struct Service {
     pub mounts: BTreeMap<String, String>,
     /// The absolute paths of the directories to create if they do not exist, such as the targets of named volumes.
     pub directories: Vec<String>,
+    /// The directories that the service shares with other nodes, keyed by the absolute path at which it sees them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub shared_volumes: BTreeMap<String, SharedVolume>,
     /// The host names that resolve to the service, in addition to its own name.
     pub aliases: Vec<String>,
     /// The fixed IP addresses at which the service can also be reached.
@@ -63,6 +66,7 @@ impl Default for Service {
             working_dir: None,
             mounts: BTreeMap::new(),
             directories: Vec::new(),
+            shared_volumes: BTreeMap::new(),
             aliases: Vec::new(),
             addresses: Vec::new(),
             ports: Vec::new(),
@@ -99,6 +103,16 @@ impl Service {
         let health_check = self.health_check.as_ref().map(|check| &check.command);
         [&self.command, &self.prepare].into_iter().chain(health_check).filter(|command| !command.is_empty())
     }
+}
+
+/// A directory that several nodes share. It exists only during a run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SharedVolume {
+    /// The number that identifies the volume among all services.
+    pub number: u32,
+    /// The project directory that is copied into the volume if the volume is empty when the service first starts.
+    pub initial_contents: Option<String>,
 }
 
 /// A TCP port of a service.

@@ -79,6 +79,7 @@ impl Application {
     #[must_use]
     pub fn without_fault_settings(&self) -> Application {
         Application {
+            dns_server: false,
             never_crash: Vec::new(),
             never_fault: Vec::new(),
             fault_targets: Vec::new(),

@@ -21,6 +21,7 @@ use super::engine::ProgramsState;
 use super::files::RunDir;
 use super::portability;
 use crate::cluster::ProgramCluster;
+use crate::cluster::application::service::Service;
 use crate::simulate::cache::{CacheEntry, CacheKey, MAX_CACHE_BYTES};
 
 /// The simulated time that a setup command may take. It starts this long before the run, so that no timestamp in the
@@ -74,7 +75,8 @@ impl ProgramsState {
         let host_names = services.iter().flat_map(|(name, service)| service.aliases.iter().chain([name]));
         let host_names: BTreeSet<&str> = host_names.chain(cluster.also.keys()).map(String::as_str).collect();
         for node in &mut self.nodes {
-            let service = cluster.service_definition(&node.name).filter(|service| service.image.is_some());
+            let is_cacheable = |service: &&Service| service.image.is_some() && service.shared_volumes.is_empty();
+            let service = cluster.service_definition(&node.name).filter(is_cacheable);
             let (Some(service), Some(program)) = (service, &node.prepare_program) else { continue };
             let recipe = Recipe {
                 host_name: &node.name,

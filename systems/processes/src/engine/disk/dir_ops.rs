@@ -27,6 +27,8 @@ pub(crate) struct EntryLocation {
     entry_name: EntryName,
     /// The index of the volume, or `None` for a non-persistent or host file system.
     volume: Option<usize>,
+    /// Whether the directory is in a volume that several nodes share.
+    is_shared: bool,
 }
 
 /// A directory operation that a call is about to perform.
@@ -119,9 +121,11 @@ impl Engine {
         let dir = open_result.ok()?;
         let inode = dir.metadata().ok()?.ino();
         let proc_path = PathBuf::from(format!("/proc/self/fd/{}", dir.as_raw_fd()));
-        let volume = fs::read_link(&proc_path).ok().and_then(|real_path| self.node(call).volume_index(&real_path));
+        let (node, real_path) = (self.node(call), fs::read_link(&proc_path).ok());
+        let volume = real_path.as_deref().and_then(|real_path| node.volume_index(real_path));
+        let is_shared = real_path.is_some_and(|real_path| node.is_in_shared_volume(&real_path));
         let name = EntryName { dir_inode: inode, name: name.to_owned() };
-        Some(EntryLocation { path: proc_path.join(&name.name), _dir: dir, entry_name: name, volume })
+        Some(EntryLocation { path: proc_path.join(&name.name), _dir: dir, entry_name: name, volume, is_shared })
     }
 
     /// Prepares for an `open` that creates the file at this real path, if any. Returns whether the file can be created.
@@ -151,6 +155,9 @@ impl Engine {
                 let is_new = !matches!(call.number, S::link | S::linkat);
                 if is_new {
                     node.disk.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);
+                    if location.is_shared {
+                        node.disk.inodes.record_created_in_volume(metadata.dev(), metadata.ino(), wall_time);
+                    }
                     node.disk.files.insert(metadata.ino(), DurableContent::with_durable_length(0));
                 } else {
                     node.disk.inodes.record_status_change(metadata.ino(), wall_time);

@@ -1,7 +1,12 @@
 //! Deterministic inode numbers and timestamps for the files that programs see.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::time::Duration;
+
+/// The first virtual inode number of the files in shared volumes. It is far above the numbers of a node's own files.
+const FIRST_SHARED_NUMBER: u64 = 1_000_000_000;
 
 /// The virtual metadata of a node's files, keyed by real inode.
 #[derive(Debug, Default)]
@@ -15,6 +20,19 @@ pub(crate) struct Inodes {
     original_numbers: BTreeMap<(u64, u64), u64>,
     /// The wall-clock time at the start of the run.
     pub(crate) start_date: Duration,
+    /// The metadata of the files in shared volumes, if the node has such a volume. It overrides the other fields.
+    pub(crate) shared: Option<Rc<RefCell<SharedInodes>>>,
+}
+
+/// The virtual metadata that is the same on all nodes with a shared volume.
+#[derive(Debug, Default)]
+pub(crate) struct SharedInodes {
+    /// The virtual inode number and the timestamps of each file, keyed by real inode.
+    files: BTreeMap<u64, (u64, Times)>,
+    /// The number of files that have been created.
+    created_count: u64,
+    /// The real device of the files.
+    device: u64,
 }
 
 /// A file's timestamps, according to its node's wall clock.
@@ -34,6 +52,9 @@ impl Inodes {
     /// Returns the virtual inode number of a file. Numbers are assigned in the order in which programs first see the
     /// files.
     pub(crate) fn virtual_inode(&mut self, device: u64, inode: u64) -> u64 {
+        if let Some((number, _)) = self.find_shared(device, inode) {
+            return number;
+        }
         *self.virtual_numbers.entry((device, inode)).or_insert_with(|| {
             self.assigned_count += 1;
             // Start high enough to look like a disk that is in use.
@@ -43,14 +64,37 @@ impl Inodes {
 
     /// Records a new file. Its real inode may be reused from a deleted file, so any old state is cleared.
     pub(crate) fn record_created(&mut self, device: u64, inode: u64, now: Duration) {
+        self.forget_shared(inode);
         self.virtual_numbers.remove(&(device, inode));
         self.original_numbers.remove(&(device, inode));
         self.times.insert(inode, Times { created: now, modified: now, accessed: now, status_changed: now });
     }
 
+    /// Records a new file in a shared volume.
+    pub(crate) fn record_created_in_volume(&mut self, device: u64, inode: u64, now: Duration) {
+        let Some(shared) = &self.shared else { return };
+        let SharedInodes { files, created_count, device: volume_device } = &mut *shared.borrow_mut();
+        let times = Times { created: now, modified: now, accessed: now, status_changed: now };
+        files.insert(inode, (FIRST_SHARED_NUMBER + *created_count, times));
+        (*created_count, *volume_device) = (*created_count + 1, device);
+    }
+
+    fn find_shared(&self, device: u64, inode: u64) -> Option<(u64, Times)> {
+        let shared = self.shared.as_ref()?.borrow();
+        shared.files.get(&inode).copied().filter(|_| shared.device == device)
+    }
+
+    /// Forgets a deleted file of a shared volume whose inode has been reused.
+    fn forget_shared(&mut self, inode: u64) {
+        if let Some(shared) = &self.shared {
+            shared.borrow_mut().files.remove(&inode);
+        }
+    }
+
     /// Records that a new file is the private copy of a host file, so that it keeps the same inode number. Each
     /// argument is a device and inode pair.
     pub(crate) fn add_copy(&mut self, original_id: (u64, u64), copy_id: (u64, u64)) {
+        self.forget_shared(copy_id.1);
         self.virtual_numbers.remove(&copy_id);
         self.original_numbers.remove(&copy_id);
         self.times.remove(&copy_id.1);
@@ -63,31 +107,41 @@ impl Inodes {
 
     /// Returns the inode of the host's file if this file is a private copy.
     pub(crate) fn original_inode(&self, device: u64, inode: u64) -> Option<u64> {
-        self.original_numbers.get(&(device, inode)).copied()
+        self.original_numbers.get(&(device, inode)).copied().filter(|_| self.find_shared(device, inode).is_none())
     }
 
     /// Records a change to a file's contents.
     pub(crate) fn record_modified(&mut self, inode: u64, now: Duration) {
-        self.record_status_change(inode, now);
-        self.times.entry(inode).and_modify(|times| times.modified = now);
+        self.update_times(inode, now, |times| times.modified = now);
     }
 
-    /// Updates a file's status change time. For an untracked file, the other timestamps default to the start of the
-    /// run.
+    /// Updates a file's status change time.
     pub(crate) fn record_status_change(&mut self, inode: u64, now: Duration) {
-        let start_date = self.start_date;
-        let default_times =
-            Times { created: start_date, modified: start_date, accessed: start_date, status_changed: now };
-        self.times.entry(inode).or_insert(default_times).status_changed = now;
+        self.update_times(inode, now, |_| ());
     }
 
     /// Records the access and modification times that a program has set explicitly.
     pub(crate) fn set_times(&mut self, inode: u64, accessed: Duration, modified: Duration, now: Duration) {
-        self.record_status_change(inode, now);
-        self.times.entry(inode).and_modify(|times| (times.accessed, times.modified) = (accessed, modified));
+        self.update_times(inode, now, |times| (times.accessed, times.modified) = (accessed, modified));
+    }
+
+    /// Sets a file's status change time to `now`, and applies `update`. For an untracked file, the other timestamps
+    /// default to the start of the run.
+    fn update_times(&mut self, inode: u64, now: Duration, update: impl FnOnce(&mut Times)) {
+        let start_date = self.start_date;
+        let default_times =
+            Times { created: start_date, modified: start_date, accessed: start_date, status_changed: now };
+        let mut shared = self.shared.as_ref().map(|shared| shared.borrow_mut());
+        let times = match shared.as_mut().and_then(|shared| shared.files.get_mut(&inode)) {
+            Some((_, times)) => times,
+            None => self.times.entry(inode).or_insert(default_times),
+        };
+        times.status_changed = now;
+        update(times);
     }
 
     pub(crate) fn times(&self, inode: u64) -> Option<Times> {
-        self.times.get(&inode).copied()
+        let shared_times = self.shared.as_ref().and_then(|shared| Some(shared.borrow().files.get(&inode)?.1));
+        shared_times.or_else(|| self.times.get(&inode).copied())
     }
 }

@@ -9,6 +9,7 @@
 //! | `loopback`, `loopback_tap` | Connections within a node |
 //! | `messages`, `buffers` | `send` and `recv` |
 //! | `udp`, `netlink`, `inbox`, `control` | Message-oriented sockets |
+//! | `dns` | The DNS server for the names of the nodes |
 //! | `interfaces` | Interface queries through `ioctl` |
 //! | `unix` | Private addresses of Unix sockets |
 
@@ -16,6 +17,7 @@ pub(crate) mod addresses;
 mod buffers;
 mod connect;
 mod control;
+pub(crate) mod dns;
 pub(crate) mod inbox;
 mod interfaces;
 pub(crate) mod loopback;

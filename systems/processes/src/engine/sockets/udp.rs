@@ -9,6 +9,7 @@ use nix::libc;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::sockets::control::{IpHeader, SendSettings};
+use crate::engine::sockets::dns;
 use crate::engine::sockets::inbox::{Inbox, Message};
 use crate::engine::sockets::ports::{Socket, SocketState};
 use crate::event::Event;
@@ -138,6 +139,13 @@ impl Engine {
         for datagram in datagrams {
             if self.is_local_ip(call.node, destination.ip()) {
                 self.report_loopback_datagram(call.node, source_address, destination, datagram);
+                if destination == dns::SERVER_ADDRESS && self.sockets.dns_server.is_some() {
+                    if let Some(response) = self.respond_to_dns_query(call.node, datagram) {
+                        self.report_loopback_datagram(call.node, destination, source_address, &response);
+                        self.enqueue_datagram(call.node, destination, source_address, IpHeader::default(), &response);
+                    }
+                    continue;
+                }
                 if !self.enqueue_datagram(call.node, source_address, destination, settings.header, datagram) {
                     self.report_datagram_refused(call.node, source_address, destination);
                 }

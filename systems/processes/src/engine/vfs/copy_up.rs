@@ -61,7 +61,9 @@ impl FileSystem {
     ) -> Result<ResolvedPath, Errno> {
         let access = match (self.mount_kind(&file.logical_path), access) {
             _ if file.is_incomplete => return Ok(file),
-            (MountKind::Node, _) if file.logical_path.parent() != Some(Path::new("/")) => return Ok(file),
+            (MountKind::Node | MountKind::Volume, _) if file.logical_path.parent() != Some(Path::new("/")) => {
+                return Ok(file);
+            }
             (MountKind::Shared, _) | (MountKind::Kernel, Access::Read | Access::Watch) => return Ok(file),
             (_, Access::Create) if file.entry.file_type.is_some() => return Err(Errno::EEXIST),
             (MountKind::Kernel, _) if self.is_process_file(&file.logical_path) => return Ok(file),

@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 use nix::unistd::Pid;
 
+use super::shared_volumes::VOLUMES_MOUNT_POINT;
 use super::{Access, Caller, CopiedFiles, FileSystem, FinalLink, Layer, MountKind, ResolvedPath, path_contains};
 use crate::engine::Engine;
 use crate::program::{InitialEntry, NodeId, Program};
@@ -47,8 +48,11 @@ impl Engine {
         path: &Path,
         entry: &InitialEntry,
     ) -> io::Result<()> {
+        self.nodes[node.0].files.mount_directories_of(program)?;
+        if let InitialEntry::SharedVolume { name, initial_contents } = entry {
+            self.mount_shared_volume(node, name, initial_contents.as_deref())?;
+        }
         let node = &mut self.nodes[node.0];
-        node.files.mount_directories_of(program)?;
         let mut copies = CopiedFiles::new(self.limits.written_bytes);
         let result = node.files.create_entry(path, entry, &mut copies);
         for (original, copy) in &copies.files {
@@ -69,12 +73,15 @@ impl FileSystem {
                 fs::set_permissions(real_path, Permissions::from_mode(mode))
             }
             InitialEntry::Link(target) => self.create_link(path, target, copies),
+            InitialEntry::SharedVolume { name, .. } => {
+                self.create_link(path, &Path::new(VOLUMES_MOUNT_POINT).join(name), copies)
+            }
             InitialEntry::Executable => self.make_executable(path, copies),
         }
     }
 
     /// Resolves an absolute path as a program would.
-    fn resolve_absolute(&self, path: &Path, final_link: FinalLink) -> Result<ResolvedPath, Errno> {
+    pub(super) fn resolve_absolute(&self, path: &Path, final_link: FinalLink) -> Result<ResolvedPath, Errno> {
         // No process exists yet, and `/proc/0` never does.
         let caller = Caller { pid: Pid::from_raw(0), tid: Pid::from_raw(0), to_host_tid: &|_| None };
         self.resolve(caller, Path::new("/"), path.as_os_str().as_bytes(), final_link)

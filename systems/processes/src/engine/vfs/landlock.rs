@@ -21,6 +21,7 @@ impl FileSystem {
         let node_dirs =
             [self.cluster_dir.join(&self.node_name), self.cluster_dir.join(SYSTEM_DIR).join(&self.node_name)];
         let shared_dirs = self.mounts.iter().filter(|mount| mount.kind == MountKind::Shared).map(|mount| &mount.target);
+        let shared_dirs = shared_dirs.map(PathBuf::as_path).chain(self.private_layers(MountKind::Volume));
         // The rule for `/proc` cannot be narrower, because the directories of the node's processes do not exist yet.
         let special_paths = HARMLESS_DEVICES.into_iter().chain([PTS_DIR, "/proc"]).map(PathBuf::from);
         let ruleset = Ruleset::default()
@@ -30,7 +31,7 @@ impl FileSystem {
             .set_compatibility(CompatLevel::BestEffort)
             .handle_access(write_access)?
             .create()?
-            .add_rules(path_beneath_rules(node_dirs.iter().chain(shared_dirs), write_access))?
+            .add_rules(path_beneath_rules(node_dirs.iter().map(PathBuf::as_path).chain(shared_dirs), write_access))?
             .add_rules(path_beneath_rules(special_paths, AccessFs::WriteFile | AccessFs::Truncate))?;
         Ok(ruleset.into())
     }

@@ -81,7 +81,7 @@ impl FileSystem {
         }
         let is_detached =
             !self.detached_paths.is_empty() && logical_path.ancestors().any(|path| self.detached_paths.contains(path));
-        if mount.kind == MountKind::Node || is_detached {
+        if matches!(mount.kind, MountKind::Node | MountKind::Volume) || is_detached {
             return HostLookup::Hidden;
         }
         if let Some(&file_type) = self.host_file_types.borrow().get(logical_path.as_os_str()) {

@@ -21,6 +21,7 @@
 //! | `initial_entries` | Creates the files and links that exist before the first program starts. |
 //! | `project_files` | Hides the bytecode and the interpreter paths that differ between checkouts. |
 //! | `layers` | Lists the directories that store a node's files. |
+//! | `shared_volumes` | Provides the directories that several nodes share. |
 //! | `landlock` | Makes the kernel refuse any write to the host that the engine misses. |
 
 mod copy_up;
@@ -30,6 +31,7 @@ mod layers;
 mod lookup;
 mod project_files;
 mod resolve;
+mod shared_volumes;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -82,6 +84,8 @@ pub(crate) enum MountKind {
     Kernel,
     /// A host directory that the user chose to share. Writes go to the host.
     Shared,
+    /// The volumes that several nodes share. They have no host layer, and the private layer belongs to the cluster.
+    Volume,
 }
 
 #[derive(Debug)]

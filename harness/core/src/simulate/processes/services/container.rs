@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use netsplit_processes::{Error, InitialEntry, Program};
 
-use crate::cluster::application::service::Service;
+use crate::cluster::application::service::{Service, SharedVolume};
 use crate::cluster::node_program::NodeProgram;
 use crate::cluster::{Mounts, ProgramCluster};
 use crate::simulate::processes::ProgramError;
@@ -49,15 +49,21 @@ impl Container {
     }
 }
 
-/// Lists the mounts, directories and files of a service. A mount sorts before the mounts that it contains.
+/// Lists the mounts, directories, files and volumes of a service. A mount sorts before the mounts that it contains.
 fn list_entries(service: &Service, project_dir: &Path, working_dir: &Path) -> Vec<(PathBuf, InitialEntry)> {
     let link_to = |source: &String| InitialEntry::Link(project_dir.join(source).components().collect());
     let links = service.mounts.iter().map(|(target, source)| (target.into(), link_to(source)));
     let directories = service.directories.iter().map(PathBuf::from).chain([working_dir.to_owned()]);
     let files = service.files.iter().filter(|(path, _)| !service.mounts.contains_key(*path));
+    let volumes = service.shared_volumes.iter().map(|(target, SharedVolume { number, initial_contents })| {
+        let initial_contents = initial_contents.as_ref().map(|source| project_dir.join(source));
+        (target.into(), InitialEntry::SharedVolume { name: number.to_string(), initial_contents })
+    });
     // A Dockerfile often makes its entry point executable with `RUN chmod`, which netsplit does not run.
     let scripts = service.commands().filter_map(|command| command.first().filter(|program| program.contains('/')));
+    // Files that the service has below a volume's mount point must be created in the volume.
     links
+        .chain(volumes)
         .chain(directories.map(|path| (path, InitialEntry::Directory)))
         .chain(files.map(|(path, contents)| (path.into(), InitialEntry::File(contents.clone()))))
         .chain(scripts.map(|script| (working_dir.join(script), InitialEntry::Executable)))
@@ -67,6 +73,9 @@ fn list_entries(service: &Service, project_dir: &Path, working_dir: &Path) -> Ve
 impl ProgramsState {
     /// Makes the service names, aliases and fixed addresses of an application reachable from every node.
     pub(in crate::simulate::processes) fn register_host_names(&mut self, cluster: &ProgramCluster) {
+        if cluster.application.dns_server {
+            self.engine.enable_dns_server();
+        }
         for node in &self.nodes {
             let service_name = cluster.service_name_of(&node.name).filter(|name| *name != node.name);
             let service = cluster.service_definition(&node.name);

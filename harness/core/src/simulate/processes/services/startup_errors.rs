@@ -11,7 +11,7 @@ use console::strip_ansi_codes;
 use super::{Phase, ServiceNode};
 use crate::simulate::processes::ProgramError;
 use crate::simulate::processes::engine::ProgramsState;
-use crate::untrusted::sanitize;
+use crate::untrusted::sanitize_excerpt;
 
 /// The number of log lines that an error quotes.
 const QUOTED_LINES: usize = 15;
@@ -23,6 +23,9 @@ const TAIL_BYTES: u64 = 16 << 10;
 const MAX_LINE_CHARS: usize = 300;
 
 const MORE_TIME_ADVICE: &str = "If it needs more time, set `startup_timeout` in the config file.";
+
+const BUILD_ADVICE: &str = "netsplit does not run a Dockerfile's `RUN` steps, so packages and generated files must \
+    exist on this machine.";
 
 impl ProgramsState {
     /// Fails the run if a service cannot take part in the main phase, which is about to begin.
@@ -37,7 +40,9 @@ impl ProgramsState {
             Some((*index, "its dependencies were not ready in time".to_owned()))
         });
         if let Some((node_index, problem)) = cause {
-            let error = self.startup_error(node_index, &problem, MORE_TIME_ADVICE);
+            let has_failed = self.services.nodes[&node_index].startup_failures > 0;
+            let advice = self.build_advice(node_index).filter(|_| has_failed).unwrap_or(MORE_TIME_ADVICE);
+            let error = self.startup_error(node_index, &problem, advice);
             self.fail(error);
         }
     }
@@ -68,9 +73,17 @@ impl ProgramsState {
         if self.nodes[node_index].is_preparing {
             return self.startup_error(node_index, &format!("{problem} during its setup"), "");
         }
-        let advice =
-            if status == 0 { "Check that its command keeps the server running in the foreground." } else { "" };
+        let advice = if status == 0 {
+            "Check that its command keeps the server running in the foreground."
+        } else {
+            self.build_advice(node_index).unwrap_or_default()
+        };
         self.startup_error(node_index, &problem, advice)
+    }
+
+    /// Returns the advice for a failed service that runs the project's own code instead of a supported image.
+    fn build_advice(&self, node_index: usize) -> Option<&'static str> {
+        self.services.nodes[&node_index].definition.image.is_none().then_some(BUILD_ADVICE)
     }
 
     /// Returns the error for a service that did not start, followed by `advice` and the end of the service's log.
@@ -85,7 +98,7 @@ impl ProgramsState {
         ProgramError::NotReady {
             node: node.name.clone(),
             within: Duration::from_secs(self.engine.now().as_secs() + 1),
-            answer: sanitize(problem, MAX_LINE_CHARS),
+            answer: sanitize_excerpt(problem, MAX_LINE_CHARS),
             log: format!("{advice} {output}").trim().to_owned(),
         }
     }
@@ -106,5 +119,5 @@ fn read_last_lines(path: &Path) -> io::Result<Vec<String>> {
     let text = strip_ansi_codes(&text);
     let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
     let last_lines = &lines[lines.len().saturating_sub(QUOTED_LINES)..];
-    Ok(last_lines.iter().map(|line| sanitize(&line.replace('\t', "    "), MAX_LINE_CHARS)).collect())
+    Ok(last_lines.iter().map(|line| sanitize_excerpt(&line.replace('\t', "    "), MAX_LINE_CHARS)).collect())
 }

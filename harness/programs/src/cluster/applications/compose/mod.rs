@@ -8,6 +8,7 @@
 //! | `settings` | Reads the config keys `compose`, `profiles` and `override`. |
 //! | `lowering` | Converts one Compose service. |
 //! | `program` | Finds the local program that runs a service's command. |
+//! | `shared_volumes` | Decides which volumes the nodes share. |
 //! | `shell` | Provides a shell for scripts that were written for Alpine Linux. |
 //! | `failure` | Explains why a service cannot run. |
 //! | `warnings` | Reports the settings that have no effect. |
@@ -16,6 +17,7 @@ mod failure;
 mod lowering;
 mod program;
 mod settings;
+mod shared_volumes;
 mod shell;
 #[cfg(test)]
 mod tests;
@@ -55,6 +57,9 @@ pub struct ComposeServices {
     pub profiles: BTreeSet<String>,
     /// The problems that do not prevent a run.
     pub warnings: Vec<Diagnostic>,
+    /// The note about the Dockerfile instructions that have no effect. Almost every Dockerfile has such instructions,
+    /// so the note is not repeated in every run.
+    pub build_note: Option<Diagnostic>,
 }
 
 impl ComposeServices {
@@ -97,6 +102,7 @@ fn load_with_variables(
     };
     let mut result = load_project(&settings, variables()).map_err(for_display)?;
     result.warnings = result.warnings.into_iter().map(for_display).collect();
+    result.build_note = result.build_note.map(for_display);
     for failure in result.failures.values_mut() {
         failure.error = for_display(failure.error.clone());
     }
@@ -132,6 +138,8 @@ fn load_project(settings: &Settings, variables: Variables) -> Result<ComposeServ
             }
         }
     }
+    result.warnings.extend(shared_volumes::share_volumes(&project, &mut result.services, &settings.directory));
+    result.build_note = lowering.warnings.build_note();
     result.warnings.extend(lowering.warnings.finish(&project));
     result.profiles = project.profiles;
     Ok(result)

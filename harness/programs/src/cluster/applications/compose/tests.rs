@@ -61,7 +61,8 @@ fn converts_builds_and_images() {
     assert_eq!((api.restart, api.stop_signal), (RestartPolicy::Always, Some(3)));
     assert!(db.database.is_some() && db.aliases == ["primary"], "{db:?}");
     let unused = result.warnings.last().unwrap();
-    assert!(unused.message.ends_with("no effect: RUN, logging") && unused.location.line == Some(10), "{unused}");
+    assert!(unused.message.ends_with("no effect: logging") && unused.location.line == Some(10), "{unused}");
+    assert!(result.build_note.is_some_and(|note| note.message.contains("`RUN`") && note.location.line == Some(5)));
 }
 
 #[cfg(unix)]
@@ -127,5 +128,26 @@ fn a_service_that_cannot_run_is_reported_with_its_fix() {
         let error = try_load("", &[("compose.yaml", &compose), ("Dockerfile", go_dockerfile)]).unwrap_err();
         assert!(error.location.file.ends_with("compose.yaml") && error.location.line == Some(2), "{error}");
         assert!(error.message.contains(expected), "{error}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn a_volume_is_shared_or_has_a_warning_with_the_reason() {
+    for (other_service, expected_warning) in [
+        ("{ image: alpine, command: sh, volumes: ['data:/in'] }", None),
+        ("{ image: nginx, volumes: ['data:/usr/share/nginx/html'] }", None),
+        ("{ image: redis, volumes: ['data:/data'] }", Some("`other` is a database")),
+        ("{ image: alpine, command: sh, volumes: ['data:/tmp'] }", Some("`/tmp` is a system directory")),
+        ("{ image: alpine, command: sh, volumes: ['data:/in', '.:/in/code'] }", Some("other files below `/in`")),
+    ] {
+        let app = "{ image: alpine, command: sh, volumes: ['data:/out', 'own:/own'] }";
+        let compose = format!("volumes: {{ data: , own: }}\nservices:\n  app: {app}\n  other: {other_service}");
+        let result = try_load("", &[("compose.yaml", &compose)]).unwrap();
+        let shared_paths: Vec<&String> = result.services["app"].shared_volumes.keys().collect();
+        match expected_warning {
+            None => assert!(shared_paths == ["/out"] && result.warnings.is_empty(), "{other_service}"),
+            Some(text) => assert!(shared_paths.is_empty() && result.warnings[0].message.contains(text), "{text}"),
+        }
     }
 }

@@ -1,10 +1,13 @@
 //! Reports the parts of a Compose project that have no effect, or another effect than they have with Docker.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use netsplit_compose::{Container, Diagnostic, Location, Project, Restart, Service, VolumeSource};
+use netsplit_compose::{Container, Diagnostic, Location, Project, Restart, Service};
 
 use super::{display_path, format_names};
+
+/// The Dockerfile instructions that have no effect and that a user cannot remove.
+const BUILD_INSTRUCTIONS: [&str; 2] = ["RUN", "USER"];
 
 /// The warnings about a project. Settings without effect are combined into one warning.
 #[derive(Default)]
@@ -55,17 +58,26 @@ impl Warnings {
         self.unused.entry(name.to_owned()).or_insert_with(|| location.clone());
     }
 
+    /// Returns the note about [`BUILD_INSTRUCTIONS`], or `None` if no Dockerfile has them.
+    pub(super) fn build_note(&self) -> Option<Diagnostic> {
+        let names = BUILD_INSTRUCTIONS.into_iter().filter(|name| self.unused.contains_key(*name));
+        let location = &self.unused[names.clone().next()?];
+        Some(location.diagnostic(format!(
+            "netsplit does not build images, so these instructions have no effect: {}; install the project's \
+             dependencies and build its programs locally",
+            format_names(names)
+        )))
+    }
+
     /// Adds the warnings that concern several services, and returns all warnings.
     pub(super) fn finish(mut self, project: &Project) -> Vec<Diagnostic> {
-        self.add_shared_volumes(project);
+        self.unused.retain(|name, _| !BUILD_INSTRUCTIONS.contains(&name.as_str()));
         let services = || project.services.values();
         if let Some(service) = services().find(|one| services().any(|other| one.networks.is_disjoint(&other.networks)))
         {
             self.add_unused("networks (all services can reach each other)", &service.location);
         }
-        // Every Dockerfile has `RUN` instructions, so a warning about another setting is more useful to locate.
-        let location = self.unused.iter().min_by_key(|(name, _)| *name == "RUN").map(|(_, location)| location);
-        if let Some(location) = location {
+        if let Some(location) = self.unused.values().next() {
             let names: Vec<&str> = self.unused.keys().map(String::as_str).collect();
             self.messages.push(location.diagnostic(format!(
                 "the services run as local programs, so these settings have no effect: {}",
@@ -73,24 +85,5 @@ impl Warnings {
             )));
         }
         self.messages
-    }
-
-    fn add_shared_volumes(&mut self, project: &Project) {
-        let mut users: BTreeMap<&str, (&Location, BTreeSet<&str>)> = BTreeMap::new();
-        for (name, service) in &project.services {
-            for volume in service.volumes.values() {
-                if let VolumeSource::Named(volume_name) = &volume.source {
-                    users.entry(volume_name).or_insert((&volume.location, BTreeSet::new())).1.insert(name);
-                }
-            }
-        }
-        for (volume, (location, names)) in users {
-            if names.iter().map(|name| project.services[*name].replicas).sum::<u32>() > 1 {
-                self.extend([location.diagnostic(format!(
-                    "the volume `{volume}` is not shared; each replica of {} has its own copy",
-                    format_names(names.into_iter())
-                ))]);
-            }
-        }
     }
 }

@@ -45,10 +45,12 @@ pub(crate) fn insert_defaults(table: &mut Spanned<DeTable<'_>>, document: &DeTab
     }
 }
 
-/// Fills in the settings that depend on the services: the number of `command` nodes, the startup timeout, the service
-/// that receives client requests, and its port.
+/// Fills in the settings that depend on the services: the DNS server, the number of `command` nodes, the startup
+/// timeout, the service that receives client requests, and its port.
 pub(crate) fn complete(cluster: &mut ProgramCluster, document: &DeTable<'_>) -> Result<(), KeyError> {
     let offset = |key: &str| document.get_key_value(key).map(|(key, _)| key.span().start);
+    cluster.application.dns_server =
+        !cluster.application.services.is_empty() || !cluster.application.actions.is_empty();
     if cluster.application.services.is_empty() {
         return match offset("compose").filter(|_| offset("command").is_none()) {
             Some(offset) => Err((offset, "the Compose file has no service to start; check its `profiles`".into())),

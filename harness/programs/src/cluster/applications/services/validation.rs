@@ -111,7 +111,8 @@ fn validate_service(service: &Service, services: &BTreeMap<String, Service>) -> 
     if service.command.is_empty() || service.health_check.as_ref().is_some_and(|check| check.command.is_empty()) {
         return Err("its command or its health check is empty".into());
     }
-    if [aliases.len(), files.len(), mounts.len(), directories.len()].iter().any(|count| *count > MAX_ENTRIES) {
+    let counts = [aliases.len(), files.len(), mounts.len() + service.shared_volumes.len(), directories.len()];
+    if counts.iter().any(|count| *count > MAX_ENTRIES) {
         return Err(format!("it has more than {MAX_ENTRIES} aliases, files, mounts or directories"));
     }
     if let Some(alias) = aliases.iter().find(|alias| !is_host_name(alias, MAX_ALIAS_BYTES)) {
@@ -131,7 +132,12 @@ fn validate_service(service: &Service, services: &BTreeMap<String, Service>) -> 
     if let Some(signal) = service.stop_signal.filter(|signal| !(1..=64).contains(signal)) {
         return Err(format!("the stop signal {signal} does not exist; use a signal such as `SIGTERM`"));
     }
-    let mut paths = files.keys().chain(mounts.keys()).chain(directories).chain(&service.working_dir);
+    let mut paths = files
+        .keys()
+        .chain(mounts.keys())
+        .chain(service.shared_volumes.keys())
+        .chain(directories)
+        .chain(&service.working_dir);
     if let Some(path) = paths.find(|path| !path.starts_with('/') || path.contains('\0')) {
         return Err(format!("the path `{path}` must be absolute"));
     }
