@@ -49,10 +49,7 @@ const TERMS: [(&str, &str); 14] = [
         "A run is vacuous if it could not have revealed a violation, for example because no read succeeded. Its \
          verdict is inconclusive.",
     ),
-    (
-        "seed",
-        "The number from which a run is generated. The same seed and options produce the same run, byte for byte.",
-    ),
+    ("seed", "The number from which a run is generated. The same seed and options produce the same run."),
 ];
 
 /// Returns the limitations of a test run. `uses_real_programs` is true if the nodes are real programs.

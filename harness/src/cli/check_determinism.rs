@@ -1,5 +1,5 @@
 //! `netsplit check-determinism`: runs each plan in two separate processes and verifies that both record the same
-//! events.
+//! events, message contents and program output.
 
 use std::io::{Read, Write};
 use std::ops::Range;
@@ -21,6 +21,7 @@ use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::registry::Registry;
 use netsplit_campaign::jobs::Jobs;
+use netsplit_core::recording::content_digest::render_contents;
 use serde_json::json;
 
 /// The name of the hidden subcommand that each of the two child processes runs.
@@ -112,7 +113,7 @@ pub(super) fn run_twice(plan: &Plan) -> Result<Result<usize, Difference>, CliErr
     let second_transcript =
         wait_for_transcript(run_pinned_to_cpu(1, || spawn_recorder(&plan, Some(perturbed_host.temp_dir())))?)?;
     Ok(Difference::find_first(&first_transcript, &second_transcript)
-        .map_or_else(|| Ok(first_transcript.lines().count()), Err))
+        .map_or_else(|| Ok(first_transcript.lines().take_while(|line| !line.is_empty()).count()), Err))
 }
 
 /// Spawns a child process that runs the plan. If `temp_dir` is set, it becomes the child's `TMPDIR`.
@@ -142,7 +143,8 @@ fn wait_for_transcript(child: Child) -> Result<String, CliError> {
     Err(CliError::internal(format!("a netsplit subprocess failed ({}): {}", output.status, stderr.trim())))
 }
 
-/// The entry point of the child process. Runs the plan from standard input and prints the run's transcript.
+/// The entry point of the child process. Runs the plan from standard input and prints the run's transcript,
+/// an empty line, and the contents of the run's messages and program output.
 pub(super) fn record_transcript(registry: &Registry) -> Result<u8, CliError> {
     let mut bytes = Vec::new();
     std::io::stdin().take(MAX_PLAN_BYTES).read_to_end(&mut bytes).map_err(CliError::internal)?;
@@ -152,7 +154,8 @@ pub(super) fn record_transcript(registry: &Registry) -> Result<u8, CliError> {
     plan.cluster.iter().for_each(ProgramCluster::allow);
     let case = Case::from_plan(plan, registry).map_err(CliError::usage)?;
     let trial = Trial::run(case).map_err(CliError::internal)?;
-    let write_result = std::io::stdout().write_all(render_transcript(&trial.recording).as_bytes());
+    let text = render_transcript(&trial.recording) + "\n" + &render_contents(&trial.recording);
+    let write_result = std::io::stdout().write_all(text.as_bytes());
     write_result.map_err(CliError::internal)?;
     Ok(0)
 }

@@ -40,8 +40,8 @@ pub(super) struct Arguments {
 pub(super) fn explain(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let path = &run_path::resolve_preferring_shrunk(arguments.run.as_deref())?;
     let capsule_path = capsule_path(path);
-    let (capsule, case) = super::replay::read_capsule(&capsule_path, registry)?;
     arguments.consent.apply(&capsule_path, registry)?;
+    let (capsule, case) = super::replay::read_capsule(&capsule_path, registry)?;
     let (recording, results) =
         if path.is_dir() { load_run_dir(path, &case)? } else { replay_capsule(&capsule, &case)? };
     let replay_command = Launcher::current().replay_command(&capsule_path);

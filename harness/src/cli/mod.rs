@@ -30,6 +30,7 @@ mod output;
 mod perturbed_host;
 mod plan;
 mod planted_bugs;
+mod portability;
 mod progress_bar;
 mod replay;
 mod run;

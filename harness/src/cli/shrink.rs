@@ -59,6 +59,8 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     let (capsule, trial) = with_progress("replaying the original run", |_| rerun(&path, registry))?;
     match verify_replay(&path, &capsule, &trial) {
         Err(_) if capsule.has_different_engine_version() => print_info(&engine_mismatch_message(&capsule, &trial)),
+        // Shrinking depends only on the history and the timing, not on the contents of messages and logs.
+        Err(_) if (&trial.results.digest, trial.results.overall) == (&capsule.digest, capsule.verdict) => {}
         comparison => comparison?,
     }
     let Some(signature) = trial.signatures().into_iter().next() else {

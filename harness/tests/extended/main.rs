@@ -33,6 +33,7 @@ mod matrix;
 mod nightly;
 mod own_server;
 mod platforms;
+mod portable_capsules;
 #[path = "../support/program.rs"]
 mod program;
 mod published;

@@ -132,6 +132,17 @@ pub struct ProtocolEvent {
     pub step: ProtocolStep,
 }
 
+/// A line of a real program's standard output or standard error.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OutputLine {
+    /// The simulated time at which the line was logged.
+    pub time: Duration,
+    /// The host of the program.
+    pub host: String,
+    /// The line, without color codes and trailing whitespace.
+    pub text: String,
+}
+
 /// The annotations of one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -151,4 +162,8 @@ pub struct Annotations {
     pub crashes: Vec<crashes::ProgramCrash>,
     /// The protocol steps that nodes reported, in order.
     pub protocol_events: Vec<ProtocolEvent>,
+    /// The lines that real programs printed, in chronological order.
+    pub program_output: Vec<OutputLine>,
+    /// The `PATH` of each service's node. The empty name stands for the commands that run on a separate machine.
+    pub search_paths: BTreeMap<String, String>,
 }

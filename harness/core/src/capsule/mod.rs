@@ -3,10 +3,16 @@
 
 mod bug;
 mod latest;
+mod project;
+mod provenance;
 
 pub use crate::recording::{digest, transcript};
 pub use bug::{Bug, RequiredOperation};
 pub use latest::{resolve_latest, update_latest_link};
+#[doc(hidden)]
+pub use project::choose_project;
+#[doc(hidden)]
+pub use provenance::Provenance;
 
 use std::fs;
 use std::io;
@@ -15,6 +21,7 @@ use std::path::{Path, PathBuf};
 use netsplit_checker::formats::{self, Format};
 use serde::{Deserialize, Serialize};
 
+use self::provenance::{CapsuleFile, StoredCapsule};
 use crate::cluster::PROGRAMS_FORMAT;
 use crate::cluster::{self, ProgramDigests};
 use crate::deployment;
@@ -43,7 +50,7 @@ const MAX_NEMESIS_NAME_CHARS: usize = 100;
 
 /// A replay file. It contains a plan, and the verdict and digest that running the plan must produce.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(from = "StoredCapsule")]
 pub struct Capsule {
     /// The file type marker, which is always `"netsplit capsule"`.
     pub what: String,
@@ -55,7 +62,8 @@ pub struct Capsule {
     /// The SHA-256 hash of each real program that the nodes ran.
     #[serde(default, skip_serializing_if = "ProgramDigests::is_empty")]
     pub programs: ProgramDigests,
-    /// The SHA-256 hash of each host file that the programs read, keyed by path.
+    /// The SHA-256 hash of each host file that the programs read, keyed by path. The paths of the project's files are
+    /// relative to the config file's directory.
     #[serde(default, skip_serializing_if = "ProgramDigests::is_empty")]
     pub files: ProgramDigests,
     /// The version of the engine that ran the programs (see [`ENGINE_VERSION`]). A missing value means version 1.
@@ -68,7 +76,7 @@ pub struct Capsule {
     /// The bug that this capsule reproduces, if it is a regression test. Only `--keep` and `--renew` write this field.
     ///
     /// netsplit 0.1.0 can read all other capsules. It rejects a capsule with this field, which is intended because it
-    /// would only compare the run byte for byte.
+    /// would only compare the digest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bug: Option<Bug>,
     /// The plan to execute.
@@ -184,10 +192,13 @@ impl Capsule {
     #[must_use]
     #[doc(hidden)]
     pub fn with_file_digests(self, recording: &Recording) -> Capsule {
-        Capsule { files: cluster::file_digests(recording.files_read.iter().map(PathBuf::as_path)), ..self }
+        Capsule { files: project::file_digests(self.plan.cluster.as_ref(), &recording.files_read), ..self }
     }
 
     /// Reads a capsule. The file may be untrusted, so sizes and names are validated before anything runs.
+    ///
+    /// If the project is not at its recorded path, the plan is updated to refer to a checkout near the capsule or the
+    /// working directory.
     pub fn read(path: &Path, registry: &Registry) -> Result<(Capsule, Case), CapsuleError> {
         let bytes = untrusted::strip_bom(untrusted::read_bytes(path, MAX_CAPSULE_BYTES)?)?;
         if !bytes.trim_ascii_start().starts_with(b"{") {
@@ -209,8 +220,12 @@ impl Capsule {
             let version = header.netsplit.map_or("(unknown version)".into(), |version| sanitize(&version, 32));
             return Err(CapsuleError::Format { format, version });
         }
-        let capsule: Capsule = serde_json::from_slice(&bytes)?;
+        let mut stored: StoredCapsule = serde_json::from_slice(&bytes)?;
+        let search_paths = stored.provenance.take().map(|provenance| provenance.search_paths);
+        let mut capsule = Capsule::from(stored);
         capsule.validate_printed_fields()?;
+        capsule.locate_project(path);
+        capsule.restore_search_paths(search_paths.unwrap_or_default());
         let case = Case::from_plan(capsule.plan.clone(), registry)?;
         Ok((capsule, case))
     }
@@ -264,7 +279,7 @@ pub fn output_files(
         formats::write(format, &recording.history, &mut bytes).map(|()| bytes)
     };
     Ok(vec![
-        ("capsule.json", untrusted::pretty_json(capsule).into_bytes()),
+        ("capsule.json", untrusted::pretty_json(&CapsuleFile::new(capsule, recording)).into_bytes()),
         ("results.json", untrusted::pretty_json(results).into_bytes()),
         ("history.jsonl", serialize_history(Format::Jsonl)?),
         ("history.csv", serialize_history(Format::Csv)?),

@@ -37,13 +37,6 @@ pub fn list_recursively(base_dir: &Path, name: &str) -> io::Result<Vec<PathBuf>>
     Ok(paths)
 }
 
-/// Returns the SHA-256 of each of the given host files, keyed by path. Files that cannot be read are skipped.
-pub fn file_digests<'p>(files: impl IntoIterator<Item = &'p Path>) -> ProgramDigests {
-    // An untrusted capsule could name a device, and reading a device might never finish.
-    let files = files.into_iter().filter(|path| path.is_file());
-    files.filter_map(|path| Some((path.to_str()?.to_owned(), file_digest(path).ok()?))).collect()
-}
-
 /// Finds an installed program. Searches `PATH`, then the `bin` directory of the newest PostgreSQL version, then
 /// `/usr/sbin`, where Debian installs servers.
 pub fn find_installed_program(program: &str) -> Option<PathBuf> {

@@ -42,9 +42,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use application::Application;
 use clients::{ClientProgram, Counter, Discover, Lists, Registers, Retry, Set, Transactions};
-pub use identity::{
-    ProgramDigests, describe_program_changes, file_digest, file_digests, find_installed_program, list_recursively,
-};
+pub use identity::{ProgramDigests, describe_program_changes, file_digest, find_installed_program, list_recursively};
 use maelstrom::Maelstrom;
 pub use mounts::Mounts;
 use request::Request;

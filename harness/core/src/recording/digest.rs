@@ -1,4 +1,5 @@
-//! Computes the digest of a run. Two runs with the same digest are identical, byte for byte.
+//! Computes the digest of a run. Two runs with the same digest have the same history, and their messages have the
+//! same times and sizes. The contents of messages and logs have a [separate digest](super::content_digest).
 
 use netsplit_checker::formats::{self, Format};
 use sha2::{Digest, Sha256};

@@ -4,6 +4,8 @@
 #[doc(hidden)]
 pub mod checks;
 #[doc(hidden)]
+pub mod content_digest;
+#[doc(hidden)]
 pub mod crashes;
 pub mod digest;
 pub mod error_kinds;

@@ -109,9 +109,10 @@ pub fn replay_for_signature(
             if signature.is_some() {
                 capsule.bug = Some(Bug { signature, ..Bug::default() });
             }
-            match replay_with_variations(&capsule, &case, jobs, heartbeat) {
+            let run = || replay_with_variations(&capsule, &case, jobs, heartbeat).map_err(|error| error.to_string());
+            match capsule.require_project().and_then(|()| run()) {
                 Ok(result) => (result.kept, result.explain(file)),
-                Err(error) => (RegressionStatus::Stale, error.to_string()),
+                Err(error) => (RegressionStatus::Stale, error),
             }
         }
         Err(error @ CapsuleError::Format { .. }) => (

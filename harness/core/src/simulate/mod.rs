@@ -163,6 +163,8 @@ fn run_with_inspector(
     let stays_down = |node: &&String| programs.as_ref().is_some_and(|programs| programs.stays_down(node));
     let stopped_services: Vec<String> = case.nodes.iter().filter(stays_down).cloned().collect();
     let readings = programs.as_ref().map(processes::Programs::take_readings).unwrap_or_default();
+    let (program_output, search_paths) =
+        programs.as_ref().map(processes::Programs::take_provenance).unwrap_or_default();
     let result = match (programs.map(|programs| programs.take_error()), result) {
         (Some(Some(error)), _) => {
             Err(error.into_finding().map_err(|error| core_dumps::explain_error(error, &crashes, log_buffer))?)
@@ -177,6 +179,7 @@ fn run_with_inspector(
     let (message_log, mut contents) = recorder.take_with_contents();
     contents.annotations = monitor.take_annotations();
     contents.annotations.crashes = crashes;
+    (contents.annotations.program_output, contents.annotations.search_paths) = (program_output, search_paths);
     contents.annotations.errors = error_kinds::take_error_kinds();
     contents.annotations.checks = crate::recording::checks::take(Duration::from_millis(case.length_ms));
     let mut recording = Recording {

@@ -39,6 +39,7 @@ fn starts_erlang_vm(program: &str) -> bool {
 pub(crate) struct RunContext<'a> {
     pub(crate) nodes: &'a [String],
     pub(crate) seed: u64,
+    pub(crate) plan_format: u32,
     /// The path at which programs see the config file's directory.
     pub(crate) config_dir: &'a Path,
 }
@@ -55,7 +56,7 @@ impl ClusterView<'_> {
     /// Returns the program of each of `nodes` with its placeholders filled in. `{here}` is the config file's directory
     /// on the host.
     pub(crate) fn programs(&self, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
-        self.programs_for_run(RunContext { nodes, seed, config_dir: &self.config_dir() })
+        self.programs_for_run(RunContext { nodes, seed, plan_format: PROGRAMS_FORMAT, config_dir: &self.config_dir() })
     }
 
     pub(crate) fn programs_for_run(&self, run: RunContext<'_>) -> BTreeMap<String, NodeProgram> {
@@ -64,7 +65,7 @@ impl ClusterView<'_> {
 
     fn build_program(&self, run: RunContext<'_>, node: &str) -> NodeProgram {
         if let Some(service) = self.service_definition(node) {
-            return self.service_program(service, &self.mounts(PROGRAMS_FORMAT));
+            return self.service_program(service, &self.mounts(run.plan_format));
         }
         let ProgramTemplates { command, prepare, environment, files } = self.templates_for(node);
         let no_overrides = NodeOverride::default();
@@ -153,7 +154,7 @@ impl ClusterView<'_> {
     /// Returns the value of the placeholder `name` for `node`.
     fn placeholder_value(
         &self,
-        RunContext { nodes, seed, config_dir }: RunContext<'_>,
+        RunContext { nodes, seed, config_dir, .. }: RunContext<'_>,
         node: &str,
         name: &str,
     ) -> String {

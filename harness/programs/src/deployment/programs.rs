@@ -110,8 +110,12 @@ impl Deployment for ProgramDeployment<'_> {
         let cluster = &self.0;
         cluster.check_allowed()?;
         let mounts = cluster.mounts(run.plan_format);
-        let run_context =
-            RunContext { nodes: run.nodes, seed: run.seed, config_dir: &mounts.path_in_node(cluster.config_dir()) };
+        let run_context = RunContext {
+            nodes: run.nodes,
+            seed: run.seed,
+            plan_format: run.plan_format,
+            config_dir: &mounts.path_in_node(cluster.config_dir()),
+        };
         let node_programs = cluster.programs_for_run(run_context);
         Ok(Some(InstalledPrograms {
             client_commands: cluster.client_programs(run.workload, run_context, run.client_count),

@@ -12,11 +12,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::output::{self, print_info, warn};
-use super::{CliError, cpu_count, print_evidence, run_path};
+use super::{CliError, cpu_count, portability, print_evidence, run_path};
 use crate::capsule::digest;
 use crate::capsule::transcript::Difference;
 use crate::capsule::{self, Capsule, CapsuleError, capsule_path};
-use crate::cluster::{self, NO_REPLAY_REASON};
+use crate::cluster::NO_REPLAY_REASON;
 use crate::judge::Overall;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
@@ -71,11 +71,15 @@ pub(super) struct ProgramConsent {
     /// remembers this choice. You do not need this flag for programs that you have already run from a config file
     #[arg(long = "run-programs")]
     run_programs: bool,
+    #[command(flatten)]
+    project: portability::ProjectFlag,
 }
 
 impl ProgramConsent {
-    /// If `--run-programs` is set, allows the programs of the capsule at `path` to run, and remembers that choice.
+    /// Applies `--project`. If `--run-programs` is set, allows the programs of the capsule at `path` to run, and
+    /// remembers that choice.
     pub(super) fn apply(&self, path: &Path, registry: &Registry) -> Result<(), CliError> {
+        self.project.apply()?;
         if self.run_programs
             && let (_, Case { plan: Plan { cluster: Some(cluster), .. }, .. }) = read_capsule(path, registry)?
         {
@@ -180,6 +184,7 @@ fn replay_variation(
     registry: &Registry,
 ) -> Result<u8, CliError> {
     let (capsule, case) = read_capsule(path, registry)?;
+    capsule.require_project().map_err(CliError::usage)?;
     let case = case.with_plan(regressions::plan_variation(&case, variation)).map_err(CliError::usage)?;
     let trial = Trial::run(case).map_err(CliError::internal)?;
     let results = &trial.results;
@@ -241,6 +246,10 @@ pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial)
 fn require_runnable(path: &Path, capsule: &Capsule, case: &Case) -> Result<(), CliError> {
     let file_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", path.display()));
     if let Some(cluster) = &case.plan.cluster {
+        // With `--config`, the run uses another project than the capsule.
+        if capsule.plan.cluster.as_ref().is_some_and(|recorded| recorded.file == cluster.file) {
+            capsule.require_project().map_err(|error| file_error(&error))?;
+        }
         let mut image_names = cluster.application.services.values().filter_map(|service| service.image.as_deref());
         image_names.try_for_each(images::require_installed).map_err(CliError::internal)?;
         if let Some(hint) = cluster.built_in_server().and_then(BuiltInServer::install_hint) {
@@ -271,12 +280,7 @@ pub(super) fn require_replayable(path: &Path, registry: &Registry) -> Result<(),
 
 /// Prints a warning if the run's programs or files have changed since the capsule was recorded.
 pub(super) fn warn_if_programs_changed(capsule: &Capsule, case: &Case) {
-    let mut current_digests =
-        case.plan.cluster.as_ref().map(cluster::ProgramCluster::program_digests).unwrap_or_default();
-    current_digests.extend(cluster::file_digests(capsule.files.keys().map(Path::new)));
-    let recorded_digests = capsule.programs.iter().chain(&capsule.files);
-    let recorded_digests = recorded_digests.map(|(name, digest)| (name.clone(), digest.clone())).collect();
-    if let Some(difference) = cluster::describe_program_changes(&recorded_digests, &current_digests) {
+    if let Some(difference) = capsule.describe_file_changes(case.plan.cluster.as_ref()) {
         warn(&format!("warning: {difference}; the replay may differ from the recorded run"));
     }
 }
@@ -284,9 +288,10 @@ pub(super) fn warn_if_programs_changed(capsule: &Capsule, case: &Case) {
 /// Compares a replay with its capsule at `path`. The error describes the first difference.
 pub(super) fn verify_replay(path: &Path, capsule: &Capsule, trial: &Trial) -> Result<(), CliError> {
     if trial.results.digest == capsule.digest && trial.results.overall == capsule.verdict {
-        return Ok(());
+        return portability::verify_contents(path, &trial.recording);
     }
-    Err(CliError::internal(describe_difference(path, &trial.recording)))
+    let causes = portability::describe_causes(path, &trial.recording);
+    Err(CliError::internal(describe_difference(path, &trial.recording) + &causes))
 }
 
 /// Describes the first difference between the replayed history and the saved history next to the capsule.

@@ -15,13 +15,15 @@ const MAX_TOTAL_PREFIX_BYTES: usize = 256 << 20;
 /// protocols cannot be decoded with gaps.
 const MAX_TOTAL_PAYLOAD_BYTES: usize = 64 << 20;
 
-/// The payloads of the messages in a run. Payloads are not part of the run's digest.
+/// The payloads of the messages in a run. Payloads are not part of the run's main digest.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MessageContents {
     prefixes: Vec<u8>,
     /// Full payloads, keyed by their index in the message log.
     full_payloads: BTreeMap<usize, Vec<u8>>,
     full_payload_bytes: usize,
+    /// The hash of each payload that is longer than its prefix, in the order of the message log.
+    long_payload_hashes: Vec<u64>,
     /// The annotations for the errors and node states in the same run.
     pub annotations: Annotations,
 }
@@ -29,6 +31,9 @@ pub struct MessageContents {
 impl MessageContents {
     /// Stores the prefix of a message that was sent or lost.
     pub(super) fn store_prefix(&mut self, bytes: &[u8]) {
+        if bytes.len() > MAX_PREFIX_BYTES {
+            self.long_payload_hashes.push(hash_bytes(0, bytes));
+        }
         if self.prefixes.len() < MAX_TOTAL_PREFIX_BYTES {
             self.prefixes.extend_from_slice(&bytes[..bytes.len().min(MAX_PREFIX_BYTES)]);
         }
@@ -48,6 +53,19 @@ impl MessageContents {
         self.full_payloads.get(&log_index).map(Vec::as_slice)
     }
 
+    /// Returns each message that was sent or lost, with its stored prefix and the hash of its whole payload. `messages`
+    /// must be the run's complete log.
+    pub fn payload_hashes<'a>(&'a self, messages: &'a [Message]) -> impl Iterator<Item = (&'a Message, &'a [u8], u64)> {
+        let mut long_hashes = self.long_payload_hashes.iter().copied();
+        let pairs = self.pair_with_prefixes(messages);
+        pairs.filter(|(message, _)| matches!(message.what, MessageEvent::Send | MessageEvent::Lose)).map(
+            move |(message, prefix)| {
+                let long_hash = (message.size_bytes as usize > MAX_PREFIX_BYTES).then(|| long_hashes.next()).flatten();
+                (message, prefix, long_hash.unwrap_or_else(|| hash_bytes(0, prefix)))
+            },
+        )
+    }
+
     /// Pairs each message with its stored prefix. `messages` must be the run's complete log. The prefix is empty for
     /// connection attempts and deliveries.
     pub fn pair_with_prefixes<'a>(&'a self, messages: &'a [Message]) -> impl Iterator<Item = (&'a Message, &'a [u8])> {
@@ -59,4 +77,15 @@ impl MessageContents {
             (message, self.prefixes.get(offset - prefix_len..offset).unwrap_or_default())
         })
     }
+}
+
+/// Mixes `bytes` into the hash `seed`. The hash is fast but not cryptographic. Capsules store values that are derived
+/// from it, so it must never change.
+pub fn hash_bytes(seed: u64, bytes: &[u8]) -> u64 {
+    let mix = |hash: u64, word: u64| (hash.rotate_left(29) ^ word).wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+    bytes.chunks(8).fold(mix(seed, bytes.len() as u64), |hash, chunk| {
+        let mut word = [0; 8];
+        word[..chunk.len()].copy_from_slice(chunk);
+        mix(hash, u64::from_le_bytes(word))
+    })
 }

@@ -100,6 +100,9 @@ pub struct Application {
     /// The links between the services. netsplit observes them; they are not written in the config file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub topology: Option<topology::Topology>,
+    /// The `PATH` values of the run that is being replayed, keyed by node. They come from the capsule's provenance.
+    #[serde(skip)]
+    pub(crate) recorded_search_paths: BTreeMap<String, String>,
 }
 
 impl Application {

@@ -85,6 +85,7 @@ impl Application {
             fault_targets: Vec::new(),
             recovery: None,
             topology: None,
+            recorded_search_paths: std::collections::BTreeMap::new(),
             accelerate_clock_polling: false,
             ..self.clone()
         }

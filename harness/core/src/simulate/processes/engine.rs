@@ -66,6 +66,8 @@ pub(super) struct ProgramsState {
     /// The results of the `[monotonic]` requests.
     pub(super) readings: Vec<MonotonicReading>,
     copied_files: CopiedFiles,
+    /// The `PATH` of each service's node and of the commands.
+    pub(super) search_paths: BTreeMap<String, String>,
     /// See [`crate::recording::Recording::statuses`].
     pub(super) exit_statuses: BTreeMap<String, Vec<(Duration, i32)>>,
     /// The error that stops the run, if any.
@@ -128,8 +130,9 @@ impl Programs {
             initial_clock_time: clock_start_time,
             protocol,
             mounts,
-            command_search_path,
+            mut command_search_path,
         } = installed_programs;
+        let search_paths = portability::choose_search_paths(case, &mut programs, &mut command_search_path);
         if ports_in_real_time.is_some() {
             platform_support::require_real_time()
         } else {
@@ -197,6 +200,7 @@ impl Programs {
             port,
             client_responses,
             readings: Vec::new(),
+            search_paths,
             exit_statuses: BTreeMap::new(),
             copied_files: case.plan.cluster.as_ref().map(CopiedFiles::new).unwrap_or_default(),
             error,

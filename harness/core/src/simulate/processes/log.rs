@@ -7,6 +7,8 @@ use std::path::PathBuf;
 
 use console::strip_ansi_codes;
 
+use netsplit_runtime::annotations::OutputLine;
+
 use crate::program_output::LineBuffer;
 use crate::recording::log::with_host;
 
@@ -53,6 +55,8 @@ pub(super) struct LogFile {
     error_context: (Vec<String>, usize),
     /// The status (or negated signal) and the last output of the program's most recent exit.
     last_exit: Option<(i32, String)>,
+    /// The lines that were copied to the run's log.
+    pub(super) lines: Vec<OutputLine>,
 }
 
 impl LogFile {
@@ -68,6 +72,7 @@ impl LogFile {
             recent_lines: no_recent_lines,
             error_context: reason,
             last_exit: no_exit,
+            lines: Vec::new(),
         }
     }
 
@@ -139,6 +144,11 @@ impl LogFile {
                 });
             } else {
                 with_host(node, || tracing::info!("{line}"));
+                self.lines.push(OutputLine {
+                    time: crate::recording::log::now(),
+                    host: node.into(),
+                    text: line.into(),
+                });
             }
         }
         self.remember_line(line.chars().take(MAX_REASON_LINE_CHARS).collect());

@@ -1,0 +1,217 @@
+//! Finds a capsule's project on this machine, and names the project's files by relative path.
+//!
+//! A plan stores the path of the config file as the user typed it. In another checkout, or from another working
+//! directory, that path may lead nowhere. [`Capsule::read`] therefore searches for the config file near the capsule and
+//! near the working directory, and updates the plan. Approvals are tied to the directory that was found.
+
+use std::fs;
+use std::path::{Component, Path, PathBuf};
+use std::sync::{Once, OnceLock};
+
+use super::Capsule;
+use crate::cluster::template::Template;
+use crate::cluster::{self, MOUNTED_PROJECT_FORMAT, ProgramCluster, ProgramDigests};
+use crate::notice;
+use crate::untrusted::sanitize;
+
+/// The maximum number of a project's files that are looked up to recognize the project.
+const MAX_PROBED_FILES: usize = 200;
+
+/// The maximum number of trailing components of the recorded path that are searched for.
+const MAX_SUFFIX_COMPONENTS: usize = 32;
+
+static CHOSEN_PROJECT: OnceLock<PathBuf> = OnceLock::new();
+
+/// Makes this process look for the project of every capsule in `dir` only. Only the first call has an effect.
+pub fn choose_project(dir: PathBuf) {
+    CHOSEN_PROJECT.get_or_init(|| dir);
+}
+
+impl Capsule {
+    /// Points the plan at the project on this machine. The plan stays unchanged if the project is not found.
+    pub(super) fn locate_project(&mut self, capsule_path: &Path) {
+        static NOTE: Once = Once::new();
+        let (Some(recorded), Ok(cwd)) = (self.anchor(), std::env::current_dir()) else { return };
+        let found = match CHOSEN_PROJECT.get() {
+            Some(dir) => {
+                let candidates = suffixes(&recorded).into_iter().map(|suffix| dir.join(suffix));
+                candidates.reduce(|best, next| if best.is_file() { best } else { next })
+            }
+            None => self.search(&recorded, capsule_path, &cwd),
+        };
+        let is_recorded =
+            |path: &PathBuf| path.canonicalize().is_ok_and(|path| recorded.canonicalize().ok() == Some(path));
+        let Some(found) = found.filter(|found| !is_recorded(found)) else { return };
+        let Some(cluster) = &mut self.plan.cluster else { return };
+        if let Some(file) = &mut cluster.file {
+            *file = found.strip_prefix(&cwd).unwrap_or(&found).display().to_string();
+        } else {
+            let program = found.display().to_string();
+            if let Some(digest) = self.programs.remove(cluster.command[0].as_str()) {
+                self.programs.insert(program.clone(), digest);
+            }
+            let mut program = Some(Template::literal(&program));
+            cluster.command = cluster.command.clone().map(|word| program.take().unwrap_or(word));
+        }
+        if let (None, Some(dir)) = (CHOSEN_PROJECT.get(), found.parent().filter(|dir| *dir != cwd)) {
+            NOTE.call_once(|| notice::emit(&format!("note: using the project in {}", dir.display())));
+        }
+    }
+
+    /// Returns the path of the file that marks the project: the config file, or the program of a Maelstrom test.
+    fn anchor(&self) -> Option<PathBuf> {
+        let cluster = self.plan.cluster.as_ref()?;
+        let program = || cluster.maelstrom.as_ref().map(|_| cluster.command[0].as_str());
+        cluster.file.as_deref().or_else(program).map(PathBuf::from)
+    }
+
+    /// Returns the location of the file that was at `recorded`, if it is somewhere else now.
+    fn search(&self, recorded: &Path, capsule_path: &Path, cwd: &Path) -> Option<PathBuf> {
+        let files = self.project_files();
+        let cluster = self.plan.cluster.as_ref()?;
+        if files.is_empty() && cluster.application.is_empty() && cluster.file.is_some() {
+            return None;
+        }
+        let has_files = |anchor: &Path| {
+            files.is_empty()
+                || 2 * files.iter().filter(|name| anchor.with_file_name(name).exists()).count() > files.len()
+        };
+        let is_project = |anchor: &PathBuf| anchor.is_file() && has_files(anchor);
+        let capsule_path = capsule_path.canonicalize().ok()?;
+        let capsule_dirs = || capsule_path.ancestors().skip(1);
+        let suffixes = suffixes(recorded);
+        let nearby =
+            suffixes.iter().flat_map(|suffix| capsule_dirs().chain(cwd.ancestors()).map(move |dir| dir.join(suffix)));
+        let mut nearby = nearby.filter(is_project);
+        if recorded.is_absolute() && recorded.is_file() {
+            // A checkout with the same config is a copy, and takes precedence over the original. Programs in older
+            // plans see the path of the project, so they need the original.
+            let digest = cluster::file_digest(recorded).ok().filter(|_| self.plan.format >= MOUNTED_PROJECT_FORMAT)?;
+            let local = suffixes.iter().map(|suffix| cwd.join(suffix)).filter(is_project);
+            return local.chain(nearby).find(|anchor| cluster::file_digest(anchor).is_ok_and(|other| other == digest));
+        }
+        // A capsule in a subproject belongs to that subproject, even if the working directory has a similar project.
+        let subprojects = capsule_dirs().take_while(|dir| dir.starts_with(cwd)).map(|dir| dir.join(recorded));
+        let is_in_place = (recorded.is_file() || !files.is_empty()) && has_files(recorded);
+        subprojects.into_iter().find(is_project).or_else(|| if is_in_place { None } else { nearby.next() })
+    }
+
+    /// Returns some of the project's files that the run used, relative to the config file's directory.
+    fn project_files(&self) -> Vec<&str> {
+        let commands = self.plan.cluster.iter().flat_map(ProgramCluster::all_commands);
+        let installed_programs: Vec<&str> = commands.map(|command| command[0].as_str()).collect();
+        let names = self.programs.keys().filter(|name| !installed_programs.contains(&name.as_str()));
+        // Dependencies may not be installed yet, so they do not identify a checkout.
+        let is_own_file = |name: &&str| {
+            Path::new(name).is_relative()
+                && !name.split('/').any(|part| ["node_modules", "site-packages"].contains(&part))
+        };
+        names.chain(self.files.keys()).map(String::as_str).filter(is_own_file).take(MAX_PROBED_FILES).collect()
+    }
+
+    /// Returns an error with a suggested fix if the run needs a project that was not found.
+    #[doc(hidden)]
+    pub fn require_project(&self) -> Result<(), String> {
+        let (Some(cluster), Some(anchor)) = (&self.plan.cluster, self.anchor()) else { return Ok(()) };
+        let files = self.project_files();
+        let has_mounts = cluster.application.services.values().any(|service| !service.mounts.is_empty());
+        let needs_project = has_mounts || !files.is_empty() || cluster.file.is_none() && anchor.is_absolute();
+        if !needs_project || anchor.is_file() || files.iter().any(|name| anchor.with_file_name(name).exists()) {
+            return Ok(());
+        }
+        let anchor = sanitize(&anchor.display().to_string(), 300);
+        Err(match CHOSEN_PROJECT.get() {
+            Some(_) => format!("`{anchor}` does not exist; pass the directory that contains this file to --project"),
+            None => format!(
+                "cannot find the capsule's project, because `{anchor}` is not near the capsule or the current \
+                 directory; run this command in a checkout of the project, or pass `--project DIR` to `netsplit replay`"
+            ),
+        })
+    }
+
+    /// Describes how the run's programs and files on this machine differ from the recorded programs and files. Returns
+    /// `None` if they match.
+    #[doc(hidden)]
+    pub fn describe_file_changes(&self, cluster: Option<&ProgramCluster>) -> Option<String> {
+        let mut current = cluster.map(ProgramCluster::program_digests).unwrap_or_default();
+        let project_dir = cluster.map(ProgramCluster::config_dir).unwrap_or_default();
+        for name in self.files.keys() {
+            current.extend(digest_of_regular_file(&project_dir.join(name)).map(|digest| (name.clone(), digest)));
+        }
+        let recorded = self.programs.iter().chain(&self.files).map(|(name, digest)| (name.clone(), digest.clone()));
+        cluster::describe_program_changes(&recorded.collect(), &current)
+    }
+}
+
+/// Returns the relative paths with which `path` ends, longest first.
+fn suffixes(path: &Path) -> Vec<PathBuf> {
+    let components: Vec<Component<'_>> = path.components().filter(|part| *part != Component::CurDir).collect();
+    let starts = components.len().saturating_sub(MAX_SUFFIX_COMPONENTS)..components.len();
+    let suffixes = starts.map(|start| components[start..].iter().collect::<PathBuf>());
+    suffixes.filter(|suffix| matches!(suffix.components().next(), Some(Component::Normal(_)))).collect()
+}
+
+fn digest_of_regular_file(path: &Path) -> Option<String> {
+    // An untrusted capsule could name a device, and reading a device might never finish.
+    path.is_file().then(|| cluster::file_digest(path).ok())?
+}
+
+/// Returns the SHA-256 of each host file that a run has read. The files of the checkout are keyed by their path
+/// relative to the config file's directory, and all other files by their absolute path.
+pub(super) fn file_digests(cluster: Option<&ProgramCluster>, files_read: &[PathBuf]) -> ProgramDigests {
+    let dirs = cluster.and_then(|cluster| Some((cluster.checkout_dir()?, cluster.config_dir().canonicalize().ok()?)));
+    let name_and_digest = |path: &PathBuf| {
+        let (name, path) = match &dirs {
+            Some((checkout_dir, config_dir)) if path.starts_with(checkout_dir) => {
+                let path = comparable_file(path)?;
+                (relative_path(config_dir, &path), path)
+            }
+            _ => (path.clone(), path.clone()),
+        };
+        Some((name.to_str()?.to_owned(), digest_of_regular_file(&path)?))
+    };
+    files_read.iter().filter_map(name_and_digest).collect()
+}
+
+/// Returns the file whose contents stand for `path` in every checkout. Python's bytecode and the files that describe a
+/// virtualenv contain the checkout's path, so bytecode is represented by its source, and the others are omitted.
+fn comparable_file(path: &Path) -> Option<PathBuf> {
+    let dir = path.parent()?;
+    if dir.ends_with("__pycache__") {
+        let (module, _) = path.file_name()?.to_str()?.split_once('.')?;
+        return Some(dir.with_file_name(format!("{module}.py")));
+    }
+    let is_launcher = || {
+        dir.ends_with("bin")
+            && dir.with_file_name("pyvenv.cfg").is_file()
+            && fs::metadata(path).is_ok_and(|metadata| metadata.len() < 8 << 10)
+    };
+    let is_install_record =
+        dir.extension().is_some_and(|extension| extension == "dist-info") && !path.ends_with("METADATA");
+    (!path.ends_with("pyvenv.cfg") && !is_install_record && !is_launcher()).then(|| path.to_owned())
+}
+
+/// Returns the path that leads from the directory `base` to `path`. Both paths must be canonical.
+fn relative_path(base: &Path, path: &Path) -> PathBuf {
+    let shared_count = base.components().zip(path.components()).take_while(|(left, right)| left == right).count();
+    let upward = base.components().skip(shared_count).map(|_| Component::ParentDir);
+    upward.chain(path.components().skip(shared_count)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn suffixes_stay_below_the_searched_directory() {
+        assert_eq!(suffixes(Path::new("/a/b/c.toml")), ["a/b/c.toml", "b/c.toml", "c.toml"].map(PathBuf::from));
+        assert_eq!(suffixes(Path::new("./../b/c.toml")), ["b/c.toml", "c.toml"].map(PathBuf::from));
+    }
+
+    #[test]
+    fn bytecode_is_compared_by_its_source() {
+        let source = comparable_file(Path::new("/p/lib/__pycache__/a.cpython-311.pyc"));
+        assert_eq!(relative_path(Path::new("/p/tests"), &source.unwrap()), Path::new("../lib/a.py"));
+        assert_eq!(comparable_file(Path::new("/p/.venv/pyvenv.cfg")), None);
+    }
+}

@@ -1,0 +1,194 @@
+//! The part of a capsule that describes how a run of real programs went on the machine that recorded it. A replay uses
+//! this data to compare contents, and to name the likely cause of a difference.
+//!
+//! The data is stored under the capsule's `provenance` key. It is not a field of [`Capsule`], because that struct's
+//! fields are a stable API.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
+
+use netsplit_processes::Engine;
+use serde::{Deserialize, Serialize};
+
+use super::{Bug, Capsule, MAX_CAPSULE_BYTES};
+use crate::cluster::{PORTABLE_FORMAT, ProgramDigests};
+use crate::judge::Overall;
+use crate::plan::Plan;
+use crate::recording::Recording;
+use crate::recording::content_digest::ContentDigest;
+use crate::untrusted::{self, sanitize};
+
+/// The prefixes of the flags in `/proc/cpuinfo` that name instructions which programs can use.
+const CPU_FEATURE_PREFIXES: [&str; 21] = [
+    "abm", "adx", "aes", "amx", "avx", "bmi", "erms", "f16c", "fma", "fsrm", "gfni", "movbe", "pclmul", "popcnt",
+    "rdrand", "rdseed", "rtm", "sha", "sse", "vaes", "vpclmul",
+];
+
+/// The maximum length of a described difference, in characters.
+const MAX_DIFFERENCE_CHARS: usize = 600;
+
+/// The contents of a recorded run, and the machine that ran it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Provenance {
+    /// The digest of the run's message contents and program output.
+    pub contents: ContentDigest,
+    host: Host,
+    /// The `PATH` of each service's node. The empty name stands for the commands that run on a separate machine.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) search_paths: BTreeMap<String, String>,
+}
+
+/// The properties of a machine that the engine cannot hide completely.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Host {
+    kernel: String,
+    cpu: String,
+    /// The CPU's features, separated by spaces.
+    cpu_features: String,
+    /// Whether address space layout randomization could be turned off.
+    fixed_addresses: bool,
+}
+
+/// A capsule in the form in which it is written.
+#[derive(Serialize)]
+pub(super) struct CapsuleFile<'a> {
+    #[serde(flatten)]
+    capsule: &'a Capsule,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    provenance: Option<Provenance>,
+}
+
+/// A capsule in the form in which it is read. See [`Capsule`] for the fields.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, expecting = "a netsplit capsule")]
+pub(super) struct StoredCapsule {
+    what: String,
+    netsplit: String,
+    redis_version: Option<String>,
+    #[serde(default)]
+    programs: ProgramDigests,
+    #[serde(default)]
+    files: ProgramDigests,
+    engine: Option<u32>,
+    verdict: Overall,
+    digest: String,
+    bug: Option<Bug>,
+    plan: Plan,
+    pub(super) provenance: Option<Provenance>,
+}
+
+impl From<StoredCapsule> for Capsule {
+    fn from(stored: StoredCapsule) -> Capsule {
+        let StoredCapsule {
+            what, netsplit, redis_version, programs, files, engine, verdict, digest, bug, plan, ..
+        } = stored;
+        Capsule { what, netsplit, redis_version, programs, files, engine, verdict, digest, bug, plan }
+    }
+}
+
+impl<'a> CapsuleFile<'a> {
+    /// Adds the provenance of a run to its capsule, unless the plan has a format that older versions can read.
+    pub(super) fn new(capsule: &'a Capsule, recording: &Recording) -> CapsuleFile<'a> {
+        let provenance = (capsule.plan.format >= PORTABLE_FORMAT && capsule.engine.is_some()).then(|| Provenance {
+            contents: ContentDigest::new(recording),
+            host: Host::current(),
+            search_paths: recording.contents.annotations.search_paths.clone(),
+        });
+        CapsuleFile { capsule, provenance }
+    }
+}
+
+impl Capsule {
+    /// Asks the run to use the recorded `PATH` values. If this machine lacks an installed file that the run read, the
+    /// programs are somewhere else here, so the run uses this machine's `PATH` values instead.
+    pub(super) fn restore_search_paths(&mut self, search_paths: BTreeMap<String, String>) {
+        let Some(cluster) = self.plan.cluster.as_mut().filter(|cluster| !cluster.application.is_empty()) else {
+            return;
+        };
+        if self.files.keys().map(Path::new).all(|path| path.is_relative() || path.exists()) {
+            cluster.application.recorded_search_paths = search_paths;
+        }
+    }
+}
+
+impl Provenance {
+    /// Reads the provenance of the capsule at `path`. Returns `None` if the capsule has no provenance or is unreadable.
+    pub fn read(path: &Path) -> Option<Provenance> {
+        let bytes = untrusted::strip_bom(untrusted::read_bytes(path, MAX_CAPSULE_BYTES).ok()?).ok()?;
+        serde_json::from_slice::<StoredCapsule>(&bytes).ok()?.provenance
+    }
+
+    /// Describes each way in which this machine differs from the machine that recorded the run. The texts are safe to
+    /// print.
+    pub fn host_differences(&self, replay: &Recording) -> Vec<String> {
+        let mut differences = self.host.differences(&Host::current());
+        let current_paths = &replay.contents.annotations.search_paths;
+        differences.extend(self.search_paths.iter().find_map(|(node, recorded_path)| {
+            let current_path = current_paths.get(node).filter(|current_path| *current_path != recorded_path)?;
+            let owner = if node.is_empty() { "commands" } else { node };
+            Some(format!("the PATH of {owner} was `{recorded_path}`, and is now `{current_path}`"))
+        }));
+        differences.iter().map(|difference| sanitize(difference, MAX_DIFFERENCE_CHARS)).collect()
+    }
+}
+
+impl Host {
+    fn current() -> Host {
+        let read = |path| fs::read_to_string(path).unwrap_or_default();
+        let cpuinfo = read("/proc/cpuinfo");
+        let field = |name: &str| {
+            let mut fields = cpuinfo.lines().filter_map(|line| line.split_once(':'));
+            fields.find(|(key, _)| key.trim() == name).map_or("", |(_, value)| value.trim())
+        };
+        let is_feature = |flag: &&str| CPU_FEATURE_PREFIXES.iter().any(|prefix| flag.starts_with(prefix));
+        Host {
+            kernel: read("/proc/sys/kernel/osrelease").trim().to_owned(),
+            cpu: field("model name").to_owned(),
+            cpu_features: field("flags").split(' ').filter(is_feature).collect::<Vec<_>>().join(" "),
+            fixed_addresses: Engine::can_disable_aslr(),
+        }
+    }
+
+    /// Describes how `current` differs from this recorded host.
+    fn differences(&self, current: &Host) -> Vec<String> {
+        let mut differences = Vec::new();
+        for (name, recorded, current) in [("kernel", &self.kernel, &current.kernel), ("CPU", &self.cpu, &current.cpu)] {
+            differences
+                .extend((recorded != current).then(|| format!("the {name} was {recorded}, and is now {current}")));
+        }
+        let [recorded_features, current_features] =
+            [self, current].map(|host| host.cpu_features.split_whitespace().collect::<BTreeSet<_>>());
+        for (verb, left, right) in
+            [("lacks", &recorded_features, &current_features), ("also has", &current_features, &recorded_features)]
+        {
+            let features: Vec<&str> = left.difference(right).copied().collect();
+            differences.extend((!features.is_empty()).then(|| format!("this CPU {verb} {}", features.join(", "))));
+        }
+        for (machine, host) in [("the recording machine", self), ("this machine", current)] {
+            differences.extend((!host.fixed_addresses).then(|| format!("{machine} randomizes memory addresses")));
+        }
+        differences
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_each_difference_between_hosts() {
+        let host = |kernel: &str, features: &str| Host {
+            kernel: kernel.into(),
+            cpu: "EPYC".into(),
+            cpu_features: features.into(),
+            fixed_addresses: true,
+        };
+        let recorded = host("6.1", "aes avx rdrand");
+        assert!(recorded.differences(&recorded).is_empty());
+        assert_eq!(
+            recorded.differences(&host("6.8", "avx avx512f")),
+            ["the kernel was 6.1, and is now 6.8", "this CPU lacks aes, rdrand", "this CPU also has avx512f"]
+        );
+    }
+}
