@@ -152,8 +152,8 @@ pub(super) const MAX_REASON_CHARS: usize = 300;
 
 fn describe_unrecovered_node(failure: &StuckNode) -> String {
     let last_response = failure.last_answer_ms.map_or_else(
-        || "It never responded".to_owned(),
-        |ms| format!("It last responded at {}", formatting::format_timestamp(Duration::from_millis(ms))),
+        || "No request to it ever succeeded".to_owned(),
+        |ms| format!("Its last successful response was at {}", formatting::format_timestamp(Duration::from_millis(ms))),
     );
     let reason = formatting::truncate_to(failure.reason.trim_end(), MAX_REASON_CHARS);
     format!(

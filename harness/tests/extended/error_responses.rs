@@ -21,8 +21,8 @@ const FAULTS: [(&str, &str, &str); 11] = [
     ("sql", "INSERT g", "response"),
     ("cache", "INCR", "request"),
     ("cache", "INCRBY", "response"),
-    ("web", "GET /before", "request"),
-    ("web", "GET /after", "response"),
+    ("web1", "GET /before", "request"),
+    ("web1", "GET /after", "response"),
 ];
 
 /// The output of the clients, in order. Only the writes whose response was replaced have an effect.

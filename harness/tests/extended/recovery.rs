@@ -79,7 +79,7 @@ fn reports_unrecovered_nodes_with_their_last_response_time() {
     assert_eq!(unrecovered_node.node, "n2");
     assert!(unrecovered_node.last_answer_ms.is_some_and(|ms| ms <= 2000), "{unrecovered_node}");
     assert!(
-        unrecovered_node.to_string().starts_with("n2 failed to recover: it last responded at 1."),
+        unrecovered_node.to_string().starts_with("n2 failed to recover: its last successful response was at 1."),
         "{unrecovered_node}"
     );
 }

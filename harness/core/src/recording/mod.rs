@@ -39,7 +39,7 @@ pub fn format_timestamp(time: Duration) -> String {
 pub struct StuckNode {
     /// The name of the node.
     pub node: String,
-    /// The time of the node's last successful response, in milliseconds. `None` if it never responded.
+    /// The time of the node's last successful response, in milliseconds. `None` if it had none.
     pub last_answer_ms: Option<u64>,
     /// The error of the final read that was abandoned.
     pub reason: String,
@@ -50,8 +50,8 @@ impl fmt::Display for StuckNode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} failed to recover: ", self.node)?;
         match self.last_answer_ms {
-            Some(ms) => write!(f, "it last responded at {}.{:03} s", ms / 1000, ms % 1000)?,
-            None => write!(f, "it never responded")?,
+            Some(ms) => write!(f, "its last successful response was at {}.{:03} s", ms / 1000, ms % 1000)?,
+            None => write!(f, "no request to it ever succeeded")?,
         }
         write!(f, ". The last request failed: {}", self.reason)
     }

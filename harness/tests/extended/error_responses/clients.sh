@@ -6,7 +6,7 @@ my() { echo "$1" | mariadb -h sql -u root --skip-ssl --skip-reconnect --force -N
 
 pg -c 'CREATE TABLE a (n int); CREATE TABLE b (n int); CREATE TABLE c (n int); CREATE TABLE d (n int)'
 pg -c BEGIN -c 'INSERT INTO a VALUES (1)' -c 'SELECT 1' -c ROLLBACK -c "SELECT 'rows of a: ' || count(*) FROM a"
-echo 'INSERT INTO b VALUES (1)' | pgbench -h db -U postgres -n -t 1 -M prepared -f -
+echo 'INSERT INTO b VALUES (1)' | pgbench -h db -U postgres -n -t 1 -M prepared -f - postgres
 pg -c BEGIN -c 'INSERT INTO c VALUES (1)' -c COMMIT
 pg -c 'INSERT INTO d VALUES (1)'
 pg -c "SELECT concat('rows of b, c, d: ', (SELECT count(*) FROM b), (SELECT count(*) FROM c), (SELECT count(*) FROM d))"
@@ -21,6 +21,6 @@ printf 'INCR h\nEXISTS h\n' | redis-cli -h cache --no-raw
 redis-cli -h cache INCRBY i 7
 redis-cli -h cache --no-raw GET i
 
-curl -sS -w '\n' http://web/before http://web/after
+curl -sS -w '\n' http://web1/before http://web1/after
 
 exec redis-server --protected-mode no

@@ -60,6 +60,17 @@ fn a_retry_duplicates_a_request_only_if_the_server_received_it() {
 }
 
 #[test]
+fn a_connection_closes_only_after_its_message_has_arrived() {
+    for (phase, duplicate_count) in [("request", 1), ("response", 0)] {
+        let fault = format!("call = 'n1'\nrequest = 'PUT /*'\non = '{phase}'\neffect = 'close'");
+        let log = log_of_run(relay_project("retry", ""), "500ms", &fault, 0);
+        // After a complete response, the next request on the pooled connection fails without reaching the server.
+        assert_eq!(log.matches("call failed").count(), 1, "{fault}\n{log}");
+        assert_eq!(log.matches("duplicate request").count(), duplicate_count, "{fault}\n{log}");
+    }
+}
+
+#[test]
 fn a_caller_crashes_at_its_call_and_restarts_after_the_fault() {
     let log = log_of_run(relay_project("plain", ""), "1s", "call = 'n1'\non = 'response'\neffect = 'crash'", 0);
     assert_in_order(&log, &["hit a call", "healed", "front started"]);

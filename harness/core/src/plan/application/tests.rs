@@ -1,12 +1,13 @@
 //! Tests the scenarios of an application with an API, a worker, a database, a queue and a payment provider.
 
+use netsplit_runtime::system::{Claim, Level};
 use serde_json::json;
 
 use super::*;
 
 const TIMEOUT_MS: u64 = 5000;
 
-fn shop(settings: serde_json::Value) -> (ServiceGraph, Cluster) {
+fn shop_config(settings: serde_json::Value) -> ProgramCluster {
     let services = json!({
         "api": { "replicas": 2, "command": ["api"], "depends_on": { "migrate": "completed" } },
         "db": { "command": ["postgres"] },
@@ -22,7 +23,11 @@ fn shop(settings: serde_json::Value) -> (ServiceGraph, Cluster) {
     application["client_service"] = "api".into();
     application["topology"] = json!({ "links": links });
     let config = json!({ "command": "compose", "nodes": 0, "application": application });
-    let config: ProgramCluster = serde_json::from_value(config).unwrap();
+    serde_json::from_value(config).unwrap()
+}
+
+fn shop(settings: serde_json::Value) -> (ServiceGraph, Cluster) {
+    let config = shop_config(settings);
     let nodes = config.all_nodes();
     (ServiceGraph::new(&config, &nodes), Cluster { nodes, redis: None, leads: false })
 }
@@ -50,6 +55,38 @@ fn the_first_thirty_seeds_restart_each_service_and_partition_each_link() {
     }
     assert!(steps.iter().any(|step| step.fault.blocks(&[], "api-1", "db")));
     assert!(steps.iter().all(|step| !step.fault.blocks(&[], "api-1", "payments")), "the API never calls payments");
+}
+
+/// Returns the scenarios of the first 100 seeds for a shop that tolerates the families in `under`.
+fn scenarios_under(under: &'static [&'static str]) -> Vec<SeedScenario> {
+    let claims = vec![Claim { level: Level::Linearizable, under, weakened: false }].leak();
+    let (system, config) = (System { claims, ..netsplit_systems::shortener::raft::RAFT }, shop_config(json!({})));
+    (0..100).map(|seed| SeedScenario::choose(seed, &config, &system, &config.all_nodes())).collect()
+}
+
+#[test]
+fn a_family_is_injected_even_if_no_other_family_is_tolerated() {
+    const CLAIMS: [&[&str]; 5] = [
+        &["none", "stop"],
+        &["none", "kill-child"],
+        &["none", "connection"],
+        &["none", "dns"],
+        &["none", "power-loss"],
+    ];
+    for under in CLAIMS {
+        let mut steps = scenarios_under(under).into_iter().flat_map(|scenario| scenario.timeline.steps);
+        assert!(steps.any(|step| step.fault.family() == under[1]), "{under:?}");
+    }
+}
+
+#[test]
+fn a_pause_gets_the_full_load_and_a_maintenance_gets_a_light_load() {
+    let scenarios = scenarios_under(&["none", "pause", "stop"]);
+    let find = |is_wanted: fn(&Scenario) -> bool| scenarios.iter().find(|seed| is_wanted(&seed.scenario)).unwrap();
+    assert_eq!(find(|scenario| matches!(scenario, Scenario::Pause(_))).preferred_load((2, 3), (20, 21)), (20, 21));
+    let maintenance = find(|scenario| matches!(scenario, Scenario::Maintenance(_)));
+    assert_eq!(maintenance.preferred_load((20, 42), (20, 21)), (20, LIGHT_RATE));
+    assert!(maintenance.preferred_length_ms > maintenance.timeline.end_ms + 50_000);
 }
 
 /// Sorts the sides of each partition, whose order has no meaning.

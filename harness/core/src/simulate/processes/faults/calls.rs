@@ -186,7 +186,8 @@ impl ProgramsState {
             (CallPhase::Request, _) => "requests lost",
             (CallPhase::Response, _) => "responses lost",
         };
-        with_host(&caller, || tracing::info!("nemesis: fault {step_id} hit a call to {}", connection.server_address));
+        let server = self.node_at(connection.server_address).map_or("a server", |index| &self.nodes[index].name);
+        with_host(&caller, || tracing::info!("nemesis: the fault hit a call to {server} ({label})"));
         self.faults.count_effect(step_id, label);
         if matches!(effect, CallEffect::Reset | CallEffect::Crash) {
             self.transport.report_discarded_bytes(self.engine.now(), sender, bytes);
