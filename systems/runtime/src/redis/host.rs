@@ -89,6 +89,9 @@ async fn serve_connection(
                 shutdown.trigger(error);
                 return Ok(());
             }
+            if session.is_closing() {
+                break;
+            }
         }
         if !replies.is_empty() {
             // Deliberate bug in `redis-everysec`.
@@ -102,8 +105,30 @@ async fn serve_connection(
             }
             stream.write_all(&replies).await?;
         }
-        if stream.read_buf(&mut read_buffer).await? == 0 {
+        if session.is_closing() || stream.read_buf(&mut read_buffer).await? == 0 {
             return Ok(());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::test_cluster::Cluster;
+
+    #[test]
+    fn quit_closes_the_connection_and_discards_later_commands() {
+        let mut cluster = Cluster::start_node(1, |node| {
+            Box::pin(async move { serve(node.net, EmbeddedRedis::load(node.disk)?, FsyncPolicy::Always).await })
+        });
+        let replies = cluster.run_client(|net| async move {
+            let mut stream = net.connect(&"n1".into(), REDIS_PORT, Duration::from_secs(1)).await.unwrap();
+            stream.write_all(b"*1\r\n$4\r\nPING\r\n*1\r\n$4\r\nQUIT\r\n*1\r\n$4\r\nPING\r\n").await.unwrap();
+            let mut replies = String::new();
+            let read = tokio::time::timeout(Duration::from_secs(1), stream.read_to_string(&mut replies)).await;
+            read.expect("the server closes the connection").unwrap();
+            replies
+        });
+        assert_eq!(replies, "+PONG\r\n+OK\r\n");
     }
 }
