@@ -135,7 +135,8 @@ pub fn merge_journals(source_paths: &[PathBuf], output_path: &Path) -> Result<Ve
         match records(path) {
             Ok(mut records) => {
                 let next_record = record_or_note_error(records.next());
-                sources.push((path, records, next_record));
+                // Each line holds one record, so the fourth element is the line number of `next_record`.
+                sources.push((path, records, next_record, 1));
             }
             Err(error) => drop(record_or_note_error(Some(Err(error)))),
         }
@@ -144,8 +145,8 @@ pub fn merge_journals(source_paths: &[PathBuf], output_path: &Path) -> Result<Ve
     let mut last_number = None;
     loop {
         let nonempty_sources = sources.iter_mut().filter(|source| source.2.is_some());
-        let Some((path, records, next_record)) =
-            nonempty_sources.min_by_key(|(_, _, next_record)| next_record.as_ref().map(|record| record.number))
+        let Some((path, records, next_record, line_number)) =
+            nonempty_sources.min_by_key(|(_, _, next_record, _)| next_record.as_ref().map(|record| record.number))
         else {
             return writer.flush().map_err(io_error).map(|()| read_errors);
         };
@@ -154,8 +155,9 @@ pub fn merge_journals(source_paths: &[PathBuf], output_path: &Path) -> Result<Ve
         if last_number.is_some_and(|last_number| last_number >= record.number) {
             let reason =
                 format!("run {} appears twice; check that all shards belong to the same campaign", record.number);
-            return Err(JournalError::Line((*path).clone(), 1, reason));
+            return Err(JournalError::Line((*path).clone(), *line_number, reason));
         }
+        *line_number += 1;
         last_number = Some(record.number);
         writer.write_all(encode_line(&record).as_bytes()).map_err(io_error)?;
     }
@@ -251,5 +253,8 @@ mod tests {
             merge_journals(&[odd_journal.clone(), odd_journal], &path_for("joined"))
                 .is_err_and(|error| error.to_string().contains("twice"))
         );
+        let overlapping_journals = [write_journal("first", &[3]), write_journal("second", &[0, 1, 3])];
+        let error = merge_journals(&overlapping_journals, &path_for("joined")).unwrap_err().to_string();
+        assert!(error.contains("second, line 3: run 3 appears twice"), "{error}");
     }
 }
