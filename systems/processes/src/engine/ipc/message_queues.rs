@@ -32,8 +32,9 @@ impl MessageQueue {
         self.messages.iter().map(|(_, text)| text.len() as u64).sum()
     }
 
+    /// Returns whether one more message fits. As on Linux, the capacity also limits the number of messages.
     fn has_room(&self, bytes: u64) -> bool {
-        self.used_bytes() + bytes <= self.capacity_bytes && self.messages.len() as u64 <= self.capacity_bytes
+        self.used_bytes() + bytes <= self.capacity_bytes && (self.messages.len() as u64) < self.capacity_bytes
     }
 
     /// Returns the index of the message that `msgrcv` receives for this message type and these flags.

@@ -75,6 +75,12 @@ static void queues(void) {
     static struct { long kind; char bytes[4000]; } large_message = {1};
     while (!msgsnd(queue, &large_message, 4000, IPC_NOWAIT)) sent++;
     printf("room for %d, %s\n", sent, strerror(errno));
+    int small_queue = msgget(IPC_PRIVATE, IPC_CREAT | 0600);
+    msgctl(small_queue, IPC_STAT, &info);
+    info.msg_qbytes = 5;
+    msgctl(small_queue, IPC_SET, &info);
+    for (sent = 0; !msgsnd(small_queue, &one, 0, IPC_NOWAIT);) sent++;
+    printf("room for %d empty messages, %d\n", sent, msgctl(small_queue, IPC_RMID, 0));
     printf("%d %s\n", msgctl(queue, IPC_RMID, 0), outcome(msgsnd(queue, &one, 6, 0)));
 }
 
