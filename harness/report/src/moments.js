@@ -25,6 +25,8 @@ for (const panel of document.querySelectorAll(".moments")) {
     line.setAttribute("y1", 0);
     line.setAttribute("y2", figure.viewBox.baseVal.height - 20);
     figure.append(line);
+    const legend = " The blue vertical line marks the event that is selected in the event table.";
+    figure.closest("figure").querySelector("figcaption").append(legend);
     return line;
   });
 

@@ -314,7 +314,7 @@ fn render_svg(
         .iter()
         .map(|operation| {
             let label = format!("#{} {}", operation.index(), operation.f());
-            let x = axis.x(operation.invocation.time).min(PLOT_RIGHT - text_width(&label)).max(PLOT_LEFT);
+            let x = axis.x(operation.invocation.time).min(PLOT_RIGHT.saturating_sub(text_width(&label))).max(PLOT_LEFT);
             (x, label_layout.place(x, x + text_width(&label)), label, *operation)
         })
         .collect();
@@ -341,7 +341,7 @@ fn render_svg(
                 @let name = format!("{}-{}", scope.prefix, operation.index());
                 @let (from, to) = (axis.x(operation.invocation.time), axis.x(context.end_time(operation)));
                 a href=(format!("#{name}")) data-op=(name) {
-                    rect class=(format!("bar {} told", formatting::outcome_class(operation))) x=(from) y=(lane_y(&client_lane_name(operation.process())) - 5) width=((to - from).max(4)) height="10" rx="2" {}
+                    rect class=(format!("bar {} told", formatting::outcome_class(operation))) x=(from) y=(lane_y(&client_lane_name(operation.process())) - 5) width=(to.saturating_sub(from).max(4)) height="10" rx="2" {}
                     text.barlabel x=(x) y=(top + label_line * LINE_HEIGHT + 14) { (label) }
                 }
             }

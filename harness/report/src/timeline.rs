@@ -97,6 +97,10 @@ fn legend(
         ),
         (has_visible_fault(true), "Colored areas are faults."),
         (has_visible_fault(false), "A fault with dashed edges had no effect."),
+        (
+            axis.overlaps(context.heal_time(), context.heal_time()),
+            "The dotted vertical line marks the end of the main phase, when all faults have ended.",
+        ),
     ];
     symbols.into_iter().filter(|(is_present, _)| *is_present).map(|(_, meaning)| meaning).collect()
 }

@@ -62,6 +62,25 @@ fn draws_an_indeterminate_write_to_the_end_of_the_axis() {
 }
 
 #[test]
+fn the_diagram_accepts_a_label_that_is_wider_than_the_figure() {
+    let mut sample = invalid_run("http://a");
+    sample.recording.record = log_with_one_lost_message();
+    for event in &mut sample.recording.history.events {
+        event.f = "action ".repeat(30).into();
+    }
+    assert!(sample.html().contains("Space-time diagram"));
+}
+
+#[test]
+fn the_legend_of_the_timeline_explains_its_vertical_lines() {
+    let (mut sample, dotted_line) = (invalid_run("http://a"), "The dotted vertical line marks the end");
+    assert!(!sample.html().contains(dotted_line));
+    sample.case.plan.length_ms = 110;
+    let page = sample.html();
+    assert!(page.contains(dotted_line) && page.contains("The blue vertical line marks the event"));
+}
+
+#[test]
 fn shows_clock_skew_as_a_chart_and_a_table() {
     let mut sample = invalid_run("http://a");
     assert!(!sample.html().contains("Clock skew over time"));
