@@ -49,6 +49,7 @@ mod scripts;
 mod serve;
 mod shrink;
 mod successive_campaigns;
+mod traces;
 mod triggers;
 mod tutorials;
 

@@ -55,6 +55,12 @@ impl Engine {
         report(self.sockets.loopback.tap.tap, self.now(), addresses, TappedContent::Datagram(bytes), 1);
     }
 
+    /// Reports that no socket has accepted a datagram from `from` to `to` within a node.
+    pub(super) fn report_loopback_refusal(&self, node: NodeId, from: SocketAddr, to: SocketAddr) {
+        let addresses = self.on_node(node, to, from);
+        report(self.sockets.loopback.tap.tap, self.now(), addresses, TappedContent::PortUnreachable, 1);
+    }
+
     fn report_with_ack(&self, end: End, segment: TappedSegment<'_>) {
         let LoopbackTap { tap, addresses } = &self.sockets.loopback.tap;
         if let Some(&(from, to)) = addresses.get(&end) {

@@ -147,6 +147,7 @@ impl Engine {
                     continue;
                 }
                 if !self.enqueue_datagram(call.node, source_address, destination, settings.header, datagram) {
+                    self.report_loopback_refusal(call.node, source_address, destination);
                     self.report_datagram_refused(call.node, source_address, destination);
                 }
             } else if let (SocketAddr::V4(source_address), SocketAddr::V4(destination)) = (source_address, destination)

@@ -75,6 +75,8 @@ impl Invocation {
             Arg::Int | Arg::DirFd => (value as i32).to_string(),
             Arg::Long => (value as i64).to_string(),
             Arg::Size => value.to_string(),
+            Arg::Hex if value == 0 => "0".to_owned(),
+            Arg::Hex => format!("{value:#x}"),
             Arg::Mode => format!("0{:02o}", value as u32),
             Arg::Signal => signal_name(value as i32),
             Arg::Constant(names) => constant(names, value as u32),

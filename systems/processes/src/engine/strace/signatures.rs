@@ -1,5 +1,6 @@
 //! The argument types of each system call.
 
+use nix::libc;
 use syscalls::Sysno as S;
 
 use super::names::{self as n, Names};
@@ -10,6 +11,7 @@ pub(super) enum Arg {
     Int,
     Long,
     Size,
+    Hex,
     Pointer,
     Mode,
     DirFd,
@@ -80,15 +82,15 @@ const FUTEX_OPERATION: Arg = Arg::Combined(0xff, n::FUTEX_OPERATIONS, n::FUTEX_F
 /// Returns the types of a call's arguments. Some calls have different arguments depending on `args`.
 pub(super) fn signature(number: Option<S>, args: &[u64; 6]) -> &'static [Arg] {
     let signature = number.and_then(|number| {
-        file_signature(number, args).or_else(|| socket_signature(number)).or_else(|| process_signature(number, args))
+        file_signature(number, args)
+            .or_else(|| socket_signature(number, args))
+            .or_else(|| process_signature(number, args))
     });
-    signature.unwrap_or(&[Arg::Pointer; 6])
+    signature.unwrap_or(&[Arg::Hex; 6])
 }
 
 #[allow(clippy::enum_glob_use, reason = "the table uses most variants")]
 fn file_signature(number: S, args: &[u64; 6]) -> Option<&'static [Arg]> {
-    use nix::libc;
-
     use Arg::*;
     let creates_file = |flags: u64| flags as i32 & (libc::O_CREAT | libc::O_TMPFILE & !libc::O_DIRECTORY) != 0;
     Some(match number {
@@ -108,13 +110,13 @@ fn file_signature(number: S, args: &[u64; 6]) -> Option<&'static [Arg]> {
         S::close | S::fsync | S::fdatasync | S::syncfs | S::dup | S::fchdir | S::eventfd => &[Int],
         S::dup2 | S::inotify_rm_watch => &[Int, Int],
         S::dup3 => &[Int, Int, FD_FLAGS],
-        S::close_range => &[Int, Int, Int],
+        S::close_range | S::fchown => &[Int, Int, Int],
         S::sync | S::inotify_init => &[],
         S::lseek => &[Int, Long, Constant(n::SEEK_ORIGINS)],
         S::stat | S::lstat => &[Path, StatOut],
         S::fstat => &[Int, StatOut],
         S::newfstatat => &[DirFd, Path, StatOut, AT_FLAGS],
-        S::statx => &[DirFd, Path, AT_FLAGS, Flags(&[]), StatxOut],
+        S::statx => &[DirFd, Path, AT_FLAGS, Hex, StatxOut],
         S::statfs | S::utime | S::utimes => &[Path, Pointer],
         S::fstatfs => &[Int, Pointer],
         S::access => &[Path, ACCESS],
@@ -127,7 +129,6 @@ fn file_signature(number: S, args: &[u64; 6]) -> Option<&'static [Arg]> {
         S::fchmod => &[Int, Mode],
         S::umask => &[Mode],
         S::chown | S::lchown => &[Path, Int, Int],
-        S::fchown => &[Int, Int, Int],
         S::fchownat => &[DirFd, Path, Int, Int, AT_FLAGS],
         S::rename | S::link | S::symlink | S::removexattr | S::lremovexattr => &[Path, Path],
         S::renameat => &[DirFd, Path, DirFd, Path],
@@ -148,9 +149,9 @@ fn file_signature(number: S, args: &[u64; 6]) -> Option<&'static [Arg]> {
         S::pipe => &[FdPairOut],
         S::pipe2 => &[FdPairOut, FD_FLAGS],
         S::eventfd2 => &[Int, Flags(n::EVENTFD_FLAGS)],
-        S::memfd_create => &[Path, Flags(&[])],
+        S::memfd_create => &[Path, Hex],
         S::inotify_init1 => &[FD_FLAGS],
-        S::inotify_add_watch => &[Int, Path, Flags(&[])],
+        S::inotify_add_watch => &[Int, Path, Hex],
         S::flock => &[Int, Flags(n::LOCK_OPERATIONS)],
         S::sendfile => &[Int, Int, Pointer, Size],
         S::copy_file_range | S::splice => &[Int, Pointer, Int, Pointer, Size, Int],
@@ -172,10 +173,13 @@ fn file_signature(number: S, args: &[u64; 6]) -> Option<&'static [Arg]> {
 }
 
 #[allow(clippy::enum_glob_use, reason = "the table uses most variants")]
-fn socket_signature(number: S) -> Option<&'static [Arg]> {
+fn socket_signature(number: S, args: &[u64; 6]) -> Option<&'static [Arg]> {
     use Arg::*;
     Some(match number {
-        S::socket => &[FAMILY, SOCKET_TYPE, Constant(n::PROTOCOLS)],
+        S::socket if matches!(args[0] as i32, libc::AF_INET | libc::AF_INET6) => {
+            &[FAMILY, SOCKET_TYPE, Constant(n::PROTOCOLS)]
+        }
+        S::socket => &[FAMILY, SOCKET_TYPE, Int],
         S::socketpair => &[FAMILY, SOCKET_TYPE, Int, FdPairOut],
         S::bind | S::connect => &[Int, Address, Int],
         S::listen => &[Int, Int],
@@ -205,16 +209,14 @@ fn socket_signature(number: S) -> Option<&'static [Arg]> {
 
 #[allow(clippy::enum_glob_use, reason = "the table uses most variants")]
 fn process_signature(number: S, args: &[u64; 6]) -> Option<&'static [Arg]> {
-    use nix::libc;
-
     use Arg::*;
     Some(match number {
-        S::mmap => &[Pointer, Size, PROTECTION, Flags(n::MAP_FLAGS), Int, Pointer],
+        S::mmap => &[Pointer, Size, PROTECTION, Flags(n::MAP_FLAGS), Int, Hex],
         S::mprotect => &[Pointer, Size, PROTECTION],
         S::munmap | S::mlock | S::munlock | S::set_robust_list => &[Pointer, Size],
-        S::mremap => &[Pointer, Size, Size, Flags(&[])],
+        S::mremap => &[Pointer, Size, Size, Hex],
         S::madvise => &[Pointer, Size, Constant(n::MEMORY_ADVICE)],
-        S::msync => &[Pointer, Size, Flags(&[])],
+        S::msync => &[Pointer, Size, Hex],
         S::brk | S::set_tid_address | S::uname | S::sysinfo | S::times | S::time | S::shmdt => &[Pointer],
         S::arch_prctl | S::sigaltstack | S::gettimeofday | S::capget | S::capset => &[Pointer, Pointer],
         S::rseq => &[Pointer, Size, Int, Pointer],
@@ -237,7 +239,9 @@ fn process_signature(number: S, args: &[u64; 6]) -> Option<&'static [Arg]> {
         S::rt_sigsuspend => &[SignalSet, Size],
         S::rt_sigtimedwait => &[SignalSet, Pointer, Timespec, Size],
         S::signalfd4 => &[Int, SignalSet, Size, FD_FLAGS],
-        S::prctl => &[Int, Pointer, Pointer, Pointer, Pointer],
+        S::prctl => &[Int, Hex, Hex, Hex, Hex],
+        S::shmget => &[Hex, Size, Mode],
+        S::shmat => &[Int, Pointer, Int],
         S::getrlimit => &[RESOURCE, LimitOut],
         S::setrlimit => &[RESOURCE, Limit],
         S::prlimit64 => &[Int, RESOURCE, Limit, LimitOut],
