@@ -1,4 +1,4 @@
-//! Determines what an active fault does to links and processes.
+//! Determines the effects of an active fault on links and processes.
 
 use super::{CutKind, Delay, Fault, Skew};
 use crate::class::FaultClass;

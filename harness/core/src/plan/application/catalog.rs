@@ -62,6 +62,10 @@ pub(super) enum Scenario {
     ClockStep(Nodes),
     /// Individual calls between services fail. The number selects the calls.
     Calls(CallFailures, u64),
+    /// The fault commands of the config run.
+    Commands,
+    /// Nodes restart into a version that the config defines, and may roll back.
+    Upgrade,
     /// Several services fail in quick succession. The programs fail first, so that no restart hides a stuck program.
     Succession {
         /// The programs that may crash.
@@ -81,6 +85,8 @@ impl Scenario {
             Scenario::StopAndKillChild(_) => &["stop", "kill-child"],
             Scenario::Blackout(_) => &["power-loss"],
             Scenario::DnsFailure(_) => &["dns"],
+            Scenario::Commands => &["command"],
+            Scenario::Upgrade => &["upgrade"],
             _ => &[],
         }
     }
@@ -125,13 +131,15 @@ pub(super) fn list_scenarios(graph: &ServiceGraph) -> Vec<Scenario> {
     let on_links = |links: &[Link], kind: fn(Link) -> Scenario| links.iter().cloned().map(kind).collect();
     // A maintenance run is long, so only the busiest dependency has one.
     let maintenance = dependencies.first().cloned().map_or(Scenario::NoFaults, Scenario::Maintenance);
-    let kinds: [(usize, usize, Vec<Scenario>); 21] = [
+    let kinds: [(usize, usize, Vec<Scenario>); 23] = [
         (0, 2, on_services(&dependencies, Scenario::LongOutage)),
         (1, 3, on_services(&programs, Scenario::Crashes)),
         (1, 20, vec![Scenario::NoFaults, maintenance]),
         (2, 3, on_services(&targetable(&graph.dependencies()), Scenario::Pause)),
         (2, 4, call_scenarios.into_iter().filter(|_| !links.is_empty()).collect()),
         (3, 5, on_services(&dependencies, Scenario::QuickRestarts)),
+        (3, 6, vec![Scenario::Commands; if graph.has_fault_commands { 3 } else { 0 }]),
+        (3, 6, vec![Scenario::Upgrade; if graph.has_versions { 3 } else { 0 }]),
         (4, 5, on_links(&inbound_links, Scenario::Resets)),
         (4, 5, on_services(&dependencies, Scenario::HangAndKill)),
         (5, 4, on_services(&programs, Scenario::StopAndKillChild)),

@@ -25,6 +25,7 @@ use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::System;
 
 use super::call_faults::call_schedule;
+use super::program_faults::{command_schedule, upgrade_schedule};
 use super::to_millis;
 use crate::cluster::ProgramCluster;
 use crate::registry::Registry;
@@ -132,6 +133,13 @@ impl SeedScenario {
             Scenario::ThreadOrder => {
                 let phase = Phase { length, calm_permille: 1000 };
                 (INTERLEAVE.schedule)(&mut labeled_rng(self.seed, INTERLEAVE.name), cluster, phase)
+            }
+            Scenario::Commands | Scenario::Upgrade => {
+                let generate = if self.scenario == Scenario::Commands { command_schedule } else { upgrade_schedule };
+                // The last third of the load shows whether the application has recovered.
+                let phase = Phase { length: length * 2 / 3, calm_permille: 1000 };
+                let rng = &mut labeled_rng(self.seed, "scenario");
+                registry.cluster().and_then(|config| generate(rng, phase, config, &cluster.nodes)).unwrap_or_default()
             }
             _ => steps.iter().map(fit_step).collect(),
         };

@@ -20,6 +20,10 @@ pub(super) struct ServiceGraph {
     /// The nodes that receive client requests.
     pub(super) client_facing: Nodes,
     pub(super) targeting: Targeting,
+    /// Whether the config has a `[fault_commands.NAME]` table.
+    pub(super) has_fault_commands: bool,
+    /// Whether the config has a `[versions.NAME]` table.
+    pub(super) has_versions: bool,
 }
 
 impl ServiceGraph {
@@ -52,7 +56,15 @@ impl ServiceGraph {
         let client_facing = config.client_facing_nodes(nodes);
         // Background workers come first, because no client retries the work that they lose.
         programs.sort_by_key(|service| client_facing.contains(&service[0]));
-        ServiceGraph { services, links, programs, client_facing, targeting: Targeting::new(Some(config), nodes) }
+        ServiceGraph {
+            services,
+            links,
+            programs,
+            client_facing,
+            targeting: Targeting::new(Some(config), nodes),
+            has_fault_commands: !config.application.fault_commands.is_empty(),
+            has_versions: !config.application.versions.is_empty(),
+        }
     }
 
     /// Returns the services that other services call, and the databases and brokers.

@@ -89,6 +89,18 @@ fn a_pause_gets_the_full_load_and_a_maintenance_gets_a_light_load() {
     assert!(maintenance.preferred_length_ms > maintenance.timeline.end_ms + 50_000);
 }
 
+#[test]
+fn early_seeds_use_the_fault_commands_and_versions_of_the_config() {
+    let settings = json!({
+        "fault_commands": { "flush": { "service": "queue", "run": ["flush"] } },
+        "versions": { "v2": { "services": ["api"] } },
+    });
+    for scenario in [Scenario::Commands, Scenario::Upgrade] {
+        assert!(list_scenarios(&shop(settings.clone()).0)[..10].contains(&scenario));
+        assert!(!list_scenarios(&shop(json!({})).0).contains(&scenario));
+    }
+}
+
 /// Sorts the sides of each partition, whose order has no meaning.
 fn with_sorted_sides(mut schedule: Vec<Step>) -> Vec<Step> {
     for step in &mut schedule {

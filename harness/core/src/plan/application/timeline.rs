@@ -46,7 +46,11 @@ impl Timeline {
         let mut timeline = Timeline { steps: Vec::new(), end_ms: 0, ends_with_load: false, beyond_timeouts_ms, rng };
         timeline.wait(WARM_UP_MS);
         match scenario {
-            Scenario::NoFaults | Scenario::ThreadOrder | Scenario::Calls(..) => {
+            Scenario::NoFaults
+            | Scenario::ThreadOrder
+            | Scenario::Calls(..)
+            | Scenario::Commands
+            | Scenario::Upgrade => {
                 (timeline.end_ms, timeline.ends_with_load) = (PLAIN_LOAD_MS, true);
             }
             Scenario::LongOutage(nodes) => timeline.add(crash(nodes), LONG_OUTAGE_MS),

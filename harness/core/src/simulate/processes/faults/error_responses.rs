@@ -160,7 +160,7 @@ mod tests {
 
     #[test]
     fn no_error_is_sent_where_the_caller_would_misread_it() {
-        assert_eq!(rejection(&redis("INCR"), b"", &redis("GET")), None, "an earlier request is unanswered");
+        assert_eq!(rejection(&redis("INCR"), b"", &redis("GET")), None, "an earlier request has no response");
         assert_eq!(rejection(&redis("MULTI"), b"+OK\r\n", &redis("INCR")), None, "`EXEC` would still succeed");
         assert_eq!(rejection(b"", b"", &redis("SELECT GET")), None, "Redis never rejects `SELECT`");
         assert_eq!(rejection(b"", b"", b"*2\r\n$3\r\nGET\r\n"), None, "the server would receive the rest");

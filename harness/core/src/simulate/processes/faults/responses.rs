@@ -8,7 +8,7 @@ use super::requests::{Batch, Protocol};
 /// The maximum size of an incomplete Redis line. The reader gives up beyond this size.
 const MAX_LINE_BYTES: usize = 64 << 10;
 
-/// The Redis commands after which the server sends data that no request has asked for.
+/// The Redis commands after which the server sends data without a request.
 const REDIS_STREAMS: [&str; 6] = ["SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "MONITOR", "PSYNC", "SYNC"];
 
 /// The PostgreSQL messages that the server completes with `ReadyForQuery`: the startup message, `Query`, `Sync` and
