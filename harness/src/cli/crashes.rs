@@ -44,6 +44,8 @@ pub(super) fn print_crashes(recording: &Recording) {
         print_important(&format!("crash    {omitted_count} more, listed in {LOG_FILE}"));
     }
     if has_temporary_core {
-        print_important("core     replay with `--out DIR` to save core dumps");
+        print_important(
+            "core     add `--out DIR` to save a core dump, or `--until crash --gdb NODE` to debug the crash",
+        );
     }
 }

@@ -17,6 +17,7 @@ use super::signature::{RECOVERY_CHECKER, Signature};
 use super::{Results, checks, child_exits, crash_loops, crashes, invariants, monotonic};
 use crate::cluster::application::database_client;
 use crate::plan::case::Case;
+use crate::recording::crashes::ProgramCrash;
 use crate::recording::{NodeFailure, Recording};
 use crate::untrusted::shell_quote;
 
@@ -70,6 +71,12 @@ impl ViolationTime {
         let Some(cluster) = case.plan.cluster.as_ref().filter(|_| !violation.may_be_down) else {
             return Some(SAVE_FLAGS.to_owned());
         };
+        let is_its_crash = |crash: &&ProgramCrash| {
+            violation.node.as_ref() == Some(&crash.node) && crash.coincides_with(violation.time)
+        };
+        if let Some(crash) = recording.crashes().iter().find(is_its_crash) {
+            return Some(format!("--until violation --gdb {}", shell_quote(&crash.node)));
+        }
         let words =
             violation.node.iter().flat_map(|node| [vec![node.clone()], database_client::command(cluster, node)]);
         Some(words.flatten().fold(SHELL_FLAGS.to_owned(), |flags, word| format!("{flags} {}", shell_quote(&word))))

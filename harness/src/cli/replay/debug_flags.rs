@@ -15,13 +15,20 @@ pub(super) enum Until {
     Time(Duration),
     /// The time at which the run's first finding becomes visible.
     Violation,
+    /// The time just before a program crashes.
+    Crash,
 }
 
 fn parse_until(text: &str) -> Result<Until, String> {
     if text == "violation" {
         return Ok(Until::Violation);
     }
-    real_duration::parse(text).map(Until::Time).map_err(|_| "expected `violation` or a time such as 9.6s".to_owned())
+    if text == "crash" {
+        return Ok(Until::Crash);
+    }
+    real_duration::parse(text)
+        .map(Until::Time)
+        .map_err(|_| "expected `violation`, `crash` or a time such as 9.6s".to_owned())
 }
 
 /// The flags that inspect a replay.
@@ -32,7 +39,7 @@ pub(super) struct DebugFlags {
     /// Write the logs, history and report of the replay to this directory, and each node's files to DIR/nodes
     #[arg(long, value_name = "DIR", conflicts_with = "keep")]
     pub(super) out: Option<PathBuf>,
-    /// Stop the replay at a simulated time such as `9.6s`, or at the `violation`
+    /// Stop the replay at a simulated time such as `9.6s`, at the `violation`, or at a program's first `crash`
     #[arg(long, value_name = "TIME", value_parser = parse_until, conflicts_with = "keep")]
     pub(super) until: Option<Until>,
     /// Write all network traffic to DIR/capture.pcapng, for Wireshark or tshark

@@ -1,11 +1,17 @@
-//! The flags of `netsplit replay` that start gdb.
+//! The flags of `netsplit replay` that start gdb, and `--until crash`.
+
+use std::time::Duration;
 
 use super::debug_flags::find_program_node;
 use crate::cli::CliError;
+use crate::cli::output::print_progress;
 use crate::cluster::find_installed_program;
 use crate::plan::case::Case;
 use netsplit_core::recording::crashes::GDB_INSTALL_HINT;
-use netsplit_core::simulate::debug::GdbOptions;
+use netsplit_core::simulate::{
+    self,
+    debug::{DebugOptions, GdbOptions},
+};
 
 /// The flags that select a process for gdb.
 #[derive(clap::Args)]
@@ -32,4 +38,27 @@ impl GdbFlags {
         }
         Ok(Some(GdbOptions { node, pid: self.pid, arguments: self.gdb_arguments.clone(), crash_index: None }))
     }
+}
+
+/// Runs `case` to its end, and sets `options` to stop just before the first crash. With gdb, only the crashes of the
+/// selected node or process count, and gdb starts at the faulting instruction.
+pub(super) fn stop_at_first_crash(case: &Case, options: &mut DebugOptions) -> Result<(), CliError> {
+    print_progress("Replaying the whole run to find the crash.");
+    let recording = simulate::run(case).map_err(CliError::internal)?;
+    let crashes = recording.crashes();
+    let Some(index) = crashes.iter().position(|crash| options.gdb.as_ref().is_none_or(|gdb| gdb.selects(crash))) else {
+        return Err(CliError::usage(match crashes.first() {
+            Some(crash) => format!(
+                "--until crash: the selected process does not crash; the first crash is `--gdb {} --pid {}`",
+                crash.node, crash.pid
+            ),
+            None => "--until crash: no program is killed by a signal such as SIGSEGV; try `--until violation`".into(),
+        }));
+    };
+    // The run stops at the first step boundary at or after this time.
+    options.stop_at = Some(crashes[index].time.saturating_sub(Duration::from_millis(case.tick_ms)));
+    if let Some(gdb) = &mut options.gdb {
+        gdb.crash_index = Some(index);
+    }
+    Ok(())
 }

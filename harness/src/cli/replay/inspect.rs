@@ -50,11 +50,12 @@ pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) ->
                 *node = violation_node;
             }
         }
+        Some(Until::Crash) => super::gdb_flags::stop_at_first_crash(&case, &mut options)?,
         None => {}
     }
 
     let (recording, debug_output) = run(&case, &options, out_dir.as_ref())?;
-    if options.stop_action.is_none() {
+    if options.stop_action.is_none() && (options.gdb.is_none() || options.out_dir.is_some()) {
         crate::cli::crashes::print_crashes(&recording);
     }
     // gdb can continue the run to its end.

@@ -24,6 +24,13 @@ pub struct ProgramCrash {
     pub core: Option<Result<Arc<CoreDump>, String>>,
 }
 
+impl ProgramCrash {
+    /// Returns whether the crash is close enough to the time of a finding to be that finding.
+    pub fn coincides_with(&self, time: Duration) -> bool {
+        self.time.abs_diff(time) <= Duration::from_millis(100)
+    }
+}
+
 /// The core dump of a crashed process.
 #[derive(Debug, PartialEq, Eq)]
 pub struct CoreDump {

@@ -8,11 +8,9 @@ use netsplit_processes::{Engine, ProcessInfo};
 use super::{DebugError, Inspector};
 use crate::notice;
 use crate::recording::Recording;
+use crate::recording::crashes::ProgramCrash;
 use crate::simulate::processes::Programs;
 use crate::untrusted::sanitize;
-
-/// The maximum time between a crash and the violation that it causes.
-const MAX_CRASH_DISTANCE: Duration = Duration::from_millis(100);
 
 /// The number of characters that are listed from a process's command line.
 const MAX_COMMAND_CHARS: usize = 100;
@@ -33,13 +31,13 @@ pub struct GdbOptions {
 impl GdbOptions {
     /// Makes gdb start at the faulting instruction if the node crashes at the time of the violation in `recording`.
     pub fn stop_at_crash(&mut self, recording: &Recording, violation_time: Duration) {
-        let crashes = recording.crashes().iter().enumerate();
-        let mut crashes = crashes.filter(|(_, crash)| {
-            crash.node == self.node
-                && self.pid.is_none_or(|pid| pid == crash.pid)
-                && crash.time.abs_diff(violation_time) <= MAX_CRASH_DISTANCE
-        });
-        self.crash_index = crashes.next().map(|(index, _)| index);
+        let is_violation = |crash: &ProgramCrash| self.selects(crash) && crash.coincides_with(violation_time);
+        self.crash_index = recording.crashes().iter().position(is_violation);
+    }
+
+    /// Returns whether `crash` belongs to the selected node and process.
+    pub fn selects(&self, crash: &ProgramCrash) -> bool {
+        crash.node == self.node && self.pid.is_none_or(|pid| pid == crash.pid)
     }
 }
 
@@ -119,7 +117,8 @@ fn select_process(options: &GdbOptions, now: Duration, processes: &[ProcessInfo]
         let pid = result.ok().and_then(|_| response.trim().parse().ok()).filter(is_running);
         return pid.ok_or_else(|| DebugError::Usage("--gdb: expected one of the listed PIDs".into()));
     }
-    Err(DebugError::Usage(format!("--gdb: {problem}; select a process with --pid:\n{table}")))
+    table.lines().for_each(notice::emit);
+    Err(DebugError::Usage(format!("--gdb: {problem}; select one of the processes above with --pid")))
 }
 
 fn format_processes(processes: &[ProcessInfo]) -> String {

@@ -222,14 +222,14 @@ impl Target {
     }
 }
 
-/// Lists the libraries under their paths on the host.
+/// Lists the libraries under their paths on the host. gdb 13 requires the ID of the linker namespace.
 fn library_list(link_map: &LinkMap) -> String {
     let main_attribute = link_map.main_entry_address.map(|address| format!(r#" main-lm="{address:#x}""#));
     let mut xml = format!(r#"<library-list-svr4 version="1.0"{}>"#, main_attribute.unwrap_or_default());
     for library in &link_map.libraries {
         write!(
             xml,
-            r#"<library name="{}" lm="{:#x}" l_addr="{:#x}" l_ld="{:#x}"/>"#,
+            r#"<library name="{}" lm="{:#x}" l_addr="{:#x}" l_ld="{:#x}" lmid="0x0"/>"#,
             escape_xml(&library.host_path.as_ref().unwrap_or(&library.name).to_string_lossy()),
             library.entry_address,
             library.load_bias,
