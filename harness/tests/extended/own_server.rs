@@ -9,6 +9,7 @@ mod availability;
 mod checks;
 mod client_programs;
 mod compose;
+mod debugging;
 mod faults;
 mod gdb;
 mod hostile_output;
