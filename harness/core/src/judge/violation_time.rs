@@ -2,7 +2,7 @@
 //!
 //! | Finding | Time |
 //! |---|---|
-//! | A rule or an assertion | Directly after the service answered the query, or the program made the assertion |
+//! | A rule or an assertion | When the service executed the query, or directly after the assertion |
 //! | A consistency violation, such as a lost write | When the operation that shows the violation completed |
 //! | A crash | The last step before the process ended |
 //! | A failed recovery | When the last request failed, or when netsplit stopped waiting |
@@ -17,6 +17,7 @@ use super::signature::{RECOVERY_CHECKER, Signature};
 use super::{Results, checks, child_exits, crash_loops, crashes, invariants, monotonic};
 use crate::cluster::application::database_client;
 use crate::plan::case::Case;
+use crate::recording::checks::CheckKind;
 use crate::recording::crashes::ProgramCrash;
 use crate::recording::{NodeFailure, Recording};
 use crate::untrusted::shell_quote;
@@ -131,9 +132,19 @@ impl Run<'_> {
     fn locate_check(&self, checker: &str, evidence: &Evidence) -> Option<Location> {
         let (record, violation) = checks::find_violation(self.recording, checker, evidence)?;
         let step_start = self.step_start(violation.at);
-        // The result of a query is in transit for one step, in which a brief violation could disappear.
-        let time = if record.is_assertion { step_start + self.tick() } else { step_start.saturating_sub(self.tick()) };
-        Some((time, violation.observation.node.clone()))
+        let node = violation.observation.node.clone();
+        if record.is_assertion {
+            return Some((step_start + self.tick(), node));
+        }
+        // A result arrives two steps after the service has executed the query, so that is when the state was the same.
+        // A command has no such delay, and a client's write can precede the query within its step. In these cases, the
+        // step has to finish first.
+        let application = &self.case.plan.cluster.as_ref()?.application;
+        let checks = if record.kind == CheckKind::Eventually { &application.eventually } else { &application.always };
+        let runs_commands = checks.get(&record.name).is_none_or(|check| check.commands().next().is_some());
+        let has_clients = node.as_ref().is_none_or(|node| self.case.client_facing_nodes().contains(node));
+        let step_count = if runs_commands || has_clients { 1 } else { 2 };
+        Some((step_start.saturating_sub(self.tick() * step_count), node))
     }
 
     /// Locates a violated invariant, a counter that decreased or a protocol error.
@@ -194,13 +205,15 @@ impl Run<'_> {
         time: Duration,
     ) -> Vec<(Duration, EarlierEvent)> {
         let indices = evidence.into_iter().flat_map(|evidence| &evidence.operations);
-        let operations: Vec<_> = indices.filter_map(|index| self.operation(*index)).collect();
+        let mut operations: Vec<_> = indices.filter_map(|index| self.operation(*index)).collect();
+        operations.retain(|operation| operation.invocation.time < time);
+        operations.drain(..operations.len().saturating_sub(MAX_EVENTS_OF_A_KIND));
         let acknowledgments = operations.iter().filter_map(|operation| {
             let completion = operation.completion.filter(|event| event.kind == Kind::Ok && event.time < time)?;
             let event = EarlierEvent::Acknowledged { index: operation.index(), name: operation.f().to_string() };
             Some((completion.time, event))
         });
-        let mut events: Vec<_> = acknowledgments.take(MAX_EVENTS_OF_A_KIND).collect();
+        let mut events: Vec<_> = acknowledgments.collect();
         let check = evidence.and_then(|evidence| checks::find_violation(self.recording, checker, evidence));
         let held_at = check.and_then(|(_, violation)| violation.last_held_at).filter(|held_at| *held_at < time);
         events.extend(held_at.map(|held_at| (held_at, EarlierEvent::RuleHeld)));

@@ -1,6 +1,7 @@
 //! Records the history of a run. All writers share one index counter, so the order of the history is the order in which
 //! events happened.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -16,7 +17,11 @@ const EXIT_EVENT: &str = "exit";
 
 /// A shared handle for appending to a run's history.
 #[derive(Clone, Default)]
-pub(crate) struct SharedHistory(Arc<Mutex<History>>);
+pub(crate) struct SharedHistory {
+    history: Arc<Mutex<History>>,
+    /// The description of each active fault, keyed by step ID.
+    active_faults: Arc<Mutex<BTreeMap<u32, String>>>,
+}
 
 /// A client event without its index and time, which are assigned when the event is recorded.
 pub(crate) struct ClientEvent<'a> {
@@ -48,13 +53,13 @@ impl SharedHistory {
 
     /// Returns the index that the next event will get.
     pub(crate) fn next_index(&self) -> usize {
-        self.0.lock().expect("the mutex is not poisoned").events.len()
+        self.history.lock().expect("the mutex is not poisoned").events.len()
     }
 
     /// Changes the node of a recorded invocation to the node that completed the operation, after other nodes had
     /// refused it.
     pub(crate) fn set_invocation_node(&self, invocation_index: usize, node: &Arc<str>) {
-        self.0.lock().expect("the mutex is not poisoned").events[invocation_index].node = Some(node.clone());
+        self.history.lock().expect("the mutex is not poisoned").events[invocation_index].node = Some(node.clone());
     }
 
     /// Records the start or the end of a fault, with its target hosts.
@@ -62,22 +67,17 @@ impl SharedHistory {
         let family = step.fault.family();
         let event_name = if is_start { family.into() } else { format!("heal-{family}").into() };
         self.record_info("nemesis", time, None, event_name, format!("{}: {}", step.id, step.fault.describe(hosts)));
+        let mut active_faults = self.active_faults.lock().expect("the mutex is not poisoned");
+        if is_start {
+            active_faults.insert(step.id, step.fault.describe(hosts));
+        } else {
+            active_faults.remove(&step.id);
+        }
     }
 
     /// Returns the descriptions of the faults that have started and not ended.
     pub(crate) fn active_faults(&self) -> Vec<String> {
-        let is_nemesis = |event: &&Event| matches!(&event.process, Actor::Other(actor) if &**actor == "nemesis");
-        let mut faults: Vec<String> = Vec::new();
-        self.with_events(|events| {
-            // The start and the end of a fault have the same description.
-            for description in events.iter().filter(is_nemesis).filter_map(|event| event.value.as_text()) {
-                match faults.iter().position(|fault| fault == description) {
-                    Some(position) => drop(faults.remove(position)),
-                    None => faults.push(description.to_owned()),
-                }
-            }
-        });
-        faults
+        self.active_faults.lock().expect("the mutex is not poisoned").values().cloned().collect()
     }
 
     /// Records that a node is permanently down.
@@ -126,16 +126,16 @@ impl SharedHistory {
 
     /// Calls `inspect` with the events so far.
     pub(crate) fn with_events<T>(&self, inspect: impl FnOnce(&[Event]) -> T) -> T {
-        inspect(&self.0.lock().expect("the mutex is not poisoned").events)
+        inspect(&self.history.lock().expect("the mutex is not poisoned").events)
     }
 
     /// Removes and returns the history.
     pub(crate) fn take(&self) -> History {
-        std::mem::take(&mut self.0.lock().expect("the mutex is not poisoned"))
+        std::mem::take(&mut self.history.lock().expect("the mutex is not poisoned"))
     }
 
     fn append(&self, mut event: Event) {
-        let mut history = self.0.lock().expect("the mutex is not poisoned");
+        let mut history = self.history.lock().expect("the mutex is not poisoned");
         event.index = history.events.len() as u64;
         history.events.push(event);
     }

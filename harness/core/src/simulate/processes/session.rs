@@ -1,12 +1,12 @@
 //! Runs the user's command on a node of a run that has stopped.
 //!
-//! The simulation is not stepped again, so no client, check, fault or restart happens. The programs must still answer
+//! The simulation is not stepped again, so no client, check, fault or restart happens. The programs must still serve
 //! the command, so they keep running under these rules, which change as little of their state as possible:
 //!
 //! - Every other node is frozen, together with the packets that it has in flight.
 //! - A frozen node resumes when it is sent a request, or any data from a node of the same service.
 //! - All nodes resume once the command has waited for [`MAX_FROZEN_WAIT`], because it may depend on a frozen node.
-//! - Simulated time stands still while the command only waits for input. Otherwise it advances at most as fast as real
+//! - Simulated time is paused while the command only waits for input. Otherwise it advances at most as fast as real
 //!   time.
 
 use std::collections::BTreeSet;
@@ -125,8 +125,7 @@ impl ProgramsState {
         let program = self.session_program(case, node_index, argv);
         self.session_engine()?.open_console(id, &program).map_err(|error| match error {
             Error::NotStarted { program, error } => DebugError::Usage(format!(
-                "cannot run `{program}` on {name}: {error}; a node can run the programs of this machine that are on \
-                 its PATH"
+                "cannot run `{program}` on {name}: {error}; install the program on this machine, or pass its full path"
             )),
             error => DebugError::Failed(error.to_string()),
         })?;

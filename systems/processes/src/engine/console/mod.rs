@@ -44,7 +44,7 @@ pub(crate) struct Console {
     streams: Streams,
 }
 
-/// What a blocked thread of the command is waiting for.
+/// The kind of event that a blocked thread of the command is waiting for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Awaited {
     Input,
