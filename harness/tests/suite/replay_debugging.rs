@@ -7,7 +7,7 @@ use tempfile::TempDir;
 use crate::program::{CommandOutput, netsplit, run_expecting_exit};
 
 /// A run that loses a write in a power loss.
-const LOST_WRITE: &str = "run redis-everysec --workload set --nemesis power-loss --duration 5s --rate 20 --seed 0";
+const LOST_WRITE: &str = "run redis-everysec --workload set --nemesis power-loss --duration 5s --rate 20 --seed 2";
 
 #[track_caller]
 fn run_in(dir: &TempDir, expected_exit_code: i32, arguments: &str) -> CommandOutput {
@@ -43,7 +43,9 @@ fn the_output_directory_is_a_run_directory_and_keeps_unrelated_files() {
 
     fs::write(dir.path().join("debug/report.md"), "mine").unwrap();
     assert!(run_in(&dir, 64, "replay --out debug").stderr.contains("report.md exists and was not written by a replay"));
-    assert!(read("debug/notes.txt") == b"mine" && read("debug/report.md") == b"mine" && !read("debug/log.txt").is_empty());
+    assert!(
+        read("debug/notes.txt") == b"mine" && read("debug/report.md") == b"mine" && !read("debug/log.txt").is_empty()
+    );
 }
 
 #[test]

@@ -126,7 +126,7 @@ fn a_command_sees_the_state_before_and_after_a_lost_write() {
     assert_eq!(serde_json::from_str::<Vec<u64>>(&output).unwrap(), lost_elements);
 
     for (flags, expected) in [
-        ("--until 2.2s --exec n1", "n1 is down at 2.200 s"),
+        ("--until 2.2s --exec n1", "active faults: crash n1\nnetsplit: n1 is down at 2.200 s"),
         ("--until 0s --exec n1", "n1 has not started yet"),
         ("--until 1s --exec n9", "there is no node `n9`; the nodes are n1, idle1"),
         ("--until 1h --exec n1", "is after the end of the run"),
@@ -178,6 +178,22 @@ fn the_violation_of_a_crash_is_the_last_step_of_the_process() {
 }
 
 #[test]
+fn the_state_at_a_broken_rule_is_the_state_that_the_query_saw() {
+    let config = r#"
+        nodes = 1
+        port = 6379
+        settle_time = "100ms"
+        command = ["sh", "-c", "redis-cli -h cache -r -1 -i 0.001 INCR n >/dev/null & exec redis-server --protected-mode no"]
+        set = { add.redis = "SADD all {value}", read.redis = "SMEMBERS all" }
+        services.cache.image = "redis"
+        always.small = { redis = "GET n", service = "cache", at_most = 100 }"#;
+    let project = Project::new(config);
+    project.run(1).assert_output_contains("--until violation --exec cache redis-cli");
+    let counter = replay(&project, 0, "--until violation --exec cache redis-cli GET n").stdout;
+    assert_contains(&project.read("runs/latest/results.json"), &format!("limits: `{}`", counter.trim()));
+}
+
+#[test]
 fn postgres_can_be_queried_at_the_violation_from_a_campaign_directory() {
     let project = Project::new(STOCK_CONFIG);
     let netsplit = |arguments: &str| {
@@ -185,7 +201,7 @@ fn postgres_can_be_queried_at_the_violation_from_a_campaign_directory() {
         command.env("XDG_CACHE_HOME", project.0.path().join("cache"));
         command
     };
-    let size_flags = "--seeds 0..1 --duration 3s --rate 5 --clients 1 --canary-runs 0 --candidates 0 --jobs 1";
+    let size_flags = "--seeds 0..1 --duration 3s --rate 5 --clients 1 --canary-runs 1 --candidates 1 --jobs 1";
     let arguments = format!("campaign --config netsplit.toml --nemeses none --out nightly {size_flags}");
     assert_contains(&run_expecting_exit(1, &mut netsplit(&arguments)).stdout, "--until violation --exec");
     let summary = project.read("nightly/summary.md");
@@ -201,13 +217,15 @@ fn postgres_can_be_queried_at_the_violation_from_a_campaign_directory() {
         command
     };
     let input_path = project.0.path().join("input");
-    fs::write(&input_path, "psql -Atc 'SELECT items FROM stock'\nsleep 0.5\npsql -Atc 'SELECT items FROM stock'\n").unwrap();
+    fs::write(&input_path, "psql -Atc 'SELECT items FROM stock'\nsleep 0.5\npsql -Atc 'SELECT items FROM stock'\n")
+        .unwrap();
     let output = run_expecting_exit(0, from_campaign_dir("").stdin(fs::File::open(input_path).unwrap())).stdout;
     let (items, later_items) = output.trim().split_once('\n').expect(&output);
     assert!(items.starts_with('-') && items == later_items, "{output}");
-    assert_contains(&results, &format!("items = {items}"));
+    assert_contains(&results, &format!("returned 1 row: `{items}`"));
 
-    let dialog = [["shop=# ", "SELECT items || ' left' FROM stock;\r"], [&format!("{items} left"), ""], ["shop=# ", "\u{4}"]];
+    let dialog =
+        [["shop=# ", "SELECT items || ' left' FROM stock;\r"], [&format!("{items} left"), ""], ["shop=# ", "\u{4}"]];
     run_on_terminal(0, &from_campaign_dir("db psql -P pager=off"), &dialog);
 }
 
