@@ -163,7 +163,7 @@ fn gdb_stops_at_the_lost_write_and_does_not_change_the_run() {
         "$1 = 40",
         "$2 = 1",
         "$3 = 42",
-        "dprintf",
+        "shutdown(connection",
         "New value = 41",
     ];
     assert_contains_in_order(&output, &[&expected[..], &[&digest_line, "the run has ended"]].concat());

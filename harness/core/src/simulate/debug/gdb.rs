@@ -94,7 +94,7 @@ fn start(options: &GdbOptions, now: Duration, programs: &Programs) -> Result<(),
     result.ok_or_else(no_program_error)?
 }
 
-/// Returns the ID of the process to debug. If there is a choice and a terminal, the user is asked.
+/// Returns the ID of the process to debug. If there is a choice and a terminal, it prompts the user.
 fn select_process(options: &GdbOptions, now: Duration, processes: &[ProcessInfo]) -> Result<i32, DebugError> {
     let (node, time) = (&options.node, now.as_secs_f64());
     let is_running = |pid: &i32| processes.iter().any(|process| process.pid == *pid);

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs;
 use std::io;
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 use nix::libc;
@@ -139,7 +140,8 @@ impl Engine {
         let path = dir.join(format!("{name}.core"));
         let is_truncated = core_file::write(&source, contents, &path)?;
 
-        let mut files = SavedFiles { dir: dir.join(format!("{name}.files")), bytes_left: MAX_COPIED_BYTES };
+        let mut files =
+            SavedFiles { dir: dir.join(format!("{name}.files")), cluster_dir: &self.dir, bytes_left: MAX_COPIED_BYTES };
         let mut gdb_arguments: Vec<OsString> = Vec::new();
         let mut has_saved_library = false;
         for library in &link_map.libraries {
@@ -153,7 +155,7 @@ impl Engine {
             gdb_arguments.extend(["-iex".into(), command]);
         }
         let mut executable = image::executable_path(thread.tid);
-        if executable.starts_with(&self.dir) || executable.starts_with("/proc") {
+        if files.is_temporary(&executable) {
             gdb_arguments.extend(image::source_arguments(node, None));
             executable = files.save(&executable, Path::new(&source.process.program_name))?.unwrap_or(executable);
         }
@@ -162,21 +164,32 @@ impl Engine {
     }
 }
 
-/// A directory with copies of the files that belong to a core dump.
-struct SavedFiles {
+/// A directory with the files that belong to a core dump.
+struct SavedFiles<'a> {
     dir: PathBuf,
+    cluster_dir: &'a Path,
     bytes_left: u64,
 }
 
-impl SavedFiles {
-    /// Copies `source` under the file name of `name`, and returns the path of the copy. Returns `None` if the size
-    /// limit is reached or the name is taken.
+impl SavedFiles<'_> {
+    /// Returns whether a file disappears with the process or with the cluster.
+    fn is_temporary(&self, path: &Path) -> bool {
+        path.starts_with(self.cluster_dir) || path.starts_with("/proc")
+    }
+
+    /// Adds `source` under the file name of `name`, and returns the new path. A temporary file is copied, and any other
+    /// file is linked. Returns `None` if the size limit is reached or the name is taken.
     fn save(&mut self, source: &Path, name: &Path) -> io::Result<Option<PathBuf>> {
         let target = self.dir.join(name.file_name().unwrap_or("program".as_ref()));
-        let bytes_left = self.bytes_left.checked_sub(source.metadata()?.len());
-        let Some(bytes_left) = bytes_left.filter(|_| !target.exists()) else { return Ok(None) };
-        self.bytes_left = bytes_left;
+        if target.exists() {
+            return Ok(None);
+        }
         fs::create_dir_all(&self.dir)?;
+        if !self.is_temporary(source) {
+            return symlink(source, &target).map(|()| Some(target));
+        }
+        let Some(bytes_left) = self.bytes_left.checked_sub(source.metadata()?.len()) else { return Ok(None) };
+        self.bytes_left = bytes_left;
         // `fs::copy` would also copy a set-user-ID bit.
         io::copy(&mut fs::File::open(source)?, &mut fs::File::create(&target)?)?;
         Ok(Some(target))

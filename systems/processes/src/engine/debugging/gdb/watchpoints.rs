@@ -28,7 +28,8 @@ impl Watchpoint {
     pub(super) fn split(start: u64, length: u64, includes_reads: bool) -> Option<Vec<Watchpoint>> {
         let (mut watchpoints, mut address, end) = (Vec::new(), start, start.checked_add(length)?);
         while address < end && watchpoints.len() < MAX_WATCHPOINTS {
-            let size_bytes = [8, 4, 2, 1].into_iter().find(|&size| address % size == 0 && size <= end - address)?;
+            let size_bytes =
+                [8, 4, 2, 1].into_iter().find(|&size| address.is_multiple_of(size) && size <= end - address)?;
             watchpoints.push(Watchpoint { address, size_bytes, includes_reads });
             address += size_bytes;
         }
