@@ -222,10 +222,9 @@ fn a_replay_finds_its_project_or_explains_how_to_name_it() {
 #[test]
 fn a_failure_is_shrunk_and_kept_as_a_regression_test_in_other_checkouts() {
     let machine = pinned_project();
-    // The nodes do not replicate the register.
-    machine.shell("origin", "sed -i 's/nodes = 1/nodes = 2/' pinned.toml");
     let run = |dir, arguments: &str| run_expecting_exit(1, &mut machine.netsplit(dir, "", arguments));
-    run("origin", &format!("{RUN} --config \"$PWD/pinned.toml\""));
+    // The server forgets the register when it crashes.
+    run("origin", r#"run --config "$PWD/pinned.toml" --nemesis crash --duration 3s --rate 40 --seed 1..3 --no-shrink"#);
     machine.shell(".", "mv origin second");
     run(".", "shrink second/results/runs/latest --run-programs --jobs 1 --budget 5s");
     run("second", "replay --keep netsplit-regressions/bug.json --run-programs");

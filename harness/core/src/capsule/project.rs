@@ -91,9 +91,9 @@ impl Capsule {
             return local.chain(nearby).find(|anchor| cluster::file_digest(anchor).is_ok_and(|other| other == digest));
         }
         // A capsule in a subproject belongs to that subproject, even if the working directory has a similar project.
-        let subprojects = capsule_dirs().take_while(|dir| dir.starts_with(cwd)).map(|dir| dir.join(recorded));
+        let mut subprojects = capsule_dirs().take_while(|dir| dir.starts_with(cwd)).map(|dir| dir.join(recorded));
         let is_in_place = (recorded.is_file() || !files.is_empty()) && has_files(recorded);
-        subprojects.into_iter().find(is_project).or_else(|| if is_in_place { None } else { nearby.next() })
+        subprojects.find(is_project).or_else(|| if is_in_place { None } else { nearby.next() })
     }
 
     /// Returns some of the project's files that the run used, relative to the config file's directory.
@@ -173,8 +173,8 @@ pub(super) fn file_digests(cluster: Option<&ProgramCluster>, files_read: &[PathB
     files_read.iter().filter_map(name_and_digest).collect()
 }
 
-/// Returns the file whose contents stand for `path` in every checkout. Python's bytecode and the files that describe a
-/// virtualenv contain the checkout's path, so bytecode is represented by its source, and the others are omitted.
+/// Returns the file whose contents represent `path` in every checkout. Python's bytecode and the files that describe a
+/// virtualenv contain the checkout's path, so bytecode is represented by its source, and those files are omitted.
 fn comparable_file(path: &Path) -> Option<PathBuf> {
     let dir = path.parent()?;
     if dir.ends_with("__pycache__") {

@@ -1,4 +1,4 @@
-//! The part of a capsule that describes how a run of real programs went on the machine that recorded it. A replay uses
+//! The part of a capsule that describes the contents of a run of real programs and the recording machine. A replay uses
 //! this data to compare contents, and to name the likely cause of a difference.
 //!
 //! The data is stored under the capsule's `provenance` key. It is not a field of [`Capsule`], because that struct's
@@ -34,7 +34,7 @@ pub struct Provenance {
     /// The digest of the run's message contents and program output.
     pub contents: ContentDigest,
     host: Host,
-    /// The `PATH` of each service's node. The empty name stands for the commands that run on a separate machine.
+    /// The `PATH` of each service's node. The empty name denotes the commands that run on a separate machine.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) search_paths: BTreeMap<String, String>,
 }
@@ -100,7 +100,7 @@ impl<'a> CapsuleFile<'a> {
 }
 
 impl Capsule {
-    /// Asks the run to use the recorded `PATH` values. If this machine lacks an installed file that the run read, the
+    /// Makes the run prefer the recorded `PATH` values. If this machine lacks an installed file that the run read, the
     /// programs are somewhere else here, so the run uses this machine's `PATH` values instead.
     pub(super) fn restore_search_paths(&mut self, search_paths: BTreeMap<String, String>) {
         let Some(cluster) = self.plan.cluster.as_mut().filter(|cluster| !cluster.application.is_empty()) else {
@@ -116,7 +116,8 @@ impl Provenance {
     /// Reads the provenance of the capsule at `path`. Returns `None` if the capsule has no provenance or is unreadable.
     pub fn read(path: &Path) -> Option<Provenance> {
         let bytes = untrusted::strip_bom(untrusted::read_bytes(path, MAX_CAPSULE_BYTES).ok()?).ok()?;
-        serde_json::from_slice::<StoredCapsule>(&bytes).ok()?.provenance
+        let stored: StoredCapsule = serde_json::from_slice(&bytes).ok()?;
+        stored.provenance.filter(|_| stored.plan.format >= PORTABLE_FORMAT)
     }
 
     /// Describes each way in which this machine differs from the machine that recorded the run. The texts are safe to

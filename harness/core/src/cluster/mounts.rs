@@ -85,6 +85,11 @@ fn is_system_directory(directory: &Path) -> bool {
 }
 
 impl Mounts {
+    /// Returns whether the project directory is above the config file's directory.
+    pub fn starts_above_config(&self) -> bool {
+        self.config_dir.is_some()
+    }
+
     /// Returns the path at which nodes see a host path.
     pub fn path_in_node(&self, host_path: PathBuf) -> PathBuf {
         let below_config =

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Once;
+use std::time::Duration;
 
 use netsplit_processes::{Bounds, Engine, Error, PROJECT_DIRECTORY};
 use netsplit_runtime::annotations::OutputLine;
@@ -13,11 +14,14 @@ use crate::cluster::node_program::NodeProgram;
 use crate::notice;
 use crate::plan::Plan;
 
-/// Creates the engine for a plan of the given format. Warns once if the host cannot provide the resource limits that
-/// the programs see.
-pub(super) fn new_engine(seed: u64, dir: &Path, plan_format: u32) -> Result<Engine, Error> {
+/// Creates the engine for a plan of the given format, with its clocks at `date` if that is given. Warns once if the
+/// host cannot provide the resource limits that the programs see.
+pub(super) fn new_engine(seed: u64, dir: &Path, plan_format: u32, date: Option<Duration>) -> Result<Engine, Error> {
     static WARNING: Once = Once::new();
     let mut engine = Engine::new(seed, dir, Bounds::default())?;
+    if let Some(since_epoch) = date {
+        engine.set_date(since_epoch);
+    }
     let low_limits = if plan_format >= PORTABLE_FORMAT { engine.hide_host_details()? } else { Vec::new() };
     if !low_limits.is_empty() {
         WARNING.call_once(|| {
@@ -32,7 +36,7 @@ pub(super) fn new_engine(seed: u64, dir: &Path, plan_format: u32) -> Result<Engi
 }
 
 /// Replaces the `PATH` of the services and of the commands with the recorded values where that is safe. Returns the
-/// values in use, keyed by node. The empty name stands for the commands.
+/// values in use, keyed by node. The empty name denotes the commands.
 ///
 /// A `PATH` names the directories of the interpreters on this machine, whether or not the run uses them. Another user
 /// has other directories, and searching those takes another number of system calls.

@@ -144,8 +144,8 @@ impl Recipe<'_> {
     /// Runs the setup command. Returns `None` if the command has to run inside each run.
     fn prepare(&self) -> Result<Option<CacheEntry>, ProgramError> {
         let dir = RunDir::new()?;
-        let mut engine = portability::new_engine(0, dir.path(), self.plan_format)?;
-        engine.set_date(self.date.saturating_sub(MAX_SETUP_TIME));
+        let date = self.date.saturating_sub(MAX_SETUP_TIME);
+        let mut engine = portability::new_engine(0, dir.path(), self.plan_format, Some(date))?;
         let node = engine.add_node(Machine { name: self.host_name.to_owned(), address: Ipv4Addr::new(10, 0, 0, 1) })?;
         let peer_name = format!("{}-peer", self.host_name);
         let peer = engine.add_node(Machine { name: peer_name, address: Ipv4Addr::new(10, 0, 0, 2) })?;

@@ -90,7 +90,7 @@ impl Engine {
     /// double-precision number, as in JavaScript, represents it exactly.
     fn path_inode(&self, node: NodeId, logical_path: PathBuf) -> u64 {
         let visible_path = self.nodes[node.0].files.visible_path(logical_path);
-        1 << 48 | fnv1a(visible_path.as_os_str().as_bytes()) >> 16
+        (1 << 48) | (fnv1a(visible_path.as_os_str().as_bytes()) >> 16)
     }
 
     /// Formats `/proc/<pid>/maps` with the paths that programs see, and without the host's devices and inodes.

@@ -201,8 +201,10 @@ impl ProgramFinder<'_> {
     /// Searches the project's packages, the active virtualenv and the `PATH`, in the same order as a node does.
     fn find_installed(&self, name: &str) -> Option<PathBuf> {
         let working_dir = self.container.mounts.resolve(self.container.working_dir.as_deref().unwrap_or("/"));
-        let packages =
-            working_dir.iter().flat_map(|path| path.ancestors()).take_while(|path| !self.config_dir.starts_with(path));
+        let ancestors = || working_dir.iter().flat_map(|path| path.ancestors());
+        // The config file can be in a subdirectory of the project.
+        let root = ancestors().find(|path| self.config_dir.starts_with(path)).filter(|path| *path != self.config_dir);
+        let packages = ancestors().take_while(|path| !self.config_dir.starts_with(path)).chain(root);
         let bin_dirs = |package: &Path| PACKAGE_BIN_DIRS.map(|directory| package.join(directory));
         let virtualenv = std::env::var_os("VIRTUAL_ENV").map(|directory| Path::new(&directory).join("bin"));
         let directories = packages.flat_map(bin_dirs).chain(virtualenv).chain(bin_dirs(self.config_dir));

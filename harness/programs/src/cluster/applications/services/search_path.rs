@@ -49,7 +49,8 @@ impl ClusterView<'_> {
     ) -> String {
         let project_dir = self.config_dir();
         let bin_dirs_of = |package: &Path| PACKAGE_BIN_DIRS.map(|name| project_dir.join(package).join(name));
-        let packages = source_dirs.iter().flat_map(|dir| dir.ancestors()).filter(|dir| dir.file_name().is_some());
+        let is_package = |dir: &&Path| dir.file_name().is_some() || dir.ends_with("..") && mounts.starts_above_config();
+        let packages = source_dirs.iter().flat_map(|dir| dir.ancestors()).filter(is_package);
         let active_virtualenv = std::env::var_os("VIRTUAL_ENV").map(|dir| Path::new(&dir).join("bin"));
         let package_dirs: Vec<PathBuf> = (packages.flat_map(bin_dirs_of).chain(active_virtualenv))
             .chain(bin_dirs_of(Path::new("")))
