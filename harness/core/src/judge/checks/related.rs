@@ -52,7 +52,11 @@ pub(super) fn find(history: &History, logins: &Logins, violation: &CheckViolatio
             requests.iter().filter(|(_, text, login)| contains_word(text, value) || user.is_some() && *login == user);
         related.map(|(operation, ..)| *operation).collect()
     };
-    let candidates = || observation.key.iter().chain(&observation.identifiers).filter(|value| is_distinctive(value));
+    // Two queries for one key disagree about the other values, so each of those values shows only one side.
+    let has_key = observation.key.as_deref().is_some_and(|key| is_distinctive(key) && !mentioning(key).is_empty());
+    let is_keyed_comparison = has_key && matches!(observation.mismatch, Mismatch::Disagreement { .. });
+    let row_values = if is_keyed_comparison { &[][..] } else { &observation.identifiers[..] };
+    let candidates = || observation.key.iter().chain(row_values).filter(|value| is_distinctive(value));
     // A value that many requests share, such as a status, says less about the row than a value that few requests have.
     let most_selective = candidates()
         .map(|value| (value, mentioning(value)))
