@@ -71,6 +71,12 @@ fn script_project(compose: &str, script: &str, config: &str) -> Project {
     Project::new(&config).with_file("compose.yaml", &format!("{defaults}\n{compose}")).with_file("main.py", script)
 }
 
+#[track_caller]
+fn run_with_light_load(project: &Project, fault_args: &str) {
+    let size_args = "--duration 3s --clients 3 --rate 2 --seed 0 --jobs 1 --no-shrink";
+    run_expecting_exit(0, &mut project.netsplit(&format!("run netsplit.toml --out runs {size_args} {fault_args}")));
+}
+
 /// Logs each change in the results of glibc's resolver and of a direct query.
 const RESOLVER_SCRIPT: &str = r#"
 import socket, sys, time
@@ -106,7 +112,7 @@ services:
     let faults = "at = '3500ms'\nfor = '500ms'\ndns = 'app'
         [[fault]]\nat = '4500ms'\nfor = '500ms'\nstop = 'db'\nnew_address = true";
     let project = script_project(compose, RESOLVER_SCRIPT, "").with_fault(faults);
-    project.run_with_args(0, "--rate 2");
+    run_with_light_load(&project, "--schedule faults.toml");
     let log = project.read("runs/latest/log.txt");
     let results: Vec<&str> = log.lines().filter_map(|line| Some(line.split_once("INFO lookups ")?.1)).collect();
     let first_address = "['172.28.0.9'] 172.28.0.9";
@@ -143,7 +149,7 @@ services:
   writer: { <<: *python, command: writer, volumes: ['.:/app', 'static:/app/static', './uploads:/uploads', '/private'] }
 volumes: { static: {} }";
     let project = script_project(compose, VOLUME_SCRIPT, "").with_file("static/old", "");
-    project.run_with_args(0, "--rate 2");
+    run_with_light_load(&project, "--nemesis none");
     let log = project.read("runs/latest/log.txt");
     assert!(log.contains("volumes ['new', 'old'] text [] True"), "{log}");
     assert!(["uploads", "static/new"].iter().all(|name| !project.0.path().join(name).exists()));

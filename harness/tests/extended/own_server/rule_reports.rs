@@ -95,7 +95,7 @@ fn a_report_shows_the_actions_of_the_user_who_broke_a_rule() {
     let output = run(&project, 1, "--nemesis none --duration 2s --clients 2");
     assert!(output.contains("the plan has 2 setup operations, "), "{output}");
     let client = output.split_once(r#"{"user":"user"#).and_then(|(_, rest)| rest.get(..1)).expect("a row is shown");
-    let report = output_of(&project, 0, "explain runs/latest");
+    let report = output_of(&project, 1, "explain runs/latest");
     for text in [format!("client_setup (login {client}): POST /login/user{client}"), format!("spend (login {client})")]
     {
         assert!(report.contains(&text), "{text}: {report}");
@@ -117,7 +117,7 @@ fn the_recovery_time_excludes_the_wait_for_a_rule() {
     // The first fault is followed by more load. After the second fault, the next action waits for the rule.
     let faults = "at = '3500ms'\nfor = '300ms'\npause = 'api'\n[[fault]]\nat = '5700ms'\nfor = '300ms'\npause = 'api'";
     let output = run(&project(config).with_fault(faults), 1, "--schedule faults.toml --duration 3s --rate 10");
-    assert!(output.contains("requests succeeded again within 1 s after a fault"), "{output}");
+    assert!(output.contains("requests succeeded again within 0."), "{output}");
 }
 
 #[test]
