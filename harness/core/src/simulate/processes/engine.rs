@@ -142,10 +142,7 @@ impl Programs {
         let mut engine = if let Some(ports) = ports_in_real_time {
             Cluster::Real(RealTime::new(dir.path(), ports)?.into())
         } else {
-            let mut engine = portability::new_engine(case.seed, dir.path(), case.format)?;
-            if let Some(since_epoch) = clock_start_time {
-                engine.set_date(since_epoch);
-            }
+            let mut engine = portability::new_engine(case.seed, dir.path(), case.format, clock_start_time)?;
             if case.plan.cluster.as_ref().is_some_and(|cluster| cluster.application.accelerate_clock_polling) {
                 engine.accelerate_clock_polling();
             }
