@@ -74,7 +74,7 @@ fn flags_that_do_not_apply_are_usage_errors() {
         ("--env A=1", "apply only to real programs"),
         ("--config netsplit.toml", "apply only to real programs"),
         ("--env A", "expected NAME=VALUE"),
-        ("--until soon", "expected `violation` or a time"),
+        ("--until soon", "or a time such as 9.6s"),
         ("--until 1h", "is after the end of the run"),
         ("--exec n1", "--until"),
         ("--until 1s --keep kept.json", "--keep"),
