@@ -2,6 +2,7 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
+//! | `rounds` | Chooses the passes for a plan and repeats them. |
 //! | `oracle` | Runs candidates in parallel and finds the first candidate that reproduces the failure. |
 //! | `final_read_guard` | Rejects candidates that fail only because their final reads were removed. |
 //! | `heuristics` | Tries only the operations in the evidence and the nearby faults. |
@@ -37,6 +38,7 @@ mod nodes;
 mod oracle;
 mod passes;
 mod retiming;
+mod rounds;
 mod short_waits;
 mod times;
 pub mod work;
@@ -194,7 +196,7 @@ pub fn shrink_within(
     let mut search = Search::new(trial, signature, options, max_work);
     search.oracle.uses_short_waits = short_waits::saves_time(&search.trial);
     loop {
-        let is_complete = passes::run_passes(&mut search)?;
+        let is_complete = rounds::run_passes(&mut search)?;
         if short_waits::confirm(&mut search)? && is_complete {
             break;
         }

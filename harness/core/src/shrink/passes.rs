@@ -7,18 +7,17 @@ use netsplit_workloads::{Op, Script, Workload};
 
 use super::ddmin::ddmin;
 use super::{
-    Search, Size, actions, application, delayed_writes, heuristics, merge_faults, neighborhood, nodes, retiming,
-    short_waits, times,
+    Search, actions, application, delayed_writes, heuristics, merge_faults, neighborhood, nodes, retiming, times,
 };
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
 /// A shrinking pass, which tries candidates and accepts those that reproduce the failure.
-type Pass = fn(&mut Search<'_>) -> Result<(), NoRedis>;
+pub(super) type Pass = fn(&mut Search<'_>) -> Result<(), NoRedis>;
 
 /// The passes for simulated systems, in execution order.
-const SIMULATED_SYSTEM_PASSES: &[Pass] = &[
+pub(super) const SIMULATED_SYSTEM_PASSES: &[Pass] = &[
     heuristics::try_minimal_candidates,
     pin_start_times,
     trim_end,
@@ -41,7 +40,7 @@ const SIMULATED_SYSTEM_PASSES: &[Pass] = &[
 
 /// The passes for real programs. Their runs take seconds and the budget usually expires first, so the passes that help
 /// a reader most come first.
-const PROGRAM_PASSES: &[Pass] = &[
+pub(super) const PROGRAM_PASSES: &[Pass] = &[
     neighborhood::try_short_runs,
     retiming::try_retimed_transactions,
     delayed_writes::try_delayed_writes,
@@ -72,14 +71,14 @@ const PROGRAM_PASSES: &[Pass] = &[
 
 /// The passes that precede [`PROGRAM_PASSES`] for an application with only a few faults, if the operations that the
 /// finding names are not enough. These passes need the fewest runs.
-const APPLICATION_PASSES: &[Pass] =
+pub(super) const APPLICATION_PASSES: &[Pass] =
     &[neighborhood::try_warmed_up_counterexample, remove_faults, neighborhood::try_nearest_operations];
 
 /// The maximum number of faults for which [`APPLICATION_PASSES`] are used.
-const MAX_APPLICATION_FAULTS: usize = 4;
+pub(super) const MAX_APPLICATION_FAULTS: usize = 4;
 
 /// The passes for an application whose plan [is small](application::is_small).
-const SMALL_APPLICATION_PASSES: &[Pass] = &[
+pub(super) const SMALL_APPLICATION_PASSES: &[Pass] = &[
     application::tidy_up,
     remove_faults,
     remove_operations,
@@ -90,44 +89,6 @@ const SMALL_APPLICATION_PASSES: &[Pass] = &[
 
 /// The main phase is truncated to a multiple of this duration.
 const LENGTH_UNIT_MS: u64 = 100;
-
-/// Repeats the passes until a round removes nothing or a limit is reached. Returns `false` if the passes were
-/// interrupted because a [confirmation](short_waits::confirm) is due.
-pub(super) fn run_passes(search: &mut Search<'_>) -> Result<bool, NoRedis> {
-    if search.plan().is_application() {
-        application::try_named_operations(search)?;
-        if search.plan().schedule.len() <= MAX_APPLICATION_FAULTS {
-            run_round(search, APPLICATION_PASSES, application::is_small)?;
-        }
-    }
-    loop {
-        let size_before = Size::from_plan(search.plan());
-        if application::is_small(search.plan()) {
-            run_round(search, SMALL_APPLICATION_PASSES, |_| false)?;
-        } else if search.trial.case.settings().has_expensive_runs {
-            run_round(search, PROGRAM_PASSES, application::is_small)?;
-        } else {
-            run_round(search, SIMULATED_SYSTEM_PASSES, |_| false)?;
-        }
-        if short_waits::is_confirmation_due(search) {
-            return Ok(false);
-        }
-        if Size::from_plan(search.plan()) == size_before || search.oracle.is_exhausted() {
-            return Ok(true);
-        }
-    }
-}
-
-/// Runs `passes` in order, until the plan `is_done` or a confirmation is due.
-fn run_round(search: &mut Search<'_>, passes: &[Pass], is_done: fn(&Plan) -> bool) -> Result<(), NoRedis> {
-    for pass in passes {
-        if is_done(search.plan()) || short_waits::is_confirmation_due(search) {
-            break;
-        }
-        pass(search)?;
-    }
-    Ok(())
-}
 
 /// Pins every fault and operation to its recorded start time, and removes the operations that never started.
 fn pin_start_times(search: &mut Search<'_>) -> Result<(), NoRedis> {

@@ -70,7 +70,7 @@ pub(super) fn saves_time(original: &Trial) -> bool {
             .is_some_and(|short| short.smallest_limit < wait_after_main_phase(original))
 }
 
-/// Returns whether the current result should be confirmed before the search goes on.
+/// Returns whether the current result should be confirmed before the search continues.
 pub(super) fn is_confirmation_due(search: &Search<'_>) -> bool {
     let has_long_wait = |trial: &Trial| wait_after_main_phase(trial) >= LONG_WAIT;
     !search.has_confirmed_short_waits && search.last_confirmed.as_ref().is_some_and(has_long_wait)

@@ -38,8 +38,8 @@ pub struct Application {
     /// `startup_timeout`. netsplit fills this in.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub measure_startup: bool,
-    /// Whether time passes faster for programs that read the clock in a loop. netsplit fills this in. Capsules that were
-    /// recorded without it keep their timing.
+    /// Whether time passes faster for programs that read the clock in a loop. netsplit fills this in. Capsules that
+    /// were recorded without it keep their timing.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub accelerate_clock_polling: bool,
     /// Whether a DNS server resolves the host names. Otherwise, they are in `/etc/hosts`. netsplit fills this in.
