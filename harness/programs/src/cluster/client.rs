@@ -58,7 +58,10 @@ impl ClusterView<'_> {
     ) -> Box<dyn Client> {
         let table = self.request_table(workload).expect("the config of a case defines its workload").clone_boxed();
         let requester = Requester::new(net, self.port, timeout).with_routes(Routes::new(self, nodes, version));
-        Box::new(ClusterClient { request_table: table, requester: requester.with_version(version) })
+        Box::new(ClusterClient {
+            request_table: table,
+            requester: requester.with_version(version).with_guarantee(self.promises),
+        })
     }
 
     /// Checks once whether a node is ready for clients.

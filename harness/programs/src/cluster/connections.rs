@@ -38,6 +38,8 @@ pub(super) struct Connections {
     port: u16,
     pub(super) timeout: Duration,
     pub(super) version: ClientVersion,
+    /// See [`ResponseInterpreter::allows_deferred_writes`].
+    pub(super) allows_deferred_writes: bool,
     /// The clients for each port and login.
     clients_by_port_and_login: BTreeMap<(u16, Login), ProtocolClients>,
 }
@@ -50,12 +52,23 @@ struct ProtocolClients {
 
 impl Connections {
     pub(super) fn new(net: Net, port: u16, timeout: Duration) -> Connections {
-        Connections { net, port, timeout, version: ClientVersion::Current, clients_by_port_and_login: BTreeMap::new() }
+        Connections {
+            net,
+            port,
+            timeout,
+            version: ClientVersion::Current,
+            allows_deferred_writes: false,
+            clients_by_port_and_login: BTreeMap::new(),
+        }
     }
 
     /// Returns a copy with the given timeout and no open connections.
     pub(super) fn fresh_copy(&self, timeout: Duration) -> Connections {
-        Connections { version: self.version, ..Connections::new(self.net.clone(), self.port, timeout) }
+        Connections {
+            version: self.version,
+            allows_deferred_writes: self.allows_deferred_writes,
+            ..Connections::new(self.net.clone(), self.port, timeout)
+        }
     }
 
     fn clients_for(&mut self, request: &Request, redirect: &RedirectTarget) -> &mut ProtocolClients {
@@ -81,7 +94,13 @@ impl Connections {
             Payload::Single(step) => step,
             Payload::Transaction(steps) => return self.run_transaction(node, redirect, steps).await,
         };
-        let interpreter = ResponseInterpreter { request, purpose: intent, key: args.key, version: self.version };
+        let interpreter = ResponseInterpreter {
+            request,
+            purpose: intent,
+            key: args.key,
+            version: self.version,
+            allows_deferred_writes: self.allows_deferred_writes,
+        };
         let clients = self.clients_for(request, redirect);
         let outcome = match request.call() {
             ProtocolCall::Http(method, path) => {
@@ -116,12 +135,13 @@ impl Connections {
         let statements =
             steps.iter().filter_map(|(request, _, args)| Some(args.expand_template(request.statement()?.1)));
         let queries: Vec<String> = ["BEGIN".into()].into_iter().chain(statements).chain(["COMMIT".into()]).collect();
-        let version = self.version;
+        let (version, allows_deferred_writes) = (self.version, self.allows_deferred_writes);
         let mut interpreters = steps.iter().map(|&(request, intent, args)| ResponseInterpreter {
             request,
             purpose: intent,
             key: args.key,
             version,
+            allows_deferred_writes,
         });
         match self.clients_for(first_request, redirect).sql.run(node, dialect, &queries).await {
             Ok(results) => {

@@ -98,6 +98,9 @@ const NEGATIVE_PREFIXES: &[&str] = &[
     "unavailable",
 ];
 
+/// The words with which a server accepts a write that it applies later.
+const DEFERRAL_WORDS: &[&str] = &["queued", "pending"];
+
 const ERROR_FIELD_NAMES: &[&str] = &["error", "errors", "err", "errmsg"];
 const SUCCESS_FIELD_NAMES: &[&str] = &["ok", "success", "succeeded", "applied", "committed", "acknowledged"];
 const STATUS_FIELD_NAMES: &[&str] = &["status", "result"];
@@ -109,6 +112,8 @@ pub(super) struct ResponseInterpreter<'r> {
     pub(super) purpose: RequestPurpose,
     pub(super) key: &'r str,
     pub(super) version: ClientVersion,
+    /// Whether the guarantee allows a write to take effect after its response.
+    pub(super) allows_deferred_writes: bool,
 }
 
 impl ResponseInterpreter<'_> {
@@ -249,6 +254,17 @@ fn is_negative_text(text: &str) -> bool {
     normalized_text == "no"
         || NEGATIVE_PREFIXES.iter().any(|prefix| normalized_text.starts_with(prefix))
         || reports_missing_key(text)
+}
+
+/// Returns whether a response only states that the write was queued, as `queued` and `{"status": "pending"}` do.
+pub(super) fn reports_deferral(response: &Json) -> bool {
+    let is_deferral_word = |value: &Json| {
+        value.as_str().is_some_and(|text| DEFERRAL_WORDS.iter().any(|word| text.trim().eq_ignore_ascii_case(word)))
+    };
+    let Some(members) = response.as_object() else { return is_deferral_word(response) };
+    let mut other_members = members.clone();
+    other_members.retain(|name, value| !(STATUS_FIELD_NAMES.contains(&name.as_str()) && is_deferral_word(value)));
+    other_members.len() < members.len() && !reports_failure(&other_members.into())
 }
 
 /// Returns the error in a successful response, if the response is an error text or has a JSON member such as `error`.

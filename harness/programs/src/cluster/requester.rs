@@ -7,6 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use netsplit_core::cluster::ConsistencyGuarantee;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::Op;
@@ -113,6 +114,11 @@ impl Requester {
 
     pub(super) fn with_version(mut self, version: ClientVersion) -> Requester {
         self.connections.version = version;
+        self
+    }
+
+    pub(super) fn with_guarantee(mut self, guarantee: ConsistencyGuarantee) -> Requester {
+        self.connections.allows_deferred_writes = guarantee == ConsistencyGuarantee::Eventual;
         self
     }
 

@@ -8,10 +8,15 @@ use serde_json::Value as Json;
 
 use super::compression::decode_body;
 use crate::cluster::ClientVersion;
-use crate::cluster::outcome::{AttemptResult, RequestPurpose, ResponseClass, ResponseInterpreter, WriteEffect};
+use crate::cluster::outcome::{
+    AttemptResult, RequestPurpose, ResponseClass, ResponseInterpreter, WriteEffect, reports_deferral,
+};
 use crate::cluster::requester::RequestArgs;
 use crate::cluster::route::{AttemptError, RedirectTarget};
 use crate::cluster::values::{excerpt, parse_embedded_json, unreadable_response_error};
+
+/// The texts that Python, Ruby, Go and JavaScript print for the result of a function that returns nothing.
+const PRINTED_NULLS: &[&str] = &["None", "nil", "<nil>", "undefined"];
 
 /// Builds the request for `node`. The config's headers replace the default headers.
 pub(crate) fn build_request(
@@ -122,8 +127,13 @@ fn write_effect(interpreter: &ResponseInterpreter<'_>, status: u16, content: Jso
     // `{}` and `[]` are common acknowledgments that carry no result.
     let has_no_result = has_no_content || parsed_content.as_object().is_some_and(serde_json::Map::is_empty);
     let has_no_result = has_no_result || parsed_content.as_array().is_some_and(Vec::is_empty);
+    let is_printed_null = parsed_content.as_str().is_some_and(|text| PRINTED_NULLS.contains(&text.trim()));
     match intent {
         _ if has_no_result || version != ClientVersion::Current => Ok(WriteEffect::Applied),
+        RequestPurpose::Write if is_printed_null => Ok(WriteEffect::Applied),
+        RequestPurpose::Write if interpreter.allows_deferred_writes && reports_deferral(&parsed_content) => {
+            Ok(WriteEffect::Applied)
+        }
         RequestPurpose::Cas | RequestPurpose::Write if !request.ok.contains(&status) => {
             interpreter.write_effect(content)
         }

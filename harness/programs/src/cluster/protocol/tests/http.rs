@@ -67,11 +67,37 @@ fn config_overrides_the_outcome_by_status_or_body() {
 }
 
 #[test]
+fn a_queued_write_is_acknowledged_only_if_the_guarantee_is_eventual() {
+    let outcome = |allows_deferred_writes, status, body| {
+        summarize_outcome("post = '/'", RequestPurpose::Write, |interpreter| {
+            interpret(&ResponseInterpreter { allows_deferred_writes, ..*interpreter }, &response(status, body))
+        })
+    };
+    for body in ["queued", "Pending\n", r#"{"status":"queued","id":7}"#] {
+        assert_eq!([outcome(true, 200, body), outcome(false, 200, body)], ["ok", "info"], "{body}");
+        assert_eq!(outcome(true, 503, body), "info", "{body}");
+    }
+    for body in ["not queued", "queued jobs were dropped", r#"{"status":"queued","error":"disk full"}"#] {
+        assert_eq!(outcome(true, 200, body), "info", "{body}");
+    }
+}
+
+#[test]
 fn an_error_in_a_successful_response_is_not_an_acknowledgment() {
     for body in [r#"{"error":"no leader"}"#, r#"{"ok":false}"#, r#"{"status":"queued"}"#, "ERROR: busy", "false"] {
         assert_outcomes(RequestPurpose::Write, &[("", 200, body, "info")]);
     }
-    for body in ["null", "{}", "[]", "17", "Saved", r#"{"error":null,"created":false}"#, r#"{"errors":[]}"#] {
+    for body in [
+        "null",
+        "None",
+        "undefined",
+        "{}",
+        "[]",
+        "17",
+        "Saved",
+        r#"{"error":null,"created":false}"#,
+        r#"{"errors":[]}"#,
+    ] {
         assert_outcomes(RequestPurpose::Write, &[("", 200, body, "ok")]);
     }
     assert_outcomes(
@@ -149,8 +175,13 @@ fn request_has_one_host_header_and_a_content_length_for_an_empty_body() {
         [("GET", "{}", "n1", 0), ("POST", "{}", "n1", 1), ("PUT", "{ Host = 'a', Content-Length = '0' }", "a", 1)]
     {
         let request = &toml::from_str(&format!("get = '/'\nheaders = {headers}")).unwrap();
-        let interpreter =
-            ResponseInterpreter { request, purpose: RequestPurpose::Write, key: "", version: ClientVersion::Current };
+        let interpreter = ResponseInterpreter {
+            request,
+            purpose: RequestPurpose::Write,
+            key: "",
+            version: ClientVersion::Current,
+            allows_deferred_writes: false,
+        };
         let http_request = build_request(&interpreter, "n1", (method, "/"), RequestArgs::default()).unwrap();
         assert_eq!(Vec::from_iter(http_request.headers().get_all("host")), [host]);
         assert_eq!(http_request.headers().get_all("content-length").iter().count(), content_length_count);

@@ -62,6 +62,7 @@ fn summarize_outcome(
         purpose: intent,
         key: "k1",
         version: ClientVersion::Current,
+        allows_deferred_writes: false,
     });
     let summary = outcome.and_then(|value| match intent {
         RequestPurpose::Read => Ok(decode_register(value)?.to_string()),
