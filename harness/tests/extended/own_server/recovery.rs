@@ -25,6 +25,13 @@ fn late_stalled_and_lost_jobs_have_different_results() {
 }
 
 #[test]
+fn the_recovery_time_excludes_the_wait_for_late_work() {
+    // The second fault ends with the load, so the next request is a read that waits for the late jobs.
+    let faults = "at = '1500ms'\nfor = '500ms'\ncrash = 'store1'\n[[fault]]\nat = '3700ms'\nfor = '300ms'\ncrash = 'store1'";
+    job_service("late", "").with_fault(faults).run(0).assert_output_contains("requests succeeded again within 0.");
+}
+
+#[test]
 fn requests_must_work_again_and_complete() {
     job_service("refuse", "").run(1).assert_output_contains("No recovery: `add` kept failing");
     job_service("hang", "").run(1).assert_output_contains("jobs never completed");

@@ -90,9 +90,9 @@ impl<'r> RecoveryAnalysis<'r> {
         let load_end = Duration::from_millis(self.plan.length_ms);
         let recovery_times = comebacks.iter().filter_map(|comeback| {
             let response = comeback.first_response?;
-            // The final actions wait for the checks, so their time says nothing about the recovery.
-            let has_waited_for_checks = self.plan.runs_actions() && response.started_at > load_end;
-            (!has_waited_for_checks || comeback.last_failure.is_some())
+            // Final actions wait for the checks, and final reads wait for late work. That wait is not recovery time.
+            let has_waited = (self.plan.runs_actions() || self.late_rounds.is_some()) && response.started_at > load_end;
+            (!has_waited || comeback.last_failure.is_some())
                 .then(|| response.ended_at.saturating_sub(comeback.period.start))
         });
         let has_recovered = last_attempts(&self.attempts).iter().all(|attempt| attempt.error.is_none());
