@@ -15,7 +15,7 @@ fn run_in(dir: &TempDir, expected_exit_code: i32, arguments: &str) -> CommandOut
 }
 
 fn record_lost_write() -> TempDir {
-    let dir = TempDir::new().unwrap();
+    let dir = TempDir::new().expect("a temporary directory can be created");
     let output = run_in(&dir, 1, &format!("{LOST_WRITE} --no-shrink")).stdout;
     assert!(output.contains("capsule.json --until violation --out netsplit-debug"), "{output}");
     dir

@@ -57,8 +57,8 @@ impl ProgramCluster {
         let count_levels = |path| Path::new(path).components().take_while(|part| *part == Component::ParentDir).count();
         let level_count = paths.map(count_levels).max().filter(|&level_count| level_count > 0)?;
         let config_dir = self.config_dir().canonicalize().ok()?;
-        let mut dirs = config_dir.ancestors();
-        let root = dirs.clone().take(level_count).find(|dir| is_git_checkout(dir)).or_else(|| dirs.nth(level_count))?;
+        let checkout = config_dir.ancestors().take(level_count).find(|dir| is_git_checkout(dir));
+        let root = checkout.or_else(|| config_dir.ancestors().nth(level_count))?;
         let relative_path = config_dir.strip_prefix(root).ok()?.to_owned();
         (root != config_dir && !is_system_directory(root)).then(|| (root.to_owned(), relative_path))
     }

@@ -59,7 +59,7 @@ impl ContentDigest {
     }
 
     fn with_interval(recording: &Recording, interval_ms: u32) -> ContentDigest {
-        let mut hasher = Sha256::new();
+        let mut sha256 = Sha256::new();
         let mut hashes: BTreeMap<(Stream, &str), [u64; INTERVAL_COUNT]> = BTreeMap::new();
         let Recording { record, contents, .. } = recording;
         let messages = contents.payload_hashes(&record.messages).map(|(message, _, hash)| {
@@ -70,7 +70,7 @@ impl ContentDigest {
             lines.map(|line| (Stream::Output, line.host.as_str(), line.time, hash_bytes(0, line.text.as_bytes())));
         for (stream, host, time, hash) in messages.chain(lines) {
             let hash = hash_bytes(hash_bytes(hash, host.as_bytes()), &time.as_nanos().to_le_bytes());
-            hasher.update(hash.to_le_bytes());
+            sha256.update(hash.to_le_bytes());
             let index = usize::try_from(time.as_millis() / u128::from(interval_ms.max(1))).unwrap_or(usize::MAX);
             let slot = &mut hashes.entry((stream, host)).or_insert([0; INTERVAL_COUNT])[index.min(INTERVAL_COUNT - 1)];
             *slot = hash_bytes(*slot, &hash.to_le_bytes());
@@ -80,7 +80,7 @@ impl ContentDigest {
             let text = hashes.map(|hash| format!("{:04x}", hash >> 48)).concat();
             if stream == Stream::Messages { &mut messages } else { &mut output }.insert(host.to_owned(), text);
         }
-        ContentDigest { digest: format!("{:x}", hasher.finalize()), interval_ms, messages, output }
+        ContentDigest { digest: format!("{:x}", sha256.finalize()), interval_ms, messages, output }
     }
 
     /// Compares a replay with the run of this digest. The error is the first difference, if it can be located.

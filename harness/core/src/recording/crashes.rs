@@ -23,7 +23,7 @@ const MAX_FRAME_CHARS: usize = 300;
 const MAX_GDB_OUTPUT_BYTES: u64 = 1 << 20;
 
 /// The real time after which gdb is killed.
-const GDB_TIMEOUT: Duration = Duration::from_secs(60);
+const GDB_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// The settings for a backtrace. gdb must neither run scripts that come with a program nor use the network.
 const GDB_SETTINGS: [&str; 4] =

@@ -65,9 +65,10 @@ pub(super) fn align(step: &Step, old: &[Milestone], new: &[Milestone], earliest_
         // The requests that the fault used to skip are gone.
         *nth = 1;
         // The fault waits for a request, so its window must still cover the same milestones.
-        let mut shifts_ms = old.iter().filter(|milestone| window.contains(&milestone.at_ms)).filter_map(shift_ms);
-        if let Some(first_shift_ms) = shifts_ms.next() {
-            step.lasts_ms += shifts_ms.max().and_then(|ms| u64::try_from(ms - first_shift_ms).ok()).unwrap_or_default();
+        let mut covered_shifts = old.iter().filter(|milestone| window.contains(&milestone.at_ms)).filter_map(shift_ms);
+        if let Some(first_shift_ms) = covered_shifts.next() {
+            step.lasts_ms +=
+                covered_shifts.max().and_then(|ms| u64::try_from(ms - first_shift_ms).ok()).unwrap_or_default();
             start_shift_ms = Some(first_shift_ms);
         }
     }

@@ -209,7 +209,6 @@ fn run_with_inspector(
             recording.panicked = Some(termination);
         }
     }
-    inspector.save_recording(&recording);
     Ok(recording)
 }
 

@@ -135,7 +135,9 @@ fn report_run(path: &Path, capsule: &Capsule, trial: &Trial) {
             print_summary(trial, results.evidence().next().map(|(_, evidence)| evidence));
         }
         FailureStatus::Inconclusive => {
-            results.vacuous.iter().for_each(|reason| print_info(&format!("reason   {reason}")))
+            for reason in &results.vacuous {
+                print_info(&format!("reason   {reason}"));
+            }
         }
         FailureStatus::Same(_) | FailureStatus::Gone | FailureStatus::NoFailure => {}
     }

@@ -65,7 +65,11 @@ fn run_on_terminal(expected_exit_code: i32, command: &Command, dialog: &[[&str; 
     let mut driver = Command::new("/usr/bin/python3");
     driver.args(["-c", include_str!("debugging/terminal.py"), &json!(dialog).to_string(), NETSPLIT_BINARY]);
     driver.args(command.get_args()).envs(command.get_envs().filter_map(|(name, value)| Some((name, value?))));
-    run_expecting_exit(expected_exit_code, driver.current_dir(command.get_current_dir().unwrap())).stdout
+    run_expecting_exit(
+        expected_exit_code,
+        driver.current_dir(command.get_current_dir().expect("the command has a directory")),
+    )
+    .stdout
 }
 
 #[test]

@@ -30,6 +30,7 @@ use test_commands::TestCommands;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "each flag is an independent setting")]
 pub struct Application {
     /// The services of the Compose file, keyed by name. netsplit fills this in; it is not written in the config file.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]

@@ -21,7 +21,7 @@ use super::processes::Programs;
 use super::shared_history::SharedHistory;
 use crate::notice;
 use crate::plan::case::Case;
-use crate::recording::{Recording, format_timestamp};
+use crate::recording::format_timestamp;
 pub use traces::TraceOptions;
 
 /// The options for inspecting a run. The default inspects nothing.
@@ -157,9 +157,6 @@ impl<'a> Inspector<'a> {
             self.save_node_files(programs);
         }
     }
-
-    /// Saves the outputs that are computed from the recording. A run that stopped has a partial recording.
-    pub(super) fn save_recording(&mut self, _recording: &Recording) {}
 
     pub(super) fn into_output(self) -> DebugOutput {
         self.output

@@ -220,8 +220,21 @@ fn process_signature(number: S, args: &[u64; 6]) -> Option<&'static [Arg]> {
         S::brk | S::set_tid_address | S::uname | S::sysinfo | S::times | S::time | S::shmdt => &[Pointer],
         S::arch_prctl | S::sigaltstack | S::gettimeofday | S::capget | S::capset => &[Pointer, Pointer],
         S::rseq => &[Pointer, Size, Int, Pointer],
-        S::getpid | S::getppid | S::gettid | S::getuid | S::geteuid | S::getgid | S::getegid | S::getpgrp => &[],
-        S::setsid | S::fork | S::vfork | S::pause | S::sched_yield | S::rt_sigreturn | S::restart_syscall => &[],
+        S::getpid
+        | S::getppid
+        | S::gettid
+        | S::getuid
+        | S::geteuid
+        | S::getgid
+        | S::getegid
+        | S::getpgrp
+        | S::setsid
+        | S::fork
+        | S::vfork
+        | S::pause
+        | S::sched_yield
+        | S::rt_sigreturn
+        | S::restart_syscall => &[],
         S::exit | S::exit_group | S::alarm | S::getpgid | S::getsid | S::setuid | S::setgid | S::timer_delete => &[Int],
         S::setpgid | S::pidfd_open | S::getpriority | S::setreuid | S::setregid => &[Int, Int],
         S::setpriority | S::membarrier | S::setresuid | S::setresgid => &[Int, Int, Int],

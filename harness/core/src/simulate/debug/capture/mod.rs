@@ -71,7 +71,7 @@ pub(in crate::simulate) fn record_packet(packet: &TappedPacket<'_>) {
 
 fn record_socket_event(event: &SocketEvent<'_>) {
     with_capture(|capture| {
-        for packet in capture.sockets.to_packets(&mut capture.writer, event) {
+        for packet in capture.sockets.translate_event(&mut capture.writer, event) {
             capture.record(&packet);
         }
     });

@@ -27,6 +27,9 @@ const IPV4_NAME_RECORD: u16 = 1;
 /// The maximum length of a host name.
 const MAX_NAME_BYTES: usize = 255;
 
+/// The bytes of a packet, and its comment.
+type CommentedPacket = (Vec<u8>, Option<&'static str>);
+
 /// Streams packets to a file in chronological order.
 pub(super) struct PcapngWriter {
     file: BufWriter<File>,
@@ -34,7 +37,7 @@ pub(super) struct PcapngWriter {
     /// The first error, after which nothing more is written.
     error: Option<io::Error>,
     /// The packets that have not been written and their comments, keyed by time and sequence number.
-    pending: BTreeMap<(Duration, u64), (Vec<u8>, Option<&'static str>)>,
+    pending: BTreeMap<(Duration, u64), CommentedPacket>,
     pending_bytes: usize,
     packet_count: u64,
     last_written_time: Duration,

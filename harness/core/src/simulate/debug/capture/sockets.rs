@@ -57,7 +57,7 @@ impl SimulatedSockets {
     }
 
     /// Returns the packets that correspond to an event.
-    pub(super) fn to_packets<'a>(
+    pub(super) fn translate_event<'a>(
         &mut self,
         writer: &mut PcapngWriter,
         event: &SocketEvent<'a>,

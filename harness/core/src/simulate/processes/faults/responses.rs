@@ -175,7 +175,7 @@ mod tests {
         fn arbitrary_bytes_never_cause_a_panic(segments in any::<Vec<Vec<u8>>>()) {
             for protocol in [Protocol::Redis, Protocol::Postgres] {
                 let mut reader = ResponseReader { pending_count: 100, ..ResponseReader::default() };
-                segments.iter().for_each(|bytes| reader.read(Some(protocol), bytes));
+                for bytes in &segments { reader.read(Some(protocol), bytes); }
             }
         }
     }
