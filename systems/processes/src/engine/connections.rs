@@ -49,6 +49,8 @@ pub(crate) struct Sockets {
     pub(crate) backlogged_ends: BTreeSet<End>,
     /// Traffic in flight between sockets on the same node.
     pub(crate) loopback: Loopback,
+    /// The default of `TCP_KEEPIDLE` in seconds, if it differs from the Linux default.
+    pub(crate) keepalive_time: Option<u16>,
     /// The DNS server, if it is enabled.
     pub(crate) dns_server: Option<DnsServer>,
     /// The inode of each message-oriented socket, by the engine's end.
@@ -124,6 +126,7 @@ impl Sockets {
             reset_on_accept: BTreeSet::new(),
             backlogged_ends: BTreeSet::new(),
             loopback: Loopback::default(),
+            keepalive_time: None,
             dns_server: None,
             message_socket_inodes: BTreeMap::new(),
             current_call: None,

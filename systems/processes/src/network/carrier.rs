@@ -22,6 +22,8 @@ pub struct Carrier {
     last_sequence: u64,
     /// The time of the next keepalive check of idle connections.
     pub(super) next_idle_check: Option<Duration>,
+    /// Whether a keepalive probe succeeds even if the peer has forgotten the connection.
+    pub(super) keeps_half_open_connections: bool,
     pub(super) client_events: Vec<NetworkEvent>,
     pub(super) tap: Option<Tap>,
 }
@@ -57,6 +59,13 @@ impl Carrier {
     /// same machine.
     pub fn allow_loopback_access(&mut self, client: Ipv4Addr) {
         self.loopback_clients.insert(client);
+    }
+
+    /// Lets a keepalive probe succeed even if the peer has forgotten the connection. Linux resets such a connection, so
+    /// call this method only to replay runs that were recorded with this behavior.
+    #[doc(hidden)]
+    pub fn keep_half_open_connections(&mut self) {
+        self.keeps_half_open_connections = true;
     }
 
     /// Returns the time of the next scheduled network action.
@@ -346,7 +355,7 @@ impl Carrier {
     }
 
     /// Sends a response from the machine's kernel, because no socket handles the segment.
-    fn respond_from_kernel(&mut self, now: Duration, side: Side, segment: Segment, links: &mut impl Links) {
+    pub(super) fn respond_from_kernel(&mut self, now: Duration, side: Side, segment: Segment, links: &mut impl Links) {
         let Flow { local_address: local, remote_address: remote, .. } = self.flows[&side];
         self.last_sequence += 1;
         let kernel_side = Side::Kernel(self.last_sequence);

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use super::carrier::{Carrier, ScheduledStep};
-use super::flow::Side;
+use super::flow::{Segment, Side};
 use super::{Hosts, Links, NetworkEvent, Way};
 use crate::{Error, Refusal};
 
@@ -105,14 +105,15 @@ impl Carrier {
         }
     }
 
-    /// Ends idle connections whose keepalive probes (`SO_KEEPALIVE`) have timed out.
+    /// Ends idle connections whose keepalive probes (`SO_KEEPALIVE`) have timed out, or have reached a machine that no
+    /// longer knows the connection.
     pub(super) fn check_keepalives(
         &mut self,
         now: Duration,
         hosts: &mut impl Hosts,
-        links: &impl Links,
+        links: &mut impl Links,
     ) -> Result<(), Error> {
-        let mut timed_out_sides = Vec::new();
+        let (mut timed_out_sides, mut probed_sides) = (Vec::new(), Vec::new());
         for (&side, flow) in self.flows.iter_mut().filter(|(_, flow)| flow.is_established) {
             let Side::Program(end) = side else { continue };
             let Some((idle_timeout, probe_timeout)) =
@@ -125,8 +126,15 @@ impl Carrier {
             let is_link_open = flow.way(now, links) == Way::Open;
             if !is_peer_off && is_link_open && flow.can_receive_ack(now, links) {
                 flow.last_received_at = now;
+                probed_sides.push((side, flow.peer));
             } else if now >= flow.last_received_at + idle_timeout + probe_timeout {
                 timed_out_sides.push(side);
+            }
+        }
+        for (side, peer) in probed_sides {
+            let is_half_open = matches!(peer, Some(peer @ Side::Program(_)) if !self.flows.contains_key(&peer));
+            if is_half_open && !self.keeps_half_open_connections {
+                self.respond_from_kernel(now, side, Segment::Reset, links);
             }
         }
         self.next_idle_check = (!self.flows.is_empty()).then_some(now + IDLE_CHECK_INTERVAL);

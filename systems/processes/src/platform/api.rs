@@ -191,6 +191,9 @@ impl Engine {
 
     // The network.
     forward! {
+        /// Sets the idle time before the first keepalive probe, like the kernel setting `net.ipv4.tcp_keepalive_time`.
+        /// The default is two hours. Call it before starting any program. It is an input to the run, like the seed.
+        fn set_keepalive_time(&mut Engine, seconds: u16);
         /// Opens a connection from `from` to a program that listens on `port`. For a connection between two programs,
         /// pass the address from [`Event::Dials`], so that the engine can pair the two ends and apply backpressure.
         fn dial(&mut Engine, node: NodeId, port: u16, from: SocketAddrV4) -> Result<End, Refusal>;

@@ -139,6 +139,51 @@ tries('idle:', peers[1].recv, 1)";
 }
 
 #[test]
+fn keepalive_resets_a_connection_whose_peer_has_rebooted() {
+    let client_script = "
+at(1)
+peers = [socket.create_connection(('a', 80), 500) for _ in range(3)]
+at(5)
+peers[0].setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, 20)
+for peer in peers[:2]: peer.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+for name, peer in zip(['own idle time:', 'default idle time:', 'no keepalive:'], peers): tries(name, peer.recv, 1)";
+    let python = find_program("python3");
+    let dir = tempfile::tempdir().unwrap();
+    let mut network = Network::new(Engine::new(1, dir.path(), Bounds::default()).unwrap(), 1);
+    network.engine.set_keepalive_time(60);
+    let program = |script| Program::new(&python).args(["-u", "-c", &format!("{PRELUDE}\n{script}")]);
+    let [server, client] = [("a", HOSTS[0]), ("b", HOSTS[1])].map(|(name, ip)| network.add_node(name, ip).unwrap());
+    network.engine.start(server, &program(LISTENER_SCRIPT)).unwrap();
+    network.engine.start(client, &program(client_script)).unwrap();
+    let run_until =
+        |network: &mut Network, seconds| while network.next(Duration::from_secs(seconds)).unwrap().is_some() {};
+    run_until(&mut network, 10);
+    lose_power(&mut network.engine, server);
+    run_until(&mut network, 12);
+    network.engine.start(server, &program(LISTENER_SCRIPT)).unwrap();
+    run_until(&mut network, 1000);
+
+    let log = std::fs::read_to_string(dir.path().join("b/log")).unwrap();
+    let results: Vec<(&str, u32)> = log
+        .lines()
+        .map(|line| line.trim_end_matches(" s").split_once(" after ").unwrap())
+        .map(|(result, seconds)| (result, seconds.parse().unwrap()))
+        .collect();
+    // The connections are idle from second 1, and each `recv` starts when the previous one has returned.
+    assert!(
+        matches!(
+            results[..],
+            [
+                ("own idle time: ECONNRESET", 16..=17),
+                ("default idle time: ECONNRESET", 39..=41),
+                ("no keepalive: TimeoutError", 500)
+            ]
+        ),
+        "{log}"
+    );
+}
+
+#[test]
 fn datagrams_are_delivered_except_during_a_partition() {
     let server_script = "
 end = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)

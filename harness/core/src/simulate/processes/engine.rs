@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,16 +28,20 @@ use super::platform_support;
 use super::portability;
 use super::services::{Container, Services};
 use super::slowdown::SlowdownMonitor;
-use crate::cluster::Mounts;
 use crate::cluster::node_program::{NodeProgram, client_address, node_address};
+use crate::cluster::{Mounts, PORTABLE_FORMAT};
 use crate::deployment::{InstalledPrograms, RunParams};
 use crate::plan::case::Case;
-use crate::plan::{CLIENTS, DEFAULT_SYNC_LATENCY, RedisKind};
+use crate::plan::{CLIENTS, DEFAULT_SYNC_LATENCY, Plan, RedisKind};
 use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
 use crate::recording::MonotonicReading;
 use crate::recording::log::with_host;
 use crate::simulate::cache::CacheEntry;
 use crate::stdio_protocol::StdioProtocol;
+
+/// The idle time before the first TCP keepalive probe in runs with recovery checks. With the Linux default of two hours,
+/// a program that relies on keepalive would notice a rebooted peer only after the checks have ended.
+const KEEPALIVE_SECONDS: u16 = 60;
 
 /// A shared handle to the real programs of a run.
 #[derive(Clone)]
@@ -109,6 +113,18 @@ pub(super) struct ProgramNode {
     pub(super) machine: MachineState,
 }
 
+/// Creates the deterministic engine with the settings that the plan's application needs.
+fn new_virtual_engine(plan: &Plan, dir: &Path, date: Option<Duration>) -> Result<Engine, Error> {
+    let mut engine = portability::new_engine(plan.seed, dir, plan.format, date)?;
+    if plan.cluster.as_ref().is_some_and(|cluster| cluster.application.accelerate_clock_polling) {
+        engine.accelerate_clock_polling();
+    }
+    if plan.format >= PORTABLE_FORMAT && plan.recovery_settings().is_some() {
+        engine.set_keepalive_time(KEEPALIVE_SECONDS);
+    }
+    Ok(engine)
+}
+
 impl Programs {
     /// Creates the programs of `case` without starting them. Returns `None` if the case has no real programs.
     pub(crate) fn new(case: &Case, machines: &BTreeMap<String, Machine>) -> Result<Option<Programs>, ProgramError> {
@@ -142,11 +158,7 @@ impl Programs {
         let mut engine = if let Some(ports) = ports_in_real_time {
             Cluster::Real(RealTime::new(dir.path(), ports)?.into())
         } else {
-            let mut engine = portability::new_engine(case.seed, dir.path(), case.format, clock_start_time)?;
-            if case.plan.cluster.as_ref().is_some_and(|cluster| cluster.application.accelerate_clock_polling) {
-                engine.accelerate_clock_polling();
-            }
-            Cluster::Virtual(engine.into())
+            Cluster::Virtual(new_virtual_engine(case, dir.path(), clock_start_time)?.into())
         };
         let (mut nodes, main_phase_start) = (Vec::new(), Duration::from_millis(case.start_ms));
         let config = case.plan.cluster.as_ref();
@@ -175,6 +187,9 @@ impl Programs {
             );
         }
         let (mut carrier, mut links) = (Carrier::default(), SimulatedLinks::new(case));
+        if case.format < PORTABLE_FORMAT {
+            carrier.keep_half_open_connections();
+        }
         for node in &nodes {
             carrier.add_host(node.address, node.id);
             links.add_host(node.address, &node.name);

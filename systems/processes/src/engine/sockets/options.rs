@@ -118,6 +118,11 @@ impl SocketOptions {
 }
 
 impl Engine {
+    /// Sets the idle time before the first keepalive probe, like the kernel setting `net.ipv4.tcp_keepalive_time`.
+    pub fn set_keepalive_time(&mut self, seconds: u16) {
+        self.sockets.keepalive_time = Some(seconds);
+    }
+
     /// Handles `setsockopt` on an emulated socket.
     pub(crate) fn set_option(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
         let [_, level, optname, optval, optlen, _] = call.args;
@@ -143,6 +148,10 @@ impl Engine {
             return Err(Errno::EINVAL.into());
         }
         socket.options.0.insert((level, optname), bytes);
+        if let (libc::SOL_SOCKET, libc::SO_KEEPALIVE, Some(seconds)) = (level, optname, self.sockets.keepalive_time) {
+            let idle_time = socket.options.0.entry((libc::IPPROTO_TCP, libc::TCP_KEEPIDLE));
+            idle_time.or_insert_with(|| i32::from(seconds).to_le_bytes().to_vec());
+        }
         let timeout = socket.options.receive_timeout();
         self.sockets.receive_timeouts.remove(&inode);
         self.sockets.receive_timeouts.extend(timeout.map(|timeout| (inode, timeout)));
