@@ -22,6 +22,8 @@ pub struct RecoveryFinding(pub(super) Problem);
 pub(super) enum Problem {
     /// The system kept accepting jobs but stopped processing them.
     Stalled { backlog: Backlog, waited: Duration, next_fault: Option<Duration> },
+    /// The system was still processing jobs when `max_wait` ended.
+    Unfinished { backlog: Backlog, waited: Duration },
     /// An operation that had worked before a fault did not work again.
     NotRecovered { failure: Attempt, healed_at: Duration, next_fault: Option<Duration> },
     /// Requests were still open long after the last fault. The fields describe the oldest request.
@@ -41,7 +43,7 @@ impl RecoveryFinding {
             Problem::Stalled { .. } => "stalled",
             Problem::NotRecovered { .. } => "not-recovered",
             Problem::HungRequests { .. } => "hung-request",
-            Problem::SlowRequests { .. } | Problem::LateWork { .. } => "slow-recovery",
+            Problem::SlowRequests { .. } | Problem::LateWork { .. } | Problem::Unfinished { .. } => "slow-recovery",
             Problem::LowSuccessRate { .. } => "low-success-rate",
         }
     }
@@ -54,7 +56,7 @@ impl RecoveryFinding {
         run_end: Duration,
     ) -> Option<(Duration, Option<String>)> {
         match &self.0 {
-            Problem::Stalled { .. } => None,
+            Problem::Stalled { .. } | Problem::Unfinished { .. } => None,
             Problem::NotRecovered { failure, .. } | Problem::SlowRequests { failure, .. } => {
                 Some((failure.ended_at, Some(failure.node.clone())))
             }
@@ -76,7 +78,9 @@ impl RecoveryFinding {
             }
             Problem::HungRequests { count: 1, .. } => format!("Hung request: {system} never completed a request"),
             Problem::HungRequests { count, .. } => format!("Hung requests: {system} never completed {count} requests"),
-            Problem::SlowRequests { bound, .. } | Problem::LateWork { bound, .. } => {
+            Problem::SlowRequests { bound, .. }
+            | Problem::LateWork { bound, .. }
+            | Problem::Unfinished { waited: bound, .. } => {
                 format!("Slow recovery: {system} needed more than {}", format_period(*bound))
             }
             Problem::LowSuccessRate { bound, .. } => {
@@ -99,6 +103,13 @@ impl RecoveryFinding {
                 backlog.accepted,
                 until(next_fault),
                 backlog.newest_missing.len(),
+                format_period(*waited)
+            ),
+            Problem::Unfinished { backlog, waited } => format!(
+                "{} of {} acknowledged jobs were not done {} after the load, when netsplit stopped waiting. The system \
+                 was still processing jobs. Raise `recovery.max_wait`, or lower `rate`",
+                backlog.missing,
+                backlog.accepted,
                 format_period(*waited)
             ),
             Problem::NotRecovered { failure, healed_at, next_fault } => format!(
@@ -143,7 +154,7 @@ impl RecoveryFinding {
     /// Converts the finding to the form that results store.
     pub(super) fn to_evidence(&self) -> Evidence {
         let operations: Vec<u64> = match &self.0 {
-            Problem::Stalled { backlog, .. } => {
+            Problem::Stalled { backlog, .. } | Problem::Unfinished { backlog, .. } => {
                 backlog.newest_missing.first().map(|(index, _)| *index).into_iter().chain(backlog.last_read).collect()
             }
             Problem::NotRecovered { failure, .. } | Problem::SlowRequests { failure, .. } => {

@@ -17,7 +17,7 @@ pub(super) mod tests;
 
 use std::time::Duration;
 
-use netsplit_checker::{History, Verdict};
+use netsplit_checker::{Evidence, History, Verdict};
 
 use super::signature::RECOVERY_CHECKER;
 use super::{CheckerResult, Results};
@@ -69,14 +69,16 @@ impl<'r> RecoveryAnalysis<'r> {
             periods: HealedPeriod::find_all(steps, plan.length_ms),
             attempts: find_attempts(history, plan.scripts.len()),
             late_rounds,
-            is_behind: verdicts.iter().any(|result| is_behind(std::slice::from_ref(result)) || has_final_stall(result)),
+            is_behind: verdicts
+                .iter()
+                .any(|result| is_behind(std::slice::from_ref(result)) || has_final_backlog(result)),
         })
     }
 
     /// Returns the findings, at most one for each anomaly.
     pub fn findings(&self) -> Vec<RecoveryFinding> {
         let problems = [
-            self.find_final_stall().or_else(|| self.find_stall_between_faults()),
+            self.find_final_backlog().or_else(|| self.find_stall_between_faults()),
             self.find_unrecovered_operation(),
             self.find_hung_requests(),
             self.find_slow_recovery(),
@@ -119,10 +121,21 @@ impl<'r> RecoveryAnalysis<'r> {
         self.periods.last().map_or(Duration::ZERO, |period| period.start)
     }
 
-    fn find_final_stall(&self) -> Option<Problem> {
+    /// Returns the problem if the newest jobs are missing at the end. The system has stalled unless it was still making
+    /// progress.
+    fn find_final_backlog(&self) -> Option<Problem> {
         let (_, last_round) = self.late_rounds.filter(|_| self.is_behind)?;
         let backlog = Some(Backlog::at(self.history, Duration::MAX)).filter(|all| all.is_stalled(self.healed_at()))?;
-        Some(Problem::Stalled { backlog, waited: self.time_after_load(last_round), next_fault: None })
+        let waited = self.time_after_load(last_round);
+        // The first round of reads shows no progress, because it has no earlier round to compare with.
+        let (second_round, _) = RecoveryEvent::find_all(self.history)
+            .find(|(_, event)| matches!(event, RecoveryEvent::FinalReads { was_behind: true }))?;
+        let recently = second_round.time.max(last_round.saturating_sub(self.settings.stall_timeout() / 2));
+        Some(if Backlog::at(self.history, recently).done() < backlog.done() {
+            Problem::Unfinished { backlog, waited }
+        } else {
+            Problem::Stalled { backlog, waited, next_fault: None }
+        })
     }
 
     fn find_stall_between_faults(&self) -> Option<Problem> {
@@ -190,10 +203,15 @@ impl<'r> RecoveryAnalysis<'r> {
     }
 }
 
-/// Returns whether `result` reports a stall that has replaced the findings about lost jobs.
-fn has_final_stall(result: &CheckerResult) -> bool {
+/// Returns whether `result` reports a backlog that has replaced the findings about lost jobs.
+fn has_final_backlog(result: &CheckerResult) -> bool {
     let Verdict::Invalid(evidence) = &result.verdict else { return false };
-    result.checker == RECOVERY_CHECKER && evidence.iter().any(|evidence| evidence.anomaly == "stalled")
+    // Other `slow-recovery` findings name at most one operation.
+    let is_backlog = |evidence: &Evidence| match evidence.anomaly.as_str() {
+        "slow-recovery" => evidence.operations.len() > 1,
+        anomaly => anomaly == "stalled",
+    };
+    result.checker == RECOVERY_CHECKER && evidence.iter().any(is_backlog)
 }
 
 /// Describes how long the recovery took, as a sentence without the final period. Returns `None` if there was nothing to
@@ -204,11 +222,11 @@ pub fn describe_recovery_time(plan: &Plan, recording: &Recording, results: &Resu
         .describe_recovery_time()
 }
 
-/// Adds the findings of the recovery checks to `verdicts`. Jobs that are missing because the system has stalled are not
-/// also reported as lost.
+/// Adds the findings of the recovery checks to `verdicts`. Jobs that are missing because the system has stalled or is
+/// still busy are not also reported as lost.
 pub(super) fn add_findings(plan: &Plan, recording: &Recording, verdicts: &mut Vec<CheckerResult>) {
     let Some(analysis) = RecoveryAnalysis::new(plan, recording, verdicts) else { return };
-    if analysis.find_final_stall().is_some() {
+    if analysis.find_final_backlog().is_some() {
         verdicts.retain(|result| !is_behind(std::slice::from_ref(result)));
     }
     let evidence: Vec<_> = analysis.findings().iter().map(RecoveryFinding::to_evidence).collect();

@@ -127,10 +127,24 @@ fn missing_jobs_are_late_stalled_or_lost() {
     ] {
         let mut script = Script::default();
         (0..20).for_each(|time| script.add(time));
-        script.read(201, 0..5);
+        script.read(201, (0..17).filter(|element| !missing.contains(element)));
         script.observe(500, &RecoveryEvent::FinalReads { was_behind: true });
         script.read(500, (0..20).filter(|element| !missing.contains(element)));
         assert_eq!(script.anomalies(&settings, &[10], !missing.is_empty()), expected, "{settings}, {missing:?}");
+    }
+}
+
+#[test]
+fn a_worker_that_is_still_making_progress_has_not_stalled() {
+    for (done_at_225, expected) in [(8, "stalled"), (9, "slow-recovery")] {
+        let mut script = Script::default();
+        (0..20).for_each(|time| script.add(time));
+        script.read(201, 0..5);
+        for (time, done_count) in [(210, 8), (225, done_at_225), (230, done_at_225)] {
+            script.observe(time.into(), &RecoveryEvent::FinalReads { was_behind: true });
+            script.read(time, 0..done_count);
+        }
+        assert_eq!(script.anomalies(&json!({ "max_wait": "30s" }), &[10], true), [expected]);
     }
 }
 
