@@ -135,7 +135,7 @@ fn report_run(path: &Path, capsule: &Capsule, trial: &Trial) {
             print_summary(trial, results.evidence().next().map(|(_, evidence)| evidence));
         }
         FailureStatus::Inconclusive => {
-            for reason in &results.vacuous {
+            if let Some(reason) = &results.vacuous {
                 print_info(&format!("reason   {reason}"));
             }
         }
