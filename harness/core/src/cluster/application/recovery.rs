@@ -42,6 +42,12 @@ impl RecoverySettings {
         self.max_wait.unwrap_or(DEFAULT_MAX_WAIT.max(self.within.unwrap_or_default()))
     }
 
+    /// Limits the default wait for late work to the wait for a system that makes no progress.
+    #[doc(hidden)]
+    pub fn skip_wait_for_redelivery(&mut self) {
+        self.max_wait = self.max_wait.or(Some(self.stall_timeout()));
+    }
+
     /// Returns how long netsplit waits for a system that makes no progress.
     pub fn stall_timeout(&self) -> Duration {
         DEFAULT_STALL_TIMEOUT.max(self.within.unwrap_or_default()).min(self.late_work_timeout())
