@@ -56,6 +56,17 @@ pub(super) struct SeedScenario {
 impl SeedScenario {
     /// Chooses the scenario for `seed` among the scenarios that `system` tolerates.
     pub(super) fn choose(seed: u64, config: &ProgramCluster, system: &System, nodes: &[String]) -> SeedScenario {
+        SeedScenario::choose_for_workloads(seed, config, system, nodes, config.workloads().len())
+    }
+
+    /// Chooses the scenario for a config that has `workload_count` workloads.
+    fn choose_for_workloads(
+        seed: u64,
+        config: &ProgramCluster,
+        system: &System,
+        nodes: &[String],
+        workload_count: usize,
+    ) -> SeedScenario {
         let longest_timeout = config.timeouts.iter().flatten().map(|timeout| timeout.0).max().unwrap_or_default();
         let timeout_ms = to_millis(longest_timeout.clamp(TIMEOUT_RANGE.0, TIMEOUT_RANGE.1));
         let generate = |scenario: &Scenario| Timeline::generate(scenario, timeout_ms, labeled_rng(seed, "scenario"));
@@ -70,7 +81,6 @@ impl SeedScenario {
             }
         });
         // Workloads also rotate with the seed. If the two periods are coprime, each workload meets each scenario.
-        let workload_count = config.workloads().len();
         while scenarios.is_empty()
             || (2..=workload_count).any(|factor| divides_both(factor, &scenarios, workload_count))
         {

@@ -61,7 +61,7 @@ fn the_first_thirty_seeds_restart_each_service_and_partition_each_link() {
 fn scenarios_under(under: &'static [&'static str]) -> Vec<SeedScenario> {
     let claims = vec![Claim { level: Level::Linearizable, under, weakened: false }].leak();
     let (system, config) = (System { claims, ..netsplit_systems::shortener::raft::RAFT }, shop_config(json!({})));
-    (0..100).map(|seed| SeedScenario::choose(seed, &config, &system, &config.all_nodes())).collect()
+    (0..100).map(|seed| SeedScenario::choose_for_workloads(seed, &config, &system, &config.all_nodes(), 1)).collect()
 }
 
 #[test]
