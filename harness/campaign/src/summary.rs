@@ -107,10 +107,10 @@ fn summary_entries(outcome: &Outcome) -> Vec<Entry> {
     lines.push((
         "total",
         format!(
-            "{} operations, {} messages, {} faults ({} took effect), {} of simulated time",
+            "{} operations, {} messages, {} ({} took effect), {} of simulated time",
             tally.operations,
             tally.messages,
-            tally.faults,
+            format_count(tally.faults, "fault"),
             tally.effective,
             humantime::format_duration(Duration::from_secs(tally.simulated_ms / 1000)),
         ),

@@ -157,12 +157,25 @@ fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<Campai
     let Some(path) = &arguments.file else { return Ok(cli_options) };
     let file_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", path.display()));
     let text = untrusted::read_text(path, MAX_CAMPAIGN_FILE_BYTES).map_err(|error| file_error(&error))?;
-    let mut file_options = CampaignOptions::parse(&text).map_err(|error| file_error(&error))?;
+    let mut file_options = CampaignOptions::parse(&text).map_err(|error| {
+        if is_config_file(&text) {
+            file_error(&format_args!("this is a config file. Use `netsplit campaign --config {}`", path.display()))
+        } else {
+            file_error(&error)
+        }
+    })?;
     let stem = path.file_stem().map(|stem| stem.to_string_lossy().into_owned());
     file_options.name = file_options.name.or(stem);
     let options = cli_options.or(file_options);
     check_names(&options, &text, registry).map_err(|error| file_error(&error))?;
     Ok(options)
+}
+
+/// Returns whether `text` describes programs to test, instead of the options of a campaign.
+fn is_config_file(text: &str) -> bool {
+    let has_program_key =
+        |table: toml::Table| ["command", "compose", "services"].iter().any(|key| table.contains_key(*key));
+    text.parse().is_ok_and(has_program_key)
 }
 
 /// Reports an unknown nemesis, system or workload with its line in the campaign file `text`.
