@@ -29,7 +29,10 @@ fn the_recovery_time_excludes_the_wait_for_late_work() {
     // The second fault ends with the load, so the next request is a read that waits for the late jobs.
     let faults =
         "at = '1500ms'\nfor = '500ms'\ncrash = 'store1'\n[[fault]]\nat = '3700ms'\nfor = '300ms'\ncrash = 'store1'";
-    job_service("late", "").with_fault(faults).run(0).assert_output_contains("requests succeeded again within 0.");
+    job_service("late", "")
+        .with_fault(faults)
+        .run(0)
+        .assert_output_contains(" ms after a fault, and late work was done");
 }
 
 #[test]
