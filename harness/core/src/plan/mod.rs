@@ -274,7 +274,8 @@ impl Plan {
         let timeouts_ms = timeouts_ms.saturating_add(self.max_test_command_ms());
         let retries_ms =
             (self.finale_nodes.len() as u64).saturating_mul(self.deadline_ms.saturating_add(FINAL_READ_RETRY_MS));
-        let check_time = self.cluster.as_ref().map(|cluster| cluster.application.max_check_time()).unwrap_or_default();
+        let max_check_time = |cluster: &ProgramCluster| cluster.application.max_check_time(self.largest_clock_step());
+        let check_time = self.cluster.as_ref().map(max_check_time).unwrap_or_default();
         let timeouts_ms = timeouts_ms.saturating_add(u64::try_from(check_time.as_millis()).unwrap_or(u64::MAX));
         let final_reads_ms = self.recovery_ms.saturating_add(timeouts_ms).saturating_add(retries_ms);
         self.settled_ms().saturating_add(final_reads_ms).saturating_add(self.max_recovery_wait_ms(final_reads_ms))

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use netsplit_nemesis::Step;
 use netsplit_nemesis::class::FaultClass;
+use netsplit_nemesis::{Fault, Skew, Step};
 
 use super::{Plan, to_millis};
 use crate::cluster::application::recovery::RecoverySettings;
@@ -66,6 +66,17 @@ impl Plan {
     /// Returns the periods that follow the planned faults.
     pub(crate) fn healed_periods(&self) -> Vec<HealedPeriod> {
         HealedPeriod::find_all(self.schedule.iter().cloned(), self.length_ms)
+    }
+
+    /// Returns the largest clock step of the plan in whole seconds. Every step sets a clock back, either when the fault
+    /// starts or when it ends.
+    #[doc(hidden)]
+    pub fn largest_clock_step(&self) -> Duration {
+        let steps_ms = self.schedule.iter().filter_map(|step| match step.fault {
+            Fault::Skew { clock: Skew::Jump(step_ms), .. } => Some(step_ms.unsigned_abs()),
+            _ => None,
+        });
+        Duration::from_secs(steps_ms.max().unwrap_or_default() / 1000)
     }
 
     /// Returns an upper bound on the time that the recovery checks add to a run whose final reads take at most

@@ -46,7 +46,8 @@ impl ShortenedCase {
             plan.recovery_ms = plan.recovery_ms.min(to_millis(limit));
             smallest_limit = Some(limit);
         }
-        for check in cluster.application.eventually.values_mut().filter(|check| check.time_limit() > CHECK_TIME_LIMIT) {
+        let checks = cluster.application.eventually.values_mut();
+        for check in checks.filter(|check| check.time_limit(case.plan.largest_clock_step()) > CHECK_TIME_LIMIT) {
             check.within = Some(Period(CHECK_TIME_LIMIT));
             smallest_limit = Some(CHECK_TIME_LIMIT);
         }

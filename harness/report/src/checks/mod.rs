@@ -73,7 +73,7 @@ impl<'a> FailedCheck<'a> {
             };
         };
         let when = if kind == CheckKind::Eventually {
-            let limit = describe::format_seconds(check.time_limit());
+            let limit = describe::format_seconds(check.time_limit(context.case.plan.largest_clock_step()));
             format!("within {limit} {}", describe::after_main_phase(has_faults(context)))
         } else {
             "throughout the run".to_owned()

@@ -121,6 +121,26 @@ fn the_recovery_time_excludes_the_wait_for_a_rule() {
 }
 
 #[test]
+fn a_clock_step_extends_only_the_default_time_limit_of_a_rule() {
+    for (within, limit, check_time) in [("", "within 180 s", "At 185."), (", within = '10s'", "within 10 s", "At 15.")]
+    {
+        let config = format!(
+            "actions.visit.post = '/visit'\neventually.never = {{ get = '/broken', some_rows = true{within} }}"
+        );
+        let project =
+            project(&config).with_fault("at = '3500ms'\nfor = '300ms'\nskew = 'api'\nclock = { jump = 60000 }");
+        let output = run(&project, 1, "--schedule faults.toml --duration 2s --rate 5");
+        assert!(output.contains(limit) && output.contains(check_time), "{output}");
+    }
+}
+
+#[test]
+fn a_config_file_in_place_of_a_campaign_file_gets_the_right_command() {
+    let output = output_of(&project(LOGIN_CONFIG), 64, "campaign netsplit.toml");
+    assert!(output.contains("Use `netsplit campaign --config netsplit.toml`"), "{output}");
+}
+
+#[test]
 fn a_truncated_response_ends_with_an_ellipsis() {
     let output = run(&project("actions.reject.post = '/reject'"), 2, "--nemesis none --duration 2s");
     assert!(output.contains("xxx…"), "{output}");

@@ -181,9 +181,10 @@ impl Check {
         self.run.iter().chain(other_queries.filter_map(|query| query.run.as_ref()))
     }
 
-    /// Returns the time that an `eventually` check has to become true.
-    pub fn time_limit(&self) -> Duration {
-        self.within.map_or(DEFAULT_WITHIN, |within| within.0)
+    /// Returns the time that an `eventually` check has to become true. A clock that was set back by `clock_step` delays
+    /// periodic jobs by the same amount, so the default limit grows by `clock_step`.
+    pub fn time_limit(&self, clock_step: Duration) -> Duration {
+        self.within.map_or(DEFAULT_WITHIN.saturating_add(clock_step), |within| within.0)
     }
 
     /// Returns the delay between two evaluations during the main phase.
@@ -221,10 +222,10 @@ impl Application {
     }
 
     /// Returns an upper bound on the time by which the checks extend a run.
-    pub fn max_check_time(&self) -> Duration {
+    pub fn max_check_time(&self, clock_step: Duration) -> Duration {
         // A time limit is extended at most once, and only a few evaluations follow it.
         let bound = |check: &Check| {
-            check.time_limit().saturating_mul(2).saturating_add(check.evaluation_timeout().saturating_mul(30))
+            check.time_limit(clock_step).saturating_mul(2).saturating_add(check.evaluation_timeout().saturating_mul(30))
         };
         self.checks().map(|(_, _, check)| bound(check)).fold(Duration::ZERO, Duration::saturating_add)
     }

@@ -92,6 +92,7 @@ async fn run_checks(context: CheckContext) -> Result<(), String> {
         start: Duration::from_millis(plan.start_ms),
         first_fault: plan.schedule.iter().map(|step| Duration::from_millis(step.at_ms)).min(),
         end: Duration::from_millis(plan.length_ms),
+        clock_step: plan.largest_clock_step(),
         is_workload_finished: &|| context.is_workload_finished(),
     };
     schedule::run(&mut monitors, &timeline).await

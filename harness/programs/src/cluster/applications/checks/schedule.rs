@@ -45,6 +45,8 @@ pub(super) struct Timeline<'t> {
     pub(super) first_fault: Option<Duration>,
     /// The end of the main phase, by which every fault has ended.
     pub(super) end: Duration,
+    /// The largest amount by which a fault sets a clock back.
+    pub(super) clock_step: Duration,
     pub(super) is_workload_finished: &'t dyn Fn() -> bool,
 }
 
@@ -218,7 +220,7 @@ impl<'c> Monitor<'c> {
                 }
                 Err(_) => {}
             }
-            sleep(self.poll_delay(waiting_time)).await;
+            sleep(self.poll_delay(waiting_time, self.check.time_limit(timeline.clock_step))).await;
         }
         Ok(())
     }
@@ -233,8 +235,8 @@ impl<'c> Monitor<'c> {
     }
 
     /// Returns the delay before the next evaluation, which grows with the time spent waiting.
-    fn poll_delay(&self, waiting_time: Duration) -> Duration {
-        let max_delay = MAX_POLL_DELAY.max(self.check.time_limit() / 20);
+    fn poll_delay(&self, waiting_time: Duration, time_limit: Duration) -> Duration {
+        let max_delay = MAX_POLL_DELAY.max(time_limit / 20);
         let is_expensive = self.runs_commands() || self.check.for_each.is_some();
         let delay = if is_expensive { waiting_time } else { waiting_time / 3 };
         delay.clamp(if self.runs_commands() { MIN_COMMAND_POLL_DELAY } else { MIN_POLL_DELAY }, max_delay)
@@ -242,7 +244,7 @@ impl<'c> Monitor<'c> {
 
     /// Polls an `eventually` check until it holds or is decided. Returns whether it held at the first attempt.
     async fn wait_until_true(&mut self, timeline: &Timeline<'_>) -> Result<bool, String> {
-        let (start_time, time_limit) = (timeline.now(), self.check.time_limit());
+        let (start_time, time_limit) = (timeline.now(), self.check.time_limit(timeline.clock_step));
         let mut deadline = timeline.end + time_limit;
         let mut is_first_attempt = true;
         loop {
@@ -283,7 +285,7 @@ impl<'c> Monitor<'c> {
                 return Ok(false);
             }
             is_first_attempt = false;
-            timeline.sleep_until(deadline.min(timeline.now() + self.poll_delay(waiting_time))).await;
+            timeline.sleep_until(deadline.min(timeline.now() + self.poll_delay(waiting_time, time_limit))).await;
         }
     }
 }

@@ -72,6 +72,8 @@ fn run_scripts(scripts: &[(CheckKind, Script)]) -> Run {
             start: Duration::from_secs(1),
             first_fault: Some(Duration::from_secs(3)),
             end: Duration::from_secs(END),
+            // The checks have their own time limit, which a clock step must not extend.
+            clock_step: Duration::from_hours(1),
             is_workload_finished: &|| origin.elapsed().as_secs() > END,
         };
         let result = run(&mut monitors, &timeline).await;
