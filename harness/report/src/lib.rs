@@ -78,6 +78,7 @@ mod terminal;
 mod timeline;
 mod transaction_trace;
 mod unclaimed_faults;
+mod unrecovered;
 mod value_trace;
 
 #[cfg(test)]

@@ -6,7 +6,8 @@ use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::mechanism::{self, Cause};
 use super::{
-    child_trace, fault_analysis, fixes, formatting, guarantee, headline, program_cause, protocol_trace, value_trace,
+    child_trace, fault_analysis, fixes, formatting, guarantee, headline, program_cause, protocol_trace, unrecovered,
+    value_trace,
 };
 use crate::judge::{Overall, recovery};
 
@@ -41,7 +42,7 @@ fn explanation_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
         lines.extend(check.cause_line(context).map(|cause| ("Cause", cause)));
         return lines;
     }
-    lines.extend(value_trace::last_error(context).map(|error| ("Error", error)));
+    lines.extend(unrecovered::error_line(context).map(|error| ("Error", error)));
     let (bug, known_cause) = (mechanism::deliberate_bug(context), mechanism::find_cause(context));
     let design_cause = match (bug, &known_cause) {
         (Some(DeliberateBug { description, .. }), _) => {

@@ -11,7 +11,6 @@ use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::context::ReportContext;
 use super::formatting;
-use super::headline::MAX_REASON_CHARS;
 use super::protocol_trace::TimedSentence;
 
 /// The maximum number of elections to mention. The most recent elections are kept.
@@ -170,16 +169,6 @@ fn trace_value<'r>(
         .or_else(|| trace_early_loss(context, write, read, &value).filter(|_| !may_be_replaced))
         .or_else(|| Some(vec![lagging_node_fact(context, write, read, &value)?]))?;
     Some((value, facts))
-}
-
-/// Returns the last error of the first node that failed to recover, if no checker found a violation.
-pub(super) fn last_error(context: &ReportContext<'_>) -> Option<String> {
-    let stuck_node = context.results.stuck.first().filter(|_| context.counterexample().is_none())?;
-    Some(format!(
-        "The last request to {} failed: {}.",
-        stuck_node.node,
-        formatting::truncate_to(stuck_node.reason.trim_end(), MAX_REASON_CHARS)
-    ))
 }
 
 /// Returns the acknowledged write of the only value that a stale read could legally return.

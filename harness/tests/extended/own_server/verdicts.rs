@@ -93,3 +93,32 @@ fn longer_quiet_period_extends_the_recovery_timeout_shown_in_the_verdict() {
     slow_restart_project(30).run(0);
     slow_restart_project(50).run(3).assert_output_contains("nodes had 40 s to respond after the last fault ended");
 }
+
+#[test]
+fn report_suggests_a_config_error_only_if_the_final_read_never_worked_on_a_node_that_serves_writes() {
+    const HINT: &str = "No `read` succeeded in this run, although n1 acknowledged other requests";
+    require_package("/usr/bin/redis-server", "redis-server");
+    let project = |read_command: &str| {
+        Project::new(&format!(
+            "nodes = 1\nport = 6379\ncommand = 'redis-server --protected-mode no'
+            [set]\nadd.redis = 'SADD s {{value}}'\nread.redis = '{read_command}'"
+        ))
+    };
+    // This command blocks for longer than the request timeout.
+    let slow_read = "BLPOP missing 30";
+    project(slow_read).run(3).assert_output_contains(&format!("{HINT}. Check the `read` request"));
+    project(slow_read)
+        .with_fault("at = '2s'\nfor = '200ms'\npause = 'n1'")
+        .run(3)
+        .assert_output_contains(&format!("{HINT} after the last fault. If the run also fails with"));
+
+    // This server does not start a second time, so it acknowledges nothing after the crash.
+    let run = project("SMEMBERS s")
+        .replace_in_config(
+            "'redis-server --protected-mode no'",
+            "['sh', '-c', 'mkdir started || sleep 9999; exec redis-server --protected-mode no']",
+        )
+        .with_fault("at = '5s'\nfor = '200ms'\ncrash = 'n1'")
+        .run(3);
+    assert!(!run.assert_output_contains("The last request to n1 failed").output.contains("`read`"), "{}", run.output);
+}
