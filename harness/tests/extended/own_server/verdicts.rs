@@ -122,3 +122,16 @@ fn report_suggests_a_config_error_only_if_the_final_read_never_worked_on_a_node_
         .run(3);
     assert!(!run.assert_output_contains("The last request to n1 failed").output.contains("`read`"), "{}", run.output);
 }
+
+#[test]
+fn report_suggests_no_config_error_if_reads_worked_before_a_crash() {
+    require_package("/usr/bin/redis-server", "redis-server");
+    // After a restart, the server accepts writes but rejects reads.
+    let script = "mkdir started || set -- --rename-command GET DISABLED
+        exec redis-server --protected-mode no --appendonly yes --appendfsync always \"$@\"";
+    let config = "nodes = 1\nport = 6379\nstart = '1s'\ncommand = 'sh start.sh'
+        [registers]\nwrite.redis = 'SET {key} {value}'\nread.redis = 'GET {key}'";
+    let project = Project::new(config).with_file("start.sh", script);
+    let run = project.with_fault("at = '2s'\nfor = '200ms'\ncrash = 'n1'").run(3);
+    assert!(!run.assert_output_contains("The last request to n1 failed").output.contains("`read`"), "{}", run.output);
+}
