@@ -39,6 +39,7 @@ mod schedule;
 #[path = "../support/schema.rs"]
 mod schema;
 mod shell;
+mod slow_networks;
 mod system_docs;
 mod turmoil_sockets;
 

@@ -39,7 +39,9 @@ impl JobDispatcher {
     pub(super) async fn run_locally(&self) -> Result<JobRun, String> {
         let (sender, receiver) = oneshot::channel();
         self.request_sender.send(sender).map_err(|_| "this node ends")?;
-        let response = tokio::time::timeout(JOB_TIMEOUT, receiver).await.map_err(|_| "the job does not come to it")?;
+        let response = tokio::time::timeout(JOB_TIMEOUT * self.quorum.timeout_scale(), receiver)
+            .await
+            .map_err(|_| "the job does not come to it")?;
         response.map_err(|_| "this node ends")?
     }
 

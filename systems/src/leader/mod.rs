@@ -162,7 +162,7 @@ fn start(node: Node, rules: SafetyRules) -> NodeFuture {
             // Deliberate bug in `leader-wall-clock`.
             ClockKind::WallClock => LeaseClock::WallClock(node.clock.clone()),
         };
-        let voter = Voter::open(&node.disk, lease_clock.clone(), rules)?;
+        let voter = Voter::open(&node.disk, lease_clock.clone(), LEASE_DURATION * node.net.timeout_scale(), rules)?;
         node.board.check_recovered(&node.id, quorum::PROMISED_TOKEN_LABEL, |_| Some((voter.promised_token(), 0)));
         node.board.check_recovered(&node.id, quorum::CHECKPOINT_LABEL, |_| Some(voter.stored_checkpoint()));
         let quorum = QuorumClient::new(&node, Peers::new(&node), voter.clone());

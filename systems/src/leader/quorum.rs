@@ -60,6 +60,10 @@ impl QuorumClient {
         }
     }
 
+    pub(super) fn timeout_scale(&self) -> u32 {
+        self.peers.timeout_scale()
+    }
+
     /// Returns the highest token that this node has seen.
     pub(super) fn highest_token(&self) -> u64 {
         self.local_voter.promised_token().max(self.highest_remote_token.load(Ordering::Relaxed))
@@ -96,7 +100,8 @@ impl QuorumClient {
             self.report_to_monitor(voter_id, &request, &reply);
             return Some(reply);
         }
-        let reply = self.peers.request(voter_id, request.clone(), VOTER_TIMEOUT).await.ok()?;
+        let reply =
+            self.peers.request(voter_id, request.clone(), VOTER_TIMEOUT * self.peers.timeout_scale()).await.ok()?;
         if let Reply::Refused { promised } = reply {
             self.highest_remote_token.fetch_max(promised, Ordering::Relaxed);
         }
@@ -121,7 +126,7 @@ impl QuorumClient {
 
     /// Forwards a job request to `leader`. An `Err` contains the reason why no number was returned.
     pub(super) async fn forward(&self, leader: &Arc<str>) -> Result<JobRun, String> {
-        match self.peers.request(leader, Request::Act, FORWARD_TIMEOUT).await {
+        match self.peers.request(leader, Request::Act, FORWARD_TIMEOUT * self.peers.timeout_scale()).await {
             Ok(Reply::Acted(job_run)) => Ok(job_run),
             Ok(Reply::NotActed(reason)) => Err(reason),
             Ok(unexpected_reply) => Err(format!("{leader} answered {unexpected_reply:?}")),

@@ -105,7 +105,7 @@ impl Supervisor {
     /// Requests the lease from a majority. The lease period starts before the request is sent, so it expires on the
     /// leader before it expires on any voter.
     async fn try_acquire_lease(&self) -> Option<HeldLease> {
-        let expires_at = self.lease_clock.now() + LEASE_DURATION;
+        let expires_at = self.lease_clock.now() + LEASE_DURATION * self.quorum.timeout_scale();
         let token = self.quorum.highest_token() + 1;
         if self.quorum.request_majority(&Request::Lease { token }).await.is_err() {
             let quorum = self.quorum.clone();
@@ -138,7 +138,8 @@ impl Supervisor {
 
     /// Rejects job requests, because this node is not the leader, until it is time to run for election.
     async fn reject_until_election(&mut self, requests: &mut mpsc::UnboundedReceiver<ReplySender>) {
-        let jitter = Duration::from_millis(self.rng.random_range(0..MAX_ELECTION_JITTER_MS));
+        let jitter =
+            Duration::from_millis(self.rng.random_range(0..MAX_ELECTION_JITTER_MS)) * self.quorum.timeout_scale();
         let mut lease_ended_at = None;
         loop {
             let now = self.lease_clock.now();
@@ -158,8 +159,8 @@ impl Supervisor {
 /// Renews the lease periodically. Relinquishes the lease when a renewal is refused or the lease expires.
 async fn renew_lease_periodically(quorum: QuorumClient, lease: HeldLease, lease_clock: LeaseClock) {
     while !lease.is_relinquished() {
-        tokio::time::sleep(RENEWAL_INTERVAL).await;
-        let new_expiry = lease_clock.now() + LEASE_DURATION;
+        tokio::time::sleep(RENEWAL_INTERVAL * quorum.timeout_scale()).await;
+        let new_expiry = lease_clock.now() + LEASE_DURATION * quorum.timeout_scale();
         match quorum.request_majority(&Request::Renew { token: lease.token }).await {
             Ok(_) => lease.extend(new_expiry),
             Err(QuorumError::TooFewResponses)

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{LEASE_DURATION, LeaseClock, Reply, Request, SafetyRules};
+use super::{LeaseClock, Reply, Request, SafetyRules};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 
@@ -46,11 +46,17 @@ pub(super) struct Voter {
     state: Arc<Mutex<(DurableState, Lease)>>,
     journal: Journal<DurableState>,
     lease_clock: LeaseClock,
+    lease_duration: Duration,
     enforces_fencing: bool,
 }
 
 impl Voter {
-    pub(super) fn open(disk: &Disk, lease_clock: LeaseClock, rules: SafetyRules) -> Result<Voter, JournalError> {
+    pub(super) fn open(
+        disk: &Disk,
+        lease_clock: LeaseClock,
+        lease_duration: Duration,
+        rules: SafetyRules,
+    ) -> Result<Voter, JournalError> {
         let (journal, journal_records) = Journal::open(disk, "voter")?;
         let mut durable_state: DurableState = journal_records.last().copied().unwrap_or_default();
         journal.rewrite([&durable_state])?;
@@ -58,9 +64,16 @@ impl Voter {
         if !rules.persists_promised_token {
             durable_state.promised = 0;
         }
-        let lease = Lease { leader: None, expires_at: lease_clock.now() + LEASE_DURATION };
+        let lease = Lease { leader: None, expires_at: lease_clock.now() + lease_duration };
         let (request_lock, state) = (Arc::default(), Arc::new(Mutex::new((durable_state, lease))));
-        Ok(Voter { request_lock, state, journal, lease_clock, enforces_fencing: rules.enforces_fencing })
+        Ok(Voter {
+            request_lock,
+            state,
+            journal,
+            lease_clock,
+            lease_duration,
+            enforces_fencing: rules.enforces_fencing,
+        })
     }
 
     /// Returns the node to which this voter last granted the lease, if known.
@@ -161,7 +174,8 @@ impl Voter {
 
     async fn grant(&self, from: &Arc<str>, token: u64) -> Result<Reply, DiskError> {
         self.persist(DurableState { promised: token, ..self.durable_state() }).await?;
-        self.lock_state().1 = Lease { leader: Some(from.clone()), expires_at: self.lease_clock.now() + LEASE_DURATION };
+        self.lock_state().1 =
+            Lease { leader: Some(from.clone()), expires_at: self.lease_clock.now() + self.lease_duration };
         Ok(Reply::Granted)
     }
 
@@ -205,7 +219,13 @@ mod tests {
         }
 
         fn open_voter(&self) -> Voter {
-            Voter::open(&self.disk.disk(), LeaseClock::WallClock(self.clock.clone()), self.rules).unwrap()
+            Voter::open(
+                &self.disk.disk(),
+                LeaseClock::WallClock(self.clock.clone()),
+                crate::leader::LEASE_DURATION,
+                self.rules,
+            )
+            .unwrap()
         }
 
         /// Opens a voter and advances the clock past its startup wait, so that it grants the first lease request.

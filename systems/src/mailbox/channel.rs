@@ -50,7 +50,12 @@ impl PeerChannel {
     /// connection number increases.
     async fn run_heartbeats(self) {
         loop {
-            if self.peers.request(&self.peer_id, PeerMessage::Beat, PEER_TIMEOUT).await.is_err() {
+            if self
+                .peers
+                .request(&self.peer_id, PeerMessage::Beat, PEER_TIMEOUT * self.peers.timeout_scale())
+                .await
+                .is_err()
+            {
                 self.connection_number.fetch_add(1, Ordering::Relaxed);
             }
             tokio::time::sleep(SEND_INTERVAL).await;
@@ -70,11 +75,18 @@ impl PeerChannel {
     /// Sends a message without retrying. Order is preserved, because tasks start in spawn order and the link serves
     /// waiting senders in FIFO order.
     async fn send_once(self, text: String) {
-        self.peers.send_one_way(&self.peer_id, self.build_message(text), PEER_TIMEOUT).await;
+        self.peers
+            .send_one_way(&self.peer_id, self.build_message(text), PEER_TIMEOUT * self.peers.timeout_scale())
+            .await;
     }
 
     async fn send_until_acknowledged(self, text: String) {
-        while self.peers.request(&self.peer_id, self.build_message(text.clone()), PEER_TIMEOUT).await.is_err() {
+        while self
+            .peers
+            .request(&self.peer_id, self.build_message(text.clone()), PEER_TIMEOUT * self.peers.timeout_scale())
+            .await
+            .is_err()
+        {
             tokio::time::sleep(SEND_INTERVAL).await;
         }
     }

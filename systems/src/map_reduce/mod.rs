@@ -145,7 +145,7 @@ impl MapReduceNode {
             return Ok(Box::pin(self.clone().handle_request(request)).await);
         }
         let submitted_job = if let Request::Submit { job, .. } = &request { Some(job.clone()) } else { None };
-        let reply = self.peers.request(target, request, timeout).await?;
+        let reply = self.peers.request(target, request, timeout * self.peers.timeout_scale()).await?;
         if let (Some(job), Reply::Done) = (submitted_job, &reply) {
             self.monitor.record_acknowledged(target, JOB_LABEL, &job, (1, 0));
         }

@@ -128,7 +128,8 @@ impl Membership {
         let send_heartbeat = move |peer: Arc<str>, heartbeat: Heartbeat| {
             let peers = peers.clone();
             async move {
-                let response = peers.request(&peer, to_request(heartbeat), HEARTBEAT_TIMEOUT).await?;
+                let response =
+                    peers.request(&peer, to_request(heartbeat), HEARTBEAT_TIMEOUT * peers.timeout_scale()).await?;
                 from_response(response)
                     .ok_or_else(|| CallError::Lost(format!("{peer} does not answer a beat with one")))
             }

@@ -184,7 +184,11 @@ impl<T: RosterData> Roster<T> {
         while self.members.is_up(&peer) {
             let announcement = self.lock_state().local_announcement.clone();
             let version = announcement.version;
-            match self.peers.request(&peer, RosterRequest::Told(announcement), HEARTBEAT_TIMEOUT).await {
+            match self
+                .peers
+                .request(&peer, RosterRequest::Told(announcement), HEARTBEAT_TIMEOUT * self.peers.timeout_scale())
+                .await
+            {
                 Ok(RosterResponse::Noted) if self.lock_state().local_announcement.version == version => break,
                 Ok(_) => {}
                 Err(_) => tokio::time::sleep(RETRY_DELAY).await,

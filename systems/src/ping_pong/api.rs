@@ -68,7 +68,7 @@ async fn fetch_total(pinger: PingPongNode, peer: Arc<str>) -> (Arc<str>, Option<
     if peer == pinger.node_id {
         return (peer, Some(pinger.consumer.total()));
     }
-    match pinger.peers.request(&peer, Request::AskTotal, HEARTBEAT_TIMEOUT).await {
+    match pinger.peers.request(&peer, Request::AskTotal, HEARTBEAT_TIMEOUT * pinger.peers.timeout_scale()).await {
         Ok(Reply::Number(total)) => (peer, Some(total)),
         _ => (peer, None),
     }

@@ -198,7 +198,8 @@ impl PingPongNode {
         }
         while self.members.is_up(&peer) {
             let count = self.producer.count();
-            let response = self.peers.request(&peer, Request::Count(count), HEARTBEAT_TIMEOUT).await;
+            let response =
+                self.peers.request(&peer, Request::Count(count), HEARTBEAT_TIMEOUT * self.peers.timeout_scale()).await;
             match response {
                 Ok(Reply::Noted) if self.producer.count() == count => break,
                 Ok(_) => {}
@@ -211,7 +212,9 @@ impl PingPongNode {
     /// Queries the producer on `peer` for its count, retrying until the peer responds or goes down.
     async fn fetch_count(self, peer: Arc<str>) {
         while self.members.is_up(&peer) {
-            if let Ok(Reply::Number(count)) = self.peers.request(&peer, Request::AskCount, HEARTBEAT_TIMEOUT).await {
+            if let Ok(Reply::Number(count)) =
+                self.peers.request(&peer, Request::AskCount, HEARTBEAT_TIMEOUT * self.peers.timeout_scale()).await
+            {
                 if let Err(error) = self.consumer.record_count(&peer, count).await {
                     tracing::warn!("{}: could not save the ping count of {peer}: {error}", self.node_id);
                 }

@@ -94,6 +94,8 @@ pub(super) struct Raft<C> {
     pub(super) effects: Effects<C>,
     /// The safety rules that the node follows. Buggy variants disable a rule.
     pub(super) rules: SafetyRules,
+    /// The factor for all timeouts. See [`crate::net::Net::timeout_scale`].
+    pub(super) timeout_scale: u32,
 }
 
 impl<C> Raft<C> {
@@ -103,6 +105,7 @@ impl<C> Raft<C> {
         peers: Vec<Arc<str>>,
         rng: ChaCha8Rng,
         recovered_state: PersistentState<C>,
+        timeout_scale: u32,
     ) -> Raft<C> {
         let mut raft = Raft {
             node_id,
@@ -119,6 +122,7 @@ impl<C> Raft<C> {
             rng,
             effects: Effects::default(),
             rules: SafetyRules::ALL,
+            timeout_scale,
         };
         raft.reset_election_timer();
         raft
@@ -136,7 +140,11 @@ impl<C> Raft<C> {
 
     /// Returns the latest time by which [`Raft::tick`] must be called again.
     pub(super) fn next_deadline(&self) -> Duration {
-        if let Role::Leader(leadership) = &self.role { leadership.next_heartbeat_at() } else { self.election_deadline }
+        if let Role::Leader(leadership) = &self.role {
+            leadership.next_heartbeat_at(self.timeout_scale)
+        } else {
+            self.election_deadline
+        }
     }
 
     /// Advances the clock to `now`. A partitioned leader steps down, and any other node starts a pre-vote if its
@@ -144,7 +152,9 @@ impl<C> Raft<C> {
     pub(super) fn tick(&mut self, now: Duration) {
         self.now = now;
         match &self.role {
-            Role::Leader(leadership) if leadership.has_lost_quorum(now, self.majority()) => self.step_down(),
+            Role::Leader(leadership) if leadership.has_lost_quorum(now, self.majority(), self.timeout_scale) => {
+                self.step_down()
+            }
             Role::Follower | Role::Candidate { .. } if now >= self.election_deadline => self.start_election(true),
             _ => {}
         }
@@ -216,7 +226,8 @@ impl<C> Raft<C> {
         let jitter_ms = self.rng.random_range(
             0..u64::try_from(MIN_ELECTION_TIMEOUT.as_millis()).expect("the election timeout fits in the integer type"),
         );
-        self.election_deadline = self.now + MIN_ELECTION_TIMEOUT + Duration::from_millis(jitter_ms);
+        self.election_deadline =
+            self.now + (MIN_ELECTION_TIMEOUT + Duration::from_millis(jitter_ms)) * self.timeout_scale;
     }
 
     pub(super) fn record_ballot(&mut self, ballot: Ballot) {

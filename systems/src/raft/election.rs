@@ -66,7 +66,9 @@ impl<C> Raft<C> {
     /// Returns `true` if this node is the leader or has heard from a leader within the minimum election timeout.
     fn has_active_leader(&self) -> bool {
         self.is_leader()
-            || self.last_leader_contact.is_some_and(|last_contact| self.now < last_contact + MIN_ELECTION_TIMEOUT)
+            || self
+                .last_leader_contact
+                .is_some_and(|last_contact| self.now < last_contact + MIN_ELECTION_TIMEOUT * self.timeout_scale)
     }
 
     pub(super) fn handle_vote_granted(&mut self, from: &Arc<str>, requested_term: u64, is_pre_vote_reply: bool) {

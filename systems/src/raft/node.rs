@@ -111,7 +111,13 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
         let links =
             service.into_link_store((!rules.is_enabled(SafetyRule::ReadFromLeader)).then(|| state_machine.clone()));
         node.board.check_recovered_vote(&node.id, recovered_state.ballot.term, recovered_state.ballot.vote.as_ref());
-        let raft = Raft::start(node.id.clone(), node.peers.clone(), node.rng.clone(), recovered_state);
+        let raft = Raft::start(
+            node.id.clone(),
+            node.peers.clone(),
+            node.rng.clone(),
+            recovered_state,
+            node.net.timeout_scale(),
+        );
         node.board.check_log(&node.id, raft.term(), raft.log.last_position().index, |index| raft.log.term_at(index));
         let replica = Replica {
             raft: Raft { rules, ..raft },
@@ -304,10 +310,11 @@ impl Replica {
     fn send(&self, peer: Arc<str>, request: consensus::Request<Proposal>) {
         let (peers, event_sender) = (self.peers.clone(), self.event_sender.clone());
         spawn(async move {
-            let reply = match peers.request(&peer, Request::Consensus(request), PEER_TIMEOUT).await {
-                Ok(Reply::Consensus(reply)) => Some(reply),
-                Ok(Reply::Outcome(_) | Reply::NotLeader | Reply::Incarnation(_)) | Err(_) => None,
-            };
+            let reply =
+                match peers.request(&peer, Request::Consensus(request), PEER_TIMEOUT * peers.timeout_scale()).await {
+                    Ok(Reply::Consensus(reply)) => Some(reply),
+                    Ok(Reply::Outcome(_) | Reply::NotLeader | Reply::Incarnation(_)) | Err(_) => None,
+                };
             // The event loop may have stopped, so a send error is ignored.
             let _send_result = event_sender.send(Event::PeerReplied(peer, reply));
         });

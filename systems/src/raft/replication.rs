@@ -58,15 +58,17 @@ struct PendingRead {
 
 impl LeaderState {
     /// Returns the time at which the next heartbeat is due.
-    pub(super) fn next_heartbeat_at(&self) -> Duration {
-        let earliest_due = self.followers.values().map(|follower| follower.last_sent_at + HEARTBEAT_INTERVAL).min();
+    pub(super) fn next_heartbeat_at(&self, timeout_scale: u32) -> Duration {
+        let earliest_due =
+            self.followers.values().map(|follower| follower.last_sent_at + HEARTBEAT_INTERVAL * timeout_scale).min();
         earliest_due.unwrap_or(Duration::MAX)
     }
 
     /// Returns `true` if fewer than a majority of nodes have replied recently, so another leader may already have been
     /// elected.
-    pub(super) fn has_lost_quorum(&self, now: Duration, majority: usize) -> bool {
-        let replied_recently = |follower: &&FollowerProgress| now < follower.last_reply_at + 2 * MIN_ELECTION_TIMEOUT;
+    pub(super) fn has_lost_quorum(&self, now: Duration, majority: usize, timeout_scale: u32) -> bool {
+        let replied_recently =
+            |follower: &&FollowerProgress| now < follower.last_reply_at + 2 * MIN_ELECTION_TIMEOUT * timeout_scale;
         self.followers.values().filter(replied_recently).count() + 1 < majority
     }
 }
@@ -134,7 +136,10 @@ impl<C> Raft<C> {
         for (peer, follower) in &mut leadership.followers {
             let has_new_entries = !follower.is_unresponsive && follower.next_index <= self.log.last_position().index;
             let needs_confirmation = follower.sent_round < leadership.round;
-            if !has_new_entries && !needs_confirmation && self.now < follower.last_sent_at + HEARTBEAT_INTERVAL {
+            if !has_new_entries
+                && !needs_confirmation
+                && self.now < follower.last_sent_at + HEARTBEAT_INTERVAL * self.timeout_scale
+            {
                 continue;
             }
             let entries = if has_new_entries {

@@ -79,11 +79,12 @@ impl Service {
     /// A failed request is known to have had no effect only if it was never sent. A node that replies that it is no
     /// longer the leader may have appended an earlier copy, which the next leader can still commit.
     async fn forward_to_leader(&self, request: ClientRequest) -> Result<Outcome, Unavailable> {
-        let deadline = Instant::now() + REQUEST_TIMEOUT;
+        let timeout = REQUEST_TIMEOUT * self.peers.timeout_scale();
+        let deadline = Instant::now() + timeout;
         let mut leader_updates = self.current_leader.subscribe();
         let mut was_sent = false;
         while let Some(leader) = wait_for_leader(&mut leader_updates, deadline).await {
-            let attempt_deadline = deadline.min(Instant::now() + ATTEMPT_TIMEOUT);
+            let attempt_deadline = deadline.min(Instant::now() + ATTEMPT_TIMEOUT * self.peers.timeout_scale());
             // Abandon the attempt if the leader changes, because the new leader will respond sooner than the old
             // leader.
             let response = tokio::select! {
@@ -101,7 +102,7 @@ impl Service {
             }
             sleep(RETRY_DELAY).await;
         }
-        let reason = format!("{} found no leader with a majority within {REQUEST_TIMEOUT:?}", self.node_id);
+        let reason = format!("{} found no leader with a majority within {timeout:?}", self.node_id);
         Err(if was_sent { Unavailable::MayTakeEffect(reason) } else { Unavailable::NoEffect(reason) })
     }
 
@@ -146,7 +147,7 @@ impl RaftLinks {
         if node == node_id {
             return Ok(*incarnation);
         }
-        match peers.request(node, Request::Incarnation, ATTEMPT_TIMEOUT).await? {
+        match peers.request(node, Request::Incarnation, ATTEMPT_TIMEOUT * peers.timeout_scale()).await? {
             Reply::Incarnation(incarnation) => Ok(incarnation),
             unexpected_reply => Err(CallError::Lost(format!("{node} answered {unexpected_reply:?}"))),
         }

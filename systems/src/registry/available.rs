@@ -146,7 +146,12 @@ impl NameRegistry for Registry {
         if node == self.roster.node_id {
             return Ok(Some(process));
         }
-        match self.roster.peers.request(&node, RosterRequest::Call(name.to_owned()), HEARTBEAT_TIMEOUT).await {
+        match self
+            .roster
+            .peers
+            .request(&node, RosterRequest::Call(name.to_owned()), HEARTBEAT_TIMEOUT * self.roster.peers.timeout_scale())
+            .await
+        {
             Ok(RosterResponse::Called(Some(process))) => Ok(Some(process)),
             response => Err(Unavailable::NoEffect(format!("{process} at {node} can't be called: {response:?}"))),
         }

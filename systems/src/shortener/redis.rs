@@ -92,7 +92,7 @@ fn start(node: Node, config: VariantConfig) -> NodeFuture {
         let timeout = if config.never_retries { REDIS_TIMEOUT } else { REDIS_TIMEOUT / 2 };
         // Deliberate bug in `redis-stale-cache`.
         let cache = (!config.always_read_redis).then(Cache::default);
-        let links = RedisLinks { pool: Pool::new(node.net.clone(), timeout), cache, config };
+        let links = RedisLinks { pool: Pool::new(node.net.clone(), timeout * node.net.timeout_scale()), cache, config };
         http::serve(&node.net, api::router(links)).await
     })
 }

@@ -65,9 +65,11 @@ impl Supervisor {
         if *node == self.node_id {
             return Ok(self.handle_request(&self.node_id, request).await);
         }
-        self.peers.request(node, request, 3 * HEARTBEAT_TIMEOUT).await.map_err(|error| match error {
-            CallError::Lost(reason) => Unavailable::MayTakeEffect(reason),
-            CallError::NotSent(reason) | CallError::Refused(reason) => Unavailable::NoEffect(reason),
+        self.peers.request(node, request, 3 * HEARTBEAT_TIMEOUT * self.peers.timeout_scale()).await.map_err(|error| {
+            match error {
+                CallError::Lost(reason) => Unavailable::MayTakeEffect(reason),
+                CallError::NotSent(reason) | CallError::Refused(reason) => Unavailable::NoEffect(reason),
+            }
         })
     }
 }

@@ -36,7 +36,9 @@ impl Supervisor {
                 last_node_by_child.keys().cloned().chain(self.children.known_and_running_names().0).collect();
             for child in known_children {
                 match view.action_for(&child) {
-                    PlacementAction::Start if start_time.elapsed() >= STARTUP_SYNC_DELAY => {
+                    PlacementAction::Start
+                        if start_time.elapsed() >= STARTUP_SYNC_DELAY * self.peers.timeout_scale() =>
+                    {
                         self.restart_child(&child, last_node_by_child.get(&child)).await;
                     }
                     PlacementAction::HandOff(assigned_node) if self.should_hand_off(&child, &assigned_node, &view) => {
@@ -90,7 +92,11 @@ impl Supervisor {
             snapshot.persistent_state.done.clone()
         };
         let request = Request::TakeOver(child.clone(), jobs.clone());
-        let Ok(Reply::Ok) = self.peers.request(&assigned_node, request, 2 * HEARTBEAT_TIMEOUT).await else { return };
+        let Ok(Reply::Ok) =
+            self.peers.request(&assigned_node, request, 2 * HEARTBEAT_TIMEOUT * self.peers.timeout_scale()).await
+        else {
+            return;
+        };
         self.report_acknowledged_jobs(&assigned_node, &child, &jobs);
         if self.ok_or_fail_stop(self.children.stop_if_unchanged(&child, &snapshot)).await {
             tracing::info!("hands off {child} to {assigned_node} and stops it");
@@ -162,8 +168,14 @@ impl Supervisor {
     async fn back_up(&self, child: &str) -> bool {
         let Some(backup_node) = self.cluster_view().backup_node(child).cloned() else { return true };
         let jobs = self.children.get(child).persistent_state.done;
-        let reply =
-            self.peers.request(&backup_node, Request::Copy(child.to_owned(), jobs.clone()), HEARTBEAT_TIMEOUT).await;
+        let reply = self
+            .peers
+            .request(
+                &backup_node,
+                Request::Copy(child.to_owned(), jobs.clone()),
+                HEARTBEAT_TIMEOUT * self.peers.timeout_scale(),
+            )
+            .await;
         let is_backed_up = matches!(reply, Ok(Reply::Ok));
         if is_backed_up {
             self.report_acknowledged_jobs(&backup_node, child, &jobs);

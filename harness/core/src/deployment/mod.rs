@@ -99,6 +99,11 @@ pub trait Deployment {
     /// a setup phase precedes the main phase.
     fn timing(&self, rate: u32, client_count: usize, has_setup: bool) -> Timing;
 
+    /// Adapts `timing` to a network with the given timeout scale. By default, the configured times stay as they are.
+    fn scale_timing(&self, timing: Timing, _timeout_scale: u32) -> Timing {
+        timing
+    }
+
     /// Generates the script of operations for each client.
     fn generate_scripts(&self, workload: &Workload, seed: u64, shape: &WorkloadShape) -> Vec<Script> {
         (workload.generate)(&mut labeled_rng(seed, workload.name), shape)
@@ -243,6 +248,9 @@ pub struct Timing {
     /// The latency of each link between nodes, or `None` if it is generated from the seed.
     pub node_link_ms: Option<u64>,
 }
+
+/// The clients' request timeout for Rust nodes at the default link latency.
+pub(crate) const LOCAL_REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The minimum time that nodes have to respond to the final reads.
 pub const MIN_RECOVERY_TIME: Duration = Duration::from_secs(10);

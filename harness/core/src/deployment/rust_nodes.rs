@@ -40,10 +40,24 @@ impl Deployment for RustNodes {
             startup_time: if has_setup { SETUP_DURATION } else { Duration::ZERO },
             settle_time: Duration::from_secs(1),
             recovery_time: super::MIN_RECOVERY_TIME,
-            request_timeout: Duration::from_secs(1),
+            request_timeout: super::LOCAL_REQUEST_TIMEOUT,
             tick_ms: DEFAULT_TICK_MS,
             client_link_ms: None,
             node_link_ms: None,
+        }
+    }
+
+    fn scale_timing(&self, timing: Timing, timeout_scale: u32) -> Timing {
+        if timeout_scale == 1 {
+            return timing;
+        }
+        Timing {
+            // A workload without setup operations also waits, because the first election could outlast the main phase.
+            startup_time: SETUP_DURATION * timeout_scale,
+            settle_time: timing.settle_time * timeout_scale,
+            recovery_time: timing.recovery_time * timeout_scale,
+            request_timeout: timing.request_timeout * timeout_scale,
+            ..timing
         }
     }
 

@@ -20,6 +20,7 @@ use netsplit_workloads::{Client, ConsistencyGuarantee, PlannedOp, Workload, Work
 use crate::cluster::{PROGRAMS_FORMAT, ProgramCluster};
 use crate::deployment::{self, ActionPhases, ActionRun, Deployment, Settings};
 use crate::plan::faults::GeneratedFaults;
+use crate::plan::latency::required_timeout_scale;
 use crate::plan::limits::{self, MAX_CLIENTS, MAX_LENGTH_MS, MAX_MICRO_OPS, MAX_NODES, MAX_OPERATIONS, check_range};
 use crate::plan::{BadConfig, Config, FORMAT, Plan, program_faults};
 use crate::plan::{DEFAULT_SYNC_LATENCY, to_millis};
@@ -102,7 +103,9 @@ impl Case {
                 final_ops: (workload.finale)(&scripts),
                 final_nodes: target_nodes,
             });
-        let timing = deployment.timing(config.rate, config.clients, !setup_ops.is_empty());
+        let mut latencies = config.latency.generate(seed, &cluster);
+        let local_timing = deployment.timing(config.rate, config.clients, !setup_ops.is_empty());
+        let timing = deployment.scale_timing(local_timing, required_timeout_scale(&latencies));
         let start_ms = to_millis(timing.startup_time);
         for planned_op in scripts.iter_mut().flatten() {
             planned_op.at_ms = planned_op.at_ms.saturating_add(start_ms);
@@ -112,7 +115,6 @@ impl Case {
         for step in &mut schedule {
             step.at_ms = step.at_ms.saturating_add(start_ms);
         }
-        let mut latencies = config.latency.generate(seed, &cluster);
         for link in &mut latencies {
             // The clients are always the second host of their links.
             let fixed_ms = if link.b == CLIENTS { timing.client_link_ms } else { timing.node_link_ms };

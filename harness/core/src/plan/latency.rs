@@ -1,4 +1,4 @@
-//! The base latency of network links, without any fault.
+//! The base latency of network links, without any fault, and the timeout scale that follows from it.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,12 +9,11 @@ use netsplit_runtime::node::rng::labeled_rng;
 use rand::Rng;
 use serde::{Deserialize, Serialize};
 
-use super::Latency;
-use crate::deployment::DEFAULT_TICK_MS;
+use super::{Latency, Plan, to_millis};
+use crate::deployment::{DEFAULT_TICK_MS, LOCAL_REQUEST_TIMEOUT};
 
-/// The maximum link latency. With a higher latency, an operation that contacts several nodes could not finish within
-/// its timeout.
-const MAX_LATENCY_MS: u64 = 250;
+/// The maximum link latency. It exceeds the latency of a geostationary satellite link.
+const MAX_LATENCY_MS: u64 = 500;
 
 /// A range of one-way latencies. Each link gets a random latency from this range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,6 +47,27 @@ impl LinkLatency {
         let hosts = cluster.hosts_with_clients();
         let host_pairs = hosts.iter().enumerate().flat_map(|(index, a)| hosts[index + 1..].iter().map(move |b| (a, b)));
         host_pairs.map(|(a, b)| Latency { a: a.clone(), b: b.clone(), ms: sample_ms() }).collect()
+    }
+}
+
+/// Returns how many times slower the slowest link is than the slowest default link, rounded up.
+pub(super) fn required_timeout_scale(links: &[Latency]) -> u32 {
+    let slowest_ms = links.iter().map(|link| link.ms).max().unwrap_or_default();
+    let scale = slowest_ms.div_ceil(LinkLatency::default().most_ms).max(1);
+    u32::try_from(scale).unwrap_or(u32::MAX)
+}
+
+impl Plan {
+    /// Returns the factor by which the example systems multiply their timeouts. It is the latency of the slowest link
+    /// divided by 15 ms, rounded up. Real programs have their own timeouts, so their factor is 1.
+    ///
+    /// A node must respond before its client gives up, so the factor is at most the request timeout in seconds.
+    pub fn timeout_scale(&self) -> u32 {
+        if self.cluster.is_some() {
+            return 1;
+        }
+        let client_scale = u32::try_from(self.deadline_ms / to_millis(LOCAL_REQUEST_TIMEOUT)).unwrap_or(u32::MAX);
+        required_timeout_scale(&self.latencies).min(client_scale).max(1)
     }
 }
 
@@ -89,12 +109,12 @@ mod tests {
 
     #[test]
     fn round_trips_and_rejects_invalid_latencies() {
-        for text in ["20ms", "5ms..15ms", "100ms..250ms"] {
+        for text in ["20ms", "5ms..15ms", "100ms..500ms"] {
             assert_eq!(text.parse::<LinkLatency>().unwrap().to_string(), text);
         }
         assert!("5ms..15ms".parse::<LinkLatency>().unwrap().is_default());
         for (text, expected_error) in
-            [("0ms", "steps of 5ms"), ("7ms", "steps of 5ms"), ("1s", "250ms"), ("x", "number")]
+            [("0ms", "steps of 5ms"), ("7ms", "steps of 5ms"), ("505ms", "500ms"), ("x", "number")]
         {
             assert!(text.parse::<LinkLatency>().is_err_and(|error| error.contains(expected_error)), "{text}");
         }

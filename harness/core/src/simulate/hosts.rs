@@ -36,6 +36,7 @@ pub(crate) struct Hosts {
     redis: Redis,
     recorder: Recorder,
     link_conditions: LinkConditions,
+    timeout_scale: u32,
     monitor: InvariantMonitor,
     supervisor: Supervisor,
     /// The real programs, if any host runs one.
@@ -72,6 +73,7 @@ impl Hosts {
             redis,
             recorder,
             link_conditions,
+            timeout_scale: case.timeout_scale(),
             monitor,
             supervisor,
             programs,
@@ -82,6 +84,7 @@ impl Hosts {
     /// Returns the network handle for `host`.
     pub(crate) fn net(&self, host: &str) -> Net {
         Net::simulated(host.into(), self.recorder.clone(), self.link_conditions.clone())
+            .with_timeout_scale(self.timeout_scale)
     }
 
     /// Registers every host with the simulation, which starts it now and again after every crash.

@@ -70,6 +70,7 @@ pub struct Net {
     backend: Backend,
     /// The text that the node's HTTP server returns for `/`.
     index_page: Option<Arc<str>>,
+    timeout_scale: u32,
 }
 
 #[derive(Clone, Debug)]
@@ -83,14 +84,14 @@ impl Net {
     /// determines the faults.
     #[doc(hidden)]
     pub fn simulated(local_host: Arc<str>, recorder: Recorder, links: LinkConditions) -> Net {
-        Net { local_host, backend: Backend::Simulated { recorder, links }, index_page: None }
+        Net { local_host, backend: Backend::Simulated { recorder, links }, index_page: None, timeout_scale: 1 }
     }
 
     /// Creates a handle to the real network for the host `local_host`. `address_book` must contain the address of each
     /// port on each host.
     #[doc(hidden)]
     pub fn real(local_host: Arc<str>, address_book: Arc<AddressBook>) -> Net {
-        Net { local_host, backend: Backend::Real(address_book), index_page: None }
+        Net { local_host, backend: Backend::Real(address_book), index_page: None, timeout_scale: 1 }
     }
 
     /// Sets the text that the host's HTTP server returns for `/`.
@@ -98,6 +99,21 @@ impl Net {
     #[doc(hidden)]
     pub fn with_index_page(self, page: &str) -> Net {
         Net { index_page: Some(page.into()), ..self }
+    }
+
+    /// Sets the factor that [`Net::timeout_scale`] returns.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_timeout_scale(self, timeout_scale: u32) -> Net {
+        Net { timeout_scale, ..self }
+    }
+
+    /// Returns the factor that adapts a timeout for a local network to this network. The factor is the latency of the
+    /// slowest link divided by 15 ms, rounded up. It is the same on all hosts, and faults do not change it.
+    ///
+    /// Multiply every timeout or lease that must outlast a round trip by this factor.
+    pub fn timeout_scale(&self) -> u32 {
+        self.timeout_scale
     }
 
     /// Returns `true` if this handle uses real sockets.

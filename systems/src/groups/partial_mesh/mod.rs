@@ -95,7 +95,7 @@ fn start(mut node: Node) -> NodeFuture {
         let incarnation = node.begin_incarnation("lives").await?;
         let state = State {
             overlay: ActiveView::default(),
-            records: RecordTable::new(&node.id, incarnation),
+            records: RecordTable::new(&node.id, incarnation, node.net.timeout_scale()),
             rng: rand::SeedableRng::seed_from_u64(node.rng.random()),
         };
         let state_log = StateLog::new(&node.id, &node.board);
@@ -136,7 +136,10 @@ impl Mesh {
 
     async fn sync_with_neighbor(self, neighbor: Arc<str>) {
         let digest = self.lock_state().records.digest();
-        let response = self.peers.request(&neighbor, GossipRequest::Compare(digest), HEARTBEAT_TIMEOUT).await;
+        let response = self
+            .peers
+            .request(&neighbor, GossipRequest::Compare(digest), HEARTBEAT_TIMEOUT * self.peers.timeout_scale())
+            .await;
         let Ok(GossipResponse::Compared(is_neighbor, digest, newer_records)) = response else {
             return self.drop_neighbor(&neighbor, "it is not responding");
         };
@@ -153,8 +156,14 @@ impl Mesh {
     }
 
     async fn request_neighbor(self, node: Arc<str>, is_urgent: bool) {
-        let response =
-            self.peers.request(&node, GossipRequest::Neighbour { urgent: is_urgent }, HEARTBEAT_TIMEOUT).await;
+        let response = self
+            .peers
+            .request(
+                &node,
+                GossipRequest::Neighbour { urgent: is_urgent },
+                HEARTBEAT_TIMEOUT * self.peers.timeout_scale(),
+            )
+            .await;
         if matches!(response, Ok(GossipResponse::Neighbour(true))) {
             tracing::info!("adds {node} as a neighbor");
             let state = &mut *self.lock_state();
@@ -201,7 +210,9 @@ impl Mesh {
     fn broadcast_record(&self, neighbors: Vec<Arc<str>>, node: &Arc<str>, record: &MembershipRecord) {
         for neighbor in neighbors {
             let (peers, request) = (self.peers.clone(), GossipRequest::News(node.clone(), record.clone()));
-            spawn(async move { peers.send_one_way(&neighbor, request, HEARTBEAT_TIMEOUT).await });
+            spawn(
+                async move { peers.send_one_way(&neighbor, request, HEARTBEAT_TIMEOUT * peers.timeout_scale()).await },
+            );
         }
     }
 

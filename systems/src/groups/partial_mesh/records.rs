@@ -33,7 +33,10 @@ pub(super) type GossipDigest = BTreeMap<Arc<str>, ((u64, u64), u64)>;
 
 /// The latest known record of each node, keyed by node ID.
 #[derive(Debug)]
-pub(super) struct RecordTable(BTreeMap<Arc<str>, NodeEntry>);
+pub(super) struct RecordTable {
+    entries: BTreeMap<Arc<str>, NodeEntry>,
+    heartbeat_timeout: Duration,
+}
 
 #[derive(Debug)]
 struct NodeEntry {
@@ -45,22 +48,23 @@ struct NodeEntry {
 
 impl RecordTable {
     /// Creates the records of a newly started node, which knows only about itself.
-    pub(super) fn new(local_id: &Arc<str>, incarnation: u64) -> RecordTable {
+    pub(super) fn new(local_id: &Arc<str>, incarnation: u64, timeout_scale: u32) -> RecordTable {
         let record = MembershipRecord { version: (incarnation, 0), ..MembershipRecord::default() };
-        RecordTable(BTreeMap::from([(
+        let entries = BTreeMap::from([(
             local_id.clone(),
             NodeEntry { record, heartbeat_count: 0, last_updated: Instant::now() },
-        )]))
+        )]);
+        RecordTable { entries, heartbeat_timeout: HEARTBEAT_TIMEOUT * timeout_scale }
     }
 
     /// Returns the number of known nodes.
     pub(super) fn len(&self) -> usize {
-        self.0.len()
+        self.entries.len()
     }
 
     /// Increments the local node's heartbeat counter.
     pub(super) fn increment_heartbeat(&mut self, local_id: &Arc<str>) {
-        let local_entry = self.0.get_mut(local_id).expect("a node knows itself");
+        let local_entry = self.entries.get_mut(local_id).expect("a node knows itself");
         (local_entry.heartbeat_count, local_entry.last_updated) = (local_entry.heartbeat_count + 1, Instant::now());
     }
 
@@ -71,14 +75,14 @@ impl RecordTable {
         group: &str,
         change: impl FnOnce(&mut BTreeSet<String>) -> R,
     ) -> (R, MembershipRecord) {
-        let local_record = &mut self.0.get_mut(local_id).expect("a node knows itself").record;
+        let local_record = &mut self.entries.get_mut(local_id).expect("a node knows itself").record;
         local_record.version.1 += 1;
         let result = change(local_record.members.entry(group.to_owned()).or_default());
         (result, local_record.clone())
     }
 
     pub(super) fn digest(&self) -> GossipDigest {
-        self.0.iter().map(|(node, entry)| (node.clone(), (entry.record.version, entry.heartbeat_count))).collect()
+        self.entries.iter().map(|(node, entry)| (node.clone(), (entry.record.version, entry.heartbeat_count))).collect()
     }
 
     /// Returns the records that are missing from the peer's digest or are newer than the digest's version.
@@ -86,27 +90,28 @@ impl RecordTable {
         let is_newer = |node: &Arc<str>, entry: &NodeEntry| {
             peer_digest.get(node).is_none_or(|(version, _)| *version < entry.record.version)
         };
-        let newer_entries = self.0.iter().filter(|(node, entry)| is_newer(node, entry));
+        let newer_entries = self.entries.iter().filter(|(node, entry)| is_newer(node, entry));
         newer_entries.map(|(node, entry)| (node.clone(), entry.record.clone())).collect()
     }
 
     /// Stores `record` if it is newer than the known record for `node`. Returns `true` if the record was stored.
     pub(super) fn merge_record(&mut self, node: &Arc<str>, record: MembershipRecord) -> bool {
-        let entry = self.0.get(node);
+        let entry = self.entries.get(node);
         if entry.is_some_and(|entry| entry.record.version >= record.version) {
             return false;
         }
         // The heartbeat counter restarts at zero in each incarnation.
         let same_incarnation_entry = entry.filter(|entry| entry.record.version.0 == record.version.0);
         let heartbeat_count = same_incarnation_entry.map_or(0, |entry| entry.heartbeat_count);
-        self.0.insert(node.clone(), NodeEntry { record, heartbeat_count, last_updated: Instant::now() });
+        self.entries.insert(node.clone(), NodeEntry { record, heartbeat_count, last_updated: Instant::now() });
         true
     }
 
     /// Adopts any higher heartbeat counters from a peer's digest. Counters from a different incarnation are ignored.
     pub(super) fn merge_heartbeats(&mut self, peer_digest: &GossipDigest) {
         for (node, ((incarnation, _), heartbeat_count)) in peer_digest {
-            let same_incarnation_entry = self.0.get_mut(node).filter(|entry| entry.record.version.0 == *incarnation);
+            let same_incarnation_entry =
+                self.entries.get_mut(node).filter(|entry| entry.record.version.0 == *incarnation);
             if let Some(entry) = same_incarnation_entry.filter(|entry| entry.heartbeat_count < *heartbeat_count) {
                 (entry.heartbeat_count, entry.last_updated) = (*heartbeat_count, Instant::now());
             }
@@ -115,19 +120,24 @@ impl RecordTable {
 
     /// Returns the nodes in `all_peers` that have no recent heartbeat.
     pub(super) fn silent_peers(&self, all_peers: &[Arc<str>]) -> Vec<Arc<str>> {
-        all_peers.iter().filter(|node| !self.0.get(*node).is_some_and(NodeEntry::is_alive)).cloned().collect()
+        all_peers
+            .iter()
+            .filter(|node| !self.entries.get(*node).is_some_and(|entry| entry.is_alive(self.heartbeat_timeout)))
+            .cloned()
+            .collect()
     }
 
     /// Returns the members of `group` on all live nodes.
     pub(super) fn members(&self, local_id: &Arc<str>, group: &str) -> BTreeSet<String> {
-        let live_entries = self.0.iter().filter(|(node, entry)| *node == local_id || entry.is_alive());
+        let live_entries =
+            self.entries.iter().filter(|(node, entry)| *node == local_id || entry.is_alive(self.heartbeat_timeout));
         live_entries.filter_map(|(_, entry)| entry.record.members(group)).flatten().cloned().collect()
     }
 }
 
 impl NodeEntry {
-    fn is_alive(&self) -> bool {
-        self.last_updated.elapsed() <= HEARTBEAT_TIMEOUT
+    fn is_alive(&self, timeout: Duration) -> bool {
+        self.last_updated.elapsed() <= timeout
     }
 }
 
@@ -136,7 +146,7 @@ mod tests {
     use super::*;
 
     fn records_with_member(local_id: &Arc<str>, incarnation: u64, member: &str) -> RecordTable {
-        let mut records = RecordTable::new(local_id, incarnation);
+        let mut records = RecordTable::new(local_id, incarnation, 1);
         records.update_members(local_id, "g", |members| members.insert(member.to_owned()));
         records.increment_heartbeat(local_id);
         records
@@ -153,7 +163,7 @@ mod tests {
     async fn lists_members_only_for_the_latest_incarnation_of_a_live_node() {
         let [node_a, node_b]: [Arc<str>; 2] = ["a", "b"].map(Arc::from);
         let (mut local_records, mut remote_records) =
-            (RecordTable::new(&node_a, 1), records_with_member(&node_b, 1, "m1"));
+            (RecordTable::new(&node_a, 1, 1), records_with_member(&node_b, 1, "m1"));
         let listed_members = |records: &RecordTable| records.members(&node_a, "g").into_iter().collect::<Vec<String>>();
         sync_from(&mut local_records, &remote_records);
         assert_eq!(listed_members(&local_records), ["m1"]);

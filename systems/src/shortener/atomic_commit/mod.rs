@@ -165,7 +165,7 @@ impl ShardRouter {
         if *target_node == self.node_id {
             return Ok(self.handle_request(request).await);
         }
-        let reply = self.peers.request(target_node, request.clone(), timeout).await?;
+        let reply = self.peers.request(target_node, request.clone(), timeout * self.peers.timeout_scale()).await?;
         self.reporter.report_reply(target_node, &request, &reply);
         Ok(reply)
     }
@@ -210,7 +210,8 @@ fn start(node: Node, config: ProtocolConfig) -> NodeFuture {
         let fail_stop = FailStop::new();
         let reporter = MonitorReporter { node_id: node.id.clone(), monitor: node.board.clone() };
         reporter.report_recovery(&recovered_state);
-        let shard = Shard::recover(&mut recovered_state, journal.clone(), config, reporter.clone());
+        let shard =
+            Shard::recover(&mut recovered_state, journal.clone(), config, reporter.clone(), node.net.timeout_scale());
         let shard_router = ShardRouter {
             node_id: node.id.clone(),
             peers: Peers::new(&node),

@@ -67,7 +67,9 @@ impl Recovery {
     pub(super) async fn run(self) {
         loop {
             tokio::time::sleep(SCAN_INTERVAL).await;
-            for (txn, prepared_txn) in self.shard.poll_in_doubt_txns(IN_DOUBT_TIMEOUT) {
+            for (txn, prepared_txn) in
+                self.shard.poll_in_doubt_txns(IN_DOUBT_TIMEOUT * self.shard_router.peers.timeout_scale())
+            {
                 let recovery = self.clone();
                 spawn(async move {
                     if recovery.config.has_pre_commit_phase {

@@ -36,6 +36,8 @@ pub(super) struct Shard {
     lock_released: Arc<Notify>,
     config: ProtocolConfig,
     reporter: MonitorReporter,
+    /// The factor for all timeouts. See [`crate::net::Net::timeout_scale`].
+    timeout_scale: u32,
 }
 
 #[derive(Default)]
@@ -82,6 +84,7 @@ impl Shard {
         journal: Journal<Record>,
         config: ProtocolConfig,
         reporter: MonitorReporter,
+        timeout_scale: u32,
     ) -> Shard {
         let mut state = ShardState {
             state_machine: std::mem::take(&mut recovered_state.state_machine),
@@ -96,13 +99,20 @@ impl Shard {
             let prepared_txn = PreparedTxn::new(pending_writes, ParticipantStage::after_restart(is_pre_committed));
             state.prepared_txns.insert(txn, prepared_txn);
         }
-        Shard { state: Arc::new(Mutex::new(state)), journal, lock_released: Arc::default(), config, reporter }
+        Shard {
+            state: Arc::new(Mutex::new(state)),
+            journal,
+            lock_released: Arc::default(),
+            config,
+            reporter,
+            timeout_scale,
+        }
     }
 
     /// Executes a single-shard command as soon as no transaction holds a conflicting lock. Replies `Busy` if the wait
     /// times out.
     pub(super) async fn run_command(&self, proposal: Proposal) -> Result<Reply, DiskError> {
-        let deadline = Instant::now() + LOCK_TIMEOUT;
+        let deadline = Instant::now() + LOCK_TIMEOUT * self.timeout_scale;
         let command_id = (proposal.session.clone(), proposal.number);
         let outcome = loop {
             {
@@ -147,7 +157,7 @@ impl Shard {
         txn: Txn,
         requested_locks: Vec<(String, LockMode)>,
     ) -> Result<Reply, DiskError> {
-        let deadline = Instant::now() + LOCK_TIMEOUT;
+        let deadline = Instant::now() + LOCK_TIMEOUT * self.timeout_scale;
         let link_states = loop {
             {
                 let mut state = self.state();
@@ -172,7 +182,7 @@ impl Shard {
         self.journal.sync().await?;
         let shard = self.clone();
         spawn(async move {
-            tokio::time::sleep(LOCK_LEASE).await;
+            tokio::time::sleep(LOCK_LEASE * shard.timeout_scale).await;
             shard.abandon(&txn);
         });
         Ok(Reply::Read(link_states))
@@ -346,7 +356,7 @@ mod tests {
     async fn duplicate_read_does_not_block_or_relock_after_the_transaction_ends() {
         let journal = Journal::open(&SimulatedDisk::default().disk(), "commit").unwrap().0;
         let reporter = MonitorReporter { node_id: "n1".into(), monitor: InvariantMonitor::default() };
-        let shard = Shard::recover(&mut RecoveredState::default(), journal, TWO_PHASE_CONFIG, reporter);
+        let shard = Shard::recover(&mut RecoveredState::default(), journal, TWO_PHASE_CONFIG, reporter, 1);
         let requested_locks = vec![("a".to_owned(), LockMode::Exclusive)];
         let lock_and_read = |number| shard.lock_and_read(txn(number), requested_locks.clone());
         let test_body = async {

@@ -222,7 +222,7 @@ impl CachedLinks {
         for peer in self.node.peers.clone() {
             let (peers, update) = (self.peers.clone(), update.clone());
             spawn(async move {
-                if let Err(error) = peers.request(&peer, update, REQUEST_TIMEOUT).await {
+                if let Err(error) = peers.request(&peer, update, REQUEST_TIMEOUT * peers.timeout_scale()).await {
                     tracing::debug!("could not send the cache update to {peer}: {error}");
                 }
             });

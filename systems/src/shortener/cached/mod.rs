@@ -153,7 +153,10 @@ async fn pull_redirects(
     redirect_counter: &RedirectCounter,
 ) -> Result<(), CallError> {
     loop {
-        match peers.request(peer, Request::Heartbeat(redirect_counter.list_lengths()), REQUEST_TIMEOUT).await? {
+        match peers
+            .request(peer, Request::Heartbeat(redirect_counter.list_lengths()), REQUEST_TIMEOUT * peers.timeout_scale())
+            .await?
+        {
             Reply::Redirects(segments) if !segments.is_empty() => redirect_counter.merge(segments),
             _ => return Ok(()),
         }

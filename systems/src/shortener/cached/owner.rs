@@ -200,7 +200,11 @@ impl OwnerCachedLinks {
     /// Requests a link's target from its owner.
     async fn look_up_at_owner(&self, code: &str) -> Result<Option<String>, Unavailable> {
         let Some(owner) = self.remote_owner(code) else { return self.look_up(code).await };
-        match self.peers.request(owner, Request::LookUp(code.to_owned()), REQUEST_TIMEOUT).await {
+        match self
+            .peers
+            .request(owner, Request::LookUp(code.to_owned()), REQUEST_TIMEOUT * self.peers.timeout_scale())
+            .await
+        {
             Ok(Reply::Found(result)) => Ok(result?),
             Ok(reply) => Err(Unavailable::NoEffect(format!("{owner} answered {reply:?}"))),
             // The request had no effect: the redirect has not been counted yet, and a lookup changes nothing.
@@ -212,7 +216,11 @@ impl OwnerCachedLinks {
         let Some(owner) = self.remote_owner(write.code()) else { return self.write_as_owner(&write).await };
         let idempotency_key =
             (self.redirect_counter.incarnation().clone(), self.sent_write_count.fetch_add(1, Ordering::Relaxed));
-        match self.peers.request(owner, Request::Write(idempotency_key, write), REQUEST_TIMEOUT).await? {
+        match self
+            .peers
+            .request(owner, Request::Write(idempotency_key, write), REQUEST_TIMEOUT * self.peers.timeout_scale())
+            .await?
+        {
             Reply::Written(result) => Ok(result?),
             reply => Err(Unavailable::MayTakeEffect(format!("{owner} answered {reply:?}"))),
         }

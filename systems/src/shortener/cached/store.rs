@@ -18,6 +18,7 @@ use crate::shortener::{Unavailable, WriteResult};
 #[derive(Clone)]
 pub(super) struct Store {
     pool: Arc<Pool>,
+    cas_retry_timeout: Duration,
     node_id: Arc<str>,
     monitor: InvariantMonitor,
 }
@@ -41,7 +42,8 @@ type WriteReplies = (Option<String>, u64, Option<String>);
 impl Store {
     pub(super) fn new(node: &Node) -> Store {
         Store {
-            pool: Arc::new(Pool::new(node.net.clone(), REQUEST_TIMEOUT)),
+            pool: Arc::new(Pool::new(node.net.clone(), REQUEST_TIMEOUT * node.net.timeout_scale())),
+            cas_retry_timeout: CAS_RETRY_TIMEOUT * node.net.timeout_scale(),
             node_id: node.id.clone(),
             monitor: node.board.clone(),
         }
@@ -136,7 +138,7 @@ impl Store {
     ) -> Result<(WriteResult, Entry), Unavailable> {
         let mut connection = self.pool.acquire().await?;
         let start_time = Instant::now();
-        for _ in (0..MAX_CAS_ATTEMPTS).take_while(|_| start_time.elapsed() < CAS_RETRY_TIMEOUT) {
+        for _ in (0..MAX_CAS_ATTEMPTS).take_while(|_| start_time.elapsed() < self.cas_retry_timeout) {
             map_error_to_no_effect(
                 connection.run::<()>(cmd("WATCH").arg(link_key(code)).arg(version_key(code))).await,
             )?;

@@ -58,7 +58,7 @@ async fn pull_from_peer(peers: &Peers<Pull, Chunk>, peer: &Arc<str>, store: &Sto
     let (mut last_code, mut first_chunk_version) = (None, None);
     loop {
         let request = Pull { seen: local_version.clone(), after: last_code.take() };
-        let chunk = peers.request(peer, request, PULL_TIMEOUT).await?;
+        let chunk = peers.request(peer, request, PULL_TIMEOUT * peers.timeout_scale()).await?;
         last_code = chunk.links.last().map(|(code, _)| code.clone());
         // Only the first chunk's version vector is safe to adopt. The chunks contain every change that it covers, but
         // they may miss later changes.

@@ -31,7 +31,9 @@ impl Frontend {
         let reply = if primary == self.server.node_id {
             self.server.execute(&operation).await
         } else {
-            self.peers.request(&primary, Request::Execute(operation), PRIMARY_TIMEOUT).await?
+            self.peers
+                .request(&primary, Request::Execute(operation), PRIMARY_TIMEOUT * self.peers.timeout_scale())
+                .await?
         };
         match reply {
             Reply::Executed(outcome) => Ok(outcome),

@@ -59,7 +59,7 @@ impl Server {
                 }
             }
         };
-        match timeout(ACK_TIMEOUT, majority_ack).await {
+        match timeout(ACK_TIMEOUT * self.timeout_scale, majority_ack).await {
             Ok(Some(_)) => Reply::Executed(outcome),
             Ok(None) => Reply::Uncertain("another primary was promoted".into()),
             Err(_) => Reply::Uncertain("too few replicas acknowledged".into()),
@@ -115,7 +115,7 @@ impl Server {
     async fn send_segment(&self, peers: &Peers<Request, Reply>, replica: &Arc<str>, segment: LogSegment) -> bool {
         let epoch = segment.reign.epoch;
         let Ok(Reply::At(peer_leadership, log_end)) =
-            peers.request(replica, Request::Replicate(segment), PEER_TIMEOUT).await
+            peers.request(replica, Request::Replicate(segment), PEER_TIMEOUT * peers.timeout_scale()).await
         else {
             return false;
         };

@@ -64,7 +64,7 @@ impl Sentinel {
                 // Randomize the delay. Sentinels that always started elections at the same time would split the vote
                 // forever.
                 let delay_intervals = sentinel.rng.random_range(1..=4);
-                sleep(PING_INTERVAL * delay_intervals).await;
+                sleep(PING_INTERVAL * delay_intervals * sentinel.peers.timeout_scale()).await;
                 sentinel.check_primary().await;
             }
         });
@@ -73,7 +73,9 @@ impl Sentinel {
     /// Pings a node. Returns the end of its log, or `None` if it does not reply.
     async fn ping(&self, peer: &Arc<str>) -> Option<LogPosition> {
         let request = Request::Hello(self.server.leadership());
-        let Ok(Reply::At(leadership, log_end)) = self.peers.request(peer, request, PEER_TIMEOUT).await else {
+        let Ok(Reply::At(leadership, log_end)) =
+            self.peers.request(peer, request, PEER_TIMEOUT * self.peers.timeout_scale()).await
+        else {
             return None;
         };
         self.last_reply_times.lock().expect("the mutex is not poisoned").insert(peer.clone(), Instant::now());
@@ -86,14 +88,16 @@ impl Sentinel {
         let last_reply_time =
             self.last_reply_times.lock().expect("the mutex is not poisoned").get(&leadership.primary).copied();
         *leadership == self.server.leadership()
-            && last_reply_time.is_some_and(|last_reply_time| last_reply_time.elapsed() > DOWN_AFTER)
+            && last_reply_time
+                .is_some_and(|last_reply_time| last_reply_time.elapsed() > DOWN_AFTER * self.peers.timeout_scale())
     }
 
     /// Grants a vote to the first candidate that requests it in an epoch.
     pub(super) fn vote(&self, epoch: u64) -> bool {
         let is_granted = self.server.vote(epoch);
         if is_granted {
-            *self.defer_until.lock().expect("the mutex is not poisoned") = Instant::now() + FAILOVER_TIMEOUT;
+            *self.defer_until.lock().expect("the mutex is not poisoned") =
+                Instant::now() + FAILOVER_TIMEOUT * self.peers.timeout_scale();
         }
         is_granted
     }
@@ -120,8 +124,9 @@ impl Sentinel {
 
     /// Sends a yes-or-no request to the peers and returns whether a majority agrees. This sentinel counts as a yes.
     async fn majority_agrees(&self, request: Request, failed_primary: Option<&Arc<str>>) -> bool {
-        let requests =
-            self.peers_except(failed_primary).map(|peer| self.peers.request(peer, request.clone(), PEER_TIMEOUT));
+        let requests = self
+            .peers_except(failed_primary)
+            .map(|peer| self.peers.request(peer, request.clone(), PEER_TIMEOUT * self.peers.timeout_scale()));
         let is_agreement = |reply: &Result<Reply, _>| matches!(reply, Ok(Reply::Agreed(true)));
         1 + join_all(requests).await.iter().filter(|reply| is_agreement(reply)).count() >= self.server.majority_size
     }
@@ -139,7 +144,14 @@ impl Sentinel {
         if leadership.primary == self.server.node_id {
             return self.server.follow_primary(leadership);
         }
-        let reply = self.peers.request(&leadership.primary, Request::Promote(leadership.clone()), PEER_TIMEOUT).await;
+        let reply = self
+            .peers
+            .request(
+                &leadership.primary,
+                Request::Promote(leadership.clone()),
+                PEER_TIMEOUT * self.peers.timeout_scale(),
+            )
+            .await;
         // Without a reply, the outcome is unknown. If the node was promoted, its own sentinel announces the new epoch.
         if matches!(reply, Ok(Reply::At(peer_leadership, _)) if peer_leadership == leadership) {
             self.server.follow_primary(leadership);

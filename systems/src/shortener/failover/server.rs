@@ -23,6 +23,8 @@ pub(super) struct Server {
     pub(super) peers: Vec<Arc<str>>,
     pub(super) majority_size: usize,
     pub(super) variant: VariantConfig,
+    /// The factor for all timeouts. See [`crate::net::Net::timeout_scale`].
+    pub(super) timeout_scale: u32,
     monitor: InvariantMonitor,
     state: Arc<Mutex<ServerState>>,
     /// Notified when log entries become durable, a replica acknowledges entries, or a new epoch begins.
@@ -82,6 +84,7 @@ impl Server {
             peers: node.peers.clone(),
             majority_size: node.majority(),
             variant,
+            timeout_scale: node.net.timeout_scale(),
             monitor: node.board.clone(),
             state: Arc::new(Mutex::new(state)),
             state_changed: Arc::default(),

@@ -81,7 +81,7 @@ impl Coordinator {
         let reply = if *replica_id == self.node_id {
             Some(self.replica.handle_request(request.clone()).await)
         } else {
-            self.peers.request(replica_id, request.clone(), REPLICA_TIMEOUT).await.ok()
+            self.peers.request(replica_id, request.clone(), REPLICA_TIMEOUT * self.peers.timeout_scale()).await.ok()
         };
         if let (Request::Store(records), Some(Reply::Stored)) = (&request, &reply) {
             for record in records {
@@ -118,7 +118,9 @@ impl Coordinator {
                     if pending_hints.is_empty() {
                         continue;
                     }
-                    let reply = peers.request(&owner, Request::Store(pending_hints.clone()), REPLICA_TIMEOUT).await;
+                    let reply = peers
+                        .request(&owner, Request::Store(pending_hints.clone()), REPLICA_TIMEOUT * peers.timeout_scale())
+                        .await;
                     let is_delivered = matches!(reply, Ok(Reply::Stored));
                     // Deliberate bug in `quorum-sloppy-forgetful`.
                     if is_delivered || policy == HandoffPolicy::Once {

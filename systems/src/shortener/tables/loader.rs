@@ -93,13 +93,15 @@ impl Replica {
                 // Deliberate bug in `tables-force-load`.
                 LoadSource::WaitFor(_)
                     if !self.config.enforces(Rule::AwaitNewestReplica)
-                        && start_time.elapsed() >= FORCE_LOAD_TIMEOUT =>
+                        && start_time.elapsed() >= FORCE_LOAD_TIMEOUT * self.peers.timeout_scale() =>
                 {
                     tracing::warn!("force_load_table: stops waiting for the other replicas");
                     self.load_from_disk().await;
                 }
                 LoadSource::WaitFor(awaited_nodes) => {
-                    if last_logged_nodes != awaited_nodes && start_time.elapsed() >= FORCE_LOAD_TIMEOUT {
+                    if last_logged_nodes != awaited_nodes
+                        && start_time.elapsed() >= FORCE_LOAD_TIMEOUT * self.peers.timeout_scale()
+                    {
                         let names: Vec<&str> = awaited_nodes.iter().map(AsRef::as_ref).collect();
                         tracing::info!("waits for {}, which may have newer tables", names.join(", "));
                         last_logged_nodes = awaited_nodes;

@@ -35,7 +35,9 @@ impl Replica {
                 (tracked_incarnation, missed_pings) = (latest_incarnation, 0);
             }
             let ping = Request::Ping { incarnation: self.incarnation, oldest: self.oldest_active_clock() };
-            if let Ok(Reply::Pong(status)) = self.peers.request(&peer, ping, PING_TIMEOUT).await {
+            if let Ok(Reply::Pong(status)) =
+                self.peers.request(&peer, ping, PING_TIMEOUT * self.peers.timeout_scale()).await
+            {
                 missed_pings = 0;
                 self.observe_incarnation(&peer, status.incarnation);
                 let is_partitioned = was_running && self.detect_partition(&peer, active_incarnation, &status);

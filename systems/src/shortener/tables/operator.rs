@@ -58,7 +58,7 @@ impl Replica {
                 (master, _) => master.map(|master| (master.clone(), Instant::now())),
             };
             if let Some((master, chosen_at)) = &pending_master
-                && chosen_at.elapsed() >= RESTART_DELAY
+                && chosen_at.elapsed() >= RESTART_DELAY * self.peers.timeout_scale()
             {
                 let append_result = self.append_to_log(&mut self.state(), &Entry::Master(master.clone()));
                 append_result?;

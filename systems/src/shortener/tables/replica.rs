@@ -197,7 +197,7 @@ impl Replica {
 
     /// Returns a random delay to wait before restarting a transaction.
     pub(super) fn random_backoff(&self) -> Duration {
-        Duration::from_millis(self.state().rng.random_range(5..40))
+        Duration::from_millis(self.state().rng.random_range(5..40)) * self.peers.timeout_scale()
     }
 }
 
@@ -210,7 +210,7 @@ pub(super) const TRANSACTION_LABEL: &str = "transaction";
 impl Replica {
     /// Acquires a lock on a record or on the entire replica for a local or remote transaction.
     pub(super) async fn lock(&self, txn_id: &Tid, mode: &LockMode) -> Reply {
-        let deadline = Instant::now() + LOCK_TIMEOUT;
+        let deadline = Instant::now() + LOCK_TIMEOUT * self.peers.timeout_scale();
         let mut was_queued = false;
         loop {
             {

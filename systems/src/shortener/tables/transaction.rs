@@ -106,7 +106,7 @@ impl Replica {
         if *peer == self.node_id {
             return Some(self.handle_request(peer, request).await);
         }
-        match self.peers.request(peer, request, REQUEST_TIMEOUT).await {
+        match self.peers.request(peer, request, REQUEST_TIMEOUT * self.peers.timeout_scale()).await {
             Ok(Reply::NodeNotRunning) => {
                 self.mark_peer_down(peer, incarnation);
                 None
@@ -143,7 +143,8 @@ impl Replica {
 
     /// Runs a command's function as a transaction, and restarts it until it commits or times out.
     async fn run_transaction(&self, command: &Command) -> Result<Outcome, Unavailable> {
-        let (txn_id, deadline) = (self.begin_transaction(), Instant::now() + TRANSACTION_TIMEOUT);
+        let (txn_id, deadline) =
+            (self.begin_transaction(), Instant::now() + TRANSACTION_TIMEOUT * self.peers.timeout_scale());
         let (replica, writes) = (self.clone(), Vec::new());
         let mut txn_context = TxnContext { replica, txn_id: txn_id.clone(), writes, has_only_local_locks: true };
         let result = loop {

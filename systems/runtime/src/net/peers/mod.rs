@@ -88,6 +88,11 @@ impl<Q: Message, R: Message> Peers<Q, R> {
         Peers { links, protocol: PhantomData }
     }
 
+    /// Returns the [`Net::timeout_scale`] of the network.
+    pub fn timeout_scale(&self) -> u32 {
+        self.links.net.timeout_scale()
+    }
+
     /// Sends a request to `peer` and waits up to `timeout` for the reply.
     ///
     /// A `NotSent` error means that the peer cannot have received the request. A `Lost` error means that the peer may
