@@ -10,9 +10,11 @@
 //! |---|---|
 //! | [`api`], [`client`] | The HTTP API and its client |
 //! | `producer`, `consumer` | The two components of a node |
+//! | `catalog` | The guarantees, and the text for listings and reports |
 
 #[doc(hidden)]
 pub mod api;
+mod catalog;
 mod consumer;
 mod producer;
 
@@ -31,69 +33,9 @@ use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::{Node, NodeError, NodeFuture, spawn};
-use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+pub use catalog::{PING_PONG, PING_PONG_DURABLE, PING_PONG_VOLATILE};
 use consumer::Consumer;
 use producer::Producer;
-
-/// The correct implementation. Producers persist their counts, and a restarted consumer queries the producers again.
-pub const PING_PONG: System = System {
-    name: "ping-pong",
-    about: "each node counts its pings and broadcasts the count; consumers add up the counts",
-    gives_up: "fresh reads: a partitioned consumer returns stale counts",
-    source: "training course on distributed Elixir, part 1; Shapiro et al. 2011, grow-only counter",
-    offers: &[Offer::Pings],
-    redis: None,
-    leads: false,
-    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false }],
-    story: SystemDescription {
-        mechanism: "Each node has a producer and a consumer. The producer stores its ping count on disk and \
-                    broadcasts the total. The consumer keeps the highest count from each producer, which makes it a \
-                    grow-only counter. Counts are exchanged again whenever a node starts or reconnects.",
-        failures: &[],
-    },
-    start: |node| start(node, Durability { persist_producer: true, persist_consumer: false }),
-};
-
-/// A variant in which consumers also persist their counts.
-pub const PING_PONG_DURABLE: System = System {
-    name: "ping-pong-durable",
-    about: "`ping-pong`, but consumers also store their counts on disk",
-    start: |node| start(node, Durability { persist_producer: true, persist_consumer: true }),
-    ..PING_PONG
-};
-
-/// A buggy variant in which a restarted producer counts from zero, so its old count masks its new pings.
-pub const PING_PONG_VOLATILE: System = System {
-    name: "ping-pong-volatile",
-    about: "`ping-pong`, but producers keep their counts only in memory",
-    gives_up: "durability: a producer loses its count when it crashes",
-    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: true }],
-    story: SystemDescription {
-        mechanism: "Each producer counts its pings in memory and broadcasts the total. Each consumer keeps the \
-                    highest count from each producer.",
-        failures: &[FailureMode {
-            anomalies: &["below-lower-bound", "went-back"],
-            steps: &[
-                "A producer sends some pings, and the consumers record its count.",
-                "[if crash] The producer crashes and starts counting from zero again.",
-                "The consumers keep the old, higher count, so the new pings are not counted.",
-            ],
-            remedy: "Store the producer's count on disk.",
-            variant: Some("ping-pong"),
-            cost: "One fsync per ping.",
-        }],
-    },
-    start: |node| start(node, Durability { persist_producer: false, persist_consumer: false }),
-    ..PING_PONG
-};
-
-/// Selects which components persist their counts.
-#[derive(Clone, Copy, Debug)]
-struct Durability {
-    persist_producer: bool,
-    persist_consumer: bool,
-}
 
 /// A request from one node to another.
 #[derive(Debug, Serialize, Deserialize)]
@@ -223,4 +165,11 @@ impl PingPongNode {
             tokio::time::sleep(HEARTBEAT_TIMEOUT / 3).await;
         }
     }
+}
+
+/// Selects which components persist their counts.
+#[derive(Clone, Copy, Debug)]
+struct Durability {
+    persist_producer: bool,
+    persist_consumer: bool,
 }

@@ -5,6 +5,7 @@
 //! the EXEC if a watched key has changed. Source: the Redis documentation, "Transactions".
 
 pub mod buggy;
+mod catalog;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -22,60 +23,7 @@ use super::{
 pub use crate::compat::in_shortener_redis::*;
 use crate::net::http;
 use crate::node::{Node, NodeFuture};
-use crate::system::description::SystemDescription;
-use crate::system::{Claim, FsyncPolicy, Level, Offer, System};
-
-/// The nemeses that Redis tolerates when it syncs before every reply: the minimum set plus disk faults.
-const TOLERATED_NEMESES: &[&str] = &[
-    "none",
-    "partition",
-    "one-way",
-    "flapping",
-    "crash",
-    "power-loss",
-    "pause",
-    "skew",
-    "slow",
-    "loss",
-    "duplication",
-    "reordering",
-    "corruption",
-    "slow-disk",
-    "disk-full",
-    "failed-sync",
-];
-
-/// The link shortener on a single Redis server. It is linearizable, and available only on nodes that can reach Redis.
-pub const REDIS: System = System {
-    name: "redis",
-    about: "link shortener on a single Redis server (appendfsync always)",
-    gives_up: "availability while Redis is down or unreachable",
-    source: "Redis documentation, \"Transactions\" and \"Persistence\"",
-    offers: Offer::ALL_SHORTENER_FEATURES,
-    redis: Some(FsyncPolicy::Always),
-    leads: false,
-    claims: &[Claim { level: Level::Linearizable, under: TOLERATED_NEMESES, weakened: false }],
-    story: SystemDescription {
-        mechanism: "Every node sends all reads and writes to a single Redis server. Redis executes one command at a \
-                    time, which puts all operations in one order. It syncs its append-only file before responding, so \
-                    acknowledged writes are durable.",
-        failures: &[],
-    },
-    start: |node| start(node, CORRECT_CONFIG),
-};
-
-/// The rules that a buggy variant can disable.
-#[derive(Clone, Copy, Debug)]
-struct VariantConfig {
-    /// Whether every read goes to Redis.
-    always_read_redis: bool,
-    /// Whether a command that may have been sent is never retried.
-    never_retries: bool,
-    /// Whether a compare-and-set uses WATCH between its read and its write.
-    use_watch: bool,
-}
-
-const CORRECT_CONFIG: VariantConfig = VariantConfig { always_read_redis: true, never_retries: true, use_watch: true };
+pub use catalog::REDIS;
 
 /// The link cache of a node that does not always read from Redis.
 type Cache = Arc<Mutex<BTreeMap<String, String>>>;
@@ -85,17 +33,6 @@ const REDIS_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The maximum number of compare-and-set attempts when concurrent writes interfere.
 const MAX_CAS_ATTEMPTS: usize = 8;
-
-fn start(node: Node, config: VariantConfig) -> NodeFuture {
-    Box::pin(async move {
-        // A variant that retries halves the timeout, so that both attempts fit in the same time.
-        let timeout = if config.never_retries { REDIS_TIMEOUT } else { REDIS_TIMEOUT / 2 };
-        // Deliberate bug in `redis-stale-cache`.
-        let cache = (!config.always_read_redis).then(Cache::default);
-        let links = RedisLinks { pool: Pool::new(node.net.clone(), timeout * node.net.timeout_scale()), cache, config };
-        http::serve(&node.net, api::router(links)).await
-    })
-}
 
 /// A link store that is backed by Redis.
 pub(crate) struct RedisLinks {
@@ -342,5 +279,29 @@ async fn run_optimistic_transaction(
     Ok(match exec_reply {
         Some(()) => TransactionResult::Yes(results),
         None => TransactionResult::Aborted("somebody wrote one of the links in between".to_owned()),
+    })
+}
+
+/// The rules that a buggy variant can disable.
+#[derive(Clone, Copy, Debug)]
+struct VariantConfig {
+    /// Whether every read goes to Redis.
+    always_read_redis: bool,
+    /// Whether a command that may have been sent is never retried.
+    never_retries: bool,
+    /// Whether a compare-and-set uses WATCH between its read and its write.
+    use_watch: bool,
+}
+
+const CORRECT_CONFIG: VariantConfig = VariantConfig { always_read_redis: true, never_retries: true, use_watch: true };
+
+fn start(node: Node, config: VariantConfig) -> NodeFuture {
+    Box::pin(async move {
+        // A variant that retries halves the timeout, so that both attempts fit in the same time.
+        let timeout = if config.never_retries { REDIS_TIMEOUT } else { REDIS_TIMEOUT / 2 };
+        // Deliberate bug in `redis-stale-cache`.
+        let cache = (!config.always_read_redis).then(Cache::default);
+        let links = RedisLinks { pool: Pool::new(node.net.clone(), timeout * node.net.timeout_scale()), cache, config };
+        http::serve(&node.net, api::router(links)).await
     })
 }

@@ -9,6 +9,7 @@
 //! | [`replica`], [`store`] | A node's replica and its persistence |
 //! | [`gossip`] | Anti-entropy between replicas |
 //! | [`buggy`] | Buggy variants |
+//! | `catalog` | The guarantees, and the text for listings and reports |
 //!
 //! Source: Shapiro, Preguiça, Baquero and Zawirski, "Conflict-free Replicated Data Types" (SSS 2011).
 //!
@@ -16,6 +17,7 @@
 //! which cannot be serialized as JSON and have a nondeterministic order.
 
 pub mod buggy;
+mod catalog;
 mod clock;
 mod counter;
 mod gossip;
@@ -34,70 +36,8 @@ use super::{Links, Target, Unavailable, WriteResult, api};
 pub use crate::compat::in_shortener_crdt::*;
 use crate::net::http;
 use crate::node::{Node, NodeFuture};
-use crate::system::description::{FailureMode, SystemDescription};
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+pub use catalog::CRDT;
 use store::Store;
-
-/// The CRDT-based link shortener. Every live node serves requests, and all nodes eventually converge.
-pub const CRDT: System = System {
-    name: "crdt",
-    about: "link shortener on conflict-free replicated data types (CRDTs), synchronized by gossip",
-    gives_up: "fresh reads and unique aliases: concurrent claims all succeed, and the losers are kept as siblings",
-    source: "Shapiro et al., Conflict-free Replicated Data Types (SSS 2011); Kulkarni et al., HLC (OPODIS 2014)",
-    offers: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::Siblings, Offer::Delete, Offer::Count],
-    redis: None,
-    leads: false,
-    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false }],
-    story: SystemDescription {
-        mechanism: "Every node stores all links and serves requests from its local replica. A node syncs each change \
-                    to disk before acknowledging it, and pulls missing changes from its peers (anti-entropy). Merging \
-                    gives the same result in any order. Among concurrent updates, the highest hybrid logical clock \
-                    timestamp wins, and the other updates are kept as siblings.",
-        failures: &[FailureMode {
-            anomalies: &["stale-read", "non-linearizable"],
-            steps: &[
-                "One node applies a write to its local replica and acknowledges it.",
-                "[if partition] Another node has not yet pulled the write, or is partitioned. It returns the old URL. \
-                 [else] Another node has not yet pulled the write. It returns the old URL.",
-            ],
-            remedy: "Use a majority quorum for every read and write.",
-            variant: Some("quorum"),
-            cost: "At least one round trip per request, and no service on the minority side of a partition.",
-        }],
-    },
-    start: |node| start(node, CORRECT_CONFIG),
-};
-
-/// How a node combines a link from a peer with its local state.
-#[derive(Clone, Copy, Debug)]
-enum MergeStrategy {
-    /// Merges the peer's state with the local state.
-    Merge,
-    /// Overwrites the local state with the peer's state.
-    Replace,
-    /// Merges the states, but adds up their redirect counts.
-    AddCounts,
-    /// Keeps all targets of both states, including removed targets.
-    KeepRemoved,
-}
-
-/// The settings that distinguish the variants.
-#[derive(Clone, Copy, Debug)]
-struct VariantConfig {
-    merge_strategy: MergeStrategy,
-    /// Whether a change is synced to disk before it is acknowledged.
-    sync_before_ack: bool,
-}
-
-const CORRECT_CONFIG: VariantConfig = VariantConfig { merge_strategy: MergeStrategy::Merge, sync_before_ack: true };
-
-fn start(node: Node, config: VariantConfig) -> NodeFuture {
-    Box::pin(async move {
-        let store = Store::open(&node, config)?;
-        let router = api::router(CrdtLinks(store.clone()));
-        try_join(gossip::run(&node, store), http::serve(&node.net, router)).await.map(|_| ())
-    })
-}
 
 /// Serves links from this node's local replica.
 struct CrdtLinks(Store);
@@ -167,4 +107,35 @@ impl Links for CrdtLinks {
 
 fn refused(current_url: &str) -> WriteResult {
     WriteResult::Refused(Some(current_url.to_owned()))
+}
+
+/// How a node combines a link from a peer with its local state.
+#[derive(Clone, Copy, Debug)]
+enum MergeStrategy {
+    /// Merges the peer's state with the local state.
+    Merge,
+    /// Overwrites the local state with the peer's state.
+    Replace,
+    /// Merges the states, but adds up their redirect counts.
+    AddCounts,
+    /// Keeps all targets of both states, including removed targets.
+    KeepRemoved,
+}
+
+/// The settings that distinguish the variants.
+#[derive(Clone, Copy, Debug)]
+struct VariantConfig {
+    merge_strategy: MergeStrategy,
+    /// Whether a change is synced to disk before it is acknowledged.
+    sync_before_ack: bool,
+}
+
+const CORRECT_CONFIG: VariantConfig = VariantConfig { merge_strategy: MergeStrategy::Merge, sync_before_ack: true };
+
+fn start(node: Node, config: VariantConfig) -> NodeFuture {
+    Box::pin(async move {
+        let store = Store::open(&node, config)?;
+        let router = api::router(CrdtLinks(store.clone()));
+        try_join(gossip::run(&node, store), http::serve(&node.net, router)).await.map(|_| ())
+    })
 }

@@ -6,12 +6,13 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
+//! | `register` | The algorithm, in which reads and writes each have two phases |
 //! | `version` | Versioned values and version generation |
 //! | `replica` | A node's durable copy of every link |
 //! | `coordinator` | Sends a request to all replicas and waits for a quorum |
-//! | `register` | The algorithm, in which reads and writes each have two phases |
 //! | `hints` | Hinted handoff for the sloppy variants |
 //! | [`buggy`] | Buggy variants |
+//! | `catalog` | The guarantees, and the text for listings and reports |
 //!
 //! A register cannot provide consensus, so aliases, compare-and-set and deletion are not supported. Redirects are not
 //! counted, because an increment also needs more than a register.
@@ -21,6 +22,7 @@
 //! Concurrent creates may both be acknowledged, and one of them wins.
 
 pub mod buggy;
+mod catalog;
 mod coordinator;
 mod hints;
 mod register;
@@ -42,34 +44,55 @@ use crate::net::peers::{self, Peers};
 use crate::node::fail_stop::FailStop;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, majority};
-use crate::system::description::SystemDescription;
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+pub use catalog::QUORUM;
 use coordinator::{Coordinator, NoQuorumError};
 use hints::HintStore;
 use register::Register;
 use replica::{Record, Replica};
 use version::{VersionGenerator, VersionSource, Versioned};
 
-/// The quorum-based link shortener. It is linearizable for reads and unconditional retargets.
-pub const QUORUM: System = System {
-    name: "quorum",
-    about: "link shortener with a replica on every node and majority quorums for reads and writes (ABD)",
-    gives_up: "availability without a majority, and operations that need consensus (aliases, compare-and-set, \
-               deletion, counts)",
-    source: "Attiya, Bar-Noy, Dolev 1995; Lynch, Shvartsman 1997",
-    offers: &[Offer::Links, Offer::Retarget],
-    redis: None,
-    leads: false,
-    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
-    story: SystemDescription {
-        mechanism: "Every node stores a versioned replica of every link. A write reads the highest version from a \
-                    majority, then stores a higher version on a majority. A read takes the highest version from a \
-                    majority and makes sure that a majority stores it before responding (read repair). Any two \
-                    majorities overlap, so a read always finds the latest acknowledged write.",
-        failures: &[],
-    },
-    start: |node| start(node, ABD),
-};
+#[async_trait]
+impl Links for Register {
+    async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        match self.read(code).await.map_err(no_effect_error)? {
+            Some(current_value) if current_value.url == url => Ok(WriteResult::Done),
+            Some(current_value) => Ok(WriteResult::Refused(Some(current_value.url))),
+            None => self.write(code, url, None).await.map(|()| WriteResult::Done).map_err(unknown_outcome_error),
+        }
+    }
+
+    async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
+        let value = self.read(code).await.map_err(no_effect_error)?;
+        Ok(value.map(|value| value.url.into()))
+    }
+
+    /// This system does not count redirects, so a lookup is the same as following the link.
+    async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
+        self.follow(code).await
+    }
+
+    async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        let Some(latest_value) = self.query(code).await.map_err(no_effect_error)?.highest_value else {
+            return Ok(WriteResult::Absent);
+        };
+        self.write(code, url, Some(&latest_value.version))
+            .await
+            .map(|()| WriteResult::Done)
+            .map_err(unknown_outcome_error)
+    }
+}
+
+/// Converts a quorum failure that occurred before any new value was stored. A read's write-back does not count as an
+/// effect, because it only repeats another client's write.
+fn no_effect_error(error: NoQuorumError) -> Unavailable {
+    Unavailable::NoEffect(error.to_string())
+}
+
+/// Converts a quorum failure during a write. The value may have reached some replicas or may still reach them, and any
+/// read that sees it will write it back.
+fn unknown_outcome_error(error: NoQuorumError) -> Unavailable {
+    Unavailable::MayTakeEffect(error.to_string())
+}
 
 /// The settings that distinguish the variants.
 #[derive(Clone, Copy, Debug)]
@@ -150,47 +173,4 @@ fn start(node: Node, variant: VariantConfig) -> NodeFuture {
         let http_server = http::serve(&node.net, api::router(links));
         fail_stop.run_until_disk_failure(async { try_join(peer_server, http_server).await.map(|_| ()) }).await
     })
-}
-
-#[async_trait]
-impl Links for Register {
-    async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        match self.read(code).await.map_err(no_effect_error)? {
-            Some(current_value) if current_value.url == url => Ok(WriteResult::Done),
-            Some(current_value) => Ok(WriteResult::Refused(Some(current_value.url))),
-            None => self.write(code, url, None).await.map(|()| WriteResult::Done).map_err(unknown_outcome_error),
-        }
-    }
-
-    async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        let value = self.read(code).await.map_err(no_effect_error)?;
-        Ok(value.map(|value| value.url.into()))
-    }
-
-    /// This system does not count redirects, so a lookup is the same as following the link.
-    async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        self.follow(code).await
-    }
-
-    async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        let Some(latest_value) = self.query(code).await.map_err(no_effect_error)?.highest_value else {
-            return Ok(WriteResult::Absent);
-        };
-        self.write(code, url, Some(&latest_value.version))
-            .await
-            .map(|()| WriteResult::Done)
-            .map_err(unknown_outcome_error)
-    }
-}
-
-/// Converts a quorum failure that occurred before any new value was stored. A read's write-back does not count as an
-/// effect, because it only repeats another client's write.
-fn no_effect_error(error: NoQuorumError) -> Unavailable {
-    Unavailable::NoEffect(error.to_string())
-}
-
-/// Converts a quorum failure during a write. The value may have reached some replicas or may still reach them, and any
-/// read that sees it will write it back.
-fn unknown_outcome_error(error: NoQuorumError) -> Unavailable {
-    Unavailable::MayTakeEffect(error.to_string())
 }

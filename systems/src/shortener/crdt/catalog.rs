@@ -1,0 +1,35 @@
+//! The catalog entry of `crdt`: its guarantees, and the text for listings and reports.
+
+use super::{CORRECT_CONFIG, start};
+use crate::system::description::{FailureMode, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+
+/// The CRDT-based link shortener. Every live node serves requests, and all nodes eventually converge.
+pub const CRDT: System = System {
+    name: "crdt",
+    about: "link shortener on conflict-free replicated data types (CRDTs), synchronized by gossip",
+    gives_up: "fresh reads and unique aliases: concurrent claims all succeed, and the losers are kept as siblings",
+    source: "Shapiro et al., Conflict-free Replicated Data Types (SSS 2011); Kulkarni et al., HLC (OPODIS 2014)",
+    offers: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::Siblings, Offer::Delete, Offer::Count],
+    redis: None,
+    leads: false,
+    claims: &[Claim { level: Level::Eventual, under: BASELINE_FAULTS, weakened: false }],
+    story: SystemDescription {
+        mechanism: "Every node stores all links and serves requests from its local replica. A node syncs each change \
+                    to disk before acknowledging it, and pulls missing changes from its peers (anti-entropy). Merging \
+                    gives the same result in any order. Among concurrent updates, the highest hybrid logical clock \
+                    timestamp wins, and the other updates are kept as siblings.",
+        failures: &[FailureMode {
+            anomalies: &["stale-read", "non-linearizable"],
+            steps: &[
+                "One node applies a write to its local replica and acknowledges it.",
+                "[if partition] Another node has not yet pulled the write, or is partitioned. It returns the old URL. \
+                 [else] Another node has not yet pulled the write. It returns the old URL.",
+            ],
+            remedy: "Use a majority quorum for every read and write.",
+            variant: Some("quorum"),
+            cost: "At least one round trip per request, and no service on the minority side of a partition.",
+        }],
+    },
+    start: |node| start(node, CORRECT_CONFIG),
+};

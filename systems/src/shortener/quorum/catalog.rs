@@ -1,0 +1,26 @@
+//! The catalog entry of `quorum`: its guarantees, and the text for listings and reports.
+
+use super::{ABD, start};
+use crate::system::description::SystemDescription;
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+
+/// The quorum-based link shortener. It is linearizable for reads and unconditional retargets.
+pub const QUORUM: System = System {
+    name: "quorum",
+    about: "link shortener with a replica on every node and majority quorums for reads and writes (ABD)",
+    gives_up: "availability without a majority, and operations that need consensus (aliases, compare-and-set, \
+               deletion, counts)",
+    source: "Attiya, Bar-Noy, Dolev 1995; Lynch, Shvartsman 1997",
+    offers: &[Offer::Links, Offer::Retarget],
+    redis: None,
+    leads: false,
+    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
+    story: SystemDescription {
+        mechanism: "Every node stores a versioned replica of every link. A write reads the highest version from a \
+                    majority, then stores a higher version on a majority. A read takes the highest version from a \
+                    majority and makes sure that a majority stores it before responding (read repair). Any two \
+                    majorities overlap, so a read always finds the latest acknowledged write.",
+        failures: &[],
+    },
+    start: |node| start(node, ABD),
+};

@@ -1,0 +1,44 @@
+//! The catalog entry of `redis`: its guarantees, and the text for listings and reports.
+
+use super::{CORRECT_CONFIG, start};
+use crate::system::description::SystemDescription;
+use crate::system::{Claim, FsyncPolicy, Level, Offer, System};
+
+/// The nemeses that Redis tolerates when it syncs before every reply: the minimum set plus disk faults.
+const TOLERATED_NEMESES: &[&str] = &[
+    "none",
+    "partition",
+    "one-way",
+    "flapping",
+    "crash",
+    "power-loss",
+    "pause",
+    "skew",
+    "slow",
+    "loss",
+    "duplication",
+    "reordering",
+    "corruption",
+    "slow-disk",
+    "disk-full",
+    "failed-sync",
+];
+
+/// The link shortener on a single Redis server. It is linearizable, and available only on nodes that can reach Redis.
+pub const REDIS: System = System {
+    name: "redis",
+    about: "link shortener on a single Redis server (appendfsync always)",
+    gives_up: "availability while Redis is down or unreachable",
+    source: "Redis documentation, \"Transactions\" and \"Persistence\"",
+    offers: Offer::ALL_SHORTENER_FEATURES,
+    redis: Some(FsyncPolicy::Always),
+    leads: false,
+    claims: &[Claim { level: Level::Linearizable, under: TOLERATED_NEMESES, weakened: false }],
+    story: SystemDescription {
+        mechanism: "Every node sends all reads and writes to a single Redis server. Redis executes one command at a \
+                    time, which puts all operations in one order. It syncs its append-only file before responding, so \
+                    acknowledged writes are durable.",
+        failures: &[],
+    },
+    start: |node| start(node, CORRECT_CONFIG),
+};
