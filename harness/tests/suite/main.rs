@@ -18,6 +18,7 @@ mod determinism;
 mod digests;
 mod direct;
 mod explain;
+mod gossip_cost;
 mod hostile_capsule;
 mod hostile_directory;
 mod http_api;

@@ -1,13 +1,19 @@
 //! Anti-entropy: a node repeatedly pulls the changes that it is missing from each peer.
 //!
-//! A pull request carries a version vector, so a peer with no new changes costs one small message in each direction.
-//! Changes are sent in chunks of bounded size. Nodes keep no state for an unreachable peer, so the first pull after a
-//! restart or a healed partition needs no special handling. Source: Demers et al., "Epidemic Algorithms for Replicated
-//! Database Maintenance" (PODC 1987).
+//! A peer compares its links with the requester's version vector, and sends the missing changes in chunks of bounded
+//! size. Source: Demers et al., "Epidemic Algorithms for Replicated Database Maintenance" (PODC 1987).
+//!
+//! A version vector gains an entry at every restart, so messages carry only the entries that the receiver lacks. The
+//! peer keeps its copy of the requester's vector in memory. After a failed pull, the requester sends all entries again.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use super::replica::Chunk;
@@ -16,8 +22,12 @@ use super::version::VersionVector;
 use crate::net::peers::{self, Peers};
 use crate::node::{Node, NodeError, spawn};
 
-/// The interval between two pulls from the same peer.
+/// The minimum interval between two pulls from the same peer.
 const PULL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// The average number of pulls per interval in a large cluster. Peers relay each other's changes, so more pulls would
+/// mostly transfer the same links again.
+const FANOUT: u32 = 8;
 
 /// The timeout for a peer's reply.
 const PULL_TIMEOUT: Duration = Duration::from_millis(400);
@@ -25,49 +35,137 @@ const PULL_TIMEOUT: Duration = Duration::from_millis(400);
 /// A request for the next chunk of links that have changes the requester has not seen.
 #[derive(Debug, Serialize, Deserialize)]
 struct Pull {
-    /// The requester's version vector.
+    /// The entries of the requester's version vector that have changed since its previous request.
     seen: VersionVector,
+    /// Whether `seen` is the entire version vector.
+    full: bool,
+    /// A random ID of the requester's process. Unlike an incarnation number, it is not reused after the loss of a disk.
+    session: u32,
     /// The last link code of the previous chunk, or `None` to request the first chunk.
     after: Option<String>,
 }
 
 /// Pulls from every peer and serves their pull requests until the host is stopped.
 pub(super) async fn run(node: &Node, store: Store) -> Result<(), NodeError> {
-    let peers: Peers<Pull, Chunk> = Peers::new(node);
+    let peers = Peers::new(node);
+    let mut rng = node.rng.clone();
+    let session = rng.random();
     for peer in node.peers.clone() {
-        let (peers, store) = (peers.clone(), store.clone());
-        spawn(async move {
-            loop {
-                if let Err(error) = pull_from_peer(&peers, &peer, &store).await {
-                    tracing::debug!("could not pull updates from {peer}: {error}");
-                }
-                tokio::time::sleep(PULL_INTERVAL).await;
-            }
-        });
+        let puller = Puller { peers: peers.clone(), peer, store: store.clone(), session, sent_version: None };
+        spawn(puller.run(max_extra_delay(node.peers.len()), ChaCha8Rng::from_rng(&mut rng)));
     }
-    let handler = move |_: Arc<str>, request: Pull| {
-        let chunk = store.chunk_newer_than(&request.seen, request.after.as_deref());
+    let peer_versions = Rc::new(RefCell::new(PeerVersions::default()));
+    let handler = move |from: Arc<str>, request: Pull| {
+        let mut peer_versions = peer_versions.borrow_mut();
+        let peer_version = peer_versions.update(from, &request);
+        let chunk = peer_version.map(|version| store.chunk_newer_than(version, request.after.as_deref()));
         async move { chunk }
     };
     peers::serve(node, handler).await
 }
 
-/// Fetches and merges all changes that `peer` has and this node is missing.
-async fn pull_from_peer(peers: &Peers<Pull, Chunk>, peer: &Arc<str>, store: &Store) -> Result<(), NodeError> {
-    let local_version = store.version_vector();
-    let (mut last_code, mut first_chunk_version) = (None, None);
-    loop {
-        let request = Pull { seen: local_version.clone(), after: last_code.take() };
-        let chunk = peers.request(peer, request, PULL_TIMEOUT * peers.timeout_scale()).await?;
-        last_code = chunk.links.last().map(|(code, _)| code.clone());
-        // Only the first chunk's version vector is safe to adopt. The chunks contain every change that it covers, but
-        // they may miss later changes.
-        first_chunk_version.get_or_insert(chunk.seen);
-        store.merge_links(chunk.links)?;
-        if !chunk.more {
-            break;
+/// Returns the upper bound of the random delay between pulls that limits a node to [`FANOUT`] pulls per interval.
+fn max_extra_delay(peer_count: usize) -> Duration {
+    let excess_peers = u32::try_from(peer_count).unwrap_or(u32::MAX).saturating_sub(FANOUT);
+    2 * PULL_INTERVAL * excess_peers / FANOUT
+}
+
+/// Pulls from one peer.
+struct Puller {
+    /// A peer replies with `None` if it needs the entire version vector.
+    peers: Peers<Pull, Option<Chunk>>,
+    peer: Arc<str>,
+    store: Store,
+    session: u32,
+    /// The version vector that the peer has received, if the previous pull succeeded.
+    sent_version: Option<VersionVector>,
+}
+
+impl Puller {
+    async fn run(mut self, max_extra_delay: Duration, mut rng: ChaCha8Rng) {
+        loop {
+            let mut delay = PULL_INTERVAL;
+            match self.pull().await {
+                Ok(()) => delay += rng.random_range(Duration::ZERO..=max_extra_delay),
+                Err(error) => tracing::debug!("could not pull updates from {}: {error}", self.peer),
+            }
+            tokio::time::sleep(delay).await;
         }
     }
-    store.mark_seen(first_chunk_version.unwrap_or_default()).await?;
-    Ok(())
+
+    /// Fetches and merges all changes that the peer has and this node is missing.
+    async fn pull(&mut self) -> Result<(), NodeError> {
+        let timeout = PULL_TIMEOUT * self.peers.timeout_scale();
+        let mut full = self.sent_version.is_none();
+        let mut sent_version = self.sent_version.take().unwrap_or_default();
+        let mut seen = self.store.version_newer_than(&sent_version);
+        let (mut last_code, mut first_chunk_version) = (None, None);
+        loop {
+            let request = Pull { seen: seen.clone(), full, session: self.session, after: last_code.clone() };
+            let Some(chunk) = self.peers.request(&self.peer, request, timeout).await? else {
+                seen.merge(&sent_version);
+                full = true;
+                continue;
+            };
+            last_code = chunk.links.last().map(|(code, _)| code.clone());
+            // Only the first chunk's version vector is safe to adopt. The chunks contain every change that it covers,
+            // but they may miss later changes.
+            first_chunk_version.get_or_insert(chunk.seen);
+            self.store.merge_links(chunk.links)?;
+            if !chunk.more {
+                break;
+            }
+        }
+        sent_version.merge(&seen);
+        self.sent_version = Some(sent_version);
+        self.store.mark_seen(first_chunk_version.unwrap_or_default()).await?;
+        Ok(())
+    }
+}
+
+/// The session and the version vector of each peer that pulls from this node.
+#[derive(Default)]
+struct PeerVersions(BTreeMap<Arc<str>, (u32, VersionVector)>);
+
+impl PeerVersions {
+    /// Returns the requester's entire version vector, or `None` if the request builds on an unknown vector.
+    fn update(&mut self, peer: Arc<str>, request: &Pull) -> Option<&VersionVector> {
+        let is_known = self.0.get(&peer).is_some_and(|(session, _)| *session == request.session);
+        if !is_known {
+            if !request.full {
+                return None;
+            }
+            // A restarted peer may have lost changes, so its old vector must not be used.
+            self.0.remove(&peer);
+        }
+        let (_, version) = self.0.entry(peer).or_insert((request.session, VersionVector::default()));
+        version.merge(&request.seen);
+        Some(version)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::clock::Timestamp;
+    use super::super::version::{Actor, Dot};
+    use super::*;
+
+    #[test]
+    fn a_partial_version_vector_extends_only_a_vector_of_the_same_session() {
+        let mut versions = PeerVersions::default();
+        for (session, full, node, expected_entries) in [
+            (1, false, "a", None),
+            (1, true, "a", Some(1)),
+            (1, false, "b", Some(2)),
+            (1, true, "a", Some(2)),
+            (2, false, "c", None),
+            (2, true, "c", Some(1)),
+        ] {
+            let mut seen = VersionVector::default();
+            seen.observe(Dot { at: Timestamp(1), by: Actor::new(node, 1) });
+            let request = Pull { seen, full, session, after: None };
+            let entries = versions.update("n1".into(), &request).map(|version| version.iter().count());
+            assert_eq!(entries, expected_entries, "{request:?}");
+        }
+    }
 }

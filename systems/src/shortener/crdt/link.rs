@@ -99,6 +99,11 @@ impl Link {
         self.redirects.merge(&other.redirects);
     }
 
+    /// Returns whether this state has seen every change in `other`, so that a merge would have no effect.
+    pub(super) fn includes(&self, other: &Link) -> bool {
+        self.seen.includes(&other.seen)
+    }
+
     /// Returns the merge of both states.
     pub(super) fn merged_with(&self, other: &Link) -> Link {
         let mut merged_link = self.clone();

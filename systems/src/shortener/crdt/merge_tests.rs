@@ -34,7 +34,7 @@ fn steps_strategy() -> impl Strategy<Value = Vec<(usize, Step)>> {
 }
 
 fn actor(replica_index: usize) -> Actor {
-    Actor { node: format!("n{replica_index}").into(), incarnation: 1 }
+    Actor::new(&format!("n{replica_index}"), 1)
 }
 
 /// Applies the steps and returns the resulting replicas. The merge laws only need to hold for states that are reachable
@@ -74,6 +74,20 @@ proptest! {
     }
 
     #[test]
+    fn a_link_includes_another_exactly_if_merging_has_no_effect(steps in steps_strategy()) {
+        let replicas = apply_steps(&steps);
+        prop_assert_eq!(replicas[0].includes(&replicas[1]), join(&replicas[0], &replicas[1]) == replicas[0]);
+    }
+
+    #[test]
+    fn the_difference_of_version_vectors_agrees_with_lookups(steps in steps_strategy()) {
+        let replicas = apply_steps(&steps);
+        let (a, b) = (replicas[0].version_vector(), replicas[1].version_vector());
+        let expected = a.iter().filter(|(actor, timestamp)| *timestamp > b.latest_timestamp(actor));
+        prop_assert!(a.newer_than(b).iter().eq(expected));
+    }
+
+    #[test]
     fn merges_and_updates_are_monotonic(steps in steps_strategy()) {
         let mut states_before = vec![Link::default(); REPLICA_COUNT];
         for step_count in 0..=steps.len() {
@@ -109,8 +123,8 @@ proptest! {
         for (replica, code) in changes {
             let (replica, code) = (&mut replicas[replica], format!("{code}").repeat(100));
             let (mut link, dot) = (replica.link(&code), replica.next_dot());
-            link.replace_targets(dot, &code.repeat(10));
-            replica.apply_local_change(&code, link);
+            link.replace_targets(dot.clone(), &code.repeat(10));
+            replica.apply_local_change(&code, link, dot);
             let (pullers, sources) = replicas.split_at_mut(1);
             pull(&mut pullers[0], &sources[0]);
             for (code, link) in sources[0].links() {

@@ -38,7 +38,7 @@ pub(super) struct Chunk {
     pub(super) links: Vec<(String, Link)>,
     /// Whether more links follow this chunk.
     pub(super) more: bool,
-    /// The sender's version vector.
+    /// The entries of the sender's version vector that the peer needs.
     pub(super) seen: VersionVector,
 }
 
@@ -73,24 +73,21 @@ impl Replica {
     }
 
     /// Stores a local change to a link.
-    pub(super) fn apply_local_change(&mut self, code: &str, updated_link: Link) {
-        self.version_vector.observe(Dot {
-            at: updated_link.version_vector().latest_timestamp(&self.local_actor),
-            by: self.local_actor.clone(),
-        });
+    pub(super) fn apply_local_change(&mut self, code: &str, updated_link: Link, dot: Dot) {
+        self.version_vector.observe(dot);
         self.store_link(code, updated_link);
     }
 
     /// Replaces the stored state of a link and updates the change index.
     pub(super) fn store_link(&mut self, code: &str, link: Link) {
-        if let Some(old_link) = self.links.get(code) {
-            for (actor, timestamp) in old_link.version_vector().iter() {
-                if let Some(changes) = self.latest_changes.get_mut(actor) {
-                    changes.remove(&timestamp);
-                }
+        let old_link = self.links.remove(code).unwrap_or_default();
+        let (old_version, new_version) = (old_link.version_vector(), link.version_vector());
+        for (actor, timestamp) in old_version.different_from(new_version) {
+            if let Some(changes) = self.latest_changes.get_mut(actor) {
+                changes.remove(&timestamp);
             }
         }
-        for (actor, timestamp) in link.version_vector().iter() {
+        for (actor, timestamp) in new_version.different_from(old_version) {
             self.clock.observe(timestamp);
             self.latest_changes.entry(actor.clone()).or_default().insert(timestamp, code.to_owned());
         }
@@ -106,12 +103,14 @@ impl Replica {
     /// and holds as many links as fit in one message.
     pub(super) fn chunk_newer_than(&self, peer_version: &VersionVector, after_code: Option<&str>) -> Chunk {
         let mut codes = BTreeSet::new();
-        for (actor, changes) in &self.latest_changes {
-            let unseen_changes =
-                changes.range((Bound::Excluded(peer_version.latest_timestamp(actor)), Bound::Unbounded));
+        for (_, changes, covered_until) in peer_version.join(&self.latest_changes) {
+            if changes.last_key_value().is_none_or(|(latest, _)| *latest <= covered_until) {
+                continue;
+            }
+            let unseen_changes = changes.range((Bound::Excluded(covered_until), Bound::Unbounded));
             codes.extend(unseen_changes.map(|(_, code)| code.as_str()).filter(|code| Some(*code) > after_code));
         }
-        let mut chunk = Chunk { seen: self.version_vector.clone(), ..Chunk::default() };
+        let mut chunk = Chunk { seen: self.version_vector.newer_than(peer_version), ..Chunk::default() };
         let mut size_bytes = 0;
         for code in codes {
             let link = self.link(code);

@@ -22,6 +22,9 @@ const COMPACTION_SLACK: usize = 1000;
 #[derive(Debug, Serialize, Deserialize)]
 enum Record {
     Link(String, Link),
+    /// A link after a local change. Replay must add the dot to the version vector. If no vector covered the change,
+    /// every pull would transfer the link again, forever.
+    Change(String, Link, Dot),
     Seen(VersionVector),
 }
 
@@ -52,11 +55,12 @@ impl Store {
         incarnation_journal.rewrite([&incarnation])?;
         node.board.begin_incarnation(&node.id, "lives", incarnation);
         let (journal, records) = Journal::open(&node.disk, "links")?;
-        let mut replica = Replica::new(Actor { node: node.id.clone(), incarnation }, node.clock.clone());
+        let mut replica = Replica::new(Actor::new(&node.id, incarnation), node.clock.clone());
         let record_count = records.len();
         for record in records {
             match record {
                 Record::Link(code, link) => replica.store_link(&code, link),
+                Record::Change(code, link, dot) => replica.apply_local_change(&code, link, dot),
                 Record::Seen(version_vector) => replica.mark_seen(&version_vector),
             }
         }
@@ -73,8 +77,9 @@ impl Store {
         self.state().replica.link(code)
     }
 
-    pub(super) fn version_vector(&self) -> VersionVector {
-        self.state().replica.version_vector().clone()
+    /// Returns the entries of this replica's version vector that `other` does not cover.
+    pub(super) fn version_newer_than(&self, other: &VersionVector) -> VersionVector {
+        self.state().replica.version_vector().newer_than(other)
     }
 
     /// Returns the next chunk of links that a peer with the version vector `peer_version` is missing.
@@ -91,14 +96,14 @@ impl Store {
         let result = {
             let mut state = self.state();
             let (mut link, dot) = (state.replica.link(code), state.replica.next_dot());
-            let result = match apply_change(&mut link, dot) {
+            let result = match apply_change(&mut link, dot.clone()) {
                 Ok(result) => result,
                 Err(result) => return Ok(result),
             };
-            self.append(&mut state, &Record::Link(code.to_owned(), link.clone()))
+            self.append(&mut state, &Record::Change(code.to_owned(), link.clone(), dot.clone()))
                 .map_err(|error| no_effect_error(&error))?;
             self.state_log.record_value(code, link.describe());
-            state.replica.apply_local_change(code, link);
+            state.replica.apply_local_change(code, link, dot);
             result
         };
         self.sync().await.map_err(|error| Unavailable::MayTakeEffect(error.to_string()))?;
@@ -109,8 +114,11 @@ impl Store {
     pub(super) fn merge_links(&self, links: Vec<(String, Link)>) -> Result<(), DiskError> {
         let mut state = self.state();
         for (code, remote_link) in links {
-            let local_link = state.replica.link(&code);
+            let unknown_link = Link::default();
+            let local_link = state.replica.links().get(&code).unwrap_or(&unknown_link);
             let merged_link = match self.config.merge_strategy {
+                // Several peers usually send the same changes.
+                MergeStrategy::Merge if local_link.includes(&remote_link) => continue,
                 MergeStrategy::Merge => local_link.merged_with(&remote_link),
                 // Deliberate bug in `crdt-lossy`.
                 MergeStrategy::Replace => remote_link,
@@ -119,7 +127,7 @@ impl Store {
                 // Deliberate bug in `crdt-resurrects`.
                 MergeStrategy::KeepRemoved => local_link.merged_keeping_removed(&remote_link),
             };
-            if merged_link != local_link {
+            if merged_link != *local_link {
                 self.append(&mut state, &Record::Link(code.clone(), merged_link.clone()))?;
                 self.state_log.record_value(&code, merged_link.describe());
                 state.replica.store_link(&code, merged_link);

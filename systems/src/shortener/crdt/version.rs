@@ -2,7 +2,6 @@
 //! replica has seen.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -12,31 +11,12 @@ use super::clock::Timestamp;
 /// One incarnation of a node. A crashed incarnation may have shared changes that never reached its disk, so the next
 /// incarnation must use a different name.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(into = "String", try_from = "String")]
-pub(super) struct Actor {
-    pub(super) node: Arc<str>,
-    pub(super) incarnation: u64,
-}
+pub(super) struct Actor(Arc<str>);
 
-impl fmt::Display for Actor {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}#{}", self.node, self.incarnation)
-    }
-}
-
-/// Converts an actor to a string such as `n1#2`, because actors are used as keys in JSON objects.
-impl From<Actor> for String {
-    fn from(actor: Actor) -> String {
-        actor.to_string()
-    }
-}
-
-impl TryFrom<String> for Actor {
-    type Error = &'static str;
-
-    fn try_from(text: String) -> Result<Actor, &'static str> {
-        let (node, incarnation) = text.rsplit_once('#').ok_or("an actor is a node, `#` and a life")?;
-        Ok(Actor { node: node.into(), incarnation: incarnation.parse().map_err(|_| "a life is a number")? })
+impl Actor {
+    /// Creates an actor with a name such as `n1#2`.
+    pub(super) fn new(node: &str, incarnation: u64) -> Actor {
+        Actor(format!("{node}#{incarnation}").into())
     }
 }
 
@@ -75,6 +55,45 @@ impl VersionVector {
         for (actor, timestamp) in other.iter() {
             self.observe(Dot { at: timestamp, by: actor.clone() });
         }
+    }
+
+    /// Returns the entries that `other` does not cover.
+    pub(super) fn newer_than(&self, other: &VersionVector) -> VersionVector {
+        let mut newer_entries = BTreeMap::new();
+        for (actor, &timestamp, covered_until) in other.join(&self.0) {
+            if timestamp > covered_until {
+                newer_entries.insert(actor.clone(), timestamp);
+            }
+        }
+        VersionVector(newer_entries)
+    }
+
+    /// Returns the entries for which `other` has a different timestamp.
+    pub(super) fn different_from(&self, other: &VersionVector) -> impl Iterator<Item = (&Actor, Timestamp)> {
+        other.join(&self.0).filter(|(_, own, other)| *own != other).map(|(actor, &own, _)| (actor, own))
+    }
+
+    /// Returns each entry of `by_actor` with the latest timestamp of its actor. Both maps are sorted, so a single pass
+    /// replaces a lookup for each actor.
+    pub(super) fn join<'a, T>(
+        &self,
+        by_actor: &'a BTreeMap<Actor, T>,
+    ) -> impl Iterator<Item = (&'a Actor, &'a T, Timestamp)> {
+        let mut entries = self.0.iter();
+        let mut next_entry = entries.next();
+        by_actor.iter().map(move |(actor, value)| {
+            while let Some((known_actor, &timestamp)) = next_entry {
+                let order = known_actor.cmp(actor);
+                if order.is_gt() {
+                    break;
+                }
+                next_entry = entries.next();
+                if order.is_eq() {
+                    return (actor, value, timestamp);
+                }
+            }
+            (actor, value, Timestamp::default())
+        })
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (&Actor, Timestamp)> {
