@@ -1,16 +1,23 @@
 //! The HTTP API for word counts. `PUT /jobs/{name}` submits a text, and `GET /jobs/{name}` returns the count of each
 //! word.
 
+use std::time::Duration;
+
 use axum::Router;
 use axum::extract::{Path, State as Of};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::put;
+use tokio::time::{Instant, sleep};
 
+use super::coordinator::POLL_INTERVAL;
 use super::{JobStatus, MapReduceNode, REQUEST_TIMEOUT, Reply, Request};
 use crate::net::call::CallError;
 use crate::net::call::Unavailable;
 use crate::net::json;
+
+/// The time that a job takes on a local network.
+const LOCAL_JOB_TIME: Duration = Duration::from_millis(200);
 
 /// Builds a node's HTTP router.
 pub(super) fn router(node: MapReduceNode) -> Router {
@@ -31,10 +38,19 @@ async fn submit(Of(node): Of<MapReduceNode>, Path(job): Path<String>, text: Stri
     }
 }
 
-/// Responds with the word counts, with `null` for an unknown job, or with status 503 for an unfinished job.
+/// Responds with the word counts, with `null` for an unknown job, or with status 503 for an unfinished job. On a
+/// slow network, the request waits for as long as the network delays a job.
 async fn get_result(Of(node): Of<MapReduceNode>, Path(job): Path<String>) -> Response {
     let coordinator_id = node.coordinator_for(&job).clone();
-    match node.send_request(&coordinator_id, Request::Ask { job }, REQUEST_TIMEOUT).await {
+    let deadline = Instant::now() + LOCAL_JOB_TIME * (node.peers.timeout_scale() - 1);
+    let reply = loop {
+        let reply = node.send_request(&coordinator_id, Request::Ask { job: job.clone() }, REQUEST_TIMEOUT).await;
+        if !matches!(reply, Ok(Reply::State(JobStatus::Running))) || Instant::now() >= deadline {
+            break reply;
+        }
+        sleep(POLL_INTERVAL).await;
+    };
+    match reply {
         Ok(Reply::State(JobStatus::Done(counts))) => json::response(&Some(counts)),
         Ok(Reply::State(JobStatus::Unknown)) => json::response(&()),
         Ok(Reply::State(JobStatus::Running)) => Unavailable::NoEffect("the job is not done".into()).into_response(),

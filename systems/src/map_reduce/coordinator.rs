@@ -15,7 +15,7 @@ use crate::node::journal::{Journal, JournalError};
 use crate::node::spawn;
 
 /// The delay between polls of the reducers, and between attempts to persist a result.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The status of a job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
