@@ -66,6 +66,10 @@ impl Checker for Eventual {
             Ok(accesses) => accesses,
             Err(error) => return error.into(),
         };
+        let mut accesses_by_key: BTreeMap<&Value, Vec<&Access<'_>>> = BTreeMap::new();
+        for access in &accesses {
+            accesses_by_key.entry(access.key).or_default().push(access);
+        }
         let mut first_reads: BTreeMap<&Value, (u64, &Value)> = BTreeMap::new();
         let mut violations = self.find_impossible_responses(&accesses);
         for read in accesses.iter().filter(|access| access.index >= self.settled_from) {
@@ -88,7 +92,7 @@ impl Checker for Eventual {
                     read.key,
                 ));
             } else if first_index == read_index {
-                violations.extend(self.check_final_value(&accesses, read, observed_value));
+                violations.extend(self.check_final_value(&accesses_by_key[read.key], read, observed_value));
             }
         }
         match (violations.is_empty(), first_reads.is_empty()) {
@@ -141,11 +145,15 @@ impl Eventual {
         accesses.iter().filter_map(check_access).take(MAX_REPORTED_RESPONSES).collect()
     }
 
-    /// Returns a finding if `observed_value` cannot be the final value of the key of `read`, given the updates to that
+    /// Returns a finding if `observed_value` cannot be the final value of the key of `read`, given the accesses to that
     /// key.
-    fn check_final_value(&self, accesses: &[Access<'_>], read: &Access<'_>, observed_value: &Value) -> Option<Finding> {
-        let key_accesses =
-            || accesses.iter().filter(|access| access.key == read.key && Some(access.index) < read.completion_index);
+    fn check_final_value(
+        &self,
+        accesses: &[&Access<'_>],
+        read: &Access<'_>,
+        observed_value: &Value,
+    ) -> Option<Finding> {
+        let key_accesses = || accesses.iter().copied().filter(|access| Some(access.index) < read.completion_index);
         let completed_before_read =
             |access: &&Access<'_>| access.completion_index.is_some_and(|completed_at| completed_at < read.index);
         let updates = || {
