@@ -1,6 +1,7 @@
 //! A node's replica and the journal that persists it. A change is synced to disk before it is acknowledged. A version
 //! vector that is adopted from a peer is synced before it is advertised.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use serde::{Deserialize, Serialize};
@@ -57,13 +58,22 @@ impl Store {
         let (journal, records) = Journal::open(&node.disk, "links")?;
         let mut replica = Replica::new(Actor::new(&node.id, incarnation), node.clock.clone());
         let record_count = records.len();
+        let mut links = BTreeMap::new();
+        let mut version_vector = VersionVector::default();
         for record in records {
             match record {
-                Record::Link(code, link) => replica.store_link(&code, link),
-                Record::Change(code, link, dot) => replica.apply_local_change(&code, link, dot),
-                Record::Seen(version_vector) => replica.mark_seen(&version_vector),
+                Record::Link(code, link) => _ = links.insert(code, link),
+                Record::Change(code, link, dot) => {
+                    links.insert(code, link);
+                    version_vector.observe(dot);
+                }
+                Record::Seen(entries) => version_vector.merge(&entries),
             }
         }
+        for (code, link) in links {
+            replica.store_link(&code, link);
+        }
+        replica.mark_seen(&version_vector);
         let state_log = StateLog::new(&node.id, &node.board);
         for (code, link) in replica.links() {
             state_log.record_value(code, link.describe());
