@@ -9,6 +9,7 @@ use netsplit_checker::{Evidence, Operation};
 use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::formatting;
+use super::lost_append::LostAppend;
 use crate::judge::recovery::RecoveryAnalysis;
 use crate::judge::{invariants, monotonic};
 
@@ -119,12 +120,15 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
     if let Some(finding) = recovery_findings.find(|finding| finding.anomaly() == evidence.anomaly) {
         return finding.title(system_name);
     }
+    if LostAppend::find(context, evidence).is_some() {
+        return format!("Lost write: {system_name} lost an append of a committed transaction");
+    }
     if let Some(finding) = typed_finding(context, evidence) {
         let title = finding.title(&finding_context(context));
         let predicate = if found_no_value_after_a_read(context, evidence) && title.name == "Stale read" {
             "found no value after an earlier read had returned a value"
-        } else if evidence.anomaly == "lost" && super::value_trace::is_value_held_elsewhere(context) {
-            "did not return an acknowledged write after the settle time"
+        } else if evidence.anomaly == "lost" && super::value_trace::is_value_held_elsewhere(context, evidence) {
+            "did not return a write that a node still has"
         } else {
             title.predicate.as_str()
         };
@@ -161,7 +165,11 @@ pub(super) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> S
         return check.observed_line(context);
     }
     if let Some(finding) = typed_finding(context, evidence) {
-        return finding.describe(&finding_context(context));
+        let description = finding.describe(&finding_context(context));
+        return match LostAppend::find(context, evidence) {
+            Some(append) => format!("{}. {description}", append.describe()),
+            None => description,
+        };
     }
     if evidence.summary.is_empty() {
         return format!(

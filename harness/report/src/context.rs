@@ -9,6 +9,7 @@ use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
+use super::attribution::Attribution;
 use super::fault_text::{self, FaultText};
 use super::fixes::FixResult;
 use super::{Frequency, Report, formatting, message_trace};
@@ -42,6 +43,7 @@ pub struct ReportContext<'a> {
     /// Maps the history index of each invocation to the position of its operation in `operations`.
     positions_by_index: BTreeMap<u64, usize>,
     logins: Logins,
+    pub(super) attribution: OnceCell<Option<Attribution>>,
     findings: OnceCell<Vec<Finding>>,
     states: OnceCell<Vec<NodeState>>,
 }
@@ -85,6 +87,7 @@ impl<'a> ReportContext<'a> {
             fix_result: OnceCell::new(),
             positions_by_index,
             logins: Logins::from_plan(report.case),
+            attribution: OnceCell::new(),
             findings: OnceCell::new(),
             states: OnceCell::new(),
         }
@@ -93,6 +96,11 @@ impl<'a> ReportContext<'a> {
     /// Returns the typed findings of the checkers that found a violation. The first call runs these checkers again.
     pub(super) fn findings(&self) -> &[Finding] {
         self.findings.get_or_init(|| crate::judge::collect_findings(self.case, self.recording, self.results))
+    }
+
+    /// Returns the role of the system's deliberate bug in the violation. The first call runs experiments.
+    pub(super) fn attribution(&self) -> Option<&Attribution> {
+        self.attribution.get_or_init(|| Attribution::for_run(self)).as_ref()
     }
 
     /// Formats the request of an operation. An action also shows whose login it uses, as in `buy (login 2): POST /buy`.

@@ -123,7 +123,7 @@ pub(super) fn fix_line(context: &ReportContext<'_>, failure: &FailureMode) -> St
     if correct_variant != variant {
         return format!("{fix} See {variant} for this fix, and {correct_variant} for a fully correct implementation.");
     }
-    let subject = match DeliberateBug::for_system(context.case.system.name) {
+    let subject = match super::mechanism::deliberate_bug(context) {
         Some(_) => format!("The correct implementation, {variant},"),
         None => format!("The variant {variant}"),
     };

@@ -31,6 +31,7 @@
 pub mod layout;
 
 mod anomaly;
+mod attribution;
 mod availability;
 mod axis;
 mod checks;
@@ -54,6 +55,7 @@ mod headline;
 mod latency;
 mod log_marks;
 mod log_relevance;
+mod lost_append;
 mod markdown;
 mod mechanism;
 pub mod message_trace;

@@ -19,7 +19,7 @@ pub(super) fn render(context: &ReportContext<'_>) -> String {
         Some(Some(url)) => format!("- **{label}**: [{}]({url})", escaped(&line)),
         _ => format!("- **{label}**: {}", escaped(&line)),
     };
-    out.write_paragraph(&summary::lines(context).into_iter().map(line).collect::<Vec<_>>().join("\n"));
+    out.write_paragraph(&summary::lines_for_file(context).into_iter().map(line).collect::<Vec<_>>().join("\n"));
     for chapter in outline::chapters(context) {
         out.write_paragraph(&format!("## {}", chapter.title));
         if chapter.is_collapsed {

@@ -6,9 +6,11 @@ use std::collections::BTreeSet;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::system::description::FailureMode;
 
+use super::attribution::Attribution;
 use super::context::ReportContext;
 use super::document::{Block, Section};
-use super::{fixes, step_conditions, unclaimed_faults};
+use super::unclaimed_faults::DUPLICATION_FAMILY;
+use super::{fixes, protocol_trace, step_conditions, unclaimed_faults};
 use crate::judge::Overall;
 
 /// A failure mode of the system that explains the run's result.
@@ -37,8 +39,9 @@ pub(super) fn section(context: &ReportContext<'_>) -> Option<Section> {
             blocks.push(Block::Subsection("How to fix it".to_owned(), fixes::blocks(context, cause.failure)));
         }
         (None, None) => return Some(design_section(context, blocks)),
-        (None, Some(_)) if deliberate_bug(context).is_some() => {
-            let fix = description.failures.first().map(|failure| fixes::blocks(context, failure));
+        (None, Some(_)) if context.attribution().is_some() => {
+            blocks.extend(context.attribution().map(|attribution| Block::Text(attribution.describe(context))));
+            let fix = failure_of_bug(context).map(|failure| fixes::blocks(context, failure));
             blocks.extend(fix.map(|fix| Block::Subsection("How to fix it".to_owned(), fix)));
         }
         (None, Some((_, evidence))) => blocks.push(Block::Note(format!(
@@ -56,6 +59,12 @@ pub(super) fn find_cause(context: &ReportContext<'_>) -> Option<Cause> {
     if !context.case.dead.is_empty() {
         injected_families.insert("crash");
     }
+    if context.case.schedule.iter().any(|step| unclaimed_faults::has_effect_of(&step.fault, DUPLICATION_FAMILY)) {
+        injected_families.insert(DUPLICATION_FAMILY);
+    }
+    if protocol_trace::has_failover(context) {
+        injected_families.insert(step_conditions::FAILOVER);
+    }
     candidate_failures(context).into_iter().find_map(|failure| {
         let steps = failure
             .steps
@@ -65,14 +74,16 @@ pub(super) fn find_cause(context: &ReportContext<'_>) -> Option<Cause> {
     })
 }
 
-/// Returns the deliberate bug if the system is a buggy variant and the run has a violation.
+/// Returns the deliberate bug that is confirmed as the cause of the violation.
 pub(super) fn deliberate_bug(context: &ReportContext<'_>) -> Option<&'static DeliberateBug> {
-    let system = context.case.system;
-    let is_buggy = system.claims.iter().any(|claim| claim.weakened);
-    // Duplicated requests explain a violation without the bug.
-    let bug_explains_violation =
-        is_buggy && context.counterexample().is_some() && unclaimed_faults::duplication_failure(context).is_none();
-    DeliberateBug::for_system(system.name).filter(|_| bug_explains_violation)
+    let Attribution::Confirmed(_, bug) = context.attribution()? else { return None };
+    Some(bug)
+}
+
+/// Returns the main failure mode of the confirmed bug. Its fix applies even if its steps mention other faults.
+pub(super) fn failure_of_bug(context: &ReportContext<'_>) -> Option<&'static FailureMode> {
+    let Attribution::Confirmed(system, _) = context.attribution()? else { return None };
+    system.story.failures.first()
 }
 
 /// Returns the candidate failure modes, most likely first.
@@ -82,10 +93,17 @@ fn candidate_failures(context: &ReportContext<'_>) -> Vec<&'static FailureMode> 
         // No guarantee was violated, but nodes may still have failed to recover.
         return if context.results.overall == Overall::Liveness { generic_failures } else { Vec::new() };
     };
-    let system = context.case.system;
-    let system_failures = system.story.explanations(&evidence.anomaly);
     let duplication_failures = unclaimed_faults::duplication_failure(context).into_iter();
-    // For a buggy variant, the deliberate bug is a more likely cause than a generic failure mode.
+    let system = match context.attribution() {
+        None => context.case.system,
+        Some(Attribution::Confirmed(system, _)) => return system.story.explanations(&evidence.anomaly).collect(),
+        Some(Attribution::ControlFails(control)) => control,
+        Some(Attribution::NoFailover | Attribution::NeedsFaults(_) | Attribution::Untested) => {
+            return duplication_failures.chain(generic_failures).collect();
+        }
+    };
+    let system_failures = system.story.explanations(&evidence.anomaly);
+    // For a system with a known weakness but no control, the weakness is a more likely cause than a generic failure mode.
     if system.claims.iter().any(|claim| claim.weakened) {
         duplication_failures.chain(system_failures).chain(generic_failures).collect()
     } else {

@@ -30,7 +30,7 @@ fn header_html(context: &ReportContext<'_>) -> Markup {
         p.run { span class=(format!("badge {class}")) { (verdict) } " " (context.run_label()) }
         h1 { (headline::heading(context)) }
         dl.summary {
-            @for (label, line) in summary::lines(context) {
+            @for (label, line) in summary::lines_for_file(context) {
                 dt { (label) }
                 dd {
                     @if label != summary::CODE_LABEL {

@@ -56,6 +56,17 @@ pub(super) fn describe_steps(context: &ReportContext<'_>) -> Vec<TimedSentence> 
     .concat()
 }
 
+/// Returns whether the nodes reported more than one period of leadership before the counterexample ended.
+pub(super) fn has_failover(context: &ReportContext<'_>) -> bool {
+    let end = Scope::new(context).map_or(context.end, |scope| scope.end);
+    let leaderships = context.states().iter().filter(|state| state.at <= end).filter_map(|state| {
+        let StateChange::Role(text) = &state.says else { return None };
+        let role = context.recording.typed_role(text)?;
+        role.is_leader.then_some((&state.node, role.term))
+    });
+    leaderships.collect::<BTreeSet<_>>().len() > 1
+}
+
 fn keep_most_recent<T>(mut sentences: Vec<T>) -> Vec<T> {
     sentences.split_off(sentences.len().saturating_sub(MAX_SENTENCES))
 }

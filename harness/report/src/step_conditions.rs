@@ -10,6 +10,9 @@
 
 use std::collections::BTreeSet;
 
+/// The entry among the fault families of a run that stands for a recorded change of leadership.
+pub(super) const FAILOVER: &str = "failover";
+
 /// The kind of fault that an alternative needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Condition {
@@ -23,6 +26,7 @@ enum Condition {
     Pause,
     Skew,
     Duplication,
+    Failover,
 }
 
 impl Condition {
@@ -36,6 +40,7 @@ impl Condition {
             "pause" => Condition::Pause,
             "skew" => Condition::Skew,
             "duplication" => Condition::Duplication,
+            FAILOVER => Condition::Failover,
             _ => return None,
         })
     }
@@ -52,6 +57,7 @@ impl Condition {
             Condition::Pause => &["pause"],
             Condition::Skew => &["skew"],
             Condition::Duplication => &["duplication"],
+            Condition::Failover => &[FAILOVER],
         };
         matching_families.iter().any(|family| families.contains(family))
     }
@@ -76,6 +82,11 @@ fn parse(step: &str) -> Option<Vec<(Condition, &str)>> {
 pub(super) fn select_alternative<'s>(step: &'s str, families: &BTreeSet<&str>) -> Option<&'s str> {
     let Some(alternatives) = parse(step) else { return Some(step) };
     alternatives.into_iter().find(|(condition, _)| condition.is_met_by(families)).map(|(_, text)| text)
+}
+
+/// Returns whether `step` can only occur in a run with a failover.
+pub(super) fn needs_failover(step: &str) -> bool {
+    matches!(parse(step).as_deref(), Some([(Condition::Failover, _)]))
 }
 
 #[cfg(test)]

@@ -1,7 +1,5 @@
 //! The summary at the top of a report: Expected, Observed, Trigger, Cause and Fix.
 
-use netsplit_runtime::catalog::DeliberateBug;
-
 use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::mechanism::{self, Cause};
@@ -22,7 +20,8 @@ pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     let observed = headline::observed_line(context);
     let starts_with_node = context.case.nodes.iter().any(|node| observed.split([' ', '\'']).next() == Some(node));
     let observed_text = format!("{}.", if starts_with_node { observed } else { formatting::capitalize(&observed) });
-    let mut lines = vec![("Expected", guarantee::expected_line(context)), ("Observed", observed_text)];
+    let expected_text = guarantee::expected_line(context) + &describe_quorums(context).unwrap_or_default();
+    let mut lines = vec![("Expected", expected_text), ("Observed", observed_text)];
     match context.results.overall {
         Overall::Valid if !context.case.applicable_claim().weakened => {
             lines.push(("Trade-off", format!("This design gives up {}.", context.case.system.gives_up)));
@@ -35,6 +34,28 @@ pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     lines.into_iter().map(|(label, text)| (label, formatting::strip_url_hosts(&text))).collect()
 }
 
+/// Returns the summary lines for a report file. A file outlives changes to the source code, so it locates a bug by its
+/// marker comment instead of its line number.
+pub(super) fn lines_for_file(context: &ReportContext<'_>) -> Vec<SummaryLine> {
+    let mut lines = lines(context);
+    if let Some(bug) = mechanism::deliberate_bug(context)
+        && let Some((_, location)) = lines.iter_mut().find(|(label, _)| *label == CODE_LABEL)
+    {
+        *location = format!("{}, at the \"Deliberate bug\" comment for {}", bug.path, bug.system);
+    }
+    lines
+}
+
+/// Returns a sentence with a leading space that gives the quorum sizes, if the nodes reported them.
+fn describe_quorums(context: &ReportContext<'_>) -> Option<String> {
+    let sizes = context.recording.contents.annotations.quorum_sizes?;
+    let replica_count = context.case.nodes.len();
+    Some(format!(
+        " The quorums of this run are R = {} and W = {} of N = {replica_count} replicas.",
+        sizes.read, sizes.write
+    ))
+}
+
 /// Returns the lines that explain a failure.
 fn explanation_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     let mut lines = vec![("Trigger", fault_analysis::trigger(context))];
@@ -44,15 +65,10 @@ fn explanation_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     }
     lines.extend(unrecovered::error_line(context).map(|error| ("Error", error)));
     let (bug, known_cause) = (mechanism::deliberate_bug(context), mechanism::find_cause(context));
-    let design_cause = match (bug, &known_cause) {
-        (Some(DeliberateBug { description, .. }), _) => {
-            Some(format!("This variant has a deliberate bug: {description}."))
-        }
-        (None, Some(Cause { steps, .. })) => {
-            Some(format!("This is a known failure mode, which typically occurs as follows. {}", steps.join(" ")))
-        }
-        (None, None) => None,
-    };
+    let attribution = context.attribution().map(|attribution| attribution.describe(context));
+    let failure_mode = known_cause.as_ref().filter(|_| bug.is_none()).map(|Cause { steps, .. }| {
+        format!("This is a known failure mode, which typically occurs as follows. {}", steps.join(" "))
+    });
     let recorded_facts = [
         child_trace::describe_placement(context),
         // An overlapping read matters only to nodes that can cache its result.
@@ -61,16 +77,11 @@ fn explanation_lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
             .or_else(|| program_cause::cause_line(context))
             .or_else(|| protocol_trace::describe_leaders(context)),
     ];
-    let recorded_cause = recorded_facts.into_iter().flatten().reduce(|text, next| format!("{text} {next}"));
-    let cause = match (design_cause, recorded_cause) {
-        (Some(design_cause), Some(recorded_cause)) => Some(format!("{recorded_cause} {design_cause}")),
-        (design_cause, recorded_cause) => design_cause.or(recorded_cause),
-    };
+    let sentences = recorded_facts.into_iter().chain([attribution, failure_mode]).flatten();
+    let cause = sentences.reduce(|text, next| format!("{text} {next}"));
     lines.extend(cause.map(|cause| ("Cause", cause)));
     lines.extend(bug.map(|bug| (CODE_LABEL, format!("{}:{}", bug.path, bug.line))));
-    // The fix for a deliberate bug applies even if no described failure mode matches the faults of the run.
-    let failure =
-        known_cause.map(|known_cause| known_cause.failure).or(bug.and(context.case.system.story.failures.first()));
+    let failure = known_cause.map(|known_cause| known_cause.failure).or_else(|| mechanism::failure_of_bug(context));
     lines.extend(failure.map(|failure| ("Fix", fixes::fix_line(context, failure))));
     lines
 }
@@ -82,7 +93,7 @@ fn describe_node_reports(context: &ReportContext<'_>) -> Option<String> {
     sentences.into_iter().map(|(_, sentence)| sentence).reduce(|text, next| format!("{text} {next}"))
 }
 
-/// Returns the relative URL of the deliberate bug's line, if the report is written inside a copy of the repository.
+/// Returns the relative URL of the deliberate bug's file, if the report is written inside a copy of the repository.
 pub(super) fn code_url(context: &ReportContext<'_>) -> Option<String> {
     let bug = mechanism::deliberate_bug(context)?;
     let directory = std::path::absolute(context.directory?).ok()?;
@@ -90,5 +101,5 @@ pub(super) fn code_url(context: &ReportContext<'_>) -> Option<String> {
         return None;
     }
     let depth = directory.ancestors().position(|root| root.join(bug.path).is_file())?;
-    Some(format!("{}{}#L{}", "../".repeat(depth), bug.path, bug.line))
+    Some(format!("{}{}", "../".repeat(depth), bug.path))
 }

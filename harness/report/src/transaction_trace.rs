@@ -111,13 +111,7 @@ pub(super) fn describe(
     scope: &Scope<'_, '_>,
     events: &[ProtocolEvent],
 ) -> Option<Vec<TimedSentence>> {
-    let mut transactions: BTreeMap<&str, Transaction<'_>> = BTreeMap::new();
-    for event in events {
-        if let ProtocolStep::Transaction { id, coordinator, step } = &event.step {
-            let transaction = transactions.entry(id).or_insert(Transaction { coordinator, steps: Vec::new() });
-            transaction.steps.push((*step, event));
-        }
-    }
+    let transactions = group_by_transaction(events);
     transactions.values().find_map(|transaction| {
         let index = transaction.client_operation(context)?.index();
         let is_in_scope = scope.operations.iter().any(|operation| operation.index() == index);
@@ -130,4 +124,27 @@ pub(super) fn describe(
         (is_in_scope && scope.operations.iter().any(overlaps_partial_state))
             .then(|| transaction.sentences(context, index, scope.end))
     })
+}
+
+/// Returns whether a participant discarded its part of the client operation `index`, although the coordinator decided to
+/// commit or another participant applied its part.
+pub(super) fn was_aborted_by_a_participant(context: &ReportContext<'_>, index: u64) -> bool {
+    let events = &context.recording.contents.annotations.protocol_events;
+    group_by_transaction(events).values().any(|transaction| {
+        let has_step = |step| transaction.events(step).next().is_some();
+        has_step(TransactionStep::Aborted)
+            && (has_step(TransactionStep::DecidedToCommit) || has_step(TransactionStep::Applied))
+            && transaction.client_operation(context).is_some_and(|operation| operation.index() == index)
+    })
+}
+
+fn group_by_transaction(events: &[ProtocolEvent]) -> BTreeMap<&str, Transaction<'_>> {
+    let mut transactions: BTreeMap<&str, Transaction<'_>> = BTreeMap::new();
+    for event in events {
+        if let ProtocolStep::Transaction { id, coordinator, step } = &event.step {
+            let transaction = transactions.entry(id).or_insert(Transaction { coordinator, steps: Vec::new() });
+            transaction.steps.push((*step, event));
+        }
+    }
+    transactions
 }

@@ -3,13 +3,28 @@
 //! If a system makes no guarantee under a fault family, the report describes one of these failure modes instead of a
 //! failure mode of the system's own design.
 
+use netsplit_nemesis::{Fault, MessageFault};
 use netsplit_runtime::system::description::FailureMode;
 
+use super::attribution::Attribution;
 use super::context::ReportContext;
 
 /// Returns the generic failure modes that explain the run's anomaly. Only fault families that occurred in the run and
 /// that the system does not claim to tolerate are considered.
 pub(super) fn matching_failures(context: &ReportContext<'_>) -> Vec<&'static FailureMode> {
+    matching_entries(context).into_iter().map(|(_, failure)| failure).collect()
+}
+
+/// Returns the families of the run's faults that could cause its anomaly without a deliberate bug.
+pub(super) fn suspect_families(context: &ReportContext<'_>) -> Vec<&'static str> {
+    let mut families: Vec<&str> = matching_entries(context).into_iter().map(|(family, _)| *family).collect();
+    if has_unclaimed_duplication(context) && !families.contains(&DUPLICATION_FAMILY) {
+        families.push(DUPLICATION_FAMILY);
+    }
+    families
+}
+
+fn matching_entries(context: &ReportContext<'_>) -> Vec<&'static (&'static str, FailureMode)> {
     let unclaimed_families = context.case.unclaimed_families();
     let has_occurred = |family: &str| context.case.schedule.iter().any(|step| step.fault.family() == family);
     let anomaly = context.counterexample().map_or(STUCK_ANOMALY, |(_, evidence)| evidence.anomaly.as_str());
@@ -21,24 +36,34 @@ pub(super) fn matching_failures(context: &ReportContext<'_>) -> Vec<&'static Fai
         };
         unclaimed_families.contains(family) && has_occurred(family) && matches_anomaly
     };
-    GENERIC_FAILURES.iter().filter(is_applicable).map(|(_, failure)| failure).collect()
+    GENERIC_FAILURES.iter().filter(is_applicable).collect()
 }
 
-/// Returns the failure mode for duplicated packets if duplication is the run's only fault and none of the system's
-/// guarantees covers it. Returns `None` for a system that has no guarantees. The system's own failure modes describe
-/// other faults, so they do not apply.
+/// Returns the failure mode for duplicated packets if the system does not tolerate them and its own failure modes do not
+/// apply. They do not apply if duplication is the run's only fault, or if they need a failover that did not occur.
 pub(super) fn duplication_failure(context: &ReportContext<'_>) -> Option<&'static FailureMode> {
-    let schedule = &context.case.schedule;
-    let is_only_duplication =
-        !schedule.is_empty() && schedule.iter().all(|step| step.fault.family() == DUPLICATION_FAMILY);
-    let mut guarantees = context.case.system.claims.iter().filter(|claim| !claim.weakened).peekable();
-    let is_unclaimed =
-        guarantees.peek().is_some() && guarantees.all(|claim| !claim.under.contains(&DUPLICATION_FAMILY));
+    let is_only_explanation = context.case.schedule.iter().all(|step| has_effect_of(&step.fault, DUPLICATION_FAMILY))
+        || matches!(context.attribution(), Some(Attribution::NoFailover));
     let (_, failure) = GENERIC_FAILURES.iter().find(|(family, _)| *family == DUPLICATION_FAMILY)?;
-    (is_only_duplication && is_unclaimed).then_some(failure)
+    (is_only_explanation && has_unclaimed_duplication(context)).then_some(failure)
 }
 
-const DUPLICATION_FAMILY: &str = "duplication";
+/// Returns whether the run duplicates packets, and the system has guarantees but none of them covers duplication.
+fn has_unclaimed_duplication(context: &ReportContext<'_>) -> bool {
+    let mut guarantees = context.case.system.claims.iter().filter(|claim| !claim.weakened).peekable();
+    context.case.schedule.iter().any(|step| has_effect_of(&step.fault, DUPLICATION_FAMILY))
+        && guarantees.peek().is_some()
+        && guarantees.all(|claim| !claim.under.contains(&DUPLICATION_FAMILY))
+}
+
+/// Returns whether `fault` acts like a fault of `family`. A late duplicate belongs to the family `reordering`, but it
+/// also duplicates a packet.
+pub(super) fn has_effect_of(fault: &Fault, family: &str) -> bool {
+    fault.family() == family
+        || family == DUPLICATION_FAMILY && matches!(fault, Fault::Weather { mishap: MessageFault::Echo, .. })
+}
+
+pub(super) const DUPLICATION_FAMILY: &str = "duplication";
 
 /// The anomaly name for a node that failed to recover.
 const STUCK_ANOMALY: &str = "stuck";

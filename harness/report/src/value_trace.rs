@@ -272,10 +272,34 @@ fn trace_early_loss<'r>(
     Some(vec![Fact { at, kind: FactKind::AppliedEarlier { write: write.index(), nodes: nodes.clone() } }, drop_fact])
 }
 
-/// Returns whether running nodes still held the value that the anomalous read missed.
-pub(super) fn is_value_held_elsewhere(context: &ReportContext<'_>) -> bool {
-    collect_facts(context)
-        .is_some_and(|(_, facts)| facts.iter().any(|fact| matches!(fact.kind, FactKind::Behind { .. })))
+/// Returns whether a node still had the write that the anomalous read missed. The evidence is a state that a node
+/// reported, or a final read at another node.
+pub(super) fn is_value_held_elsewhere(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let Some(write) = context.missed_write(evidence) else { return false };
+    let (key, value) = (&write.invocation.key, &write.invocation.value);
+    let settle_time = Duration::from_millis(context.case.settled_ms());
+    let final_reads = context
+        .operations
+        .iter()
+        .filter(|read| read.invocation.time >= settle_time && read.invocation.key == *key && formatting::is_ok(read));
+    let mut final_values = final_reads.filter_map(|read| Some(&read.completion?.value));
+    final_values.any(|result| result == value || result.as_list().is_some_and(|elements| elements.contains(value)))
+        || is_stored_at_end(context, &Value::Nil, value)
+}
+
+/// Returns whether a node had `value` under `key` when the run ended. A nil key matches every key.
+pub(super) fn is_stored_at_end(context: &ReportContext<'_>, key: &Value, value: &Value) -> bool {
+    let Some(value) = value_text(value) else { return false };
+    let mut copies = ValueCopies::default();
+    for state in context.states() {
+        // A node that the test stops permanently keeps its disk.
+        let is_dead = state.at >= context.heal_time() && context.case.dead.iter().any(|node| **node == *state.node);
+        if !is_dead {
+            copies.apply_report(&state.node, &state.says, &value);
+        }
+    }
+    let key = value_text(key);
+    copies.0.values().flatten().any(|stored_key| key.as_ref().is_none_or(|key| contains_word(stored_key, key)))
 }
 
 /// Describes the most recent entries of `losses`. `losses` contains the state reports in which a node lost the value,

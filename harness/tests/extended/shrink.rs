@@ -128,6 +128,8 @@ fn simulated_systems_have_a_wall_clock_limit_only_on_request() {
     assert_eq!(describe_change(32, 1).as_deref(), Some("from 900 operations to 1 operation"));
     assert!(describe_change(32, 0).is_some_and(|text| text.ends_with("to 0 operations besides setup and final reads")));
     assert_eq!(describe_change(1, 2).as_deref(), Some("from 32 faults and 900 operations to 1 fault and 2 operations"));
+    let node_change = Size { nodes: 3, ..original_size }.describe_change_from(&Size { nodes: 5, ..original_size });
+    assert_eq!(node_change.as_deref(), Some("from 5 nodes to 3 nodes"));
 }
 
 #[test]

@@ -143,10 +143,22 @@ pub struct OutputLine {
     pub text: String,
 }
 
+/// The number of replicas that must respond to a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QuorumSizes {
+    /// The size of a read quorum (R).
+    pub read: usize,
+    /// The size of a write quorum (W).
+    pub write: usize,
+}
+
 /// The annotations of one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Annotations {
+    /// The quorum sizes, if the system is a quorum register.
+    pub quorum_sizes: Option<QuorumSizes>,
     /// The classified errors, keyed by the `error` field of history events.
     pub errors: BTreeMap<String, ErrorDetails>,
     /// The roles that built-in systems reported, keyed by the text in the node state.

@@ -122,8 +122,8 @@ impl Size {
         }
     }
 
-    /// Describes the change in faults and operations since `before`, such as `from 32 faults and 900 operations to 1
-    /// fault and 2 operations`. Counts that did not change are omitted. Returns `None` if neither count changed.
+    /// Describes the change in size since `before`, such as `from 32 faults and 900 operations to 1
+    /// fault and 2 operations`. Counts that did not change are omitted. Returns `None` if no count changed.
     #[doc(hidden)]
     pub fn describe_change_from(&self, before: &Size) -> Option<String> {
         let counts = [(before.faults, self.faults, "fault"), (before.operations, self.operations, "operation")];
@@ -132,8 +132,18 @@ impl Size {
             changed_counts.map(|(before, after, noun)| (format_count(before, noun), format_count(after, noun))).unzip();
         // The report of such a run still shows operations.
         let note = if self.operations == 0 && before.operations > 0 { " besides setup and final reads" } else { "" };
-        (!old_counts.is_empty())
-            .then(|| format!("from {} to {}{note}", old_counts.join(" and "), new_counts.join(" and ")))
+        let mut changes = Vec::new();
+        if !old_counts.is_empty() {
+            changes.push(format!("from {} to {}{note}", old_counts.join(" and "), new_counts.join(" and ")));
+        }
+        if self.nodes != before.nodes {
+            changes.push(format!(
+                "from {} to {}",
+                format_count(before.nodes, "node"),
+                format_count(self.nodes, "node")
+            ));
+        }
+        (!changes.is_empty()).then(|| changes.join(", and "))
     }
 
     /// Returns the size as a JSON object for machine-readable output.

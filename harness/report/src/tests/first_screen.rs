@@ -5,7 +5,9 @@ use std::path::Path;
 use netsplit_runtime::catalog::{Catalog, DeliberateBug};
 
 use super::*;
+use crate::attribution::Attribution;
 use crate::capsule::Capsule;
+use crate::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::tests::failing_run::find_failing_run;
 use crate::untrusted;
@@ -81,8 +83,12 @@ fn every_buggy_variant_has_a_location_and_a_fix_that_leads_to_a_correct_implemen
         sample.case.system = registry.system(system_name).unwrap();
         // No variant can run this plan, so the test does not simulate anything.
         sample.case.plan.workload = "unknown".into();
-        assert_eq!(summary_line(&sample.report(), "Code"), format!("{}:{}", bug.path, bug.line));
-        let fix = summary_line(&sample.report(), "Fix");
+        assert!(sample.report().summary().iter().all(|(label, _)| *label != "Code"), "the bug is not confirmed");
+        let mut context = ReportContext::new(&sample.report());
+        context.attribution = Some(Attribution::Confirmed(sample.case.system, bug)).into();
+        let summary: BTreeMap<_, _> = crate::summary::lines(&context).into_iter().collect();
+        assert_eq!(summary["Code"], format!("{}:{}", bug.path, bug.line));
+        let fix = &summary["Fix"];
         let fix_parts = fix.split_once("The correct implementation").or_else(|| fix.split_once(" for this fix, and"));
         let (_, rest) = fix_parts.unwrap_or_else(|| panic!("{system_name}: {fix}"));
         let correct_system = rest.split([' ', ',', '.']).find(|word| !word.is_empty()).unwrap();
@@ -98,12 +104,27 @@ fn the_location_is_a_link_only_inside_the_repository() {
     let mut sample = invalid_run("http://a");
     sample.case.system = &STALE_CACHE;
     let bug = DeliberateBug::for_system(STALE_CACHE.name).unwrap();
-    let url = format!("../../../{}#L{}", bug.path, bug.line);
+    let url = format!("../../../{}", bug.path);
     let root = Path::new(REPO_ROOT).canonicalize().unwrap();
     let (page, markdown) = sample.report().files(&root.join("results/gallery/example"), None);
     assert!(page.contains(&format!("href=\"{url}\"")) && markdown.contains(&format!("]({url})")));
     let (page, _) = sample.report().files(Path::new("/elsewhere/run"), None);
-    assert!(page.contains(bug.path) && !page.contains("#L"));
+    assert!(page.contains(bug.path) && !page.contains(&format!("/{}", bug.path)));
+}
+
+#[test]
+fn report_files_do_not_depend_on_the_line_of_the_bug() {
+    let sample = invalid_run("http://a");
+    let directory = Path::new(REPO_ROOT).canonicalize().unwrap().join("results");
+    let bug = DeliberateBug::for_system(STALE_CACHE.name).unwrap();
+    let moved_bug = &*Box::leak(Box::new(DeliberateBug { line: bug.line + 1, ..*bug }));
+    let [before, after] = [bug, moved_bug].map(|bug| {
+        let mut context = ReportContext::new(&sample.report());
+        context.directory = Some(&directory);
+        context.attribution = Some(Attribution::Confirmed(&STALE_CACHE, bug)).into();
+        crate::page::html(&context) + &crate::markdown::render(&context)
+    });
+    assert!(before.contains(bug.path) && before == after);
 }
 
 #[test]

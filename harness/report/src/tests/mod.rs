@@ -1,5 +1,6 @@
 //! Tests that render a small sample run in every report format.
 
+mod attribution;
 mod causes;
 pub(crate) mod failing_run;
 mod figures;
@@ -297,10 +298,6 @@ fn blames_a_fault_outside_the_guarantees_instead_of_suspecting_a_bug() {
     }
     let mut variant_run = with_disk_loss(invalid_run("http://a"));
     variant_run.case.system = &STALE_CACHE;
-    assert!(
-        !collapse_whitespace(&variant_run.terminal()).contains(disk_loss_text),
-        "the variant's own bug must take precedence"
-    );
     let duplication =
         Fault::Weather { hosts: vec!["n1".to_owned().into()], mishap: MessageFault::Duplication, permille: 500 };
     variant_run.case.plan.nemesis = "duplication".into();

@@ -25,7 +25,8 @@ pub struct FailureMode {
     /// A step that needs a fault starts with a tag and may have alternatives, for example `[if partition] The update is
     /// blocked. [else if pause] The sender is paused. [else] The update is late.` A report uses the first alternative
     /// that fits the faults of the run, and skips the failure if none fits. The conditions are `partition`, `delay`,
-    /// `reordering`, `duplication`, `crash`, `power-loss`, `pause` and `skew`.
+    /// `reordering`, `duplication`, `crash`, `power-loss`, `pause` and `skew`. The condition `failover` holds if the
+    /// nodes reported a change of leadership before the violation.
     pub steps: &'static [&'static str],
     /// The fix that would have prevented the failure.
     pub remedy: &'static str,

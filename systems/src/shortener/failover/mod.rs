@@ -76,8 +76,8 @@ pub const REDIS_FAILOVER: System = System {
             anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "A majority of the nodes lose contact with the primary, which keeps acknowledging writes.",
-                "The majority declares the primary down and promotes a replica. There are now two primaries (split \
-                 brain).",
+                "[if failover] The majority declares the primary down and promotes a replica. There are now two \
+                 primaries (split brain).",
                 "The old primary learns of the higher epoch.",
                 "The old primary becomes a replica. Its log has diverged, so it replaces its log with the new \
                  primary's log.",
@@ -109,7 +109,7 @@ pub const REDIS_WAIT: System = System {
             steps: &[
                 "The primary executes a write but cannot reach a majority, so it reports an unknown outcome. The \
                  write stays in its log, and other clients can observe it.",
-                "At a failover, the longest log wins, whether or not a majority has its entries.",
+                "[if failover] At a failover, the longest log wins, whether or not a majority has its entries.",
                 "All other nodes replace their logs with the winning log. Any acknowledged write that is missing from \
                  that log is lost.",
             ],
@@ -137,15 +137,14 @@ pub const REDIS_WAIT_LONGEST: System = System {
             steps: &[
                 "[if partition] The primary is partitioned from the majority. It cannot acknowledge writes, but it \
                  still executes and logs them.",
-                "The majority promotes a replica, which replicates and acknowledges new writes.",
+                "[if failover] The majority promotes a replica, which replicates and acknowledges new writes.",
                 "[if partition] The partition heals, and the two primaries meet. The old primary has the longer log, \
                  because its log includes the unacknowledged writes.",
                 "[if partition] The old primary wins. Its unacknowledged writes replace every write that was \
                  acknowledged during the partition.",
             ],
-            remedy: "Compare logs by the epoch of their last entry first, and by length only if the epochs are equal \
-                     (Raft).",
-            variant: Some("raft"),
+            remedy: "Let the primary with the higher epoch win, regardless of the length of its log.",
+            variant: Some("redis-wait"),
             cost: "The old primary's unacknowledged writes are discarded, which is safe.",
         }],
     },

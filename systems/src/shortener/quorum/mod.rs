@@ -153,6 +153,8 @@ enum Reply {
 fn start(node: Node, variant: VariantConfig) -> NodeFuture {
     Box::pin(async move {
         let version_generator = VersionGenerator::begin_incarnation(&node, variant.version_source).await?;
+        let replicas = node.peers.len() + 1;
+        node.board.report_quorum_sizes((variant.read_quorum)(replicas), (variant.write_quorum)(replicas));
         let fail_stop = FailStop::new();
         let state_log = StateLog::new(&node.id, &node.board);
         let replica = Replica::open(&node.disk, variant.sync_before_ack, fail_stop.clone())?.with_state_log(state_log);

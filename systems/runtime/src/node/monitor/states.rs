@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::InvariantMonitor;
-use crate::annotations::{Annotations, PlacementChange, PlacementEvent, ProtocolEvent, ProtocolStep, Role};
+use crate::annotations::{
+    Annotations, PlacementChange, PlacementEvent, ProtocolEvent, ProtocolStep, QuorumSizes, Role,
+};
 #[doc(hidden)]
 pub use crate::compat::in_node_monitor_states::*;
 use crate::net::message_log;
@@ -62,6 +64,12 @@ impl InvariantMonitor {
     #[doc(hidden)]
     pub fn take_annotations(&self) -> Annotations {
         std::mem::take(&mut self.lock_state().annotations)
+    }
+
+    /// Reports how many replicas must respond to a read and to a write.
+    #[doc(hidden)]
+    pub fn report_quorum_sizes(&self, read: usize, write: usize) {
+        self.lock_state().annotations.quorum_sizes = Some(QuorumSizes { read, write });
     }
 
     /// Reports the role of `node` both as text and as an annotation.

@@ -1,0 +1,155 @@
+//! Decides whether the deliberate bug of a buggy variant caused a violation.
+//!
+//! The *control* of a variant is the system that has the fix for its bug. A bug is confirmed if all of these hold:
+//!
+//! 1. The recording has the events that the bug needs, such as a failover.
+//! 2. The same plan does not cause the violation on the control.
+//! 3. The violation remains without the faults that could cause it on their own. A control with a different design or
+//!    timing may survive such faults for reasons that are unrelated to the bug.
+//!
+//! A control can be a buggy variant too. If it has the same violation, its bug is tested next.
+
+use netsplit_checker::{Evidence, History, Value};
+use netsplit_runtime::catalog::DeliberateBug;
+use netsplit_runtime::system::System;
+
+use super::context::ReportContext;
+use super::{formatting, protocol_trace, step_conditions, unclaimed_faults};
+use crate::judge::{Overall, check_run};
+use crate::plan::case::Case;
+use crate::simulate;
+
+/// The role of a deliberate bug in a violation.
+#[derive(Clone)]
+pub(super) enum Attribution {
+    /// The bug of this system caused the violation. The system is the variant or one of its controls.
+    Confirmed(&'static System, &'static DeliberateBug),
+    /// The bug needs a failover, and no failover preceded the violation.
+    NoFailover,
+    /// This control has no deliberate bug, and also fails.
+    ControlFails(&'static System),
+    /// The violation needs faults of these families, which can cause it without the bug.
+    NeedsFaults(Vec<&'static str>),
+    /// An experiment could not be run, or its checker could not decide.
+    Untested,
+}
+
+impl Attribution {
+    /// Runs the experiments. Returns `None` if there is no counterexample, or if the system has no deliberate bug.
+    pub(super) fn for_run(context: &ReportContext<'_>) -> Option<Attribution> {
+        let system = context.case.system;
+        let bug =
+            DeliberateBug::for_system(system.name).filter(|_| system.claims.iter().any(|claim| claim.weakened))?;
+        let (_, evidence) = context.counterexample()?;
+        Some(test_bug(context, evidence, system, bug).unwrap_or(Attribution::Untested))
+    }
+
+    /// Returns the sentences for the `Cause` line.
+    pub(super) fn describe(&self, context: &ReportContext<'_>) -> String {
+        match self {
+            Attribution::Confirmed(system, bug) if system.name == context.case.system.name => {
+                format!("This variant has a deliberate bug: {}.", bug.description)
+            }
+            Attribution::Confirmed(system, bug) => format!(
+                "The same violation occurs on {}, and both variants share a deliberate bug: {}.",
+                system.name, bug.description
+            ),
+            Attribution::NoFailover => {
+                "The primary did not change before the violation, so this variant's bug was not involved.".to_owned()
+            }
+            Attribution::ControlFails(control) => format!(
+                "This variant's bug is not confirmed as the cause, because the same plan also fails on {}, which does \
+                 not have the bug.",
+                control.name
+            ),
+            Attribution::NeedsFaults(families) => format!(
+                "This variant's bug is not confirmed as the cause. The violation disappears without the {} faults, \
+                 which can cause a violation on their own.",
+                formatting::format_list(families)
+            ),
+            Attribution::Untested => {
+                "This variant's bug is not confirmed as the cause, because a control run gave no result.".to_owned()
+            }
+        }
+    }
+}
+
+/// Tests the bug of `system`, on which the violation occurs. Returns `None` if an experiment has no result.
+fn test_bug(
+    context: &ReportContext<'_>,
+    evidence: &Evidence,
+    system: &'static System,
+    bug: &'static DeliberateBug,
+) -> Option<Attribution> {
+    let failure = system.story.failures.first()?;
+    if failure.steps.iter().any(|step| step_conditions::needs_failover(step)) && !protocol_trace::has_failover(context)
+    {
+        return Some(Attribution::NoFailover);
+    }
+    let control = context.case.on_variant(failure.variant?).ok()?;
+    match (rerun(context, evidence, &control)?, DeliberateBug::for_system(control.system.name)) {
+        (Rerun::SameViolation, Some(shared_bug)) => return test_bug(context, evidence, control.system, shared_bug),
+        (Rerun::SameViolation | Rerun::OtherViolation, None) => return Some(Attribution::ControlFails(control.system)),
+        (Rerun::OtherViolation, Some(_)) | (Rerun::NoViolation, _) => {}
+    }
+    let families = unclaimed_faults::suspect_families(context);
+    if !families.is_empty() {
+        let mut case = context.case.clone();
+        case.plan
+            .schedule
+            .retain(|step| !families.iter().any(|family| unclaimed_faults::has_effect_of(&step.fault, family)));
+        if rerun(context, evidence, &case)? != Rerun::SameViolation {
+            return Some(Attribution::NeedsFaults(families));
+        }
+    }
+    Some(Attribution::Confirmed(system, bug))
+}
+
+/// The result of an experiment.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Rerun {
+    SameViolation,
+    OtherViolation,
+    NoViolation,
+}
+
+/// Runs `case` and looks for the violation in `evidence`. Returns `None` if the run has no verdict.
+fn rerun(context: &ReportContext<'_>, evidence: &Evidence, case: &Case) -> Option<Rerun> {
+    let recording = simulate::run(case).ok()?;
+    // A control may claim a different consistency model, but both runs must pass the same checkers.
+    let results = check_run(&Case { system: context.case.system, ..case.clone() }, &recording);
+    let values = written_values(&context.recording.history, evidence);
+    // Operation indices differ between runs, but written values are unique.
+    let is_same_violation = |other: &Evidence| {
+        other.anomaly == evidence.anomaly
+            && other.key == evidence.key
+            && written_values(&recording.history, other) == values
+    };
+    if results.evidence().any(|(_, other)| is_same_violation(other)) {
+        return Some(Rerun::SameViolation);
+    }
+    let is_no_longer_acknowledged = |value: &&Value| {
+        is_acknowledged(&context.recording.history, value) && !is_acknowledged(&recording.history, value)
+    };
+    match results.overall {
+        Overall::Invalid => Some(Rerun::OtherViolation),
+        Overall::Valid | Overall::Vacuous => Some(Rerun::NoViolation),
+        // A run that never acknowledged the write cannot lose it, even if the checker has no read to decide with.
+        Overall::Unknown if values.iter().any(is_no_longer_acknowledged) => Some(Rerun::NoViolation),
+        // Without its final reads, a run cannot reveal a lost write.
+        Overall::Unknown | Overall::Liveness => None,
+    }
+}
+
+fn is_acknowledged(history: &History, value: &Value) -> bool {
+    let operations = history.operations().unwrap_or_default();
+    operations.iter().any(|operation| operation.invocation.value == *value && formatting::is_ok(operation))
+}
+
+/// Returns the arguments of the writes in `evidence`, in sorted order.
+fn written_values<'h>(history: &'h History, evidence: &Evidence) -> Vec<&'h Value> {
+    let invocations = evidence.operations.iter().filter_map(|&index| history.events.get(usize::try_from(index).ok()?));
+    let mut values: Vec<&Value> = invocations.filter(|event| &*event.f != "read").map(|event| &event.value).collect();
+    values.sort();
+    values
+}
