@@ -66,6 +66,16 @@ impl<'h> LostAppend<'h> {
         let settle_time = Duration::from_millis(context.case.settled_ms());
         reads().any(|(reader, _)| reader.invocation.time >= settle_time)
             || transaction_trace::was_aborted_by_a_participant(context, self.writer)
+            || self.is_overtaken(context)
+    }
+
+    /// Returns whether a node stores an append to the same key that started after the writer was acknowledged.
+    fn is_overtaken(&self, context: &ReportContext<'h>) -> bool {
+        let Some(writer) = context.operation(self.writer) else { return false };
+        let later_operations =
+            context.operations.iter().filter(|other| other.invocation.time > context.end_time(writer));
+        let mut later_appends = later_operations.flat_map(|other| micro_operations(&other.invocation.value, "append"));
+        later_appends.any(|(key, element)| key == self.key && value_trace::is_stored_at_end(context, key, element))
     }
 }
 
