@@ -1,6 +1,6 @@
 //! Recognizes a dependency cycle that results from a lost append.
 //!
-//! A transaction that misses an append must precede it, so a checker reports a lost append as a cycle such as read skew.
+//! A transaction that misses an append must precede it, so a checker reports a lost append as a cycle.
 
 use std::time::Duration;
 

@@ -103,7 +103,7 @@ fn candidate_failures(context: &ReportContext<'_>) -> Vec<&'static FailureMode> 
         }
     };
     let system_failures = system.story.explanations(&evidence.anomaly);
-    // For a system with a known weakness but no control, the weakness is a more likely cause than a generic failure mode.
+    // For a system with a known weakness but no control, the weakness is more likely than a generic failure mode.
     if system.claims.iter().any(|claim| claim.weakened) {
         duplication_failures.chain(system_failures).chain(generic_failures).collect()
     } else {

@@ -10,7 +10,7 @@
 
 use std::collections::BTreeSet;
 
-/// The entry among the fault families of a run that stands for a recorded change of leadership.
+/// The entry among the fault families of a run that represents a recorded change of leadership.
 pub(super) const FAILOVER: &str = "failover";
 
 /// The kind of fault that an alternative needs.

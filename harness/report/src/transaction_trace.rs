@@ -126,7 +126,7 @@ pub(super) fn describe(
     })
 }
 
-/// Returns whether a participant discarded its part of the client operation `index`, although the coordinator decided to
+/// Returns whether a participant discarded its part of the operation `index`, although the coordinator decided to
 /// commit or another participant applied its part.
 pub(super) fn was_aborted_by_a_participant(context: &ReportContext<'_>, index: u64) -> bool {
     let events = &context.recording.contents.annotations.protocol_events;

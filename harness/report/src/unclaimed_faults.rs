@@ -39,7 +39,7 @@ fn matching_entries(context: &ReportContext<'_>) -> Vec<&'static (&'static str, 
     GENERIC_FAILURES.iter().filter(is_applicable).collect()
 }
 
-/// Returns the failure mode for duplicated packets if the system does not tolerate them and its own failure modes do not
+/// Returns the failure mode for duplicates if the system does not tolerate them and its own failure modes do not
 /// apply. They do not apply if duplication is the run's only fault, or if they need a failover that did not occur.
 pub(super) fn duplication_failure(context: &ReportContext<'_>) -> Option<&'static FailureMode> {
     let is_only_explanation = context.case.schedule.iter().all(|step| has_effect_of(&step.fault, DUPLICATION_FAMILY))

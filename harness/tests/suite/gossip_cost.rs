@@ -33,8 +33,8 @@ fn idle_message_sizes(nodes: usize, nemesis: &str, seconds: u64) -> Vec<u32> {
 
 #[test]
 fn idle_replicas_exchange_neither_links_nor_version_vectors_after_restarts() {
-    let largest_bytes = idle_message_sizes(3, "partition,crash", 20).into_iter().max().unwrap();
-    assert!(largest_bytes < 100, "{largest_bytes}");
+    let max_bytes = idle_message_sizes(3, "partition,crash", 20).into_iter().max().unwrap();
+    assert!(max_bytes < 100, "{max_bytes}");
 }
 
 #[test]

@@ -66,8 +66,8 @@ pub(super) async fn run(node: &Node, store: Store) -> Result<(), NodeError> {
 
 /// Returns the upper bound of the random delay between pulls that limits a node to [`FANOUT`] pulls per interval.
 fn max_extra_delay(peer_count: usize) -> Duration {
-    let excess_peers = u32::try_from(peer_count).unwrap_or(u32::MAX).saturating_sub(FANOUT);
-    2 * PULL_INTERVAL * excess_peers / FANOUT
+    let extra_peers = u32::try_from(peer_count).unwrap_or(u32::MAX).saturating_sub(FANOUT);
+    2 * PULL_INTERVAL * extra_peers / FANOUT
 }
 
 /// Pulls from one peer.

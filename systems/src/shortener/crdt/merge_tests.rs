@@ -83,8 +83,9 @@ proptest! {
     fn the_difference_of_version_vectors_agrees_with_lookups(steps in steps_strategy()) {
         let replicas = apply_steps(&steps);
         let (a, b) = (replicas[0].version_vector(), replicas[1].version_vector());
+        let difference = a.newer_than(b);
         let expected = a.iter().filter(|(actor, timestamp)| *timestamp > b.latest_timestamp(actor));
-        prop_assert!(a.newer_than(b).iter().eq(expected));
+        prop_assert!(difference.iter().eq(expected));
     }
 
     #[test]
