@@ -92,13 +92,20 @@ fn test_bug(
         (Rerun::SameViolation | Rerun::OtherViolation, None) => return Some(Attribution::ControlFails(control.system)),
         (Rerun::OtherViolation, Some(_)) | (Rerun::NoViolation, _) => {}
     }
-    let families = unclaimed_faults::suspect_families(context);
+    let families = unclaimed_faults::suspect_families(context, &control);
     if !families.is_empty() {
         let mut case = context.case.clone();
         case.plan
             .schedule
             .retain(|step| !families.iter().any(|family| unclaimed_faults::has_effect_of(&step.fault, family)));
-        if rerun(context, evidence, &case)? != Rerun::SameViolation {
+        let needs_faults = match rerun(context, evidence, &case)? {
+            Rerun::SameViolation => false,
+            // Removing faults shifts the operations, so another violation usually counts. It does not count if the
+            // control may have passed only because its design rejects duplicates.
+            Rerun::OtherViolation => unclaimed_faults::has_unclaimed_duplication(context),
+            Rerun::NoViolation => true,
+        };
+        if needs_faults {
             return Some(Attribution::NeedsFaults(families));
         }
     }
@@ -143,7 +150,8 @@ fn rerun(context: &ReportContext<'_>, evidence: &Evidence, case: &Case) -> Optio
 
 fn is_acknowledged(history: &History, value: &Value) -> bool {
     let operations = history.operations().unwrap_or_default();
-    operations.iter().any(|operation| operation.invocation.value == *value && formatting::is_ok(operation))
+    let mut writes = operations.iter().filter(|operation| operation.f() != "read");
+    writes.any(|write| write.invocation.value == *value && formatting::is_ok(write))
 }
 
 /// Returns the arguments of the writes in `evidence`, in sorted order.

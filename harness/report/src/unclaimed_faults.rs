@@ -8,6 +8,7 @@ use netsplit_runtime::system::description::FailureMode;
 
 use super::attribution::Attribution;
 use super::context::ReportContext;
+use crate::plan::case::Case;
 
 /// Returns the generic failure modes that explain the run's anomaly. Only fault families that occurred in the run and
 /// that the system does not claim to tolerate are considered.
@@ -15,9 +16,11 @@ pub(super) fn matching_failures(context: &ReportContext<'_>) -> Vec<&'static Fai
     matching_entries(context).into_iter().map(|(_, failure)| failure).collect()
 }
 
-/// Returns the families of the run's faults that could cause its anomaly without a deliberate bug.
-pub(super) fn suspect_families(context: &ReportContext<'_>) -> Vec<&'static str> {
+/// Returns the families of the run's faults that could cause its anomaly without a deliberate bug. `control` is the
+/// same plan on the system without the bug.
+pub(super) fn suspect_families(context: &ReportContext<'_>, control: &Case) -> Vec<&'static str> {
     let mut families: Vec<&str> = matching_entries(context).into_iter().map(|(family, _)| *family).collect();
+    families.retain(|family| control.unclaimed_families().contains(family));
     if has_unclaimed_duplication(context) && !families.contains(&DUPLICATION_FAMILY) {
         families.push(DUPLICATION_FAMILY);
     }
@@ -49,7 +52,7 @@ pub(super) fn duplication_failure(context: &ReportContext<'_>) -> Option<&'stati
 }
 
 /// Returns whether the run duplicates packets, and the system has guarantees but none of them covers duplication.
-fn has_unclaimed_duplication(context: &ReportContext<'_>) -> bool {
+pub(super) fn has_unclaimed_duplication(context: &ReportContext<'_>) -> bool {
     let mut guarantees = context.case.system.claims.iter().filter(|claim| !claim.weakened).peekable();
     context.case.schedule.iter().any(|step| has_effect_of(&step.fault, DUPLICATION_FAMILY))
         && guarantees.peek().is_some()
