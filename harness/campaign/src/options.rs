@@ -192,29 +192,6 @@ mod tests {
 
     use super::*;
 
-    const REFERENCE_DOC: &str = include_str!("../../docs/campaign-file.md");
-
-    #[test]
-    fn the_reference_documents_every_key_with_a_default_and_a_valid_example() {
-        let error = toml::from_str::<CampaignOptions>("unknown = 1").expect_err("the key is unknown");
-        let (_, key_list) = error.message().split_once("expected one of").expect("serde lists the keys");
-        let mut accepted_keys: Vec<&str> = key_list.split('`').skip(1).step_by(2).collect();
-        let mut documented_keys = Vec::new();
-        for entry in REFERENCE_DOC.split("\n### `").skip(1) {
-            let (key, text) = entry.split_once('`').expect("the heading is a key");
-            documented_keys.push(key);
-            documented_keys.extend(text.split("Also accepted as `").skip(1).filter_map(|rest| rest.split('`').next()));
-            assert!(text.contains(". Default: "), "`{key}` needs a type and a default");
-            let example = text.split("```").nth(1).and_then(|block| block.strip_prefix("toml"));
-            let example = example.unwrap_or_else(|| panic!("`{key}` needs an example"));
-            assert!(example.contains(&format!("\n{key} = ")), "the example does not set `{key}`");
-            CampaignOptions::parse(example).unwrap_or_else(|error| panic!("the example of `{key}`: {error}"));
-        }
-        accepted_keys.sort_unstable();
-        documented_keys.sort_unstable();
-        assert_eq!(documented_keys, accepted_keys);
-    }
-
     #[test]
     fn config_and_duration_also_accept_their_older_names() {
         let expected = CampaignOptions {

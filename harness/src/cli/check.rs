@@ -31,7 +31,7 @@ pub(super) struct Arguments {
     #[arg(required_unless_present = "manifest")]
     history: Option<PathBuf>,
     /// Model to check the history against. A model describes a data type, such as `register` (see
-    /// `netsplit list models`)
+    /// `netsplit list models`) [default: detected from the history]
     ///
     /// For transactions, add an isolation level, as in `list-append/snapshot-isolation`. The default level is strict
     /// serializability. If the values in the history are `[key value]` tuples, prefix the model name with

@@ -45,11 +45,14 @@ pub(super) struct PlanArguments {
     /// claims to tolerate, depending on the seed]
     #[arg(long, alias = "faults", value_name = "FAULTS")]
     nemesis: Option<String>,
-    /// Inject the faults listed in this TOML file instead of random faults. Use `netsplit plan` to generate a file that
-    /// you can edit
+    /// Inject the faults listed in this TOML file instead of random faults
+    ///
+    /// Use `netsplit plan` to generate a file that you can edit.
     #[arg(long, value_name = "FILE", conflicts_with = "nemesis")]
     schedule: Option<PathBuf>,
-    /// Number of nodes [default: 5, or `nodes` in the config file]
+    /// Number of nodes [default: 5, or the number in the config file]
+    ///
+    /// For a service of a Compose file, set `override.NAME.replicas` in the config file instead.
     #[arg(long, value_name = "N")]
     nodes: Option<usize>,
     /// Number of clients [default: 10; for real programs, the default depends on the seed]

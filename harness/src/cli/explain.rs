@@ -29,7 +29,7 @@ pub(super) struct Arguments {
     /// A run directory, the name of a run in results/runs, or a capsule (replay file) [default: the latest run, or its
     /// shrunk version if there is one]
     run: Option<PathBuf>,
-    /// Line width of the report [default: terminal width]
+    /// Line width of the report, from 40 to 400 [default: terminal width]
     #[arg(long, value_name = "COLUMNS", value_parser = clap::value_parser!(u16).range(40..=400))]
     width: Option<u16>,
     #[command(flatten)]

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use clap::Command;
 
 /// The headings of the command list, each with its commands in display order.
-const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
+pub(super) const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
     ("Test systems", &["compare", "run", "maelstrom", "check", "list"]),
     ("Investigate a run", &["explain", "view", "replay", "shrink", "plan", "check-determinism"]),
     ("Run in CI", &["campaign", "merge", "bisect"]),
@@ -67,40 +67,6 @@ mod tests {
         commands.sort_unstable();
         grouped_commands.sort_unstable();
         assert_eq!(grouped_commands, commands);
-    }
-
-    /// Returns the section of the command reference that has this heading.
-    fn reference_section(heading: &str) -> &'static str {
-        let mut sections = include_str!("../../docs/cli.md").split("\n## ");
-        let section = sections.find(|section| section.starts_with(heading));
-        section.unwrap_or_else(|| panic!("docs/cli.md has no section {heading}"))
-    }
-
-    /// Returns the visible options of `command` that `text` does not mention.
-    fn undocumented_options(command: &Command, text: &str) -> Vec<String> {
-        let words: Vec<&str> = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-').collect();
-        let options = command.get_arguments().filter(|option| !option.is_hide_set());
-        let flags = options.filter_map(|option| Some(format!("--{}", option.get_long()?)));
-        flags.filter(|flag| !words.contains(&flag.as_str())).collect()
-    }
-
-    #[test]
-    fn the_reference_documents_every_command_and_option() {
-        let (root, global_section) = (Arguments::command(), reference_section("Global options"));
-        let mut missing_options = undocumented_options(&root, global_section);
-        for parent in visible_subcommands(&root) {
-            let nested_command = visible_subcommands(parent).next();
-            let suffix =
-                nested_command.map(|nested_command| format!(" {}", nested_command.get_name())).unwrap_or_default();
-            let name = format!("{}{suffix}", parent.get_name());
-            // These commands refer to `run` for the options that select a test.
-            let run_section =
-                if ["plan", "check-determinism"].contains(&name.as_str()) { reference_section("`run`") } else { "" };
-            let text = [reference_section(&format!("`{name}`")), run_section, global_section].concat();
-            let options = undocumented_options(nested_command.unwrap_or(parent), &text);
-            missing_options.extend(options.iter().map(|flag| format!("{name} {flag}")));
-        }
-        assert!(missing_options.is_empty(), "docs/cli.md does not mention {missing_options:?}");
     }
 
     #[test]

@@ -21,7 +21,7 @@ const CONFIG_FILE_NAME: &str = "netsplit.toml";
   netsplit init
   netsplit init --compose deploy/compose.yaml")]
 pub(super) struct Arguments {
-    /// The Docker Compose file. netsplit.toml is written next to it [default: the Compose file in the current
+    /// Write netsplit.toml next to this Docker Compose file [default: the Compose file in the current
     /// directory, if there is one]
     #[arg(long, value_name = "FILE")]
     compose: Option<PathBuf>,

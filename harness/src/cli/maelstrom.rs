@@ -109,13 +109,13 @@ struct TestArguments {
         conflicts_with = "nemesis"
     )]
     schedule: Option<PathBuf>,
-    /// Number of runs to execute in parallel [default: the number of CPU cores]
+    /// Number of parallel runs [default: the number of CPU cores]
     #[arg(help_heading = "Options that Maelstrom does not have", long, value_parser = clap::value_parser!(u16).range(1..=1024))]
     jobs: Option<u16>,
-    /// Do not shrink a failing run to a minimal example
+    /// Report failures without shrinking them
     #[arg(help_heading = "Options that Maelstrom does not have", long)]
     no_shrink: bool,
-    /// Directory in which to store the runs
+    /// Output directory. Each run gets its own subdirectory
     #[arg(help_heading = "Options that Maelstrom does not have", long, default_value = "results/runs")]
     out: PathBuf,
     /// Arguments to pass to the program, after `--`

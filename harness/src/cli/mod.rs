@@ -32,6 +32,8 @@ mod plan;
 mod planted_bugs;
 mod portability;
 mod progress_bar;
+#[cfg(test)]
+mod reference;
 mod replay;
 mod run;
 mod run_path;
@@ -76,7 +78,7 @@ struct Arguments {
     command: Command,
 }
 
-// Every visible command must also be listed in `help::COMMAND_GROUPS` and in `docs/cli.md`.
+// Every visible command must also be listed in `help::COMMAND_GROUPS`.
 #[derive(Subcommand)]
 enum Command {
     /// Compare how systems handle partitions and crashes
@@ -90,7 +92,8 @@ enum Command {
     Maelstrom(Box<maelstrom::Arguments>),
     /// Print a seed's fault schedule without running the test
     ///
-    /// The output is a TOML file that you can edit and pass to `netsplit run --schedule`.
+    /// The output is a TOML file that you can edit and pass to `netsplit run --schedule`. For a config file, netsplit
+    /// may first start the programs without faults to observe them.
     Plan(plan::Arguments),
     /// Repeat a saved run and verify that the result is the same
     ///
@@ -133,11 +136,17 @@ enum Command {
     /// Compare systems under every type of fault
     Matrix(matrix::Arguments),
     /// Measure how reliably netsplit detects deliberate bugs
+    ///
+    /// To check for false positives, the correct version of each system runs with the same seeds.
     #[command(name = "planted-bugs", alias = "zoo")]
     PlantedBugs(planted_bugs::Arguments),
     /// Browse runs and their reports in a web browser
+    ///
+    /// The web server accepts only local connections.
     View(view::Arguments),
     /// Print the report of a run in the terminal
+    ///
+    /// The exit code reflects the run's verdict.
     #[command(alias = "report")]
     Explain(explain::Arguments),
     /// Check a history recorded by netsplit or another tool
@@ -155,6 +164,9 @@ enum Command {
     /// does the same as `netsplit init`.
     New(new::Arguments),
     /// Check which netsplit features work on this machine
+    ///
+    /// The command also verifies that a sample run is deterministic. It succeeds even if an optional feature is
+    /// unavailable.
     Doctor,
     /// Measure simulation speed on this machine
     Bench(bench::Arguments),

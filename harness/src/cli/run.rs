@@ -60,7 +60,7 @@ pub(super) struct Arguments {
     /// A seed, or a range of seeds. For example, `0..50` runs seeds 0 through 49
     #[arg(help_heading = "Run options", long, alias = "seeds", default_value = "0", value_parser = seeds)]
     seed: Range<u64>,
-    /// Number of runs to execute in parallel [default: number of CPU cores]
+    /// Number of parallel runs [default: the number of CPU cores]
     #[arg(help_heading = "Run options", long, value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=1024))]
     jobs: Option<u16>,

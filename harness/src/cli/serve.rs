@@ -34,7 +34,7 @@ const DEFAULT_COOKIE: &str = "netsplit";
 pub(super) struct Arguments {
     /// The simulated system to run (see `netsplit list systems`)
     system: String,
-    /// Number of nodes
+    /// Number of nodes, up to 100
     #[arg(long, value_name = "N", default_value_t = 3)]
     nodes: u16,
     /// URL of the Redis server to use if the system stores its data in Redis [default: start a new redis-server for

@@ -32,7 +32,7 @@ pub(super) struct Arguments {
     /// 300s for real programs, and a deterministic work limit for simulated systems]
     #[arg(long, value_name = "TIME", value_parser = parse_budget)]
     budget: Option<Duration>,
-    /// Number of runs to execute in parallel [default: number of CPU cores]
+    /// Number of parallel runs [default: the number of CPU cores]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     jobs: Option<u16>,
     /// Output directory [default: the directory that contains the original run]

@@ -1,10 +1,8 @@
-//! Checks that the manual's pages on faults, workloads and models are complete and that their examples are correct.
+//! Checks that the manual lists every history format, and that its example histories and schedules are correct.
 
 use std::fs;
 
 use netsplit::checker::formats::Format;
-use netsplit::checker::judge;
-use netsplit::registry::Registry;
 
 use crate::program::{netsplit, run_to_completion};
 
@@ -21,29 +19,6 @@ fn code_blocks<'a>(page: &'a str, language: &str) -> Vec<(&'a str, &'a str)> {
 fn table_row<'a>(page: &'a str, name: &str) -> &'a str {
     let row = page.lines().find(|line| line.starts_with(&format!("| `{name}` |")));
     row.unwrap_or_else(|| panic!("the page has no table row for `{name}`"))
-}
-
-#[test]
-fn every_nemesis_is_documented_with_its_families() {
-    for nemesis in Registry::builtin().nemeses() {
-        let row = table_row(include_str!("../../docs/faults.md"), nemesis.name);
-        let families: Vec<String> = nemesis.families.iter().map(|family| format!("`{family}`")).collect();
-        assert!(families.is_empty() || row.ends_with(&format!("| {} |", families.join(", "))), "{row}");
-    }
-}
-
-#[test]
-fn every_workload_is_documented() {
-    for workload in Registry::builtin().workloads() {
-        table_row(include_str!("../../docs/workloads.md"), workload.name);
-    }
-}
-
-#[test]
-fn every_model_and_isolation_level_is_documented() {
-    for name in judge::model_names().chain(judge::isolation_levels("list-append")) {
-        assert!(include_str!("../../docs/models.md").contains(&format!("`{name}`")), "models.md lacks `{name}`");
-    }
 }
 
 #[test]

@@ -3,8 +3,6 @@
 use std::fs;
 use std::path::Path;
 
-use netsplit::cluster::built_in::BUILT_IN_CLUSTERS;
-
 use crate::program::{netsplit, run_expecting_exit};
 
 fn run_netsplit(directory: &Path, exit_code: i32, arguments: &str) -> String {
@@ -62,14 +60,5 @@ fn a_missing_server_prints_its_install_command() {
             .join(" ");
         let hint = "`mongod` is not installed; install it with `micromamba install -c conda-forge mongodb`";
         assert!(output.contains(hint), "{arguments}: {output}");
-    }
-}
-
-#[test]
-fn the_manual_lists_every_built_in_server_with_its_install_command() {
-    let page = include_str!("../../docs/servers.md");
-    for server in BUILT_IN_CLUSTERS {
-        let install_command = server.server.install.split(" (").next().unwrap_or_default();
-        assert!(page.contains(&format!("| `{}` |", server.name)) && page.contains(install_command), "{}", server.name);
     }
 }

@@ -1,6 +1,5 @@
-//! Checks that the JSON Schema and `docs/config.md` describe exactly the config files that the parser accepts.
-//!
-//! The keys of an application are documented on pages of their own, so [`application`] checks them.
+//! Checks that the JSON Schema describes exactly the config files that the parser accepts, and that both accept the
+//! examples in the manual. [`application`] checks the keys of an application.
 
 mod application;
 
@@ -10,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use netsplit::cluster::{self, ProgramCluster};
 use netsplit::registry::NEMESES;
+use netsplit_campaign::options::CampaignOptions;
 use serde_json::{Value, json};
 
 use crate::program::{netsplit, run_expecting_exit};
@@ -108,14 +108,6 @@ fn parser_keys() -> BTreeSet<String> {
     keys
 }
 
-/// Returns the text of each entry in the config reference, indexed by config key.
-fn reference_entries() -> BTreeMap<&'static str, &'static str> {
-    let parse_entry = |text: &'static str| text.split("\n## ").next()?.split_once("`\n\n");
-    let entries =
-        CONFIG_REFERENCE.split("\n### `").skip(1).map(|text| parse_entry(text).expect("the heading is a key"));
-    entries.filter(|(path, _)| !application::is_application_key(path)).collect()
-}
-
 fn toml_examples(page: &str) -> impl Iterator<Item = &str> {
     page.split("```toml\n").skip(1).filter_map(|rest| rest.split("```").next())
 }
@@ -128,13 +120,6 @@ fn the_schema_command_prints_the_schema() {
 #[test]
 fn the_schema_has_exactly_the_keys_of_the_parser() {
     assert_eq!(schema_keys(&schema()).into_keys().collect::<BTreeSet<_>>(), parser_keys());
-}
-
-#[test]
-fn the_reference_has_exactly_the_keys_of_the_parser() {
-    let entries = reference_entries();
-    let aliases = entries.values().filter_map(|text| text.split_once("Also accepted as `")?.1.split('`').next());
-    assert_eq!(entries.keys().copied().chain(aliases).map(str::to_owned).collect::<BTreeSet<_>>(), parser_keys());
 }
 
 #[test]
@@ -155,14 +140,12 @@ fn the_schema_has_exactly_the_enum_values_of_the_parser() {
 }
 
 #[test]
-fn every_key_has_a_description_a_default_and_an_example() {
-    let (schema, entries) = (schema(), reference_entries());
+fn every_key_has_a_description_and_a_default() {
+    let schema = schema();
     for (path, rule) in schema_keys(&schema).into_iter().filter(|(_, rule)| rule["deprecated"] != true) {
         let description = rule["description"].as_str().expect("every key has a description");
-        let has_default = |text: &str| text.contains(" Default: ") || text.contains(" Required.");
+        let has_default = |text: &str| text.contains(" Default: ") || text.contains(" Required");
         assert!(!rule["default"].is_null() || has_default(description), "{path}");
-        let (entry, key) = (entries[path.as_str()], path.rsplit('.').next().expect("a path has a key"));
-        assert!(has_default(entry) && toml_examples(entry).any(|example| example.contains(key)), "{path}");
     }
 }
 
@@ -177,12 +160,12 @@ fn the_documented_defaults_are_the_defaults_of_the_parser() {
     parsed_defaults["startup_timeout"] = parsed_defaults["start"].clone();
     parsed_defaults["settle_time"] = parsed_defaults["quiet"].clone();
     parsed_defaults["request_timeout"] = format!("{:?}", config.deadline).into();
-    let (schema, entries, mut compared_count) = (schema(), reference_entries(), 0);
+    let schema = schema();
+    let mut compared_count = 0;
     for (path, rule) in schema_keys(&schema) {
         let value = parsed_defaults.pointer(&format!("/{}", path.replace('.', "/"))).filter(|value| !value.is_object());
         if let (Some(value), Some(default)) = (value, rule.get("default")) {
             assert_eq!(value, default, "{path}");
-            assert!(entries[path.as_str()].contains(&format!("Default: `{default}`")), "{path}");
             compared_count += 1;
         }
     }
@@ -200,6 +183,10 @@ fn every_example_in_the_manual_parses_and_matches_the_schema() {
     ];
     let schema = schema();
     for example in pages.into_iter().flat_map(toml_examples) {
+        if example.starts_with("# nightly.toml") {
+            assert_eq!(CampaignOptions::parse(example).err(), None, "{example}");
+            continue;
+        }
         let (mut config, example_config) = (parse_toml(BASE_CONFIG), parse_toml(example));
         if example_config.contains_key("command") && example_config.contains_key("client") {
             config.clear();

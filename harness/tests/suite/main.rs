@@ -39,7 +39,6 @@ mod schedule;
 #[path = "../support/schema.rs"]
 mod schema;
 mod shell;
-mod system_docs;
 mod turmoil_sockets;
 
 use cases::generate_builtin_case;

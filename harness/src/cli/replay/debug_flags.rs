@@ -48,8 +48,8 @@ pub(super) struct DebugFlags {
     /// Write the system calls of this node to DIR/strace-NODE.txt. Repeat the flag for several nodes
     #[arg(long, value_name = "NODE", requires = "out")]
     strace: Vec<String>,
-    /// When the replay stops, run COMMAND on NODE. The defaults are a shell and the node that shows the violation. This
-    /// flag must come last
+    /// When the replay stops, run the rest of the command line on NODE. This flag must come last [default: a shell on
+    /// the node that shows the violation]
     #[arg(long, value_names = ["NODE", "COMMAND"], num_args = 0.., allow_hyphen_values = true, requires = "until")]
     exec: Option<Vec<String>>,
     #[command(flatten)]

@@ -51,8 +51,8 @@ pub(super) struct Arguments {
     /// netsplit-regressions/, `netsplit campaign` and `cargo test` will run the test
     #[arg(long, value_name = "FILE")]
     keep: Option<PathBuf>,
-    /// Replay a variation instead of the original run. A variation is a copy of the run with small changes, such as
-    /// different timing. Each NUMBER selects a different variation
+    /// Replay a variation of the run with small changes, such as different timing. Each NUMBER selects a different
+    /// variation
     #[arg(long, value_name = "NUMBER")]
     shift: Option<u64>,
     #[command(flatten)]

@@ -1,4 +1,4 @@
-//! Checks that the JSON Schema and the manual describe the keys of an application.
+//! Checks that the JSON Schema describes the keys of an application and accepts the manual's examples.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -15,9 +15,6 @@ const COMPOSE_KEYS: [&str; 3] = ["compose", "override", "profiles"];
 
 /// The keys that a `[services.NAME]` table has only if it names an image.
 const IMAGE_KEYS: [&str; 3] = ["services.NAME.depends_on", "services.NAME.image", "services.NAME.mounts"];
-
-/// The tables that share the keys of a request with `[actions]`.
-const REQUEST_TABLES: [&str; 5] = ["always", "client_setup", "eventually", "setup", "sometimes"];
 
 /// Returns whether the key at `path` belongs to an application.
 pub(super) fn is_application_key(path: &str) -> bool {
@@ -86,26 +83,6 @@ fn the_schema_has_exactly_the_keys_of_the_parser() {
             assert_eq!(values, names_expected_by_serde(&format!("application.{path}"), json!("?")), "{path}");
         }
     }
-}
-
-#[test]
-fn every_key_is_described_on_a_page_that_shows_its_table() {
-    let pages = manual_pages();
-    let is_documented = |path: &String| {
-        let (table, key) = (path.split('.').next().unwrap(), path.rsplit('.').next().unwrap());
-        let mentions = [format!("`{key}`"), format!(".{key}`"), format!("`[{key}]`"), format!("`[{key}.")];
-        let shows_table = |page: &str| {
-            page.contains(&format!("`{table} = ")) || example_tables(page).any(|example| example.contains_key(table))
-        };
-        // The keys of a request are the same in actions and checks, so a page may refer to the page about actions.
-        let is_request_key = table != key
-            && REQUEST_TABLES.contains(&table)
-            && pages.iter().any(|page| page.starts_with("# Actions") && page.contains(&mentions[0]));
-        is_request_key
-            || pages.iter().any(|page| mentions.iter().any(|mention| page.contains(mention)) && shows_table(page))
-    };
-    let undocumented_keys: Vec<String> = parser_keys().into_iter().filter(|path| !is_documented(path)).collect();
-    assert_eq!(undocumented_keys, [""; 0]);
 }
 
 #[test]

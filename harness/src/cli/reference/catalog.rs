@@ -1,0 +1,89 @@
+//! Generates `docs/catalog.md` from the registries. The checker has no descriptions of its models, so that section is
+//! written by hand and only checked for completeness.
+
+use netsplit_checker::judge;
+use netsplit_compare::planted_bugs::bugs::BUGS;
+use netsplit_nemesis::Nemesis;
+use netsplit_nemesis::family::Family;
+use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
+
+use super::{bullets, check_page, code_list, group, read};
+use crate::registry::Registry;
+
+const PAGE: &str = "docs/catalog.md";
+
+/// Returns the fault families in `families` that apply to simulated systems and are not in `excluded`.
+fn faults_except(families: &[&'static str], excluded: &[&str]) -> Vec<&'static str> {
+    let faults = families.iter().copied().filter(|family| *family != "none" && !Family::is_program_only(family));
+    faults.filter(|family| !excluded.contains(family)).collect()
+}
+
+/// Describes a claim. Its faults are mentioned only if they differ from the standard faults.
+fn guarantee(claim: &Claim) -> String {
+    let level = claim.level.description();
+    let missing = faults_except(BASELINE_FAULTS, claim.under);
+    let extra = faults_except(claim.under, BASELINE_FAULTS);
+    match (&missing[..], &extra[..]) {
+        ([], []) => level.to_owned(),
+        ([], _) => format!("{level}, also under {}", code_list(extra)),
+        ([family], []) => format!("{level}, except under `{family}`"),
+        _ => format!("{level}, only under {}", code_list(faults_except(claim.under, &[]))),
+    }
+}
+
+fn is_buggy(system: &System) -> bool {
+    system.claims.iter().any(|claim| claim.weakened)
+}
+
+fn system_entry(system: &System) -> String {
+    let guarantees: Vec<String> = system.claims.iter().map(guarantee).collect();
+    format!("`{}` ({}): {}.", system.name, guarantees.join("; "), system.about)
+}
+
+fn variant_entry(system: &System) -> String {
+    let bug = BUGS.iter().find(|bug| bug.system == system.name).expect("every buggy variant is in `BUGS`");
+    format!("`{}` (`{}`, `{}`): {}.", system.name, bug.workload, bug.nemesis.replace(',', "+"), system.about)
+}
+
+fn nemesis_entry(nemesis: &Nemesis) -> String {
+    let Nemesis { name, about, families, .. } = *nemesis;
+    let families =
+        if families.is_empty() || families == [name] { String::new() } else { format!(" ({})", code_list(families)) };
+    format!("`{name}`{families}: {about}.")
+}
+
+fn servers(registry: &Registry) -> String {
+    let configs = registry.builtin_servers().iter().map(|config| {
+        let heading = format!("**{}**: {}", config.server.name, config.server.install);
+        (heading, format!("`{}`: {}.", config.name, config.about))
+    });
+    let sections = group(configs).into_iter().map(|(heading, entries)| format!("{heading}\n\n{}", bullets(entries)));
+    sections.collect::<Vec<_>>().join("\n\n")
+}
+
+#[test]
+fn the_page_is_current_and_has_every_model() {
+    let registry = Registry::builtin();
+    let systems = registry.systems().iter().chain(registry.buggy_variants()).copied();
+    let (mut variants, systems): (Vec<&System>, Vec<&System>) = systems.partition(|system| is_buggy(system));
+    variants.sort_by_key(|system| system.name);
+    variants.dedup_by_key(|system| system.name);
+    check_page(PAGE, |block| match block {
+        "systems" => format!(
+            "The standard faults are {}.\n\n{}",
+            code_list(faults_except(BASELINE_FAULTS, &[])),
+            bullets(systems.iter().copied().map(system_entry))
+        ),
+        "variants" => bullets(variants.iter().copied().map(variant_entry)),
+        "workloads" => bullets(registry.workloads().iter().map(|entry| format!("`{}`: {}.", entry.name, entry.about))),
+        "nemeses" => bullets(registry.nemeses().iter().copied().map(nemesis_entry)),
+        "servers" => servers(&registry),
+        _ => panic!("unknown block `{block}`"),
+    });
+
+    let page = read(PAGE);
+    let models = page.split("\n## ").find(|section| section.starts_with("Models")).expect("the section exists");
+    for name in judge::model_names().chain(judge::isolation_levels("list-append")) {
+        assert!(models.contains(&format!("`{name}`")), "describe `{name}` under Models in {PAGE}");
+    }
+}
