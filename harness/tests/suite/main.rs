@@ -41,7 +41,6 @@ mod schedule;
 mod schema;
 mod shell;
 mod slow_networks;
-mod system_docs;
 mod turmoil_sockets;
 
 use cases::generate_builtin_case;
