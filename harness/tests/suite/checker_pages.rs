@@ -49,7 +49,7 @@ fn every_model_and_isolation_level_is_documented() {
 #[test]
 fn every_history_format_is_documented() {
     for format in Format::ALL {
-        table_row(include_str!("../../docs/history-formats.md"), format.name());
+        table_row(include_str!("../../docs/checking-histories.md"), format.name());
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Each workload has a [`WorkloadDefinition`] in a file of this directory and one entry in the table below. All other
 //! code
-//! reaches a workload through its definition. See "Add a workload" in `docs/extending.md`.
+//! reaches a workload through its definition. See "Add a workload" in this crate's README.
 
 mod counter;
 mod lists;
