@@ -105,8 +105,8 @@ fn links_anchors_and_references_are_recognized() {
     );
     let actual_anchors = anchors("# A `b_c`, [d](e.md)\n## Usage\n### Usage\n#hashtag\n");
     assert_eq!(Vec::from_iter(actual_anchors), ["a-b_c-d", "usage", "usage-1"]);
-    let text = "See harness/docs/config.md#port. Not docs/NAME.md or https://example.com/docs/other.md.";
-    assert_eq!(manual_references(text), [("config.md", "port")]);
+    let text = "See harness/docs/config.md#placeholders. Not docs/NAME.md or https://example.com/docs/other.md.";
+    assert_eq!(manual_references(text), [("config.md", "placeholders")]);
 }
 
 #[test]
