@@ -24,7 +24,7 @@ fn table_row<'a>(page: &'a str, name: &str) -> &'a str {
 #[test]
 fn every_history_format_is_documented() {
     for format in Format::ALL {
-        table_row(include_str!("../../docs/history-formats.md"), format.name());
+        table_row(include_str!("../../docs/checking-histories.md"), format.name());
     }
 }
 
