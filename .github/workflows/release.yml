@@ -10,7 +10,23 @@ permissions:
   contents: write
 
 jobs:
+  check:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+          # `cargo install --git` clones this checkout, so it needs the full history.
+          fetch-depth: 0
+      - name: Check that the tag matches the crate version
+        run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
+      - run: .ci/release
+
   release:
+    needs: check
     runs-on: ubuntu-latest
     timeout-minutes: 10
     steps:
@@ -36,8 +52,6 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - name: Check that the tag matches the crate version
-        run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - if: ${{ !matrix.image }}
         run: .ci/archive target/archive
       - if: ${{ matrix.image }}

@@ -24,6 +24,7 @@ jobs:
     env:
       # Pinned because each release of clippy adds lints.
       RUSTUP_TOOLCHAIN: 1.95.0
+      NETSPLIT_RANDOM_HISTORIES: 20000
     defaults:
       run:
         shell: bash
@@ -35,7 +36,7 @@ jobs:
       - name: Install the servers that the tests run
         if: matrix.runner == 'ubuntu-24.04'
         run: sudo .ci/install
-      - run: cargo clippy --release --workspace --all-targets --locked -- -D warnings
+      - run: cargo clippy --workspace --all-targets --locked -- -D warnings
       - run: cargo test --workspace --locked --no-fail-fast
       - name: Run the extended suite
         if: matrix.runner == 'ubuntu-24.04'
@@ -45,7 +46,7 @@ jobs:
         run: >-
           cargo test --release --workspace --locked --no-fail-fast --test 'extended*'
           -- --skip redis:: --skip browser:: --skip lessons::
-      - run: cargo test --release --locked --no-fail-fast -p netsplit-checker -p netsplit-processes --lib
+      - run: cargo test --release --locked --no-fail-fast -p netsplit-processes --lib
 
   static:
     runs-on: ubuntu-24.04
@@ -56,4 +57,3 @@ jobs:
           persist-credentials: false
       - run: cargo fmt --all --check
       - run: .ci/lint-scripts
-      - run: .ci/portability

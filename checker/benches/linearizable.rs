@@ -95,12 +95,11 @@ fn millis(duration: Duration) -> f64 {
 }
 
 fn bench_etcd_logs() {
-    let default_dir = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../shared/histories/public");
-    let dir = std::env::var_os("NETSPLIT_HISTORIES").map_or(default_dir, PathBuf::from).join("porcupine-etcd");
-    let Ok(files) = std::fs::read_dir(&dir) else {
-        println!("etcd logs: skipped because they are not installed");
+    let Some(dir) = std::env::var_os("NETSPLIT_HISTORIES").map(PathBuf::from) else {
+        println!("etcd logs: skipped because NETSPLIT_HISTORIES is not set");
         return;
     };
+    let files = std::fs::read_dir(dir.join("porcupine-etcd")).expect("NETSPLIT_HISTORIES contains the etcd logs");
     let mut files: Vec<PathBuf> = files.flatten().map(|file| file.path()).collect();
     files.sort();
     let histories: Vec<History> = files
