@@ -20,9 +20,18 @@ pub const EXPECTED_RATE: f64 = 0.0100;
 /// The acceptable probability that the self-check fails by chance: one campaign in ten thousand.
 const FALSE_POSITIVE_RATE: f64 = 1e-4;
 
-/// The default number of canary runs. It is the smallest round number for which zero detections falls outside the
-/// expected interval.
+/// The default number of canary runs in a large campaign. It is the smallest round number for which zero detections
+/// falls outside the expected interval.
 pub const DEFAULT_RUNS: u64 = 1000;
+
+/// The default number of canary runs for each run of a small campaign.
+const RUNS_PER_CAMPAIGN_RUN: u64 = 10;
+
+/// Returns the default number of canary runs for a campaign with `campaign_runs` runs across all shards. `None` means
+/// that only the time budget ends the campaign.
+pub(crate) fn default_runs(campaign_runs: Option<u64>) -> u64 {
+    campaign_runs.map_or(DEFAULT_RUNS, |runs| runs.saturating_mul(RUNS_PER_CAMPAIGN_RUN).min(DEFAULT_RUNS))
+}
 
 /// Returns the parameters of the canary run for `seed`. The node resends requests that may already have executed, so a
 /// redirect is counted twice if the node pauses at the wrong moment.
@@ -86,6 +95,28 @@ impl std::fmt::Display for CanaryResult {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::options::CampaignOptions;
+    use crate::spec::Spec;
+
+    /// Returns the number of canary runs in a sharded campaign with two scenarios and the given TOML settings.
+    fn canary_runs(settings: &str) -> u64 {
+        let scenarios = "systems = ['redis']\nworkloads = ['register']\nnemeses = ['partition', 'crash']";
+        let options: CampaignOptions = toml::from_str(&format!("{scenarios}\n{settings}")).unwrap();
+        let (spec, _) = Spec::from_options(options, "2/3".parse().unwrap(), &Registry::builtin()).unwrap();
+        spec.canary_runs
+    }
+
+    #[test]
+    fn default_run_count_grows_with_the_campaign_up_to_a_limit() {
+        for (seeds, expected) in [("7..8", 20), ("0..49", 980), ("0..50", 1000), ("0..51", 1000), ("0..", 1000)] {
+            assert_eq!(canary_runs(&format!("seeds = '{seeds}'\nbudget = '1m'")), expected, "seeds {seeds}");
+        }
+    }
+
+    #[test]
+    fn explicit_run_count_is_not_scaled() {
+        assert_eq!(canary_runs("seeds = '0..1'\ncanary-runs = 2000"), 2000);
+    }
 
     #[test]
     fn fails_on_too_few_or_too_many_detections() {

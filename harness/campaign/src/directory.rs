@@ -86,7 +86,7 @@ pub(super) fn resume_campaign(dir: &Path, spec: &Spec) -> Result<OpenJournal, Ca
 }
 
 /// Reads the campaign specification in `dir`. Fails if it is missing, invalid or from an incompatible version.
-pub(super) fn read_spec(dir: &Path) -> Result<Spec, CampaignError> {
+pub fn read_spec(dir: &Path) -> Result<Spec, CampaignError> {
     let path = dir.join(SPEC_FILE);
     let file_error = |reason: &dyn std::fmt::Display| CampaignError::Unusable(format!("{}: {reason}", path.display()));
     let spec: Spec = untrusted::read_json(&path).map_err(|error| match error.kind() {

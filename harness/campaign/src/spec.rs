@@ -104,6 +104,7 @@ impl Spec {
         }
         let (default_clients, default_length_ms, default_rate) =
             if depends_on_seed { (0, 0, 0) } else { (10, 15_000, 70) };
+        let run_count = seed_count.map(|count| count.saturating_mul(scenarios.cells.len() as u64));
         let spec = Spec {
             what: FILE_TYPE.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),
@@ -122,7 +123,7 @@ impl Spec {
             seeds: seed_count,
             budget_seconds: options.budget.map(|budget| budget.as_secs().max(1)),
             shard,
-            canary_runs: options.canary_runs.unwrap_or(canary::DEFAULT_RUNS),
+            canary_runs: options.canary_runs.unwrap_or_else(|| canary::default_runs(run_count)),
             limits: Limits {
                 seconds: options.run_timeout.map_or(default_timeout_secs, |timeout| timeout.as_secs().max(1)),
                 memory_mib: options.memory.unwrap_or(2048),

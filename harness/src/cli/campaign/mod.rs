@@ -113,11 +113,19 @@ pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8,
         single_system(&options.systems),
         registry,
     )?);
-    let (spec, skipped_scenarios) = Spec::from_options(options, resolve_shard(arguments.shard)?, registry)?;
+    let has_default_canary = options.canary_runs.is_none();
+    let (mut spec, skipped_scenarios) = Spec::from_options(options, resolve_shard(arguments.shard)?, registry)?;
     super::run::require_server_installed(registry)?;
     // Remember the config file, so that the commands printed by the campaign are allowed to run its programs.
     registry.cluster().inspect(|cluster| cluster.allow_persistently());
     let dir = arguments.out.clone().unwrap_or_else(|| directory::default_dir(&spec));
+    // The number of canary runs determines how the journal numbers its runs, and the default differs between releases.
+    if arguments.resume
+        && has_default_canary
+        && let Ok(saved_spec) = directory::read_spec(&dir)
+    {
+        spec.canary_runs = saved_spec.canary_runs;
+    }
     let campaign =
         Campaign { spec, folder: dir, regressions: regressions_dir, accepted: known_issues, resume: arguments.resume };
     let baseline = arguments.telling.resolve_baseline()?;
