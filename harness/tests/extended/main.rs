@@ -42,6 +42,7 @@ mod recovery;
 mod redis;
 mod registry_and_mailbox;
 mod regression_tests;
+mod released;
 mod riak;
 #[path = "../support/schema.rs"]
 mod schema;

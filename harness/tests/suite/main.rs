@@ -34,6 +34,7 @@ mod ping_pong;
 mod platforms;
 #[path = "../support/program.rs"]
 mod program;
+mod released;
 mod replay_debugging;
 mod schedule;
 #[path = "../support/schema.rs"]

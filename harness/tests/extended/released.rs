@@ -1,0 +1,47 @@
+//! Checks that the configs and capsules of real programs from earlier releases still work. Needs Python and Redis.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
+#[path = "../support/stored_files.rs"]
+mod stored_files;
+
+use stored_files::StoredFiles;
+
+use crate::program::{run_expecting_exit, run_to_completion};
+
+const APPLICATION: &str = "b9d494f/application";
+
+#[test]
+fn server_config_finds_its_stale_read() {
+    let files = StoredFiles::copy("47a2e1c");
+    let arguments = "run --cluster cluster/netsplit.toml --nemesis partition --seed 0..2 --no-shrink --format json";
+    let output = run_expecting_exit(1, &mut files.netsplit(arguments));
+    assert!(output.stdout.contains("stale-read"), "{}", output.stdout);
+}
+
+#[test]
+fn application_fails_only_under_its_schedule() {
+    let files = StoredFiles::copy(APPLICATION);
+    run_expecting_exit(0, &mut files.netsplit("run netsplit.toml --nemesis none --duration 3s"));
+    let arguments = "run netsplit.toml --schedule schedule.toml --duration 15s --no-shrink --format json";
+    let output = run_expecting_exit(1, &mut files.netsplit(arguments));
+    assert!(output.stdout.contains("no-link-is-stored-twice"), "{}", output.stdout);
+}
+
+#[test]
+fn application_capsule_replays_to_its_verdict() {
+    let files = StoredFiles::copy(APPLICATION);
+    // The exit code depends on the digest, which can differ with other builds of Python and Redis.
+    let output = run_to_completion(&mut files.netsplit("replay capsule.json --run-programs --format json"));
+    assert!(output.stdout.contains(r#""verdict":"invalid""#), "{}", output.combined_output());
+}
+
+#[test]
+fn application_regression_test_fails_until_the_bug_is_fixed() {
+    let files = StoredFiles::copy(APPLICATION);
+    let replay = "replay netsplit-regressions/stored-twice.json --run-programs";
+    run_expecting_exit(1, &mut files.netsplit(replay));
+    let without_retry = files.read("web.py").replace("range(2)", "range(1)");
+    std::fs::write(files.path("web.py"), without_retry).unwrap();
+    run_expecting_exit(0, &mut files.netsplit(replay));
+}
