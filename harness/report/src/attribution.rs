@@ -88,9 +88,9 @@ fn test_bug(
     }
     let control = context.case.on_variant(failure.variant?).ok()?;
     match (rerun(context, evidence, &control)?, DeliberateBug::for_system(control.system.name)) {
-        (Rerun::SameViolation, Some(shared_bug)) => return test_bug(context, evidence, control.system, shared_bug),
-        (Rerun::SameViolation | Rerun::OtherViolation, None) => return Some(Attribution::ControlFails(control.system)),
-        (Rerun::OtherViolation, Some(_)) | (Rerun::NoViolation, _) => {}
+        (Rerun::FailsAlike, Some(shared_bug)) => return test_bug(context, evidence, control.system, shared_bug),
+        (Rerun::FailsAlike | Rerun::FailsOtherwise, None) => return Some(Attribution::ControlFails(control.system)),
+        (Rerun::FailsOtherwise, Some(_)) | (Rerun::Passes, _) => {}
     }
     let families = unclaimed_faults::suspect_families(context, &control);
     if !families.is_empty() {
@@ -99,11 +99,11 @@ fn test_bug(
             .schedule
             .retain(|step| !families.iter().any(|family| unclaimed_faults::has_effect_of(&step.fault, family)));
         let needs_faults = match rerun(context, evidence, &case)? {
-            Rerun::SameViolation => false,
+            Rerun::FailsAlike => false,
             // Removing faults shifts the operations, so another violation usually counts. It does not count if the
             // control may have passed only because its design rejects duplicates.
-            Rerun::OtherViolation => unclaimed_faults::has_unclaimed_duplication(context),
-            Rerun::NoViolation => true,
+            Rerun::FailsOtherwise => unclaimed_faults::has_unclaimed_duplication(context),
+            Rerun::Passes => true,
         };
         if needs_faults {
             return Some(Attribution::NeedsFaults(families));
@@ -115,9 +115,9 @@ fn test_bug(
 /// The result of an experiment.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Rerun {
-    SameViolation,
-    OtherViolation,
-    NoViolation,
+    FailsAlike,
+    FailsOtherwise,
+    Passes,
 }
 
 /// Runs `case` and looks for the violation in `evidence`. Returns `None` if the run has no verdict.
@@ -133,16 +133,16 @@ fn rerun(context: &ReportContext<'_>, evidence: &Evidence, case: &Case) -> Optio
             && written_values(&recording.history, other) == values
     };
     if results.evidence().any(|(_, other)| is_same_violation(other)) {
-        return Some(Rerun::SameViolation);
+        return Some(Rerun::FailsAlike);
     }
     let is_no_longer_acknowledged = |value: &&Value| {
         is_acknowledged(&context.recording.history, value) && !is_acknowledged(&recording.history, value)
     };
     match results.overall {
-        Overall::Invalid => Some(Rerun::OtherViolation),
-        Overall::Valid | Overall::Vacuous => Some(Rerun::NoViolation),
+        Overall::Invalid => Some(Rerun::FailsOtherwise),
+        Overall::Valid | Overall::Vacuous => Some(Rerun::Passes),
         // A run that never acknowledged the write cannot lose it, even if the checker has no read to decide with.
-        Overall::Unknown if values.iter().any(is_no_longer_acknowledged) => Some(Rerun::NoViolation),
+        Overall::Unknown if values.iter().any(is_no_longer_acknowledged) => Some(Rerun::Passes),
         // Without its final reads, a run cannot reveal a lost write.
         Overall::Unknown | Overall::Liveness => None,
     }

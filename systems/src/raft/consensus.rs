@@ -153,7 +153,7 @@ impl<C> Raft<C> {
         self.now = now;
         match &self.role {
             Role::Leader(leadership) if leadership.has_lost_quorum(now, self.majority(), self.timeout_scale) => {
-                self.step_down()
+                self.step_down();
             }
             Role::Follower | Role::Candidate { .. } if now >= self.election_deadline => self.start_election(true),
             _ => {}
