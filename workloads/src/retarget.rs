@@ -3,6 +3,9 @@
 //! The links exist from the start, and there are no claims, compare-and-sets or deletes, so a system without consensus
 //! can run this workload. Creating a link again succeeds while the link has its initial target. Otherwise, the request
 //! is refused with the current target.
+//!
+//! A comparison writes its own scripts for this workload. They also create new links, claim aliases, and read without
+//! counting a click.
 
 use std::sync::Arc;
 
@@ -33,6 +36,9 @@ pub const RETARGET: Workload = Workload {
     pure: |op| op.f == "read",
 };
 
+/// The argument of a read that does not count a click.
+pub const WITHOUT_CLICK: &str = "HEAD";
+
 /// The percentage of operations that are reads. Disagreement about the order of writes is visible only if several reads
 /// occur between two writes.
 const READS_PERCENT: u32 = 72;
@@ -58,22 +64,31 @@ fn generate(rng: &mut ChaCha8Rng, shape: &WorkloadShape) -> Vec<Script> {
 }
 
 /// Returns the initial URL of a link. The link's code is the hash of this URL.
-pub(crate) fn initial_url(link_index: usize) -> String {
+pub fn initial_url(link_index: usize) -> String {
     format!("https://example.com/{link_index}")
 }
 
-/// Returns the operations that create every link used in the scripts.
+/// Returns the operations that create every link used in the scripts, except for new links and aliases.
 pub(crate) fn setup(scripts: &[Script]) -> Vec<Op> {
-    create_link_ops(scripts, initial_url)
+    let is_initial_url = |url: &str| {
+        url.rsplit('/').next().and_then(|index| index.parse().ok()).is_some_and(|index| url == initial_url(index))
+    };
+    let is_new_link = |op: &Op| op.f == "claim" || op.f == "create" && !is_initial_url(op.arg(0));
+    let other_ops = scripts.iter().flatten().filter(|planned_op| !is_new_link(&planned_op.op));
+    create_link_ops(&[other_ops.cloned().collect()], initial_url)
 }
 
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
     async move {
         let mut client = LinkClient::new(client);
         match op.f.as_str() {
+            "read" if op.arg(0) == WITHOUT_CLICK => {
+                Ok(client.look(node, op.key()).await?.as_deref().map_or(Value::Nil, Value::from))
+            }
             "read" => Ok(client.follow(node, op.key()).await?.as_deref().map_or(Value::Nil, Value::from)),
             "write" => Ok(write_response_to_value(client.retarget(node, op.key(), op.arg(0)).await?, op)),
             "create" => Ok(write_response_to_value(client.create(node, op.arg(0)).await?, op)),
+            "claim" => Ok(write_response_to_value(client.claim(node, op.key(), op.arg(0)).await?, op)),
             unknown_op => Err(CallError::NotSent(format!("no operation `{unknown_op}` in this workload"))),
         }
     }

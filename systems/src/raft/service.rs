@@ -158,7 +158,8 @@ impl CommandExecutor for RaftLinks {
     /// Executes a command through the log. Following a link increments a counter, so it is as linearizable as any other
     /// command, unless the node serves reads from its local state.
     async fn execute(&self, command: Command) -> Result<Outcome, Unavailable> {
-        let (Some(local_state), Command::Follow { code }) = (&self.local_state, &command) else {
+        let (Some(local_state), Command::Follow { code } | Command::Look { code }) = (&self.local_state, &command)
+        else {
             return self.service.run_command(command).await;
         };
         let target = local_state.lock().expect("the mutex is not poisoned").target(code);

@@ -59,6 +59,15 @@ impl<E: CommandExecutor> Links for E {
         }
     }
 
+    async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
+        match self.execute(Command::Look { code: code.into() }).await {
+            Ok(Outcome::Target(target)) => Ok(target.map(Target::from)),
+            Ok(outcome) => Err(unexpected_outcome(&outcome)),
+            Err(Unavailable::MayTakeEffect(reason)) => Err(Unavailable::NoEffect(reason)),
+            Err(error) => Err(error),
+        }
+    }
+
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
         CommandExecutor::redirects(self, code).await
     }

@@ -147,6 +147,15 @@ impl Links for RedisLinks {
         Ok(url.map(Target::from))
     }
 
+    async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
+        let cache = self.cache.as_ref();
+        let url = match cache.and_then(|cache| cache.lock().expect("the mutex is not poisoned").get(code).cloned()) {
+            Some(url) => Some(url),
+            None => self.run_command(cmd("GET").arg(link_key(code))).await?,
+        };
+        Ok(url.map(Target::from))
+    }
+
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
         let count: Option<u64> = self.run_command(cmd("GET").arg(redirects_key(code))).await?;
         Ok(count.unwrap_or(0))

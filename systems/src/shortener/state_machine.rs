@@ -55,6 +55,10 @@ pub(crate) enum Command {
         name: String,
         token: Option<u64>,
     },
+    /// Reads the target of a link without counting a redirect.
+    Look {
+        code: String,
+    },
 }
 
 impl Command {
@@ -69,7 +73,7 @@ impl Command {
             | Command::RetargetFenced { code, .. }
             | Command::Delete { code } => BTreeSet::from([code.as_str()]),
             Command::Transact(micro_operations) => written_codes(micro_operations),
-            Command::Lock { .. } | Command::Unlock { .. } => BTreeSet::new(),
+            Command::Look { .. } | Command::Lock { .. } | Command::Unlock { .. } => BTreeSet::new(),
         }
     }
 }
@@ -218,6 +222,7 @@ impl StateMachine {
                 link.redirects += 1;
                 link.url.clone()
             })),
+            Command::Look { code } => Outcome::Target(self.target(code)),
             Command::Delete { code } => Outcome::Written(done_or_absent(self.links.remove(code).is_some())),
             Command::Transact(micro_operations) => Outcome::Transaction(self.transact(micro_operations)),
             Command::RetargetFenced { code, token, url } => Outcome::Fenced(self.retarget_fenced(code, *token, url)),

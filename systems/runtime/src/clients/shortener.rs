@@ -128,6 +128,16 @@ impl<'c> LinkClient<'c> {
         }
     }
 
+    /// Like [`LinkClient::follow`], but does not count as a redirect.
+    pub async fn look(&mut self, node: &Arc<str>, code: &str) -> Result<Option<String>, CallError> {
+        let response = self.send(node, Method::HEAD, &format!("/{code}"), None, &[]).await?;
+        match (response.status(), response.headers().get(LOCATION)) {
+            (StatusCode::FOUND, Some(location)) => Ok(Some(String::from_utf8_lossy(location.as_bytes()).into_owned())),
+            (StatusCode::NOT_FOUND, _) => Ok(None),
+            _ => describe_unexpected(&response).map(Some),
+        }
+    }
+
     /// Returns the number of times that a link was followed.
     pub async fn redirect_count(&mut self, node: &Arc<str>, code: &str) -> Result<u64, CallError> {
         let response = self.send(node, Method::GET, &format!("/{code}/aggregates"), None, &[]).await?;

@@ -284,6 +284,7 @@ fn shard_key(command: &Command) -> &str {
         | Command::Retarget { code, .. }
         | Command::CompareAndSet { code, .. }
         | Command::Follow { code }
+        | Command::Look { code }
         | Command::RetargetFenced { code, .. }
         | Command::Delete { code } => code,
         Command::Claim { alias, .. } => alias,

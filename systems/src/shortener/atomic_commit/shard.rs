@@ -322,7 +322,7 @@ impl Shard {
 /// the target, so following a link does not conflict with readers.
 fn required_locks(command: &Command) -> Vec<(&str, LockMode)> {
     match command {
-        Command::Follow { code } => vec![(code, LockMode::Shared)],
+        Command::Follow { code } | Command::Look { code } => vec![(code, LockMode::Shared)],
         Command::Create { code, .. }
         | Command::Claim { alias: code, .. }
         | Command::Retarget { code, .. }

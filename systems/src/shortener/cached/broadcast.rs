@@ -254,7 +254,7 @@ impl Links for CachedLinks {
         self.write(code, Write::Delete { code: code.to_owned() }).await
     }
 
-    async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
+    async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let entry = match self.usable_entry(code) {
             Some(entry) => entry,
             None => match self.store.read(code).await {
@@ -265,7 +265,12 @@ impl Links for CachedLinks {
                 Err(redis_error) => self.cache.get_any_age(code).ok_or(redis_error)?,
             },
         };
-        super::count_redirect_and_get_target(&self.redirect_counter, code, entry.url).await
+        Ok(entry.url.map(Target::from))
+    }
+
+    async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
+        let url = self.look(code).await?.map(|target| target.url);
+        super::count_redirect_and_get_target(&self.redirect_counter, code, url).await
     }
 
     async fn follow_cached(&self, code: &str) -> Result<Option<Target>, Unavailable> {

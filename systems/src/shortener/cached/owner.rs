@@ -267,11 +267,16 @@ impl Links for OwnerCachedLinks {
         self.write(Write::Delete { code: code.to_owned() }).await
     }
 
-    async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
+    async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         let url = match self.look_up_at_owner(code).await {
             Ok(url) => url,
             Err(_) => self.store.read(code).await?.url,
         };
+        Ok(url.map(Target::from))
+    }
+
+    async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
+        let url = self.look(code).await?.map(|target| target.url);
         super::count_redirect_and_get_target(&self.redirect_counter, code, url).await
     }
 

@@ -12,7 +12,7 @@ use crate::shortener::{FencedWriteResult, LockResult, MicroOperation, Transactio
 /// Evaluates the transaction function for a command.
 pub(super) async fn evaluate(command: &Command, txn_context: &mut TxnContext) -> Result<Outcome, TxnAbort> {
     Ok(match command {
-        Command::Follow { code } => Outcome::Target(txn_context.read(code).await?.url),
+        Command::Follow { code } | Command::Look { code } => Outcome::Target(txn_context.read(code).await?.url),
         Command::Create { code, url } => {
             let link = txn_context.read_for_update(code).await?;
             Outcome::Written(match &link.url {
