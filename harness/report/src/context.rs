@@ -34,6 +34,8 @@ pub struct ReportContext<'a> {
     pub(crate) frequency_command: Option<&'a str>,
     /// The directory to which the report is written, if it is written to a file.
     pub(super) directory: Option<&'a Path>,
+    /// Whether the run was checked against a stricter model than the system claims, to show an allowed anomaly.
+    pub(super) shows_allowed_anomaly: bool,
     /// The operations in invocation order. Empty if the history's invocations and completions cannot be paired.
     pub operations: Vec<Operation<'a>>,
     /// The time at which the run ended.
@@ -82,6 +84,7 @@ impl<'a> ReportContext<'a> {
             frequency: report.frequency,
             frequency_command: None,
             directory: None,
+            shows_allowed_anomaly: false,
             operations,
             end: last_event_time.max(report.results.simulated),
             fix_result: OnceCell::new(),

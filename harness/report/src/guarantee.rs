@@ -7,6 +7,8 @@ use super::context::ReportContext;
 use super::{formatting, model};
 use crate::cluster::ProgramCluster;
 use crate::judge::Overall;
+use crate::judge::signature::Signature;
+use crate::plan::case::Case;
 
 /// A property that a checker tests.
 pub(super) struct Guarantee {
@@ -87,11 +89,7 @@ impl Guarantee {
     pub(super) fn for_run(context: &ReportContext<'_>) -> Guarantee {
         let level = context.case.applicable_claim().level;
         if let Some((checker, evidence)) = context.counterexample() {
-            // A set checker reports a late element only if the system must show writes immediately.
-            if checker == "set-full" && evidence.anomaly == "stale-read" {
-                return Guarantee::from_level(level);
-            }
-            return Guarantee::for_checker(context, checker).unwrap_or_else(|| {
+            return Guarantee::for_finding(context.case, checker, &evidence.anomaly).unwrap_or_else(|| {
                 let checker = formatting::truncate(checker);
                 Guarantee::new(&checker, &format!("The history passes the {checker} checker"))
             });
@@ -100,13 +98,21 @@ impl Guarantee {
             return Guarantee::new("recovery", "Every node serves requests again after all faults have ended");
         }
         let mut guarantees =
-            context.results.verdicts.iter().filter_map(|result| Guarantee::for_checker(context, &result.checker));
+            context.results.verdicts.iter().filter_map(|result| Guarantee::for_checker(context.case, &result.checker));
         guarantees.next().unwrap_or_else(|| Guarantee::from_level(level))
     }
 
-    fn for_checker(context: &ReportContext<'_>, checker: &str) -> Option<Guarantee> {
-        let is_maelstrom = context.case.cluster.as_ref().is_some_and(|cluster| cluster.maelstrom.is_some());
-        Some(match (checker, context.case.applicable_claim().level) {
+    fn for_finding(case: &Case, checker: &str, anomaly: &str) -> Option<Guarantee> {
+        // A set checker reports a late element only if the system must show writes immediately.
+        if checker == "set-full" && anomaly == "stale-read" {
+            return Some(Guarantee::from_level(case.applicable_claim().level));
+        }
+        Guarantee::for_checker(case, checker)
+    }
+
+    fn for_checker(case: &Case, checker: &str) -> Option<Guarantee> {
+        let is_maelstrom = case.cluster.as_ref().is_some_and(|cluster| cluster.maelstrom.is_some());
+        Some(match (checker, case.applicable_claim().level) {
             ("linearizable", _) => Guarantee::from_level(Level::Linearizable),
             ("sequential", _) => Guarantee::from_level(Level::Sequential),
             ("timeline", _) => Guarantee::from_level(Level::Timeline),
@@ -120,7 +126,7 @@ impl Guarantee {
             ("list-append" | "rw-register", _) => {
                 Guarantee::new(ISOLATION, "Transactions show no anomaly that the configured isolation level forbids")
             }
-            ("total-queue", _) if context.case.workload.name == "exactly-once-queue" => Guarantee::new(
+            ("total-queue", _) if case.workload.name == "exactly-once-queue" => Guarantee::new(
                 "exactly-once delivery",
                 "Every acknowledged message is delivered exactly once, in any order, and no other message appears",
             ),
@@ -145,8 +151,43 @@ impl Guarantee {
     }
 }
 
+/// A guarantee as a report presents it, for other output that must agree with the report.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct CheckedGuarantee {
+    /// The standard term, such as `durability`.
+    pub name: String,
+    /// The consistency model, or `None` if the property is not a consistency model.
+    pub level: Option<Level>,
+    /// Whether the documentation of the built-in server says that its configuration lacks the guarantee.
+    pub is_disclaimed: bool,
+}
+
+impl CheckedGuarantee {
+    /// Returns the guarantee that a checker tests in a run of `case`, or `None` if the checker is not known.
+    pub fn for_checker(case: &Case, checker: &str) -> Option<CheckedGuarantee> {
+        Some(CheckedGuarantee::new(case, Guarantee::for_checker(case, checker)?))
+    }
+
+    /// Returns the guarantee that a finding violates, or `None` if its checker is not known.
+    pub fn for_finding(case: &Case, signature: &Signature) -> Option<CheckedGuarantee> {
+        Some(CheckedGuarantee::new(case, Guarantee::for_finding(case, &signature.checker, &signature.anomaly)?))
+    }
+
+    fn new(case: &Case, Guarantee { name, level, .. }: Guarantee) -> CheckedGuarantee {
+        CheckedGuarantee { is_disclaimed: is_disclaimed(case, &name), name, level }
+    }
+}
+
 /// Returns the `Expected` line: the guarantee, and whether the system claims it under the faults of the run.
 pub(super) fn expected_line(context: &ReportContext<'_>) -> String {
+    if context.shows_allowed_anomaly {
+        return format!(
+            "In a linearizable system, each operation sees every write that completed before it started. {} does not \
+             guarantee this, so the anomaly is a trade-off of its design and not a bug.",
+            context.case.system.name
+        );
+    }
     if let Some(check) = FailedCheck::first(context) {
         return check.expected_line(context);
     }
@@ -159,7 +200,7 @@ pub(super) fn expected_line(context: &ReportContext<'_>) -> String {
     };
     if !context.case.settings().has_known_design {
         let disclaimer =
-            if is_disclaimed(context, &name) { ", which this configuration does not guarantee" } else { "" };
+            if is_disclaimed(context.case, &name) { ", which this configuration does not guarantee" } else { "" };
         format!("{meaning}. The run was checked for {name}{disclaimer}.")
     } else if !claim.weakened {
         format!("{meaning} ({name}). {} guarantees this {}.", system.name, describe_fault_condition(&families))
@@ -170,8 +211,8 @@ pub(super) fn expected_line(context: &ReportContext<'_>) -> String {
     }
 }
 
-fn is_disclaimed(context: &ReportContext<'_>, guarantee: &str) -> bool {
-    let server = context.case.cluster.as_ref().and_then(ProgramCluster::built_in_server);
+fn is_disclaimed(case: &Case, guarantee: &str) -> bool {
+    let server = case.cluster.as_ref().and_then(ProgramCluster::built_in_server);
     server.is_some_and(|server| {
         DISCLAIMED_GUARANTEES
             .iter()

@@ -11,7 +11,11 @@ use crate::recording::StuckNode;
 
 /// Returns the title of the HTML page.
 pub(super) fn title(context: &ReportContext<'_>) -> String {
-    format!("{}: {}", context.results.overall.label(), context.run_label())
+    format!(
+        "{}: {}",
+        if context.shows_allowed_anomaly { "allowed" } else { context.results.overall.label() },
+        context.run_label()
+    )
 }
 
 /// Returns the heading of the report, such as `Lost write: redis-failover dropped an acknowledged write`.
@@ -44,6 +48,9 @@ pub(super) fn heading(context: &ReportContext<'_>) -> String {
 /// tolerate is labeled as outside its guarantees.
 pub(super) fn badge(context: &ReportContext<'_>) -> (&'static str, String) {
     let overall = context.results.overall;
+    if context.shows_allowed_anomaly {
+        return ("beyond", "allowed by its guarantee".to_owned());
+    }
     if context.has_violation() && context.is_outside_guarantees() {
         return ("beyond", format!("{}, outside its guarantees", overall.label()));
     }

@@ -105,6 +105,8 @@ use crate::recording::Recording;
 use context::ReportContext;
 
 pub use formatting::format_count;
+#[doc(hidden)]
+pub use guarantee::CheckedGuarantee;
 pub use markdown::escaped as escaped_for_markdown;
 pub use page::SCRIPTS;
 pub use terminal::TerminalOptions;
@@ -142,6 +144,15 @@ impl Report<'_> {
     pub fn files(&self, directory: &Path, frequency_command: Option<&str>) -> (String, String) {
         let mut context = ReportContext::new(self);
         (context.directory, context.frequency_command) = (Some(directory), frequency_command);
+        (page::html(&context), markdown::render(&context))
+    }
+
+    /// Returns the HTML and Markdown reports of an anomaly that the system's guarantee allows. The results come from a
+    /// stricter checker, and [`Report::replay`] is the command that repeats that check.
+    #[doc(hidden)]
+    pub fn files_for_allowed_anomaly(&self) -> (String, String) {
+        let mut context = ReportContext::new(self);
+        context.shows_allowed_anomaly = context.has_violation();
         (page::html(&context), markdown::render(&context))
     }
 

@@ -39,6 +39,7 @@ pub(super) fn section(context: &ReportContext<'_>) -> Option<Section> {
             blocks.push(Block::Subsection("How to fix it".to_owned(), fixes::blocks(context, cause.failure)));
         }
         (None, None) => return Some(design_section(context, blocks)),
+        (None, Some(_)) if context.shows_allowed_anomaly => {}
         (None, Some(_)) if context.attribution().is_some() => {
             blocks.extend(context.attribution().map(|attribution| Block::Text(attribution.describe(context))));
             let fix = failure_of_bug(context).map(|failure| fixes::blocks(context, failure));
