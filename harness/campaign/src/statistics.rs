@@ -7,12 +7,16 @@ const Z_95: f64 = 1.959_963_984_540_054;
 /// Returns the 95% Wilson score interval (Wilson 1927) for the proportion `hits / trials`, or `None` if `trials` is
 /// zero. The interval is also reliable near 0 and 1.
 pub fn wilson_interval(hits: u64, trials: u64) -> Option<(f64, f64)> {
-    let (hits, trials) = (to_f64(hits), Some(trials).filter(|trials| *trials > 0).map(to_f64)?);
-    let proportion = hits / trials;
+    wilson_interval_of_share(to_f64(hits) / to_f64(trials), trials)
+}
+
+/// Like [`wilson_interval`], for trials whose results are shares between 0 and 1 with the mean `proportion`.
+pub fn wilson_interval_of_share(proportion: f64, trials: u64) -> Option<(f64, f64)> {
+    let trials = Some(trials).filter(|trials| *trials > 0).map(to_f64)?;
     let (center, scale) = (proportion + Z_95 * Z_95 / (2.0 * trials), 1.0 + Z_95 * Z_95 / trials);
     let half_width = Z_95 * (proportion * (1.0 - proportion) / trials + Z_95 * Z_95 / (4.0 * trials * trials)).sqrt();
-    let lower = if hits == 0.0 { 0.0 } else { (center - half_width) / scale };
-    let upper = if hits >= trials { 1.0 } else { (center + half_width) / scale };
+    let lower = if proportion == 0.0 { 0.0 } else { (center - half_width) / scale };
+    let upper = if proportion >= 1.0 { 1.0 } else { (center + half_width) / scale };
     Some((lower.max(0.0), upper.min(1.0)))
 }
 

@@ -4,24 +4,28 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`compare`] | Produces the short comparison that `netsplit compare` prints. |
-//! | [`comparison`] | Runs every system under every fault family, with a counterexample for each anomaly. |
+//! | [`measure`] | Plans the runs of a comparison, and defines every metric. |
+//! | [`side_by_side`] | Presents the measurements as the table and the page of `netsplit compare`. |
+//! | [`matrix`] | Runs every system under every fault family, with a counterexample for each anomaly. |
 //! | [`planted_bugs`] | Checks that netsplit finds the bug in every buggy variant. |
 //! | [`servers`] | Checks whether the published findings about real servers reproduce. |
-//! | [`costs`] | Measures the machine count, downtime and latency of a system. |
+//! | [`costs`] | Measures the machine count, downtime and latency of a real server. |
 //! | [`speed`] | Measures how fast runs execute. |
 //! | [`lessons`] | Generates interactive lessons from runs. |
 
-pub mod compare;
-pub mod comparison;
 mod compat;
 pub mod costs;
 pub mod lessons;
+pub mod matrix;
+pub mod measure;
 pub mod planted_bugs;
 pub mod servers;
+pub mod side_by_side;
 pub mod speed;
+
+#[doc(hidden)]
+pub use {compat::compare, matrix as comparison};
 
 use netsplit_core::{capsule, date, judge, pipeline, plan, recording, registry, rerun_command, shrink, simulate};
 use netsplit_programs::cluster;
 use netsplit_report as report;
-use netsplit_systems as _;

@@ -16,7 +16,7 @@ pub use crate::compat::in_browse_index::*;
 use crate::judge::Overall;
 use crate::report::format_count;
 use crate::report::layout::{Page, TABLE_SCRIPT};
-use netsplit_compare::comparison::page::ANALYSES_PATH;
+use netsplit_compare::matrix::page::ANALYSES_PATH;
 use netsplit_report::table::sortable::{self, Column};
 
 /// The file name of the index page.

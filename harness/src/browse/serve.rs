@@ -104,7 +104,7 @@ fn not_found() -> Response {
 
 fn html_response(bytes: Vec<u8>, allow_forms: bool) -> Response {
     let scripts =
-        [crate::report::SCRIPTS, &[TABLE_SCRIPT, netsplit_compare::comparison::page::SCRIPT, lessons::SCRIPT]].concat();
+        [crate::report::SCRIPTS, &[TABLE_SCRIPT, netsplit_compare::matrix::page::SCRIPT, lessons::SCRIPT]].concat();
     let headers = [
         (header::CONTENT_TYPE, "text/html; charset=utf-8".to_owned()),
         (

@@ -1,15 +1,18 @@
 //! `netsplit compare`: runs several systems under the same faults and prints one table.
 
+mod examples;
+
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
-use serde_json::json;
 
 use super::config::{resolve_registry, with_observed_timeouts};
 use super::planted_bugs::{emit_json_rows, write_file};
 use super::progress_bar::with_bar;
-use super::{CliError, cpu_count, create_output_dir, interrupt, output, print_important, print_info};
+use super::{CliError, cpu_count, create_output_dir, interrupt, output, print_important, print_info, write_error};
 use crate::cluster::built_in::BuiltInServer;
 use crate::plan::LinkLatency;
 use crate::registry::Registry;
@@ -17,10 +20,9 @@ use crate::report::format_count;
 use crate::rerun_command::Launcher;
 use crate::untrusted::shell_quote;
 use netsplit_campaign::jobs::JobsError;
-use netsplit_compare::compare::page::{self, AnomalyExample};
-use netsplit_compare::compare::profile::{Anomaly, AnomalySource, Profile};
-use netsplit_compare::compare::{ComparedSystem, Experiment, Settings, tables};
-use netsplit_compare::comparison::counterexamples;
+use netsplit_compare::matrix::counterexamples::dir_name;
+use netsplit_compare::measure::{ComparedSystem, Experiment, MeasureError, Profile, Settings};
+use netsplit_compare::side_by_side::{self, ListedAnomaly};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -36,8 +38,13 @@ The exit code is 0 if the table was written, even if it shows violations.";
 
 const DEFAULT_SYSTEMS: [&str; 4] = ["ping-pong", "redis", "quorum", "crdt"];
 const DEFAULT_NEMESES: &str = "partition,crash";
-const DEFAULT_SEED_COUNT: u64 = 1;
-const DEFAULT_DURATION: Duration = Duration::from_secs(10);
+const DEFAULT_SEED_COUNT: u64 = 2;
+
+/// The directory for the history of every run, below the output directory.
+const RUNS_DIR: &str = "compare-runs";
+
+/// The width of the table and of the text around it.
+const COLUMNS: usize = 80;
 
 /// The default run duration for real programs, which often need more than ten seconds to detect a failure and elect a
 /// new leader.
@@ -55,10 +62,12 @@ pub(super) struct Arguments {
     /// run, as in `partition+crash`
     #[arg(long, alias = "nemesis", value_name = "NAMES", value_delimiter = ',', default_value = DEFAULT_NEMESES)]
     nemeses: Vec<String>,
-    /// Number of seeds to run for each workload and each entry in --nemeses
-    #[arg(long, value_name = "N", default_value_t = DEFAULT_SEED_COUNT, value_parser = clap::value_parser!(u64).range(1..=1000))]
-    seeds: u64,
-    /// Length of each run, in simulated time. The faults that measure availability and downtime last half as long
+    /// Number of times to repeat every measurement, with new requests, link latencies and faults [default: 2, or 1 when
+    /// testing real programs]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=1000))]
+    seeds: Option<u64>,
+    /// Length of each run, in simulated time. The faults that measure availability and downtime last half as long,
+    /// but at least 4s
     /// [default: 10s, or 30s when testing real programs]
     #[arg(long, alias = "time-limit", value_name = "TIME", value_parser = humantime::parse_duration)]
     duration: Option<Duration>,
@@ -71,7 +80,7 @@ pub(super) struct Arguments {
     /// Number of parallel runs [default: the number of CPU cores]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
     jobs: Option<u16>,
-    /// Output directory for compare.html and compare.csv
+    /// Output directory for the page, the CSV file, the reports and the histories
     #[arg(long, value_name = "DIR", default_value = "results/compare")]
     out: PathBuf,
 }
@@ -84,9 +93,13 @@ impl Arguments {
         };
         let nemeses = self.nemeses.iter().map(canonical_name).collect::<Result<_, CliError>>()?;
         let has_real_programs = systems.iter().any(|system| system.registry.cluster().is_some());
-        let duration =
-            self.duration.unwrap_or(if has_real_programs { DEFAULT_REAL_PROGRAM_DURATION } else { DEFAULT_DURATION });
-        Ok(Settings { nemeses, seeds: self.seeds, duration, nodes: self.nodes, latency: self.latency })
+        let duration = self.duration.unwrap_or(if has_real_programs {
+            DEFAULT_REAL_PROGRAM_DURATION
+        } else {
+            Settings::DEFAULT_DURATION
+        });
+        let seeds = self.seeds.unwrap_or(if has_real_programs { 1 } else { DEFAULT_SEED_COUNT });
+        Ok(Settings { nemeses, seeds, duration, nodes: self.nodes, latency: self.latency })
     }
 
     /// Looks up the systems to compare. If none is specified and the default systems are not registered, as in a user's
@@ -122,7 +135,7 @@ impl Arguments {
         let duration = self.duration.map(|duration| humantime::format_duration(duration).to_string().replace(' ', ""));
         let flags = [
             (nemeses != DEFAULT_NEMESES).then(|| format!("--nemeses {nemeses}")),
-            (self.seeds != DEFAULT_SEED_COUNT).then(|| format!("--seeds {}", self.seeds)),
+            self.seeds.map(|seeds| format!("--seeds {seeds}")),
             duration.map(|duration| format!("--duration {duration}")),
             self.nodes.map(|nodes| format!("--nodes {nodes}")),
             (!self.latency.is_default()).then(|| format!("--latency {}", self.latency)),
@@ -162,85 +175,94 @@ pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     let out_dir = &arguments.out;
     create_output_dir(out_dir)?;
     interrupt::install_handlers("stopping after the current runs");
-    let profiles = run_experiments(&experiments, arguments.jobs.map_or_else(cpu_count, usize::from))?;
+    let jobs = arguments.jobs.map_or_else(cpu_count, usize::from);
+    // An interrupted comparison leaves the previous results whole.
+    let staging_dir = tempfile::tempdir_in(out_dir).map_err(|error| write_error(out_dir, &error))?;
+    let new_runs_dir = staging_dir.path().join(RUNS_DIR);
+    create_output_dir(&new_runs_dir)?;
+    let profiles = run_experiments(&experiments, jobs, &new_runs_dir)?;
+    let shrunk_anomalies = examples::shrink_all(&profiles, jobs)?;
+    output::print_progress("");
 
-    let examples = write_examples(&profiles, out_dir)?;
-    let (title, csv_table) = (tables::title(&profiles, &settings), tables::csv_table(&profiles));
-    let (html_path, csv_path) = (out_dir.join("compare.html"), out_dir.join("compare.csv"));
-    write_file(&html_path, &page::render_html(&profiles, &settings, &examples, &arguments.rerun_command()))?;
-    write_file(&csv_path, &csv_table.csv())?;
+    let runs_table =
+        side_by_side::runs_table(&profiles, &|column, run| history_file(column, profiles[column].label(), run));
+    write_file(&new_runs_dir.join("runs.csv"), &runs_table.csv())?;
+    replace_dir(&new_runs_dir, &out_dir.join(RUNS_DIR))?;
+    let anomalies = examples::write_all(&shrunk_anomalies, out_dir)?;
+    let results_table = side_by_side::results_table(&profiles);
+    let html_path = out_dir.join("compare.html");
+    let csv_path = out_dir.join("compare.csv");
+    write_file(&html_path, &side_by_side::render_html(&profiles, &settings, &anomalies, &arguments.rerun_command()))?;
+    write_file(&csv_path, &results_table.csv())?;
 
-    emit_json_rows("compare", &csv_table);
-    print_info(&format!("{title}\n"));
-    tables::summary(&profiles).to_terminal_text().lines().for_each(print_important);
-    for note in profiles.iter().filter_map(tables::describe_inconclusive) {
-        print_info("");
-        output::print_indented(&note);
-    }
-    if !examples.is_empty() {
-        print_info("\nAnomalies, and the commands that show them:");
-    }
-    for AnomalyExample { description, command } in &examples {
-        print_important(&format!("  {description}"));
-        print_important(&format!("    {command}"));
-    }
+    emit_json_rows("compare", &results_table);
+    print_results(&profiles, &settings, &anomalies);
     print_info(&format!("\nCharts  {}\nCSV     {}", html_path.display(), csv_path.display()));
     Ok(0)
 }
 
-fn run_experiments(experiments: &[Experiment], jobs: usize) -> Result<Vec<Profile>, CliError> {
+/// Returns the name of the file for a run's history. It starts with the column, because labels can be similar.
+fn history_file(column: usize, label: &str, run: usize) -> String {
+    format!("{}-{}.jsonl", column + 1, dir_name(label, &format!("{run:03}")))
+}
+
+/// Runs the experiments, and saves all histories in `runs_dir`.
+fn run_experiments(experiments: &[Experiment], jobs: usize, runs_dir: &Path) -> Result<Vec<Profile>, CliError> {
     let total_runs: usize = experiments.iter().map(Experiment::run_count).sum();
-    let (mut profiles, mut finished_runs) = (Vec::new(), 0);
-    for (number, experiment) in (1..).zip(experiments) {
-        let (label, run_count) = (experiment.label(), experiment.run_count());
-        output::print_progress(&format!(
-            "[{number}/{}] Running {label} ({})",
-            experiments.len(),
-            format_count(run_count, "run")
-        ));
-        profiles.push(with_bar(jobs, |jobs, _| experiment.run(jobs)).map_err(|jobs_error| match jobs_error {
-            JobsError::Stopped { done, .. } => {
-                interrupt::nothing_written_error(finished_runs as u64 + done, total_runs as u64)
-            }
-            JobsError::Failed(error) => CliError::internal(format!("{label}: {error}")),
-        })?);
-        finished_runs += run_count;
+    let mut profiles = Vec::new();
+    let mut finished_runs = 0;
+    for (column, experiment) in experiments.iter().enumerate() {
+        let label = experiment.label();
+        let run_count = format_count(experiment.run_count(), "run");
+        output::print_progress(&format!("[{}/{}] Running {label} ({run_count})", column + 1, experiments.len()));
+        let save = |run: usize, history: &History| {
+            let mut bytes = Vec::new();
+            formats::write(Format::Jsonl, history, &mut bytes)?;
+            fs::write(runs_dir.join(history_file(column, label, run)), bytes)
+        };
+        let profile = with_bar(jobs, |jobs, _| experiment.run(jobs, &save));
+        profiles.push(profile.map_err(|error| jobs_error(error, label, finished_runs, total_runs))?);
+        finished_runs += experiment.run_count();
     }
-    output::print_progress("");
     Ok(profiles)
 }
 
-/// Writes the schedules and histories that the anomalies' commands need, and returns the commands.
-///
-/// With `--format json`, this also prints each anomaly.
-fn write_examples(profiles: &[Profile], out_dir: &Path) -> Result<Vec<AnomalyExample>, CliError> {
-    let mut examples = Vec::new();
-    for profile in profiles {
-        let write_file = |name: &str, extension: &str, text: &str| {
-            let path = out_dir.join(counterexamples::dir_name(&profile.label, name)).with_extension(extension);
-            write_file(&path, text).map(|()| shell_quote(&path.to_string_lossy()))
-        };
-        for anomaly in &profile.anomalies {
-            let command = match &anomaly.source {
-                AnomalySource::Run { caller, arguments, seed, schedule } => {
-                    let file = schedule.as_ref().map(|text| write_file("partition", "toml", text)).transpose()?;
-                    let schedule_flag = file.map(|file| format!(" --schedule {file}")).unwrap_or_default();
-                    caller.run_command(&format!("run {arguments}{schedule_flag}"), &seed.to_string())
-                }
-                AnomalySource::History { history, model } => {
-                    let mut bytes = Vec::new();
-                    formats::write(Format::Jsonl, history, &mut bytes).expect("writing to memory cannot fail");
-                    let file = write_file(&anomaly.name, "jsonl", &String::from_utf8_lossy(&bytes))?;
-                    Launcher::for_system(profile.system.name).command(&format!("check {file} --model {model}"))
-                }
-            };
-            let Anomaly { name, status, .. } = anomaly;
-            output::emit_json(
-                "anomaly",
-                &json!({ "system": profile.label, "anomaly": name, "status": status, "command": command }),
-            );
-            examples.push(AnomalyExample { description: tables::describe_anomaly(profile, anomaly), command });
+/// Describes why a batch of runs ended early. `earlier_runs` of `total_runs` had finished before the batch.
+fn jobs_error(error: JobsError<MeasureError>, subject: &str, earlier_runs: usize, total_runs: usize) -> CliError {
+    match error {
+        JobsError::Stopped { done, .. } => {
+            interrupt::nothing_written_error(earlier_runs as u64 + done, total_runs as u64)
+        }
+        JobsError::Failed(MeasureError::Plan(error)) => CliError::usage(format!("{subject}: {error}")),
+        JobsError::Failed(error) => CliError::internal(format!("{subject}: {error}")),
+    }
+}
+
+fn replace_dir(new_dir: &Path, dir: &Path) -> Result<(), CliError> {
+    if dir.exists() {
+        fs::remove_dir_all(dir).map_err(|error| write_error(dir, &error))?;
+    }
+    fs::rename(new_dir, dir).map_err(|error| write_error(dir, &error))
+}
+
+fn print_results(profiles: &[Profile], settings: &Settings, anomalies: &[ListedAnomaly]) {
+    let wrap = |text: &str| {
+        let options = textwrap::Options::new(COLUMNS).subsequent_indent("  ").break_words(false);
+        textwrap::fill(text, options.word_splitter(textwrap::WordSplitter::NoHyphenation))
+    };
+    print_info(&format!("{}\n", wrap(&side_by_side::title(profiles, settings))));
+    side_by_side::summary(profiles).to_terminal_text().lines().for_each(print_important);
+    for paragraphs in [side_by_side::notes(profiles, settings), side_by_side::trade_offs(profiles)] {
+        print_info("");
+        for paragraph in paragraphs {
+            wrap(&paragraph).lines().for_each(print_important);
         }
     }
-    Ok(examples)
+    if !anomalies.is_empty() {
+        print_info("\nAnomalies, and the commands that show them:");
+    }
+    for ListedAnomaly { description, command, .. } in anomalies {
+        print_important(&format!("  {description}"));
+        print_important(&format!("    {command}"));
+    }
 }

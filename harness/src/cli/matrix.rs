@@ -19,9 +19,10 @@ use crate::untrusted::shell_quote;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::RunSize;
 use netsplit_campaign::jobs::JobsError;
-use netsplit_compare::comparison::aggregate::Aggregate;
-use netsplit_compare::comparison::{Scope, counterexamples, describe, gallery, literature, messages, page, stored};
 use netsplit_compare::lessons;
+use netsplit_compare::matrix::aggregate::Aggregate;
+use netsplit_compare::matrix::design_table::Designs;
+use netsplit_compare::matrix::{Scope, counterexamples, describe, gallery, literature, messages, page, stored};
 use netsplit_compare::servers::describe as of_servers;
 use netsplit_report::table::Table;
 
@@ -246,7 +247,7 @@ pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, C
             with_bar(arguments.parallelism(), |jobs, _| messages::measure(&scope, &messages::CLUSTER_SIZES, jobs))?;
         write_file(&out_dir.join(messages::CSV_FILE), &message_counts.csv())?;
     }
-    write_pages(out_dir, &csv_table, &arguments.regenerate_command(&scope), &scope.registry)?;
+    write_pages(arguments, &csv_table, &arguments.regenerate_command(&scope), &scope)?;
     write_file(&out_dir.join(GALLERY_CSV_FILE), &gallery_table.csv())?;
     write_file(&out_dir.join(GALLERY_README_FILE), &counterexamples::render_markdown(&gallery_table, &scope.registry))?;
     if !arguments.quick {
@@ -265,7 +266,7 @@ fn measure_messages(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
         with_bar(arguments.parallelism(), |jobs, _| messages::measure(&scope, &messages::CLUSTER_SIZES, jobs))?;
     write_file(&out_dir.join(messages::CSV_FILE), &message_counts.csv())?;
     let command = describe::parse_command(&markdown).unwrap_or("netsplit matrix");
-    write_pages(out_dir, &check::read_table(out_dir, "matrix.csv")?, command, &scope.registry)?;
+    write_pages(arguments, &check::read_table(out_dir, "matrix.csv")?, command, &scope)?;
     print_info(message_counts.to_plain_text().trim_end());
     Ok(0)
 }
@@ -279,33 +280,41 @@ fn read_message_counts(out_dir: &Path) -> Result<Table, CliError> {
     }
 }
 
-/// Renders the Markdown and HTML pages from the CSV table `csv_table`.
-fn write_pages(out_dir: &Path, csv_table: &Table, command: &str, registry: &Registry) -> Result<(), CliError> {
-    let aggregates = stored::parse_aggregates(csv_table);
-    write_file(&out_dir.join("matrix.md"), &describe::render_markdown(&aggregates, command, registry))?;
-    let servers_table = servers::read_saved_table(out_dir)?;
-    if !servers_table.rows.is_empty() {
-        write_file(&out_dir.join(of_servers::PAGE_FILE), &of_servers::render_markdown(&servers_table))?;
-    }
-    write_file(&out_dir.join("matrix.html"), &render_html(out_dir, &aggregates, command, registry)?)
+/// Writes the Markdown and HTML pages for the CSV table `csv_table`.
+fn write_pages(arguments: &Arguments, csv_table: &Table, command: &str, scope: &Scope) -> Result<(), CliError> {
+    let pages = generate_pages(arguments, csv_table, command, scope)?;
+    pages.iter().try_for_each(|(name, text)| write_file(&arguments.out_dir().join(name), text))
 }
 
-/// Renders the HTML comparison page, including any message counts, server results and analyses in `out_dir`.
-fn render_html(
-    out_dir: &Path,
-    aggregates: &[Aggregate],
+/// Returns the name and the text of each page, including any message counts, server results and analyses in the output
+/// directory.
+fn generate_pages(
+    arguments: &Arguments,
+    csv_table: &Table,
     command: &str,
-    registry: &Registry,
-) -> Result<String, CliError> {
+    scope: &Scope,
+) -> Result<Vec<(&'static str, String)>, CliError> {
+    let out_dir = arguments.out_dir();
+    let aggregates = stored::parse_aggregates(csv_table);
+    let designs = with_bar(arguments.parallelism(), |jobs, _| Designs::measure(&aggregates, scope, jobs));
+    let designs = designs.map_err(|error| match error {
+        JobsError::Stopped { done, all } => interrupt::nothing_written_error(done, all),
+        JobsError::Failed(error) => CliError::internal(error),
+    })?;
+    let servers_table = servers::read_saved_table(out_dir)?;
+    let message_counts = read_message_counts(out_dir)?;
     let has_analyses = out_dir.join(page::ANALYSES_PATH).is_file();
-    Ok(page::html_with_servers(
-        aggregates,
-        &read_message_counts(out_dir)?,
-        &servers::read_saved_table(out_dir)?,
-        has_analyses,
-        command,
-        registry,
-    ))
+    let mut pages = vec![
+        ("matrix.md", describe::markdown_with_designs(&aggregates, &designs, command)),
+        (
+            "matrix.html",
+            page::html_with_designs(&aggregates, &designs, &message_counts, &servers_table, has_analyses, command),
+        ),
+    ];
+    if !servers_table.rows.is_empty() {
+        pages.push((of_servers::PAGE_FILE, of_servers::render_markdown(&servers_table)));
+    }
+    Ok(pages)
 }
 
 /// Writes the lessons that the index links to, replacing the whole lessons directory.

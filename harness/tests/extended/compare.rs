@@ -1,5 +1,7 @@
 //! Tests `netsplit compare` through the command line.
 
+mod oracle;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -9,10 +11,8 @@ use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 
 /// Reads `compare.csv` as a map from `(system, column)` to the cell.
 fn read_csv(out_dir: &Path) -> BTreeMap<(String, String), String> {
-    let mut reader = csv::Reader::from_path(out_dir.join("compare.csv")).expect("the CSV file was written");
     let mut cells = BTreeMap::new();
-    for row in reader.deserialize::<BTreeMap<String, String>>() {
-        let row = row.expect("the row is well formed");
+    for row in oracle::read_rows(&out_dir.join("compare.csv")) {
         cells.extend(row.iter().map(|(column, cell)| ((row["system"].clone(), column.clone()), cell.clone())));
     }
     cells
@@ -22,9 +22,7 @@ fn read_csv(out_dir: &Path) -> BTreeMap<(String, String), String> {
 fn run_printed_command(command: &str, dir: &Path) -> String {
     let args = shlex::split(command).expect("the command is quoted correctly");
     assert_eq!(args[0], "netsplit");
-    let no_shrink_flag = (args[1] == "run").then_some("--no-shrink");
-    run_expecting_exit(1, netsplit().args(&args[1..]).args(no_shrink_flag).args(["--format", "json"]).current_dir(dir))
-        .stdout
+    run_expecting_exit(1, netsplit().args(&args[1..]).args(["--format", "json"]).current_dir(dir)).stdout
 }
 
 #[test]
@@ -49,14 +47,121 @@ fn the_default_comparison_shows_the_textbook_trade_offs_in_80_columns() {
     assert_eq!(column_values("runs_valid"), column_values("runs"));
     assert_eq!(column_values("writes_lost"), ["0"; 4]);
     assert_eq!(column_values("reads_stale").map(|count| count != "0"), [true, false, false, true]);
-    assert_eq!(column_values("available_majority"), ["1.0000"; 4]);
+    assert_eq!(column_values("available_majority"), ["1.0000", "0.0000", "1.0000", "1.0000"]);
+    assert_eq!(column_values("majority_best_served"), column_values("majority_best_requests"));
+    assert_eq!(
+        column_values("aliases_duplicated").map(|count| count.parse().ok().map(|count: u32| count > 0)),
+        [None, Some(false), None, Some(true)]
+    );
     assert_eq!(column_values("available_minority"), ["1.0000", "0.0000", "0.0000", "1.0000"]);
     assert_eq!(column_values("downtime_ms").map(|ms| ms.parse::<u64>().unwrap() > 4500), [false, true, false, false]);
 
     let commands: Vec<&str> = output.stdout.lines().filter(|line| line.starts_with("    netsplit ")).collect();
-    assert_eq!(commands.len(), 2, "{}", output.stdout);
-    for (command, anomaly) in commands.into_iter().zip(["below-lower-bound", "stale-read"]) {
+    assert_eq!(commands.len(), 3, "{}", output.stdout);
+    for (command, anomaly) in commands.into_iter().zip(["below-lower-bound", "stale-read", "lost-update"]) {
         assert!(run_printed_command(command, dir.path()).contains(anomaly), "{command}");
+    }
+    let out_dir = dir.path().join("results/compare");
+    let page = std::fs::read_to_string(out_dir.join("compare.html")).unwrap();
+    for name in ["ping-pong-stale-read", "crdt-stale-read", "crdt-double-claim"] {
+        assert!(
+            page.contains(&format!("href=\"{name}/report.html\"")) && out_dir.join(name).join("report.html").is_file()
+        );
+        let history = std::fs::read_to_string(out_dir.join(name).with_extension("jsonl")).unwrap();
+        assert!(history.matches("\"invoke\"").count() <= 4, "the example is not shrunk: {history}");
+    }
+}
+
+/// Runs `compare`, and returns its directory and the text of each `(system, row)` of the printed table.
+fn compare(arguments: &str) -> (tempfile::TempDir, BTreeMap<(String, String), String>) {
+    let dir = tempfile::tempdir().expect("there is a temporary directory");
+    let output =
+        run_expecting_exit(0, netsplit().args(["compare", "--out", "."]).args(arguments.split(' ')).current_dir(&dir));
+    let split = |line: &str| {
+        line.split("  ").map(|cell| cell.trim().to_owned()).filter(|cell| !cell.is_empty()).collect::<Vec<_>>()
+    };
+    let mut cells = BTreeMap::new();
+    for block in output.stdout.split("\n\n").filter(|block| block.contains("\nValid runs")) {
+        let rows: Vec<Vec<String>> = block.lines().map(split).collect();
+        for row in &rows[1..] {
+            cells.extend(
+                rows[0].iter().zip(&row[1..]).map(|(system, cell)| ((system.clone(), row[0].clone()), cell.clone())),
+            );
+        }
+    }
+    (dir, cells)
+}
+
+/// Checks every measured cell of the table, and the figures of the CSV file, against the oracle.
+fn assert_matches_oracle(arguments: &str) {
+    let (dir, cells) = compare(arguments);
+    for row in oracle::read_rows(&dir.path().join("compare.csv")) {
+        let system = &row["system"];
+        let counts_clicks = row["service"] == "shortener" && !system.starts_with("quorum");
+        let expected = oracle::recompute(&dir.path().join("compare-runs"), system, counts_clicks);
+        let is_measured = |label: &str| !["Service", "Deliberate bug", "Claimed guarantee"].contains(&label);
+        let column: Vec<_> = cells.iter().filter(|((name, label), _)| name == system && is_measured(label)).collect();
+        assert!(column.len() >= 11, "{system}: {cells:?}");
+        for ((_, label), cell) in column {
+            match expected.cells.get(&**label) {
+                Some(text) if cell == "seen" => assert!(text.starts_with("0 of") && row["runs_failed"] != "0"),
+                Some(text) => assert_eq!(cell.replace(',', ""), *text, "{system}: {label}"),
+                None => assert!(cell == "–" || cell == "not supported", "{system}: {label}: {cell}"),
+            }
+        }
+        for (column, number) in expected.numbers {
+            let cell = &row[&column];
+            assert!(
+                cell.parse().is_ok_and(|cell: f64| (cell - number).abs() < 1e-4),
+                "{system}: {column} is {cell}, not {number}"
+            );
+        }
+    }
+}
+
+#[test]
+fn every_cell_of_the_default_table_equals_a_brute_force_count() {
+    assert_matches_oracle("ping-pong redis quorum crdt");
+}
+
+#[test]
+fn every_cell_of_a_table_with_failures_equals_a_brute_force_count() {
+    assert_matches_oracle(
+        "redis-failover quorum-weak quorum-lww ping-pong-volatile two-phase-commit raft --nemeses skew+crash",
+    );
+}
+
+#[test]
+fn subtle_quorum_bugs_are_refuted_and_the_correct_quorum_is_not() {
+    for (system, nemesis) in
+        [("quorum-off-by-one", "flapping"), ("quorum-no-write-back", "loss"), ("quorum-lww", "skew")]
+    {
+        let (_, cells) = compare(&format!("quorum {system} --nemeses {nemesis} --seeds 6"));
+        let row = |label: &str| ["quorum", system].map(|system| &*cells[&(system.into(), label.into())]);
+        assert_eq!(row("Claimed guarantee"), ["linearizable"; 2]);
+        assert_eq!(row("Observed"), ["not refuted", "refuted"], "{system}");
+        assert_eq!(row("Deliberate bug"), ["–", "yes"]);
+        assert_eq!(row("Stale reads").map(|cell| cell.starts_with("0 of")), [true, false], "{system}");
+        assert!(nemesis != "skew" || row("Lost writes")[1].starts_with(|digit| ('1'..='9').contains(&digit)));
+    }
+}
+
+#[test]
+fn latencies_on_a_slow_network_equal_the_round_trips_of_each_design() {
+    let (dir, _) = compare("redis quorum crdt --latency 100ms --nodes 3 --nemeses none --seeds 1");
+    let cells = read_csv(dir.path());
+    for (system, column, round_trips) in [
+        ("redis", "read_p50_ms", 2.0),
+        ("redis", "click_p50_ms", 3.0),
+        ("redis", "write_p50_ms", 2.0),
+        ("quorum", "write_p50_ms", 3.0),
+        ("crdt", "read_p50_ms", 1.0),
+        ("crdt", "write_p50_ms", 1.0),
+    ] {
+        let cell = |column: &str| &cells[&(system.into(), column.into())];
+        let ms: f64 = cell(column).parse().unwrap();
+        assert!((ms - 200.0 * round_trips).abs() <= 15.0, "{system}: {column} is {ms}");
+        assert_eq!(cell("runs_valid"), cell("runs"), "{system}");
     }
 }
 
@@ -71,14 +176,16 @@ fn every_printed_command_shows_its_violation() {
     assert_eq!(documents_of_kind("compare").len(), 3, "{output}");
     for row in documents_of_kind("compare") {
         assert!(row["consistency"] == "none" && row["runs_failed"] != "0", "{row}");
-        assert_ne!(row["writes_lost"], "0", "{row}");
+        // A weak quorum keeps each write on the node that accepted it.
+        let column = if row["system"] == "quorum-weak" { "writes_unreplicated" } else { "writes_lost" };
+        assert_ne!(row[column], "0", "{row}");
     }
     let violations: Vec<&Value> =
         documents_of_kind("anomaly").into_iter().filter(|entry| entry["status"] == "violation").collect();
     assert!(violations.len() >= 4, "{output}");
     for violation in violations {
-        let [command, anomaly] = ["command", "anomaly"].map(|key| violation[key].as_str().unwrap());
-        assert!(run_printed_command(command, dir.path()).contains(&format!("/{anomaly}\"")), "{violation}");
+        let [command, signature] = ["command", "signature"].map(|key| violation[key].as_str().unwrap());
+        assert!(run_printed_command(command, dir.path()).contains(signature), "{violation}");
     }
 }
 
@@ -135,6 +242,6 @@ fn a_config_file_is_compared_next_to_a_built_in_system() {
     let cell_value = |column: &str| &*cells[&("store".into(), column.into())];
     assert!(cell_value("consistency") != "linearizable" && cell_value("reads_stale") != "0", "{output}");
     assert_eq!(cell_value("nodes"), "3");
-    let command = output.lines().find(|line| line.contains("netsplit run ")).expect("a violation has a command");
+    let command = output.lines().find(|line| line.contains("netsplit replay ")).expect("a violation has a command");
     run_printed_command(command, dir.path());
 }

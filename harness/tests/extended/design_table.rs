@@ -1,9 +1,9 @@
 //! Tests the table of designs, which starts several runs for each design.
 
 use netsplit::registry::Registry;
-use netsplit_compare::comparison::aggregate::Aggregate;
-use netsplit_compare::comparison::design_table;
-use netsplit_compare::comparison::measure::Ratio;
+use netsplit_compare::matrix::aggregate::Aggregate;
+use netsplit_compare::matrix::design_table;
+use netsplit_compare::matrix::measure::Ratio;
 use netsplit_runtime::system::System;
 
 const DESIGNS: [&str; 6] = ["redis", "redis-failover", "quorum", "raft", "crdt", "tables"];

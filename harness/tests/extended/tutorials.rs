@@ -120,7 +120,7 @@ fn the_first_run_tutorial_works() {
 
 #[test]
 fn the_compare_tutorial_works() {
-    run_tutorial("tutorial-compare.md");
+    run_tutorial("comparison.md");
 }
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]

@@ -10,7 +10,7 @@ use super::{SeedResults, ServerResult};
 use crate::cluster::built_in::{BuiltInServer, Citation};
 #[doc(hidden)]
 pub use crate::compat::in_servers_describe::*;
-use crate::costs::{self, Downtime};
+use crate::costs;
 use crate::report::layout::render_inline_code;
 use crate::report::{escaped_for_markdown, format_count};
 use crate::shrink::Size;
@@ -175,7 +175,7 @@ impl ServerRow<'_> {
     /// Returns the cells under [`costs::HEADINGS`].
     fn cost_cells(&self) -> [String; 3] {
         let [hosts, downtime, latency] = COST_COLUMNS.map(|column| self.row.text(column).to_owned());
-        [hosts, Downtime::from_stored(&downtime).map_or(downtime, Downtime::label), latency]
+        [hosts, costs::downtime_label(&downtime), latency]
     }
 
     /// Returns the result and the seed for the summary table.

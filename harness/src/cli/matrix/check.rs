@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::{Arguments, GALLERY_CSV_FILE, GALLERY_README_FILE, of_servers};
+use super::{Arguments, GALLERY_CSV_FILE, GALLERY_README_FILE};
 use crate::browse::index;
 use crate::capsule;
 use crate::cli::planted_bugs::write_file;
@@ -17,16 +17,15 @@ use crate::registry::Registry;
 use crate::report::{Frequency, format_count};
 use crate::shrink::with_experiments;
 use netsplit_campaign::cell::Cell;
-use netsplit_compare::comparison::aggregate::Aggregate;
-use netsplit_compare::comparison::{Scope, counterexamples, describe, messages, stored};
 use netsplit_compare::lessons;
+use netsplit_compare::matrix::aggregate::Aggregate;
+use netsplit_compare::matrix::{Scope, counterexamples, describe, messages};
 use netsplit_report::table::{Row, Table};
 
 /// The saved comparison files.
 struct SavedResults {
     matrix_table: Table,
     markdown: String,
-    html: String,
     gallery_table: Table,
 }
 
@@ -39,7 +38,6 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usi
     let saved_results = SavedResults {
         matrix_table: read_table(out_dir, "matrix.csv")?,
         markdown,
-        html: read_text(out_dir, "matrix.html")?,
         gallery_table: read_table(out_dir, GALLERY_CSV_FILE)?,
     };
     let mut differences = saved_results.diff_scope(scope, &arguments.regenerate_command(scope));
@@ -49,7 +47,7 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usi
     }
     differences.extend(saved_results.diff_gallery(scope, out_dir)?);
     differences.extend(diff_lessons(out_dir, registry)?);
-    differences.extend(saved_results.diff_pages(out_dir, &scope.registry)?);
+    differences.extend(saved_results.diff_pages(arguments, scope)?);
     for difference in &differences {
         print_info(difference);
     }
@@ -104,7 +102,7 @@ pub(super) fn render_pages(arguments: &Arguments, registry: &Registry) -> Result
     let markdown = read_text(out_dir, "matrix.md")?;
     let scope = arguments.with_saved_scope(&markdown)?.scope(registry)?;
     let command = describe::parse_command(&markdown).unwrap_or("netsplit matrix");
-    super::write_pages(out_dir, &read_table(out_dir, "matrix.csv")?, command, &scope.registry)?;
+    super::write_pages(arguments, &read_table(out_dir, "matrix.csv")?, command, &scope)?;
     Ok(scope)
 }
 
@@ -245,7 +243,8 @@ impl SavedResults {
 
     /// Checks that the summary pages match the saved tables, and that every linked counterexample exists. Returns the
     /// differences.
-    fn diff_pages(&self, out_dir: &Path, registry: &Registry) -> Result<Vec<String>, CliError> {
+    fn diff_pages(&self, arguments: &Arguments, scope: &Scope) -> Result<Vec<String>, CliError> {
+        let out_dir = arguments.out_dir();
         let mut differences = Vec::new();
         let linked_examples: BTreeSet<&str> = self.matrix_table.rows().map(|row| row.text("counterexample")).collect();
         let missing_examples =
@@ -253,23 +252,15 @@ impl SavedResults {
         differences.extend(
             missing_examples.map(|name| format!("{name}: matrix.csv links to this counterexample, but it is missing")),
         );
-        let aggregates = stored::parse_aggregates(&self.matrix_table);
         let command = describe::parse_command(&self.markdown).unwrap_or_default();
-        let servers_table = super::servers::read_saved_table(out_dir)?;
-        for (name, is_up_to_date) in [
-            (
-                of_servers::PAGE_FILE,
-                servers_table.rows.is_empty()
-                    || read_text(out_dir, of_servers::PAGE_FILE)? == of_servers::render_markdown(&servers_table),
-            ),
-            ("matrix.md", self.markdown == describe::render_markdown(&aggregates, command, registry)),
-            ("matrix.html", self.html == super::render_html(out_dir, &aggregates, command, registry)?),
-        ] {
-            if !is_up_to_date {
+        for (name, text) in super::generate_pages(arguments, &self.matrix_table, command, scope)? {
+            if read_text(out_dir, name)? != text {
                 differences.push(format!("{name}: does not match matrix.csv; run `netsplit matrix --render-only`"));
             }
         }
-        if read_text(out_dir, GALLERY_README_FILE)? != counterexamples::render_markdown(&self.gallery_table, registry) {
+        if read_text(out_dir, GALLERY_README_FILE)?
+            != counterexamples::render_markdown(&self.gallery_table, &scope.registry)
+        {
             differences.push(format!("{GALLERY_README_FILE}: does not match {GALLERY_CSV_FILE}"));
         }
         if read_text(out_dir, index::FILE)?

@@ -1,0 +1,181 @@
+//! Extracts the measurements that one run contributes to the comparison, so that the run's recording can be dropped.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use netsplit_checker::linearizable::Limits;
+use netsplit_checker::registers::hierarchy::ModelVerdicts;
+use netsplit_checker::{Actor, History, Operation, Outcome, Value, Verdict};
+use netsplit_runtime::net::message_log::MessageEvent;
+use netsplit_runtime::system::Level;
+
+use super::model_results::{ModelResult, ModelStatus};
+#[doc(hidden)]
+pub use crate::compat::in_comparison_measure::*;
+use crate::judge::convergence;
+use crate::judge::signature::Signature;
+use crate::measure::metrics::availability::{self, Availability};
+use crate::measure::metrics::served_at;
+use crate::measure::observation::measure_freshness;
+pub use crate::measure::statistics::Ratio;
+use crate::pipeline::Trial;
+use crate::plan::Plan;
+
+/// The availability, latency and traffic of the main phase.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ServiceStats {
+    /// The successful requests, out of all requests.
+    pub answered: Ratio,
+    /// The success ratio of requests sent during a partition to a node that could reach a majority.
+    pub majority: Ratio,
+    /// The success ratio of requests sent during a partition to a node that could not reach a majority.
+    pub minority: Ratio,
+    /// The latency of each successful request.
+    pub latencies: Vec<Duration>,
+    /// The number of messages sent during the main phase.
+    pub messages: u64,
+}
+
+/// The measurements from one run.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Measurement {
+    /// The consistency model that the system claims under the run's faults, and whether the claim is deliberately too
+    /// strong.
+    pub claim: Option<(Level, bool)>,
+    /// The signatures of the violations in the run.
+    pub signatures: Vec<Signature>,
+    /// Whether a checker reached no conclusion.
+    pub is_unknown: bool,
+    /// Whether the run tested too little to detect a violation.
+    pub is_vacuous: bool,
+    /// The result for each consistency model, strongest first. Empty unless the run used a register workload.
+    pub rungs: Vec<ModelResult>,
+    /// The lost writes, out of all acknowledged writes.
+    pub lost: Ratio,
+    /// The availability and latency that clients observed.
+    pub service: ServiceStats,
+    /// The time from the end of the faults until all nodes returned the same values, or `None` if they never did.
+    pub converged: Option<Duration>,
+}
+
+impl Measurement {
+    /// Extracts the measurements from a completed run.
+    pub fn from_trial(trial: &Trial) -> Measurement {
+        let Trial { case, recording, results } = trial;
+        let plan = &case.plan;
+        let operations = recording.history.operations().unwrap_or_default();
+        Measurement {
+            claim: case.system.claim_under(&case.families()).map(|claim| (claim.level, claim.weakened)),
+            signatures: trial.signatures(),
+            is_unknown: results.verdicts.iter().any(|check| matches!(check.verdict, Verdict::Unknown(_))),
+            is_vacuous: results.vacuous.is_some(),
+            rungs: check_models(plan, &recording.history),
+            lost: measure_freshness(trial, &operations).lost_writes.ratio,
+            service: service_stats(trial, &operations),
+            converged: convergence::convergence_time(plan, &convergence::final_reads(plan, &operations)),
+        }
+    }
+}
+
+fn is_in_main_phase(plan: &Plan, time: Duration) -> bool {
+    (u128::from(plan.start_ms)..u128::from(plan.length_ms)).contains(&time.as_millis())
+}
+
+/// The search limits for each model. Only the state and memory limits are meant to apply. The time limit is effectively
+/// unbounded, because a slow machine must produce the same table.
+const SEARCH_LIMITS: Limits = Limits { states: 300_000, bytes: 256 << 20, time: Duration::from_hours(24) };
+
+fn check_models(plan: &Plan, history: &History) -> Vec<ModelResult> {
+    if !super::REGISTER_WORKLOADS.contains(&plan.workload.as_str()) {
+        return Vec::new();
+    }
+    let hierarchy = ModelVerdicts::from_history(&with_writes_for_creations(history), &Value::Nil, &SEARCH_LIMITS);
+    hierarchy.rungs.iter().map(|level| (level.model.clone(), ModelStatus::from_verdict(&level.verdict))).collect()
+}
+
+/// Rewrites each link's `create` operations as a single `write`, because the whole-history models support only reads
+/// and writes.
+///
+/// Before the main phase, each link is created with a unique URL, and the request is retried until it is acknowledged.
+/// No other client creates links. Repeating a `create` with the same URL changes nothing, so the attempts amount to one
+/// write. The first acknowledged attempt is used, or else the first attempt with an unknown outcome.
+fn with_writes_for_creations(history: &History) -> History {
+    let creations: Vec<Operation<'_>> = history.operations().unwrap_or_default();
+    let creations = || creations.iter().filter(|operation| operation.f() == "create");
+    let mut creation_by_key: BTreeMap<&Value, &Operation<'_>> = BTreeMap::new();
+    let acknowledged_creations = creations().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
+    for operation in acknowledged_creations.chain(creations().filter(|operation| operation.outcome() == Outcome::Info))
+    {
+        creation_by_key.entry(&operation.invocation.key).or_insert(operation);
+    }
+    let retained_indices: BTreeSet<usize> = creation_by_key
+        .values()
+        .flat_map(|creation| [Some(creation.invoked_at), creation.completed_at])
+        .flatten()
+        .collect();
+    let events = history.events.iter().enumerate();
+    let events = events.filter(|(index, event)| {
+        matches!(event.process, Actor::Process(_)) && (&*event.f != "create" || retained_indices.contains(index))
+    });
+    let events = events.map(|(_, event)| {
+        let mut event = event.clone();
+        if &*event.f == "create" {
+            event.f = "write".into();
+        }
+        event
+    });
+    History { events: events.collect() }
+}
+
+fn service_stats(Trial { case, recording, .. }: &Trial, operations: &[Operation<'_>]) -> ServiceStats {
+    let Availability { majority, minority } = availability::by_side(case, recording, operations);
+    let requests = || operations.iter().filter(|operation| is_in_main_phase(case, operation.invocation.time));
+    let sent_messages = recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send);
+    ServiceStats {
+        answered: requests().map(|request| served_at(request).is_some()).collect(),
+        majority,
+        minority,
+        latencies: requests().filter_map(|request| served_at(request)?.checked_sub(request.invocation.time)).collect(),
+        messages: sent_messages.filter(|message| is_in_main_phase(case, Duration::from_nanos(message.time_ns))).count()
+            as u64,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::Config;
+    use crate::plan::case::Case;
+    use crate::registry::Registry;
+
+    fn generate_case(workload: &str, nemesis: &str) -> Case {
+        let config = Config {
+            workload: workload.into(),
+            nemesis: nemesis.into(),
+            time_limit: Duration::from_secs(3),
+            rate: 30,
+            ..Config::default()
+        };
+        Case::generate(2, &config, &Registry::builtin()).expect("the names are known")
+    }
+
+    fn run_and_measure(case: Case) -> Measurement {
+        Measurement::from_trial(&Trial::run(case).expect("no Redis is needed"))
+    }
+
+    #[test]
+    fn a_run_without_faults_is_available_converges_and_loses_nothing() {
+        for workload in ["retarget", "register", "set"] {
+            let measurement = run_and_measure(generate_case(workload, "none"));
+            let Ratio { hits, all } = measurement.service.answered;
+            assert!(hits == all && all > 0, "{workload}: {hits} of {all}");
+            assert_eq!(measurement.service.latencies.len() as u64, all);
+            assert!(measurement.service.messages >= 2 * all && measurement.converged.is_some(), "{workload}");
+            assert_eq!((measurement.lost.hits, measurement.lost.all > 0), (0, true));
+            assert_eq!(
+                measurement.rungs.first().map(|(_, status)| *status),
+                (workload != "set").then_some(ModelStatus::Holds)
+            );
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! Compares the guarantees and the costs of all systems under every fault family.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | [`measure`] | Applies the metrics of [`crate::measure`] to one run. |
+//! | [`model_results`] | Finds the strongest consistency model that held in all runs. |
+//! | [`aggregate`] | Combines the runs of one system under one nemesis. |
+//! | [`counterexamples`], [`gallery`] | Produce a shrunk run for every anomaly. |
+//! | [`literature`] | Checks the results against published claims. |
+//! | [`describe`], [`stored`] | Format the results as CSV and Markdown, and read them back from CSV. |
+//! | [`messages`] | Measures messages per operation in larger clusters. |
+//! | [`design_table`], [`page`], [`chart`] | Render the HTML page, which starts with a comparison of six designs. |
+//!
+//! Each system runs two workloads. A register workload measures consistency, availability and latency, and a set
+//! workload adds to its count of lost writes. The output is deterministic: it is the same for any number of jobs and on any
+//! machine.
+
+pub mod aggregate;
+mod chart;
+pub mod counterexamples;
+pub mod describe;
+pub mod design_table;
+pub mod gallery;
+pub mod literature;
+pub mod measure;
+pub mod messages;
+pub mod model_results;
+pub mod page;
+pub mod stored;
+
+#[cfg(test)]
+mod tests;
+
+/// The module path used in version 0.1.0, kept for compatibility.
+#[doc(hidden)]
+pub mod cell {
+    pub use super::aggregate::Aggregate as Cell;
+}
+
+use netsplit_runtime::system::System;
+
+use crate::cluster::ProgramCluster;
+#[doc(hidden)]
+pub use crate::compat::in_comparison::*;
+pub use crate::measure::requests::{REGISTER_WORKLOADS, SET_WORKLOAD, workloads};
+use crate::pipeline::Trial;
+use crate::registry::Registry;
+use aggregate::Aggregate;
+use measure::Measurement;
+use netsplit_campaign::SweepError;
+use netsplit_campaign::cell::{Cell, RunParams, RunSize};
+use netsplit_campaign::jobs::{Jobs, JobsError};
+
+/// The systems, nemeses and seeds that a comparison covers.
+#[derive(Clone)]
+pub struct Scope {
+    /// The registry used to look up names.
+    pub registry: Registry,
+    /// The systems to compare.
+    pub systems: Vec<&'static System>,
+    /// The names of the nemeses.
+    pub nemeses: Vec<String>,
+    /// The number of seeds per workload, starting at seed 0.
+    pub seeds: u64,
+    /// The size of each run.
+    pub size: RunSize,
+    /// The cluster configuration, if one of the systems consists of real programs.
+    pub cluster: Option<ProgramCluster>,
+}
+
+impl Scope {
+    /// Returns all cells, grouped by system and nemesis. The first cell of each group measures availability and
+    /// latency.
+    pub fn cells(&self) -> Vec<Cell> {
+        let mut cells = Vec::new();
+        for system in &self.systems {
+            let workloads = workloads(system, &self.registry.with_optional_cluster(self.cluster_for(system.name)));
+            for nemesis in &self.nemeses {
+                cells.extend(workloads.iter().map(|workload| Cell::new(system.name, workload, nemesis)));
+            }
+        }
+        cells
+    }
+
+    /// Returns the parameters for running `cell` with `seed`.
+    pub fn run_params(&self, cell: &Cell, seed: u64) -> RunParams {
+        RunParams { cell: cell.clone(), size: self.size, seed, cluster: self.cluster_for(&cell.system).cloned() }
+    }
+
+    /// Returns the cluster configuration of the named system, if that system consists of real programs.
+    fn cluster_for(&self, system: &str) -> Option<&ProgramCluster> {
+        self.cluster.as_ref().filter(|cluster| cluster.system().name == system)
+    }
+
+    /// Runs each cell with each seed and applies `extract` to every run. The results are ordered by cell, then by seed.
+    pub fn run<T: Send>(
+        &self,
+        cells: &[Cell],
+        jobs: &Jobs<'_>,
+        extract: impl Fn(&Trial) -> T + Sync,
+    ) -> Result<Vec<(RunParams, T)>, JobsError<SweepError>> {
+        let runs = cells.iter().flat_map(|cell| (0..self.seeds).map(|seed| self.run_params(cell, seed)));
+        let runs: Vec<RunParams> = runs.collect();
+        let results = jobs.try_map(&runs, |params| Ok(extract(&params.run(&self.registry)?)))?;
+        Ok(runs.into_iter().zip(results).collect())
+    }
+
+    /// Runs the cells and combines the measurements for each system and nemesis.
+    pub fn measure(&self, cells: &[Cell], jobs: &Jobs<'_>) -> Result<Vec<Aggregate>, JobsError<SweepError>> {
+        let mut aggregates: Vec<Aggregate> = Vec::new();
+        for (RunParams { cell, seed, .. }, measurement) in self.run(cells, jobs, Measurement::from_trial)? {
+            let is_same_group = |last: &Aggregate| last.system == cell.system && last.nemesis == cell.nemesis;
+            if !aggregates.last().is_some_and(is_same_group) {
+                aggregates.push(Aggregate::new(&cell.system, &cell.nemesis));
+            }
+            aggregates.last_mut().expect("the list is not empty after the push").add(&cell.workload, seed, measurement);
+        }
+        Ok(aggregates)
+    }
+}

@@ -1,0 +1,92 @@
+//! Lists the anomalies of a run, and relates each to the system's guarantee.
+
+use netsplit_checker::Value;
+use netsplit_report::CheckedGuarantee;
+use netsplit_runtime::system::Level;
+use serde::Serialize;
+
+use super::claim::tests_safety;
+use super::metrics::Tally;
+use super::metrics::freshness::Freshness;
+use super::scenario::Run;
+use crate::judge::Overall;
+use crate::judge::signature::Signature;
+use crate::pipeline::Trial;
+
+pub(crate) const STALE_READ: &str = "stale-read";
+pub(crate) const LOST_WRITE: &str = "lost";
+pub(crate) const DUPLICATE_ALIAS: &str = "double-claim";
+
+/// How an anomaly relates to the system's guarantee.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AnomalyStatus {
+    /// The anomaly violates the guarantee.
+    Violation,
+    /// The system does not claim to tolerate the faults of the run.
+    UntoleratedFault,
+    /// The system's consistency model or its documentation allows the anomaly.
+    Allowed,
+}
+
+/// An anomaly that a checker reported or a metric counted.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Anomaly {
+    /// The name of the anomaly, such as `stale-read`.
+    pub name: String,
+    /// How the anomaly relates to the guarantee.
+    pub status: AnomalyStatus,
+    pub(crate) run: Run,
+    /// The checker's finding, or `None` if the checkers accepted the run.
+    pub(crate) signature: Option<Signature>,
+    /// The key on which a metric counted the anomaly.
+    pub(crate) key: Option<Value>,
+}
+
+impl Anomaly {
+    /// Returns whether a checker rejected the values that the system returned or stored.
+    pub(crate) fn is_safety_finding(&self) -> bool {
+        self.signature.as_ref().is_some_and(|signature| tests_safety(&signature.checker))
+    }
+}
+
+/// Returns the anomalies that the metrics counted, followed by the other findings of the checkers.
+pub(super) fn find_all(run: &Run, trial: &Trial, freshness: &Freshness, duplicate_aliases: &Tally) -> Vec<Anomaly> {
+    let new_anomaly = |name: &str, signature: Option<&Signature>, key: Option<&Value>| Anomaly {
+        name: name.to_owned(),
+        status: signature.map_or(AnomalyStatus::Allowed, |signature| status_of(trial, signature)),
+        run: run.clone(),
+        signature: signature.cloned(),
+        key: key.cloned(),
+    };
+    let signatures = trial.signatures();
+    let safety_findings = || signatures.iter().filter(|signature| tests_safety(&signature.checker));
+    let is_strict = matches!(trial.case.applicable_claim().level, Level::Linearizable | Level::Serializable);
+    let mut anomalies = Vec::new();
+    for (name, tally) in [
+        (LOST_WRITE, &freshness.lost_writes),
+        (STALE_READ, &freshness.stale_reads),
+        (DUPLICATE_ALIAS, duplicate_aliases),
+    ] {
+        let Some(key) = &tally.example_key else { continue };
+        let finding = safety_findings().find(|signature| signature.anomaly == name).or(safety_findings().next());
+        // If a weak model is violated, the counted anomaly may still be one that the model allows.
+        let has_known_status = if finding.is_some() { is_strict } else { trial.results.overall != Overall::Unknown };
+        if has_known_status {
+            anomalies.push(new_anomaly(name, finding, Some(key)));
+        }
+    }
+    anomalies.extend(signatures.iter().map(|signature| new_anomaly(&signature.anomaly, Some(signature), None)));
+    anomalies
+}
+
+fn status_of(trial: &Trial, signature: &Signature) -> AnomalyStatus {
+    if trial.case.has_unclaimed_faults() {
+        AnomalyStatus::UntoleratedFault
+    } else if CheckedGuarantee::for_finding(&trial.case, signature).is_some_and(|guarantee| guarantee.is_disclaimed) {
+        AnomalyStatus::Allowed
+    } else {
+        AnomalyStatus::Violation
+    }
+}

@@ -1,0 +1,85 @@
+//! Describes what a system claims in a run. Only a guarantee that a checker tested counts as a claim.
+
+use netsplit_report::CheckedGuarantee;
+use netsplit_runtime::system::Level;
+
+use crate::pipeline::Trial;
+
+/// The checkers that test whether a system keeps running and responding. Their findings refute no consistency claim.
+const LIVENESS_CHECKERS: [&str; 4] = ["recovery", "no-panic", "availability", "every-request-answered"];
+
+/// Returns whether the checker with this name tests the values that a system returns or stores.
+pub(super) fn tests_safety(checker: &str) -> bool {
+    !LIVENESS_CHECKERS.contains(&checker)
+}
+
+/// The guarantee that a run was checked for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct CheckedClaim {
+    /// The name of the guarantee, such as `linearizable` or `durability`.
+    pub(crate) name: String,
+    /// The strength of the system's claim under the faults of the run.
+    pub(crate) level: Level,
+    /// Whether the server's documentation says that this configuration lacks the guarantee.
+    pub(crate) is_disclaimed: bool,
+    /// The run's fault families that no claim covers.
+    pub(crate) excluded_faults: Vec<String>,
+}
+
+impl CheckedClaim {
+    pub(super) fn new(Trial { case, results, .. }: &Trial) -> CheckedClaim {
+        let level = case.applicable_claim().level;
+        let mut checkers = results.verdicts.iter().map(|result| &*result.checker).filter(|name| tests_safety(name));
+        let guarantee = checkers.find_map(|checker| CheckedGuarantee::for_checker(case, checker));
+        let name = match &guarantee {
+            None if case.runs_actions() => "none",
+            _ if case.runs_actions() => "its own rules",
+            // Every checker of an eventually consistent system tests a form of convergence.
+            Some(CheckedGuarantee { level: None, name, .. }) if level != Level::Eventual => name,
+            Some(_) => level_name(level),
+            None if level == Level::Causal => level_name(level),
+            None => "its own checks",
+        };
+        CheckedClaim {
+            name: name.to_owned(),
+            level,
+            is_disclaimed: guarantee.is_some_and(|guarantee| guarantee.is_disclaimed),
+            excluded_faults: case.unclaimed_families().into_iter().map(str::to_owned).collect(),
+        }
+    }
+}
+
+pub(crate) fn level_name(level: Level) -> &'static str {
+    match level {
+        Level::Linearizable => "linearizable",
+        Level::Sequential => "sequential",
+        Level::Timeline => "timeline",
+        Level::Causal => "causal",
+        Level::Serializable => "serializable",
+        Level::Eventual => "eventual",
+        Level::Fifo => "FIFO",
+    }
+}
+
+/// What the runs showed about a system's claim.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Observed {
+    /// No checker found a violation. This is evidence, not proof.
+    NotRefuted,
+    /// A checker found a violation, but only under faults or of a guarantee that the claim excludes.
+    FailsBeyondClaim,
+    Refuted,
+    /// No run was conclusive.
+    Inconclusive,
+}
+
+impl Observed {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Observed::NotRefuted => "not refuted",
+            Observed::FailsBeyondClaim => "fails beyond its claim",
+            Observed::Refuted => "refuted",
+            Observed::Inconclusive => "inconclusive",
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! Gives all simulated systems the same link latencies and faults for a seed.
+//!
+//! A nemesis makes other random choices if a cluster has a Redis server or a leader. The conditions are therefore
+//! generated for a reference cluster that has both. A fault that targets one of them then hits the system's *central
+//! host*: its Redis server, or else its leader, or else its first node.
+
+use netsplit_nemesis::{Fault, Target};
+use netsplit_runtime::node::REDIS_HOST;
+use netsplit_runtime::system::{BASELINE_FAULTS, Claim, Level, System};
+use netsplit_systems::shortener::redis::REDIS;
+use netsplit_workloads::set::SET;
+
+use crate::plan::case::Case;
+use crate::plan::{BadConfig, Config, Plan};
+
+static REFERENCE: System = System {
+    name: "comparison-reference",
+    leads: true,
+    claims: &[Claim { level: Level::Linearizable, under: BASELINE_FAULTS, weakened: false }],
+    ..REDIS
+};
+
+/// Replaces the link latencies and the faults of `case`, which was generated from `config`.
+pub(super) fn apply(case: &mut Case, config: &Config) -> Result<(), BadConfig> {
+    let registry = case.registry.clone().with_system(&REFERENCE).with_only_workload(&SET);
+    let config = Config { system: REFERENCE.name.into(), workload: SET.name.into(), rate: 1, ..config.clone() };
+    let reference = Case::generate(case.seed, &config, &registry)?.plan;
+    let Case { plan, system, .. } = case;
+    copy_timing(plan, &reference);
+    plan.latencies = reference.latencies;
+    plan.syncs_ms = reference.syncs_ms;
+    plan.swarm = reference.swarm;
+    plan.schedule = reference.schedule;
+    for step in &mut plan.schedule {
+        step.at_ms = step.at_ms - reference.start_ms + plan.start_ms;
+        step.fault = step.fault.with_targets(adapt_targets(step.fault.targets(), system, &plan.nodes[0]));
+    }
+    if system.redis.is_none() {
+        plan.latencies.retain(|link| link.a != REDIS_HOST && link.b != REDIS_HOST);
+        plan.syncs_ms.remove(REDIS_HOST);
+        plan.schedule.iter_mut().for_each(|step| remove_redis_from_sides(&mut step.fault, &plan.nodes[0]));
+        plan.schedule.retain(|step| !step.fault.is_noop());
+    }
+    Ok(())
+}
+
+/// Copies the timeouts and the lengths of the phases, which follow the slowest link.
+fn copy_timing(plan: &mut Plan, reference: &Plan) {
+    let unscaled_setup_ms = if plan.setup.is_empty() { 0 } else { plan.start_ms / u64::from(plan.timeout_scale()) };
+    let start_ms = reference.start_ms.max(unscaled_setup_ms);
+    for request in plan.scripts.iter_mut().flatten() {
+        request.at_ms = request.at_ms - plan.start_ms + start_ms;
+    }
+    plan.length_ms = plan.length_ms - plan.start_ms + start_ms;
+    plan.start_ms = start_ms;
+    plan.quiet_ms = reference.quiet_ms;
+    plan.recovery_ms = reference.recovery_ms;
+    plan.deadline_ms = reference.deadline_ms;
+}
+
+fn adapt_targets(targets: &[Target], system: &System, first_node: &str) -> Vec<Target> {
+    let exists = |target: &&Target| match target {
+        Target::Leader | Target::NextLeader => system.leads,
+        Target::Host(host) => host != REDIS_HOST || system.redis.is_some(),
+        Target::Sender | Target::Receiver => true,
+    };
+    let existing_targets: Vec<Target> = targets.iter().filter(exists).cloned().collect();
+    if !existing_targets.is_empty() {
+        existing_targets
+    } else if system.redis.is_some() {
+        vec![Target::Host(REDIS_HOST.to_owned())]
+    } else if system.leads {
+        vec![Target::Leader]
+    } else {
+        vec![Target::Host(first_node.to_owned())]
+    }
+}
+
+/// Removes the Redis host from a partition. If it was alone on its side, `substitute` takes its place.
+fn remove_redis_from_sides(fault: &mut Fault, substitute: &str) {
+    let sides: Vec<&mut Vec<String>> = match fault {
+        Fault::Cut { sides, .. } | Fault::Flap { sides, .. } => sides.iter_mut().collect(),
+        Fault::OneWay { from, to } => vec![from, to],
+        Fault::CutLinks { links, .. } => return links.retain(|(a, b)| a != REDIS_HOST && b != REDIS_HOST),
+        _ => return,
+    };
+    let needs_substitute = sides.iter().any(|side| **side == [REDIS_HOST]);
+    for side in sides {
+        if *side == [REDIS_HOST] {
+            *side = vec![substitute.to_owned()];
+        } else {
+            side.retain(|host| host != REDIS_HOST && !(needs_substitute && host == substitute));
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! Shrinks the run in which an anomaly first occurred to a small example.
+//!
+//! Shrinking needs a failing run. An anomaly that the system allows is therefore checked against linearizability.
+
+use std::time::Duration;
+
+use netsplit_checker::Value;
+use netsplit_checker::objects::counter::Counter;
+use netsplit_runtime::system::description::SystemDescription;
+use netsplit_runtime::system::{Claim, Level, System};
+use netsplit_workloads::{Op, Workload};
+
+use super::anomaly::{Anomaly, LOST_WRITE};
+use super::claim::tests_safety;
+use super::experiment::MeasureError;
+use super::metrics::freshness::ObjectKind;
+use super::profile::Profile;
+use crate::cluster::ConsistencyGuarantee;
+use crate::judge::signature::Signature;
+use crate::pipeline::Trial;
+use crate::plan::BadConfig;
+use crate::plan::case::Case;
+use crate::registry::Registry;
+use crate::shrink::{Options, search_limits, shrink_within, work};
+
+/// The wall-clock time for shrinking one anomaly of a real program.
+const REAL_PROGRAM_BUDGET: Duration = Duration::from_secs(5);
+
+/// The work limit for one anomaly. `netsplit shrink` can continue from the result.
+const WORK_LIMIT: u64 = work::DEFAULT_WORK_LIMIT / 12;
+
+/// The work limit for an allowed anomaly that needs only one key. The first attempts usually succeed.
+const ALLOWED_WORK_LIMIT: u64 = work::DEFAULT_WORK_LIMIT / 100;
+
+/// A small run that shows an anomaly.
+#[non_exhaustive]
+pub struct Example {
+    /// The run and its results.
+    pub trial: Trial,
+    /// The model with which `netsplit check` rejects the history, if the system's own checkers accept it. A replay
+    /// would not show the anomaly in that case.
+    pub strict_model: Option<&'static str>,
+}
+
+impl Example {
+    /// Repeats and shrinks the run of `anomaly`. Shrinking ends early if `stop` returns `true`.
+    pub fn new(
+        profile: &Profile,
+        anomaly: &Anomaly,
+        stop: &(dyn Fn() -> bool + Sync),
+    ) -> Result<Example, MeasureError> {
+        let mut case = anomaly.run.plan(&profile.compared_system, &profile.settings)?;
+        let strict_object = ObjectKind::from_workload(case.workload.name).filter(|_| anomaly.signature.is_none());
+        if let Some(object_kind) = strict_object {
+            case = with_strict_checker(case, object_kind)?;
+        }
+        let strict_model = strict_object.map(ObjectKind::strict_model);
+        let (trial, work_limit) = match focus_on_key(&case, anomaly).map(Trial::run).transpose()? {
+            Some(trial) if find_signature(&trial, anomaly).is_some() => {
+                (trial, if strict_model.is_some() { ALLOWED_WORK_LIMIT } else { WORK_LIMIT })
+            }
+            _ => (Trial::run(case)?, WORK_LIMIT),
+        };
+        let Some(signature) = find_signature(&trial, anomaly).filter(|_| !trial.case.is_nondeterministic()) else {
+            return Ok(Example { trial, strict_model });
+        };
+        let (budget, max_work) = search_limits(&trial.case, None, REAL_PROGRAM_BUDGET, work_limit);
+        let options = Options { jobs: 1, budget, stop, progress: &|_, _| () };
+        // The original run still shows the anomaly if it cannot be shrunk.
+        let trial = shrink_within(trial.clone(), &signature, &options, max_work).map_or(trial, |shrunk| shrunk.trial);
+        Ok(Example { trial, strict_model })
+    }
+}
+
+/// Returns the finding of `trial` that corresponds to `anomaly`. The checkers have their own names for the anomalies
+/// that the metrics count.
+fn find_signature(trial: &Trial, anomaly: &Anomaly) -> Option<Signature> {
+    let signatures = trial.signatures();
+    let same_finding = signatures.iter().find(|signature| Some(*signature) == anomaly.signature.as_ref());
+    let any_finding = signatures.iter().find(|signature| anomaly.key.is_some() && tests_safety(&signature.checker));
+    same_finding.or(any_finding).cloned()
+}
+
+/// Returns the case with only the operations that can show a counted anomaly, so that shrinking cannot switch to
+/// another anomaly of the same run.
+fn focus_on_key(case: &Case, anomaly: &Anomaly) -> Option<Case> {
+    let key = anomaly.key.as_ref().and_then(Value::as_text)?;
+    let has_key = |op: &Op| op.key() == key;
+    let needs_final_reads = anomaly.name == LOST_WRITE;
+    let mut plan = case.plan.clone();
+    plan.setup.retain(has_key);
+    plan.finale.retain(|op| needs_final_reads && has_key(op));
+    for script in &mut plan.scripts {
+        script.retain(|request| has_key(&request.op) && !(needs_final_reads && request.op.f == "read"));
+    }
+    plan.scripts.retain(|script| !script.is_empty());
+    case.with_plan(plan).ok()
+}
+
+/// Returns the same run, checked for linearizability.
+fn with_strict_checker(
+    Case { mut plan, system, workload, registry }: Case,
+    object_kind: ObjectKind,
+) -> Result<Case, BadConfig> {
+    if let Some(cluster) = &mut plan.cluster {
+        cluster.promises = ConsistencyGuarantee::Linearizable;
+        cluster.application.recovery.iter_mut().for_each(|recovery| recovery.max_data_loss = None);
+        // The commands are those of the config that has just run.
+        cluster.allow();
+        return Case::from_plan(plan, &registry);
+    }
+    let mut strict_workload: Workload = *workload;
+    if object_kind == ObjectKind::Counter {
+        strict_workload.checkers = |_| vec![Box::new(Counter::default())];
+    }
+    // The failure modes of a buggy variant describe its bug, which an allowed anomaly does not need.
+    let failures = if system.claims.iter().any(|claim| claim.weakened) { &[] } else { system.story.failures };
+    let story = SystemDescription { failures, ..system.story };
+    let strict_system =
+        System { claims: &[Claim { level: Level::Linearizable, under: &[], weakened: false }], story, ..*system };
+    // A registry holds static references. Each comparison leaks a few of these small values.
+    let registry = Registry::new(vec![strict_system].leak()).with_only_workload(Box::leak(Box::new(strict_workload)));
+    Case::from_plan(plan, &registry)
+}

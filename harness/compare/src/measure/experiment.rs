@@ -1,0 +1,224 @@
+//! Lists the runs of one system and executes them.
+
+use std::io;
+
+use netsplit_campaign::jobs::{Jobs, JobsError};
+use netsplit_checker::History;
+use netsplit_nemesis::NONE;
+use netsplit_nemesis::uneven_disks::{BUSY_DISKS, UNEVEN_DISKS};
+use netsplit_workloads::crowd::CROWD;
+use netsplit_workloads::retarget::RETARGET;
+
+use super::observation::Observation;
+use super::profile::Profile;
+use super::requests;
+use super::scenario::{Run, Scenario, write_only_workload};
+use super::settings::{ComparedSystem, Settings};
+use crate::pipeline::Trial;
+use crate::plan::BadConfig;
+use crate::plan::case::Case;
+use crate::plan::default_mix::choose_workload_and_nemeses;
+use crate::simulate::SimulationError;
+
+/// The number of runs without faults for each seed. Latency depends mostly on the links, which differ from run to run.
+const LATENCY_RUNS: usize = 4;
+
+/// The distance between the plan seeds of two repetitions.
+const PLAN_SEED_STRIDE: u64 = 1000;
+
+/// The reason why a run could not be measured.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum MeasureError {
+    /// The plan of a run is invalid.
+    #[error(transparent)]
+    Plan(#[from] BadConfig),
+    /// A run could not be executed.
+    #[error(transparent)]
+    Simulation(#[from] SimulationError),
+    /// A history could not be saved.
+    #[error("cannot save a history: {0}")]
+    Save(#[from] io::Error),
+}
+
+/// The planned runs of one system.
+pub struct Experiment {
+    compared_system: ComparedSystem,
+    settings: Settings,
+    /// A run without faults, which shows the hosts of the cluster.
+    sample: Case,
+    runs: Vec<Run>,
+}
+
+impl Experiment {
+    /// Lists all runs. Invalid settings are reported here, before any run starts.
+    pub fn plan(compared_system: ComparedSystem, settings: &Settings) -> Result<Experiment, BadConfig> {
+        let workloads = if requests::is_shortener(&compared_system) {
+            vec![RETARGET.name]
+        } else {
+            requests::workloads(compared_system.system, &compared_system.registry)
+        };
+        let Some(&main_workload) = workloads.first() else {
+            return Err(BadConfig::Inconsistent("none of the registered workloads can run on this system".to_owned()));
+        };
+        let sample_run = Run { scenario: Scenario::NoFaults, workload: main_workload.into(), seed: 0, plan_seed: 0 };
+        let sample = sample_run.plan(&compared_system, settings)?;
+        let mut experiment = Experiment { compared_system, settings: settings.clone(), sample, runs: Vec::new() };
+        experiment.runs = (0..settings.seeds).flat_map(|seed| experiment.runs_of_seed(seed, &workloads)).collect();
+        experiment.validate(1)?;
+        Ok(experiment)
+    }
+
+    /// Generates the plans of the first `seed_count` seeds. They are not kept, because many seeds would fill the memory.
+    pub(crate) fn validate(&self, seed_count: u64) -> Result<(), BadConfig> {
+        let mut runs = self.runs.iter().take_while(|run| run.seed < seed_count);
+        runs.try_for_each(|run| run.plan(&self.compared_system, &self.settings).map(drop))
+    }
+
+    fn runs_of_seed(&self, seed: u64, workloads: &[&str]) -> Vec<Run> {
+        let mut runs = Vec::new();
+        let mut plan_seed = seed * PLAN_SEED_STRIDE;
+        // The scenarios of one group share a plan seed. They are identical until their faults begin, and therefore
+        // have the same leader.
+        let mut add_group = |scenarios: &[Scenario], workloads: &[&str]| {
+            for &workload in workloads {
+                let new_run = |scenario| Run { scenario, workload: workload.to_owned(), seed, plan_seed };
+                runs.extend(scenarios.iter().cloned().map(new_run));
+            }
+            plan_seed += 1;
+        };
+        for _ in 0..LATENCY_RUNS {
+            add_group(&[Scenario::NoFaults], &workloads[..1]);
+        }
+        add_group(&Scenario::partitions(&self.sample), workloads);
+        add_group(&Scenario::host_failures(&self.sample), &[write_only_workload(&self.compared_system)]);
+        for nemesis in &self.settings.nemeses {
+            add_group(&[Scenario::RandomFaults { nemesis: nemesis.clone() }], workloads);
+        }
+        let ComparedSystem { system, registry, .. } = &self.compared_system;
+        let (rotated_workload, _) = choose_workload_and_nemeses(registry, system, seed, (None, Some(NONE.name)));
+        add_group(&[Scenario::Stress { nemesis: self.claimed_nemesis(seed).to_owned() }], &[&rotated_workload]);
+        if self.compared_system.supports(CROWD.name) {
+            // Slow disks keep a write on only some of the nodes while a crowd reads it.
+            let disks = if system.leads { BUSY_DISKS } else { UNEVEN_DISKS };
+            let nemesis = self.claimed_nemesis(seed + 1);
+            let with_disks =
+                if nemesis == NONE.name { disks.name.to_owned() } else { format!("{nemesis}+{}", disks.name) };
+            let nemesis = if self.is_claimed(&with_disks) { with_disks } else { nemesis.to_owned() };
+            add_group(&[Scenario::Stress { nemesis }], &[CROWD.name]);
+        }
+        runs
+    }
+
+    /// Rotates through the requested nemeses that the system's claims cover. Other faults cannot refute a claim.
+    fn claimed_nemesis(&self, turn: u64) -> &str {
+        let claimed: Vec<&String> = self.settings.nemeses.iter().filter(|nemesis| self.is_claimed(nemesis)).collect();
+        let index = usize::try_from(turn).ok().and_then(|turn| turn.checked_rem(claimed.len()));
+        index.map_or(NONE.name, |index| claimed[index])
+    }
+
+    fn is_claimed(&self, nemesis: &str) -> bool {
+        let parts = self.compared_system.registry.parse_nemesis_list(nemesis).unwrap_or_default();
+        let families: Vec<&str> = parts.iter().flat_map(|nemesis| nemesis.families).copied().collect();
+        self.compared_system.system.claim_under(&families).is_some()
+    }
+
+    /// Keeps only the runs of some scenarios.
+    pub(crate) fn filter(mut self, is_wanted: impl Fn(&Scenario) -> bool) -> Experiment {
+        self.runs.retain(|run| is_wanted(&run.scenario));
+        self
+    }
+
+    /// Returns the heading of the system's column.
+    pub fn label(&self) -> &str {
+        &self.compared_system.label
+    }
+
+    /// Returns the number of planned runs.
+    pub fn run_count(&self) -> usize {
+        self.runs.len()
+    }
+
+    /// Executes the runs, and passes the number and the history of each run to `save`.
+    pub fn run(
+        &self,
+        jobs: &Jobs<'_>,
+        save: &(dyn Fn(usize, &History) -> io::Result<()> + Sync),
+    ) -> Result<Profile, JobsError<MeasureError>> {
+        let numbered_runs: Vec<(usize, &Run)> = self.runs.iter().enumerate().collect();
+        let observations = jobs.try_map(&numbered_runs, |&(number, run)| -> Result<_, MeasureError> {
+            let trial = Trial::run(run.plan(&self.compared_system, &self.settings)?)?;
+            save(number, &trial.recording.history)?;
+            Ok(Observation::new(run, &trial))
+        })?;
+        Ok(Profile {
+            compared_system: self.compared_system.clone(),
+            settings: self.settings.clone(),
+            workload: self.sample.workload.name,
+            nodes: self.sample.client_facing_nodes().len(),
+            hosts: self.sample.cluster().hosts().len(),
+            observations,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use netsplit_runtime::node::REDIS_HOST;
+
+    use super::*;
+    use crate::plan::LinkLatency;
+    use crate::registry::Registry;
+
+    fn plan(system: &str, nodes: usize, nemeses: Vec<String>) -> Experiment {
+        let registry = Registry::builtin();
+        let compared_system =
+            ComparedSystem { label: system.into(), system: registry.system(system).unwrap(), registry };
+        let latency = LinkLatency::default();
+        let settings = Settings { nemeses, seeds: 3, duration: Duration::from_secs(10), nodes: Some(nodes), latency };
+        Experiment::plan(compared_system, &settings).unwrap()
+    }
+
+    #[test]
+    fn all_shorteners_get_the_same_requests_links_and_fault_times() {
+        let nemeses: Vec<String> =
+            Registry::builtin().comparison_nemeses().iter().map(|nemesis| nemesis.name.into()).collect();
+        let inputs_of = |system| {
+            let is_common =
+                |scenario: &Scenario| !matches!(scenario, Scenario::Stress { .. }) && scenario.hosts() != [REDIS_HOST];
+            let Experiment { compared_system, settings, runs, .. } = plan(system, 5, nemeses.clone()).filter(is_common);
+            let inputs = runs.iter().map(|run| {
+                let mut plan = run.plan(&compared_system, &settings).unwrap().plan;
+                plan.scripts.iter_mut().for_each(|script| script.retain(|request| request.op.f != "claim"));
+                plan.latencies.retain(|link| link.a != REDIS_HOST && link.b != REDIS_HOST);
+                let faults: Vec<_> =
+                    plan.schedule.iter().map(|step| (step.at_ms, step.lasts_ms, step.fault.family())).collect();
+                (faults, plan.latencies, plan.scripts)
+            });
+            inputs.collect::<Vec<_>>()
+        };
+        let expected_inputs = inputs_of("redis");
+        assert!(expected_inputs.len() > 90);
+        for system in ["quorum", "raft"] {
+            assert!(inputs_of(system) == expected_inputs, "{system}");
+        }
+    }
+
+    #[test]
+    fn every_host_is_on_each_side_of_some_largest_minority() {
+        assert_eq!(Scenario::partitions(&plan("redis", 2, Vec::new()).sample), []);
+        for nodes in 3..=9 {
+            let sample = plan("redis", nodes, Vec::new()).sample;
+            let partitions = Scenario::partitions(&sample);
+            for host in sample.cluster().hosts() {
+                let count = partitions.iter().filter(|partition| partition.hosts().contains(&host)).count();
+                assert!((1..partitions.len()).contains(&count), "{host} of {nodes}");
+            }
+            for partition in partitions {
+                assert_eq!(partition.hosts().iter().filter(|host| *host != REDIS_HOST).count(), (nodes - 1) / 2);
+            }
+        }
+    }
+}

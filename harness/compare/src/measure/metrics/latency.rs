@@ -1,0 +1,59 @@
+//! Measures the latency of each kind of request in a run without faults.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::time::Duration;
+
+use netsplit_checker::Operation;
+
+use super::served_at;
+use crate::measure::statistics::Ratio;
+
+/// The conditions under which latency is measured.
+pub const DEFINITION: &str = "The median and the 99th percentile (p50 / p99) of the successful requests in the runs without \
+    faults, in simulated time. The first fifth of each run does not count, and neither does a client's first request to a \
+    node, which opens a connection. By default, a message takes 5 to 15 ms one way and an fsync takes 6 ms.";
+
+/// The kinds of requests whose latencies are reported separately.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RequestKind {
+    /// A read that changes nothing.
+    Read,
+    /// A read of a link that also counts a click.
+    Click,
+    Write,
+    /// A request that may both read and write, such as a transaction or an application's action.
+    Other,
+}
+
+/// The measured requests of one run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Latencies {
+    /// The successful requests, out of all measured requests.
+    pub(crate) served: Ratio,
+    pub(crate) samples: Vec<(RequestKind, Duration)>,
+}
+
+/// Measures the requests of `main_phase`.
+pub(crate) fn measure(
+    operations: &[Operation<'_>],
+    main_phase: &Range<Duration>,
+    kind_of: impl Fn(&Operation<'_>) -> RequestKind,
+) -> Latencies {
+    let warm_up = main_phase.end.saturating_sub(main_phase.start) / 5;
+    let mut connections = BTreeSet::new();
+    let mut latencies = Latencies::default();
+    for operation in operations {
+        let sent_at = operation.invocation.time;
+        let opens_connection = connections.insert((operation.process(), &operation.invocation.node));
+        if !(main_phase.start + warm_up..main_phase.end).contains(&sent_at) {
+            continue;
+        }
+        let response_time = served_at(operation);
+        latencies.served.record(response_time.is_some());
+        if let Some(time) = response_time.filter(|_| !opens_connection) {
+            latencies.samples.push((kind_of(operation), time.saturating_sub(sent_at)));
+        }
+    }
+    latencies
+}

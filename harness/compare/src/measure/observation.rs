@@ -1,0 +1,127 @@
+//! Applies the metrics to one run, so that its recording can be dropped.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use netsplit_checker::{Kind, Operation};
+
+use super::anomaly::{self, Anomaly};
+use super::claim::CheckedClaim;
+use super::metrics::availability::{self, Availability};
+use super::metrics::freshness::{self, Freshness, ObjectKind};
+use super::metrics::latency::{self, Latencies};
+use super::metrics::outage::{self, Outage};
+use super::metrics::{Tally, aliases, served_at};
+use super::requests;
+use super::scenario::{Run, Scenario};
+use crate::judge::Overall;
+use crate::pipeline::Trial;
+
+/// The measurements of one run. A metric that the scenario does not measure is empty.
+#[derive(Clone)]
+pub(crate) struct Observation {
+    pub(crate) run: Run,
+    pub(crate) timeline: Timeline,
+    pub(crate) verdict: Option<Overall>,
+    pub(crate) inconclusive_reason: Option<String>,
+    pub(crate) claim: Option<CheckedClaim>,
+    pub(crate) freshness: Freshness,
+    pub(crate) duplicate_aliases: Tally,
+    pub(crate) availability: Availability,
+    pub(crate) outage: Option<Outage>,
+    pub(crate) latencies: Latencies,
+    pub(crate) anomalies: Vec<Anomaly>,
+}
+
+/// The phases, faults and requests of a run.
+#[derive(Clone)]
+pub(crate) struct Timeline {
+    pub(crate) main_phase: Range<Duration>,
+    pub(crate) final_reads_from: Duration,
+    /// The period and the description of each fault.
+    pub(crate) faults: Vec<(Range<Duration>, String)>,
+    /// The requests of the main phase. They are kept only for the first seed, which the charts show.
+    pub(crate) requests: Vec<Request>,
+}
+
+/// A completed request.
+#[derive(Clone, Copy)]
+pub(crate) struct Request {
+    pub(crate) sent_at: Duration,
+    pub(crate) latency: Duration,
+    pub(crate) outcome: Kind,
+}
+
+impl Observation {
+    pub(crate) fn new(run: &Run, trial: &Trial) -> Observation {
+        let Trial { case, recording, results } = trial;
+        let operations = recording.history.operations().unwrap_or_default();
+        let mut observation = Observation {
+            run: run.clone(),
+            timeline: Timeline::new(trial, if run.seed == 0 { &operations } else { &[] }),
+            verdict: None,
+            inconclusive_reason: None,
+            claim: None,
+            freshness: Freshness::default(),
+            duplicate_aliases: Tally::default(),
+            availability: Availability::default(),
+            outage: None,
+            latencies: Latencies::default(),
+            anomalies: Vec::new(),
+        };
+        if let Scenario::HostFailure { .. } = run.scenario {
+            observation.outage = outage::measure(&operations, &observation.timeline.faults[0].0);
+            return observation;
+        }
+        observation.verdict = Some(results.overall);
+        observation.inconclusive_reason = results.vacuous.clone().filter(|_| results.overall == Overall::Vacuous);
+        // If the test setup is wrong, for example because no write was ever read back, the history proves nothing.
+        if results.was_checked() {
+            observation.claim = Some(CheckedClaim::new(trial));
+            if !matches!(run.scenario, Scenario::Stress { .. }) {
+                observation.freshness = measure_freshness(trial, &operations);
+                observation.duplicate_aliases = aliases::count_duplicates(&operations);
+            }
+            if let Scenario::Partition { .. } = run.scenario {
+                observation.availability = availability::by_side(case, recording, &operations);
+            }
+            if run.scenario == Scenario::NoFaults {
+                let main_phase = &observation.timeline.main_phase;
+                observation.latencies =
+                    latency::measure(&operations, main_phase, |request| requests::kind_of(case, request));
+            }
+        }
+        observation.anomalies = anomaly::find_all(run, trial, &observation.freshness, &observation.duplicate_aliases);
+        observation
+    }
+}
+
+/// Counts the stale reads and the lost writes of a run, if its workload and its test setup allow that.
+pub(crate) fn measure_freshness(trial: &Trial, operations: &[Operation<'_>]) -> Freshness {
+    let final_reads_from = Duration::from_millis(trial.case.settled_ms());
+    let object_kind = ObjectKind::from_workload(trial.case.workload.name).filter(|_| trial.results.was_checked());
+    object_kind.map(|object_kind| freshness::measure(object_kind, operations, final_reads_from)).unwrap_or_default()
+}
+
+impl Timeline {
+    fn new(Trial { case, results, .. }: &Trial, operations: &[Operation<'_>]) -> Timeline {
+        let to_period = |(start_ms, end_ms)| Duration::from_millis(start_ms)..Duration::from_millis(end_ms);
+        let main_phase = to_period((case.start_ms, case.length_ms));
+        let to_request = |operation: &Operation<'_>| {
+            let sent_at = operation.invocation.time;
+            let completion = operation.completion?;
+            let outcome = if served_at(operation).is_some() { Kind::Ok } else { completion.kind };
+            Some(Request { sent_at, latency: completion.time.saturating_sub(sent_at), outcome })
+        };
+        Timeline {
+            final_reads_from: Duration::from_millis(case.settled_ms()),
+            faults: results.effects.iter().map(|effect| (to_period(effect.window_ms), effect.fault.clone())).collect(),
+            requests: operations
+                .iter()
+                .filter_map(to_request)
+                .filter(|request| main_phase.contains(&request.sent_at))
+                .collect(),
+            main_phase,
+        }
+    }
+}

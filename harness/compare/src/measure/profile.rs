@@ -1,0 +1,203 @@
+//! Combines the runs of one system into the figures of its column.
+
+use std::collections::BTreeSet;
+
+use netsplit_runtime::system::Level;
+
+use super::anomaly::{Anomaly, AnomalyStatus};
+use super::claim::{CheckedClaim, Observed, level_name};
+use super::metrics::latency::RequestKind;
+use super::metrics::outage::Downtime;
+use super::observation::Observation;
+use super::scenario::Scenario;
+use super::settings::{ComparedSystem, Settings};
+use super::statistics::{Distribution, Ratio, Share};
+use crate::judge::Overall;
+
+/// All measurements of one system.
+#[derive(Clone)]
+pub struct Profile {
+    pub(crate) compared_system: ComparedSystem,
+    pub(crate) settings: Settings,
+    /// The workload that measures latency and availability.
+    pub(crate) workload: &'static str,
+    /// The number of nodes that serve clients.
+    pub(crate) nodes: usize,
+    /// The number of nodes and supporting hosts.
+    pub(crate) hosts: usize,
+    pub(crate) observations: Vec<Observation>,
+}
+
+/// A success rate that depends on which hosts a fault hits. Each end sums one run of every seed, because the leader
+/// differs from seed to seed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct PlacementRange {
+    pub(crate) worst: Share,
+    pub(crate) best: Share,
+}
+
+impl Profile {
+    /// Returns the heading of the system's column.
+    pub fn label(&self) -> &str {
+        &self.compared_system.label
+    }
+
+    /// Returns one occurrence of each anomaly, usually the first.
+    pub fn anomalies(&self) -> Vec<&Anomaly> {
+        let mut anomalies: Vec<&Anomaly> = Vec::new();
+        let mut occurrences: Vec<&Anomaly> = self.all_anomalies().collect();
+        // Without a fault, an allowed anomaly depends on exact timing, which makes its run hard to shrink.
+        occurrences.sort_by_key(|anomaly| anomaly.signature.is_none() && anomaly.run.scenario == Scenario::NoFaults);
+        for anomaly in occurrences {
+            if !anomalies.iter().any(|earlier| earlier.name == anomaly.name && earlier.status == anomaly.status) {
+                anomalies.push(anomaly);
+            }
+        }
+        anomalies
+    }
+
+    pub(crate) fn all_anomalies(&self) -> impl Iterator<Item = &Anomaly> {
+        self.observations.iter().flat_map(|observation| &observation.anomalies)
+    }
+
+    /// Returns the weakest guarantee that a run of the main workload was checked for.
+    pub(crate) fn claim(&self) -> Option<&CheckedClaim> {
+        let main_runs = self.observations.iter().filter(|observation| observation.run.workload == self.workload);
+        main_runs.filter_map(|observation| observation.claim.as_ref()).rev().max_by_key(|claim| claim.level)
+    }
+
+    /// Returns the injected fault families under which the system claims nothing.
+    pub(crate) fn excluded_faults(&self) -> Vec<&str> {
+        let claims = self.observations.iter().filter_map(|observation| observation.claim.as_ref());
+        let families: BTreeSet<&str> = claims.flat_map(|claim| &claim.excluded_faults).map(String::as_str).collect();
+        families.into_iter().collect()
+    }
+
+    pub(crate) fn has_deliberate_bug(&self) -> bool {
+        self.compared_system.system.claims.iter().any(|claim| claim.weakened)
+    }
+
+    pub(crate) fn observed(&self) -> Observed {
+        let findings = || self.all_anomalies().filter(|anomaly| anomaly.is_safety_finding());
+        if findings().any(|finding| finding.status == AnomalyStatus::Violation) {
+            Observed::Refuted
+        } else if findings().next().is_some() {
+            Observed::FailsBeyondClaim
+        } else if self.runs_with(&[Overall::Valid]).hits > 0 {
+            Observed::NotRefuted
+        } else {
+            Observed::Inconclusive
+        }
+    }
+
+    /// Summarizes the claim and the observations in one word, for the `consistency` column of the CSV file.
+    pub(crate) fn consistency(&self) -> &str {
+        let Some(claim) = self.claim() else { return "unknown" };
+        let has_converged = self.lost_writes().runs > 0 && self.unreplicated_writes().total.hits == 0;
+        match self.observed() {
+            Observed::Inconclusive => "unknown",
+            _ if self.lost_writes().total.hits > 0 => "none",
+            Observed::NotRefuted if claim.is_disclaimed => "unknown",
+            Observed::NotRefuted => &claim.name,
+            _ if has_converged && claim.level < Level::Eventual => level_name(Level::Eventual),
+            _ => "none",
+        }
+    }
+
+    /// Counts the runs that have one of `verdicts`, out of all runs that have a verdict.
+    pub(crate) fn runs_with(&self, verdicts: &[Overall]) -> Ratio {
+        self.observations
+            .iter()
+            .filter_map(|observation| observation.verdict)
+            .map(|verdict| verdicts.contains(&verdict))
+            .collect()
+    }
+
+    /// Counts the runs that were invalid or failed to recover.
+    pub(crate) fn failed_runs(&self) -> u64 {
+        self.runs_with(&[Overall::Invalid, Overall::Liveness]).hits
+    }
+
+    pub(crate) fn share(&self, metric: fn(&Observation) -> Ratio) -> Share {
+        Share::from_runs(self.observations.iter().map(metric))
+    }
+
+    pub(crate) fn lost_writes(&self) -> Share {
+        self.share(|observation| observation.freshness.lost_writes.ratio)
+    }
+
+    pub(crate) fn unreplicated_writes(&self) -> Share {
+        self.share(|observation| observation.freshness.unreplicated_writes.ratio)
+    }
+
+    pub(crate) fn stale_reads(&self) -> Share {
+        self.share(|observation| observation.freshness.stale_reads.ratio)
+    }
+
+    pub(crate) fn duplicate_aliases(&self) -> Share {
+        self.share(|observation| observation.duplicate_aliases.ratio)
+    }
+
+    pub(crate) fn majority_availability(&self) -> PlacementRange {
+        self.placement_range(|observation| {
+            (observation.run.workload == self.workload).then_some(observation.availability.majority)
+        })
+    }
+
+    pub(crate) fn minority_availability(&self) -> PlacementRange {
+        self.placement_range(|observation| {
+            (observation.run.workload == self.workload).then_some(observation.availability.minority)
+        })
+    }
+
+    pub(crate) fn writes_during_failure(&self) -> PlacementRange {
+        let is_measured = self.downtime().is_some();
+        self.placement_range(|observation| Some(observation.outage.filter(|_| is_measured)?.writes))
+    }
+
+    fn placement_range(&self, metric: impl Fn(&Observation) -> Option<Ratio>) -> PlacementRange {
+        let placements = || self.by_seed().map(|runs| runs.iter().filter_map(&metric).filter(|ratio| ratio.all > 0));
+        let by_value = |a: &Ratio, b: &Ratio| (a.hits * b.all).cmp(&(b.hits * a.all));
+        PlacementRange {
+            worst: Share::from_runs(placements().filter_map(|ratios| ratios.min_by(by_value))),
+            best: Share::from_runs(placements().filter_map(|ratios| ratios.max_by(by_value))),
+        }
+    }
+
+    /// Returns the worst downtime of each seed in ascending order. The worst case is unknown, and the list is empty,
+    /// unless the test setup works and the failure of every host was measured.
+    pub(crate) fn downtimes(&self) -> Vec<Downtime> {
+        let is_unmeasured = |observation: &Observation| {
+            matches!(observation.run.scenario, Scenario::HostFailure { .. }) && observation.outage.is_none()
+        };
+        if self.claim().is_none() || self.observations.iter().any(is_unmeasured) {
+            return Vec::new();
+        }
+        let worst_of =
+            |runs: &[Observation]| runs.iter().filter_map(|run| run.outage).map(|outage| outage.downtime).max();
+        let mut downtimes: Vec<Downtime> = self.by_seed().filter_map(worst_of).collect();
+        downtimes.sort_unstable();
+        downtimes
+    }
+
+    /// Counts the host failures that were measured.
+    pub(crate) fn failure_count(&self) -> usize {
+        self.observations.iter().filter(|observation| observation.outage.is_some()).count()
+    }
+
+    pub(crate) fn downtime(&self) -> Option<Downtime> {
+        self.downtimes().pop()
+    }
+
+    /// Returns the latencies of one kind of request, or of all requests.
+    pub(crate) fn latency(&self, kind: Option<RequestKind>) -> Distribution {
+        Distribution::from_runs(self.observations.iter().map(|observation| {
+            let samples = observation.latencies.samples.iter();
+            samples.filter(|sample| kind.is_none_or(|kind| kind == sample.0)).map(|(_, latency)| *latency).collect()
+        }))
+    }
+
+    fn by_seed(&self) -> impl Iterator<Item = &[Observation]> {
+        self.observations.chunk_by(|a, b| a.run.seed == b.run.seed)
+    }
+}

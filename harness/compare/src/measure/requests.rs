@@ -1,0 +1,148 @@
+//! Generates the requests that every link shortener receives, and chooses the workloads of other systems.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use netsplit_checker::Operation;
+use netsplit_runtime::clients::shortener::short_code;
+use netsplit_runtime::node::rng::labeled_rng;
+use netsplit_runtime::system::{Level, Offer, System};
+use netsplit_workloads::op::{generate_scripts, read_all_keys};
+use netsplit_workloads::retarget::{RETARGET, WITHOUT_CLICK, initial_url};
+use netsplit_workloads::{Op, PlannedOp, Script, WorkloadShape};
+use rand::Rng;
+
+use super::metrics::freshness::ObjectKind;
+use super::metrics::latency::RequestKind;
+use super::settings::ComparedSystem;
+use crate::plan::Plan;
+use crate::plan::case::Case;
+use crate::registry::Registry;
+
+pub(crate) const DEFINITION: &str = "Every simulated link shortener gets the same requests, link latencies and faults. Under \
+    faults, clients send 20 requests per second: 50% reads, 25% updates, 10% new links and 15% claims of an alias. Reads and \
+    updates go to two links at a time, so stale reads and cache misses are far more common than in a typical deployment.";
+
+/// The names of the register workloads.
+pub const REGISTER_WORKLOADS: [&str; 3] = ["register", "retarget", "registers"];
+
+/// The name of the workload that only adds elements.
+pub const SET_WORKLOAD: &str = "set";
+
+/// Requests per second, unless a config file sets its own rate.
+pub(super) const DEFAULT_RATE: u32 = 20;
+
+const ACTIVE_LINKS: usize = 2;
+const CLAIMS_PER_ALIAS: usize = 3;
+
+/// The number of requests after which the active links are replaced. The final reads reveal only the loss of a link's
+/// last updates, so each link gets few updates.
+const REQUESTS_PER_ROUND: usize = 24;
+
+/// Long runs get longer rounds, so that the setup phase can create all links.
+const MAX_ROUNDS: usize = 100;
+
+/// Returns the workloads used to compare a system: a register workload and the set workload, as far as the system
+/// supports them.
+///
+/// The first workload measures availability and latency. Compare-and-set is tested only if the system claims
+/// linearizability.
+pub fn workloads(system: &System, registry: &Registry) -> Vec<&'static str> {
+    let is_linearizable = system.claims.iter().any(|claim| claim.level == Level::Linearizable);
+    let is_supported =
+        |name: &&str| registry.workload(name).is_ok_and(|workload| registry.check_supported(workload, system).is_ok());
+    let register_workload =
+        REGISTER_WORKLOADS.into_iter().filter(|name| is_linearizable || *name != "register").find(is_supported);
+    let supported_workloads: Vec<&str> =
+        register_workload.into_iter().chain(Some(SET_WORKLOAD).filter(is_supported)).collect();
+    if !supported_workloads.is_empty() {
+        return supported_workloads;
+    }
+    registry.first_supported_workload(system).map(|workload| workload.name).into_iter().collect()
+}
+
+/// Returns whether a system receives the common requests of [`Mix`].
+pub(crate) fn is_shortener(compared_system: &ComparedSystem) -> bool {
+    !compared_system.is_real() && compared_system.supports(RETARGET.name)
+}
+
+/// A mix of requests to a link shortener.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Mix {
+    /// Equal numbers of reads, reads that count a click, and updates.
+    Latency,
+    /// Reads, updates, new links and contested aliases.
+    Everything,
+}
+
+impl Mix {
+    /// Replaces the requests of a plan for the `retarget` workload. A system without aliases skips the claims.
+    pub(super) fn apply(self, plan: &mut Plan, system: &System) {
+        let length = Duration::from_millis(plan.length_ms - plan.start_ms);
+        let shape = WorkloadShape { nodes: plan.nodes.clone(), clients: 1, length, rate: DEFAULT_RATE };
+        let round_length = REQUESTS_PER_ROUND.max(plan.scripts.iter().map(Vec::len).sum::<usize>() / MAX_ROUNDS);
+        let mut request_count = 0;
+        let mut claim_count = 0;
+        plan.scripts = generate_scripts(&mut labeled_rng(plan.seed, "requests"), &shape, |rng| {
+            let url = initial_url(request_count / round_length * ACTIVE_LINKS + rng.random_range(0..ACTIVE_LINKS));
+            request_count += 1;
+            let new_url = format!("{url}/{request_count}");
+            match (self, rng.random_range(0..100)) {
+                (Mix::Latency, 0..33) => Op::on(&short_code(&url), "read", &[WITHOUT_CLICK]),
+                (Mix::Latency, 33..66) | (Mix::Everything, 0..50) => Op::on(&short_code(&url), "read", &[]),
+                (Mix::Latency, _) | (Mix::Everything, 50..75) => Op::on(&short_code(&url), "write", &[&new_url]),
+                (Mix::Everything, 75..85) => Op::on(&short_code(&new_url), "create", &[&new_url]),
+                (Mix::Everything, _) => {
+                    claim_count += 1;
+                    Op::on(&format!("alias{}", (claim_count - 1) / CLAIMS_PER_ALIAS), "claim", &[&new_url])
+                }
+            }
+        });
+        plan.scripts[0].iter_mut().for_each(|request| request.at_ms += plan.start_ms);
+        // Without faults, no request comes close to its timeout, and fewer clients open fewer connections.
+        assign_clients(plan, if self == Mix::Latency { plan.deadline_ms / 4 } else { plan.deadline_ms });
+        let mut without_claims = plan.scripts.clone();
+        for script in &mut without_claims {
+            script.retain(|request| request.op.f != "claim");
+        }
+        plan.setup = (RETARGET.setup)(&without_claims);
+        plan.finale = read_all_keys(&without_claims);
+        if !system.offers.contains(&Offer::Claim) {
+            plan.scripts = without_claims;
+        }
+    }
+}
+
+/// Gives each request to a client that uses only the request's node and has sent nothing for `spacing_ms`.
+///
+/// A client waits for each response. With a fixed number of clients, a system that lets requests time out would
+/// therefore receive fewer requests than a system that fails them at once (coordinated omission).
+pub(super) fn assign_clients(plan: &mut Plan, spacing_ms: u64) {
+    let mut requests: Vec<PlannedOp> = plan.scripts.concat();
+    if requests.is_empty() {
+        return;
+    }
+    requests.sort_by_key(|request| request.at_ms);
+    let mut scripts_by_node: BTreeMap<String, Vec<Script>> = BTreeMap::new();
+    for request in requests {
+        let scripts = scripts_by_node.entry(request.node.clone()).or_default();
+        let is_idle = |last: &PlannedOp| last.at_ms + spacing_ms + plan.tick_ms < request.at_ms;
+        match scripts.iter_mut().find(|script| script.last().is_some_and(is_idle)) {
+            Some(script) => script.push(request),
+            None => scripts.push(vec![request]),
+        }
+    }
+    plan.scripts = scripts_by_node.into_values().flatten().collect();
+}
+
+/// Classifies a request of a run of `case`.
+pub(super) fn kind_of(case: &Case, request: &Operation<'_>) -> RequestKind {
+    let counts_clicks = case.workload.name == RETARGET.name && case.system.offers.contains(&Offer::Count);
+    match request.f() {
+        _ if ObjectKind::from_workload(case.workload.name).is_none() => RequestKind::Other,
+        "read" if counts_clicks && request.invocation.value.is_nil() => RequestKind::Click,
+        "read" => RequestKind::Read,
+        "cas" => RequestKind::Other,
+        _ => RequestKind::Write,
+    }
+}

@@ -1,0 +1,208 @@
+//! Defines the kinds of runs in a comparison, and generates their plans.
+
+use std::time::Duration;
+
+use netsplit_nemesis::{CutKind, Fault, NONE, Step, Target};
+
+use super::conditions;
+use super::metrics::freshness::ObjectKind;
+use super::requests::{self, DEFAULT_RATE, Mix, SET_WORKLOAD};
+use super::settings::{ComparedSystem, Settings};
+use crate::plan::case::Case;
+use crate::plan::{BadConfig, Config, MANUAL_NEMESIS};
+
+pub(crate) const PLACEMENT_DEFINITION: &str = "Availability is measured in long partitions that cut off the largest minority \
+    of the nodes, while clients can still reach every node. Each seed repeats the partition until every host, including the \
+    leader or the Redis server, has been on the minority side. A range sums each seed's worst run and each seed's best run.";
+
+/// The shortest period without faults before a host fails.
+const MIN_WARM_UP: Duration = Duration::from_millis(1500);
+
+/// The faults and the purpose of a run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Scenario {
+    /// Measures latency.
+    NoFaults,
+    /// Measures availability while these hosts are partitioned from the rest.
+    Partition { minority: Vec<String> },
+    /// Measures downtime while this host is powered off. The run has only writes, so it has no verdict.
+    HostFailure { host: String },
+    /// Looks for anomalies under one nemesis.
+    RandomFaults { nemesis: String },
+    /// Tries to refute the system's claim at a high request rate. Each system gets its own workloads, so the run
+    /// contributes only a verdict.
+    Stress { nemesis: String },
+}
+
+impl Scenario {
+    /// Returns the name of the scenario's kind in files.
+    pub(crate) fn name(&self) -> &'static str {
+        match self {
+            Scenario::NoFaults => "no-faults",
+            Scenario::Partition { .. } => "partition",
+            Scenario::HostFailure { .. } => "host-failure",
+            Scenario::RandomFaults { .. } => "random-faults",
+            Scenario::Stress { .. } => "stress",
+        }
+    }
+
+    /// Returns the nemesis that generates the scenario's random faults.
+    pub(crate) fn nemesis(&self) -> &str {
+        match self {
+            Scenario::RandomFaults { nemesis } | Scenario::Stress { nemesis } => nemesis,
+            _ => NONE.name,
+        }
+    }
+
+    /// Returns the hosts that are partitioned off or powered off.
+    pub(crate) fn hosts(&self) -> &[String] {
+        match self {
+            Scenario::Partition { minority } => minority,
+            Scenario::HostFailure { host } => std::slice::from_ref(host),
+            _ => &[],
+        }
+    }
+
+    /// Returns partitions that together put every host on the minority side, including the leader, whichever node that
+    /// is. A cluster of fewer than three nodes has no minority, and neither do the services of an application.
+    pub(super) fn partitions(case: &Case) -> Vec<Scenario> {
+        let nodes = case.client_facing_nodes();
+        let minority_size = nodes.len().saturating_sub(1) / 2;
+        if minority_size == 0 || case.runs_actions() {
+            return Vec::new();
+        }
+        // Supporting hosts, such as Redis or the Sentinels, are spread over the sites of the nodes.
+        let mut sites: Vec<Vec<String>> = nodes.iter().map(|node| vec![node.clone()]).collect();
+        for (index, host) in case.cluster().hosts().into_iter().filter(|host| !nodes.contains(host)).enumerate() {
+            sites[index % nodes.len()].push(host);
+        }
+        let first_sites = (0..nodes.len()).step_by(minority_size).map(|first| first.min(nodes.len() - minority_size));
+        first_sites
+            .map(|first| Scenario::Partition { minority: sites[first..first + minority_size].concat() })
+            .collect()
+    }
+
+    /// Returns the failure of each host, or nothing if the system does not support power loss.
+    pub(crate) fn host_failures(case: &Case) -> Vec<Scenario> {
+        if case.deployment().unsupported_reason("power-loss").is_some() {
+            return Vec::new();
+        }
+        let is_job = |host: &str| case.plan.cluster.as_ref().is_some_and(|config| config.is_job_node(host));
+        case.cluster()
+            .hosts()
+            .into_iter()
+            .filter(|host| !is_job(host))
+            .map(|host| Scenario::HostFailure { host })
+            .collect()
+    }
+}
+
+/// One run of an experiment.
+#[derive(Clone, Debug)]
+pub(crate) struct Run {
+    pub(crate) scenario: Scenario,
+    pub(crate) workload: String,
+    /// The repetition of the experiment that the run belongs to.
+    pub(crate) seed: u64,
+    /// The seed of the run's plan.
+    pub(crate) plan_seed: u64,
+}
+
+impl Run {
+    /// Returns the settings from which the run's plan starts.
+    pub(crate) fn config(&self, compared_system: &ComparedSystem, settings: &Settings) -> Config {
+        let ComparedSystem { system, registry, .. } = compared_system;
+        let fault_length = settings.fault_length();
+        let configured_rate = registry.cluster().and_then(|cluster| cluster.rate);
+        Config {
+            system: system.name.to_owned(),
+            workload: self.workload.clone(),
+            nemesis: self.scenario.nemesis().to_owned(),
+            nodes: settings.nodes.unwrap_or_else(|| Config::default_nodes(registry)),
+            time_limit: match self.scenario {
+                Scenario::NoFaults => fault_length,
+                Scenario::Partition { .. } => fault_length.saturating_add(fault_length / 2),
+                Scenario::HostFailure { .. } => fault_length.saturating_add(MIN_WARM_UP.max(fault_length / 5)),
+                Scenario::RandomFaults { .. } | Scenario::Stress { .. } => settings.duration,
+            },
+            rate: match self.scenario {
+                Scenario::HostFailure { .. } => write_only_rate(&self.workload),
+                Scenario::Stress { .. } => configured_rate.unwrap_or(Config::default().rate),
+                _ => configured_rate.unwrap_or(DEFAULT_RATE),
+            },
+            latency: settings.latency,
+            ..Config::default()
+        }
+    }
+
+    /// Generates the run's plan.
+    pub(crate) fn plan(&self, compared_system: &ComparedSystem, settings: &Settings) -> Result<Case, BadConfig> {
+        let config = self.config(compared_system, settings);
+        let mut case = Case::generate(self.plan_seed, &config, &compared_system.registry)?;
+        if let Scenario::Stress { .. } = self.scenario {
+            return Ok(case);
+        }
+        // A real program keeps the clients of its config, and faults that suit its timeouts.
+        if !compared_system.is_real() {
+            conditions::apply(&mut case, &config)?;
+        }
+        let fault_ms = u64::try_from(settings.fault_length().as_millis()).unwrap_or(u64::MAX);
+        match &self.scenario {
+            Scenario::Partition { minority } => add_partition(&mut case, minority, fault_ms),
+            Scenario::HostFailure { host } => add_host_failure(&mut case, host, fault_ms),
+            _ => {}
+        }
+        let is_latency_run = self.scenario == Scenario::NoFaults;
+        if requests::is_shortener(compared_system) && self.workload != SET_WORKLOAD {
+            let mix = if is_latency_run { Mix::Latency } else { Mix::Everything };
+            mix.apply(&mut case.plan, case.system);
+        } else if !compared_system.is_real() && !is_latency_run && ObjectKind::from_workload(&self.workload).is_some() {
+            let timeout_ms = case.deadline_ms;
+            requests::assign_clients(&mut case.plan, timeout_ms);
+        }
+        Case::from_plan(case.plan, &case.registry)
+    }
+}
+
+/// Returns the workload for runs that have only writes. The set workload spreads its writes over all shards.
+pub(crate) fn write_only_workload(compared_system: &ComparedSystem) -> &'static str {
+    match compared_system.registry.first_supported_workload(compared_system.system) {
+        Some(workload) if !compared_system.supports(SET_WORKLOAD) => workload.name,
+        _ => SET_WORKLOAD,
+    }
+}
+
+/// Returns the rate at which a workload generates about [`DEFAULT_RATE`] writes per second.
+pub(crate) fn write_only_rate(workload: &str) -> u32 {
+    if workload == SET_WORKLOAD { DEFAULT_RATE } else { 2 * DEFAULT_RATE }
+}
+
+/// Removes all reads, including the final reads.
+pub(crate) fn keep_only_writes(Case { plan, workload, .. }: &mut Case) {
+    plan.finale.clear();
+    plan.quiet_ms = 0;
+    plan.scripts.iter_mut().for_each(|script| script.retain(|request| !(workload.pure)(&request.op)));
+}
+
+fn add_partition(case: &mut Case, minority: &[String], length_ms: u64) {
+    let majority = case.cluster().hosts().into_iter().filter(|host| !minority.contains(host)).collect();
+    let fault = Fault::Cut { sides: vec![minority.to_vec(), majority], kind: CutKind::Drop };
+    set_fault(case, fault, case.start_ms + length_ms / 4, length_ms);
+}
+
+fn add_host_failure(case: &mut Case, host: &str, length_ms: u64) {
+    let fault = Fault::PowerLoss { hosts: vec![Target::Host(host.to_owned())], torn_permille: 0 };
+    set_fault(case, fault, case.length_ms - length_ms, length_ms);
+    keep_only_writes(case);
+    let other_nodes = case.plan.finale_nodes.iter().filter(|node| *node != host).cycle();
+    for (request, other_node) in
+        case.plan.scripts.iter_mut().flatten().filter(|request| request.node == host).zip(other_nodes)
+    {
+        request.node.clone_from(other_node);
+    }
+}
+
+fn set_fault(case: &mut Case, fault: Fault, at_ms: u64, lasts_ms: u64) {
+    case.plan.schedule = vec![Step { id: 0, at_ms, lasts_ms, mid_sync: false, fault }];
+    MANUAL_NEMESIS.clone_into(&mut case.plan.nemesis);
+}

@@ -1,0 +1,149 @@
+//! Formats measurements as the cells of a table.
+
+use std::time::Duration;
+
+use crate::measure::profile::PlacementRange;
+use crate::measure::statistics::{Distribution, Ratio, Share};
+use crate::report::format_count;
+
+/// An availability below this percentage is a weakness. A short failover stays above it.
+const AVAILABLE_PERCENT: u64 = 90;
+
+/// One cell of the table.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct TableCell {
+    pub(crate) text: String,
+    /// The sample size and the interval, which only the HTML page shows.
+    pub(crate) evidence: Vec<String>,
+    /// Whether the value is a weakness of the system, which the HTML page highlights.
+    pub(crate) is_weakness: bool,
+}
+
+impl TableCell {
+    /// The text of a cell whose metric does not apply to the system.
+    pub(crate) const NOT_MEASURED: &str = "–";
+
+    pub(crate) fn new(text: impl Into<String>, is_weakness: bool) -> TableCell {
+        TableCell { text: text.into(), evidence: Vec::new(), is_weakness }
+    }
+
+    pub(crate) fn plain(text: impl Into<String>) -> TableCell {
+        TableCell::new(text, false)
+    }
+
+    pub(crate) fn not_measured() -> TableCell {
+        TableCell::plain(TableCell::NOT_MEASURED)
+    }
+
+    pub(crate) fn not_supported() -> TableCell {
+        TableCell::new("not supported", true)
+    }
+
+    /// Formats a count of anomalies exactly, as in `2 of 7,295`, so that rounding never hides one.
+    pub(crate) fn anomalies(Ratio { hits, all }: Ratio) -> TableCell {
+        if all == 0 {
+            TableCell::not_measured()
+        } else {
+            TableCell::new(format!("{} of {}", format_thousands(hits), format_thousands(all)), hits > 0)
+        }
+    }
+
+    /// Formats a count of anomalies with its interval.
+    pub(crate) fn anomaly_share(share: Share) -> TableCell {
+        TableCell { evidence: describe_interval(share).into_iter().collect(), ..TableCell::anomalies(share.total) }
+    }
+
+    /// Formats a success rate from the worst to the best placement, as in `0–100%`.
+    pub(crate) fn availability(PlacementRange { worst, best }: PlacementRange) -> TableCell {
+        let Some((low, high)) = percent(worst.total).zip(percent(best.total)) else { return TableCell::not_measured() };
+        let describe = |(prefix, share): (&str, Share)| {
+            Some(format!("{prefix}{} in {}", TableCell::anomalies(share.total).text, describe_interval(share)?))
+        };
+        let (text, ends) = if low == high {
+            (format!("{low}%"), vec![("", worst)])
+        } else {
+            (format!("{low}–{high}%"), vec![("worst: ", worst), ("best: ", best)])
+        };
+        TableCell {
+            text,
+            evidence: ends.into_iter().filter_map(describe).collect(),
+            is_weakness: low < AVAILABLE_PERCENT,
+        }
+    }
+
+    /// Formats the median and the 99th percentile.
+    pub(crate) fn latency(latencies: &Distribution) -> TableCell {
+        let Some((p50, p99)) = latencies.percentile(50).zip(latencies.percentile(99)) else {
+            return TableCell::not_measured();
+        };
+        let describe = |percent| match latencies.interval(percent).map(|bound| bound.map(to_ms)) {
+            [Some(low), Some(high)] => format!("p{percent} CI {low:.0}–{high:.0}"),
+            [Some(low), None] => format!("p{percent} CI ≥ {low:.0}"),
+            [None, _] => format!("p{percent} CI unknown"),
+        };
+        let sample_size = format!(
+            "{} in {}",
+            format_count(latencies.request_count(), "request"),
+            format_count(latencies.run_count(), "run")
+        );
+        TableCell {
+            evidence: vec![sample_size, [50, 99].map(describe).join(", ")],
+            ..TableCell::plain(format!("{:.0} / {:.0} ms", to_ms(p50), to_ms(p99)))
+        }
+    }
+}
+
+fn describe_interval(share: Share) -> Option<String> {
+    let (low, high) = share.interval()?;
+    let runs = format_count(usize::try_from(share.runs).ok()?, "run");
+    Some(format!("{runs}, CI {}–{}%", (100.0 * low).floor(), (100.0 * high).ceil()))
+}
+
+/// Returns a whole percentage, rounded down. It is 0 only if nothing matched, and 100 only if everything did.
+fn percent(Ratio { hits, all }: Ratio) -> Option<u64> {
+    Some((100 * hits).checked_div(all)?.max(u64::from(hits > 0)))
+}
+
+/// Converts a duration to fractional milliseconds.
+pub fn to_ms(time: Duration) -> f64 {
+    time.as_secs_f64() * 1000.0
+}
+
+/// Formats a CSV cell, which is empty if the value is not known.
+pub(crate) fn format_number(value: Option<f64>) -> String {
+    value.map(|value| format!("{value:.4}")).unwrap_or_default()
+}
+
+/// Formats a number with commas between thousands.
+pub fn format_thousands(number: u64) -> String {
+    let digits = number.to_string();
+    let mut text = String::new();
+    for (index, digit) in digits.char_indices() {
+        if index > 0 && (digits.len() - index).is_multiple_of(3) {
+            text.push(',');
+        }
+        text.push(digit);
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn thousands_are_separated_by_commas() {
+        assert_eq!([0, 999, 1000, 1_234_567].map(format_thousands), ["0", "999", "1,000", "1,234,567"]);
+    }
+
+    #[test]
+    fn rounding_hides_neither_a_success_nor_a_failure() {
+        let share = |hits| Share { total: Ratio { hits, all: 1000 }, runs: 1 };
+        let cell = |worst, best| TableCell::availability(PlacementRange { worst: share(worst), best: share(best) });
+        assert_eq!([0, 1, 999, 1000].map(|hits| cell(hits, hits).text), ["0%", "1%", "99%", "100%"]);
+        assert_eq!(cell(0, 1000).text, "0–100%");
+        assert!(cell(0, 1000).is_weakness && !cell(1000, 1000).is_weakness);
+        assert_eq!(TableCell::availability(PlacementRange::default()), TableCell::not_measured());
+        assert_eq!(TableCell::anomalies(Ratio { hits: 2, all: 7295 }), TableCell::new("2 of 7,295", true));
+    }
+}

@@ -1,0 +1,170 @@
+//! Produces the machine-readable tables of a comparison. An empty cell means that the value was not measured.
+
+use std::time::Duration;
+
+use netsplit_report::table::Table;
+
+use super::cell::{format_number, to_ms};
+use super::rows::service;
+use crate::judge::Overall;
+use crate::measure::Profile;
+use crate::measure::metrics::latency::RequestKind;
+use crate::measure::metrics::outage::Downtime;
+use crate::measure::observation::Observation;
+use crate::measure::statistics::{Distribution, Share, fraction};
+
+/// The column names and the cells of one row.
+#[derive(Default)]
+struct Record(Vec<(String, String)>);
+
+impl Record {
+    fn put(&mut self, column: &str, cell: impl std::fmt::Display) {
+        self.0.push((column.to_owned(), cell.to_string()));
+    }
+
+    fn put_optional(&mut self, column: &str, cell: Option<impl std::fmt::Display>) {
+        self.put(column, cell.map(|cell| cell.to_string()).unwrap_or_default());
+    }
+
+    fn put_counts(&mut self, total_column: &str, hits_column: &str, share: Share) {
+        self.put_optional(total_column, (share.runs > 0).then_some(share.total.all));
+        self.put_optional(hits_column, (share.runs > 0).then_some(share.total.hits));
+    }
+
+    fn put_interval(&mut self, prefix: &str, share: Share) {
+        let (low, high) = share.interval().unzip();
+        self.put(&format!("{prefix}_runs"), share.runs);
+        self.put(&format!("{prefix}_low"), format_number(low));
+        self.put(&format!("{prefix}_high"), format_number(high));
+    }
+
+    fn put_latency(&mut self, prefix: &str, latencies: &Distribution) {
+        self.put(&format!("{prefix}_requests"), latencies.request_count());
+        self.put(&format!("{prefix}_runs"), latencies.run_count());
+        for percent in [50, 99] {
+            let [low, high] = latencies.interval(percent);
+            for (suffix, time) in [("ms", latencies.percentile(percent)), ("low_ms", low), ("high_ms", high)] {
+                self.put(&format!("{prefix}_p{percent}_{suffix}"), format_number(time.map(to_ms)));
+            }
+        }
+    }
+}
+
+fn to_table(records: impl Iterator<Item = Record>) -> Table {
+    let mut table = Table::default();
+    for Record(entries) in records {
+        let (columns, cells) = entries.into_iter().unzip();
+        table.head = columns;
+        table.rows.push(cells);
+    }
+    table
+}
+
+/// Returns the table with one row per system.
+pub fn results_table(profiles: &[Profile]) -> Table {
+    to_table(profiles.iter().map(|profile| {
+        let mut record = headline_columns(profile);
+        add_details(&mut record, profile);
+        record
+    }))
+}
+
+/// Returns the first columns. Scripts may rely on their positions.
+fn headline_columns(profile: &Profile) -> Record {
+    let valid_runs = profile.runs_with(&[Overall::Valid]);
+    let latencies = profile.latency(None);
+    let mut record = Record::default();
+    record.put("system", profile.label());
+    record.put("nodes", profile.nodes);
+    record.put("consistency", profile.consistency());
+    record.put("runs", valid_runs.all);
+    record.put("runs_valid", valid_runs.hits);
+    record.put("runs_failed", profile.failed_runs());
+    record.put_counts("writes_acknowledged", "writes_lost", profile.lost_writes());
+    record.put_counts("reads", "reads_stale", profile.stale_reads());
+    record.put("available_majority", format_number(fraction(profile.majority_availability().worst.total)));
+    record.put("available_minority", format_number(fraction(profile.minority_availability().worst.total)));
+    record.put_optional("downtime_ms", profile.downtime().map(|downtime| downtime_ms(profile, downtime)));
+    record.put("p50_ms", format_number(latencies.percentile(50).map(to_ms)));
+    record.put("p99_ms", format_number(latencies.percentile(99).map(to_ms)));
+    record
+}
+
+fn add_details(record: &mut Record, profile: &Profile) {
+    record.put("service", service(profile));
+    record.put("hosts", profile.hosts);
+    record.put("seeds", profile.settings.seeds);
+    record.put("deliberate_bug", profile.has_deliberate_bug());
+    record.put_optional("claimed", profile.claim().filter(|claim| !claim.is_disclaimed).map(|claim| &claim.name));
+    record.put("claim_excludes", profile.excluded_faults().join(" "));
+    record.put("observed", profile.observed().name());
+    record.put("anomalies", profile.anomalies().iter().map(|anomaly| &*anomaly.name).collect::<Vec<_>>().join(" "));
+    let unreplicated_writes = profile.unreplicated_writes();
+    record
+        .put_optional("writes_unreplicated", (unreplicated_writes.runs > 0).then_some(unreplicated_writes.total.hits));
+    record.put_counts("aliases_contested", "aliases_duplicated", profile.duplicate_aliases());
+    record.put_interval("writes_lost", profile.lost_writes());
+    record.put_interval("writes_unreplicated", unreplicated_writes);
+    record.put_interval("reads_stale", profile.stale_reads());
+    record.put_interval("aliases_duplicated", profile.duplicate_aliases());
+    for (name, range) in [
+        ("majority", profile.majority_availability()),
+        ("minority", profile.minority_availability()),
+        ("host_down", profile.writes_during_failure()),
+    ] {
+        for (prefix, share) in [(format!("{name}_worst"), range.worst), (format!("{name}_best"), range.best)] {
+            record.put_counts(&format!("{prefix}_requests"), &format!("{prefix}_served"), share);
+            record.put_interval(&prefix, share);
+        }
+    }
+    record.put_optional("downtime", profile.downtime().map(Downtime::label));
+    record.put("downtime_runs", profile.failure_count());
+    record.put_optional("downtime_best_seed_ms", profile.downtimes().first().map(|best| downtime_ms(profile, *best)));
+    for (prefix, kind) in [
+        ("read", RequestKind::Read),
+        ("click", RequestKind::Click),
+        ("write", RequestKind::Write),
+        ("other", RequestKind::Other),
+    ] {
+        record.put_latency(prefix, &profile.latency(Some(kind)));
+    }
+}
+
+fn downtime_ms(profile: &Profile, downtime: Downtime) -> u128 {
+    downtime.length(profile.settings.fault_length()).as_millis()
+}
+
+/// Returns the table with one row per run. `history_path` maps the indexes of a system and of a run to a file.
+pub fn runs_table(profiles: &[Profile], history_path: &dyn Fn(usize, usize) -> String) -> Table {
+    to_table(profiles.iter().enumerate().flat_map(|(column, profile)| {
+        let runs = profile.observations.iter().enumerate();
+        runs.map(move |(number, observation)| run_record(profile, observation, &history_path(column, number)))
+    }))
+}
+
+fn run_record(
+    profile: &Profile,
+    Observation { run, timeline, verdict, .. }: &Observation,
+    history_path: &str,
+) -> Record {
+    let fault = timeline.faults.first().filter(|_| !run.scenario.hosts().is_empty()).map(|(period, _)| period);
+    let mut record = Record::default();
+    record.put("system", profile.label());
+    record.put("seed", run.seed);
+    record.put("scenario", run.scenario.name());
+    record.put("workload", &run.workload);
+    record.put("nemesis", run.scenario.nemesis());
+    record.put("faulty_hosts", run.scenario.hosts().join(" "));
+    for (column, time) in [
+        ("start_ms", Some(timeline.main_phase.start)),
+        ("fault_start_ms", fault.map(|period| period.start)),
+        ("fault_end_ms", fault.map(|period| period.end)),
+        ("end_ms", Some(timeline.main_phase.end)),
+        ("final_reads_ms", Some(timeline.final_reads_from)),
+    ] {
+        record.put_optional(column, time.as_ref().map(Duration::as_millis));
+    }
+    record.put_optional("verdict", verdict.map(Overall::as_str));
+    record.put("history", history_path);
+    record
+}

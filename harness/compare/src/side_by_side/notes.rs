@@ -1,0 +1,140 @@
+//! Writes the text around the table: its title, its caveats and the descriptions of anomalies.
+
+use netsplit_runtime::catalog::DeliberateBug;
+
+use super::rows::{self, LOST_WRITES, SEEN, STALE_READS};
+use crate::judge::Overall;
+use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
+use crate::measure::claim::Observed;
+use crate::measure::requests::is_shortener;
+use crate::measure::scenario::Scenario;
+use crate::measure::statistics::Ratio;
+use crate::measure::{Anomaly, AnomalyStatus, Profile, Settings};
+use crate::planted_bugs::bugs::BUGS;
+use crate::report::format_count;
+use crate::report::formatting::format_list;
+
+/// Describes the conditions of the comparison, as in `4 systems under partitions and crashes, 2 seeds`.
+pub fn title(profiles: &[Profile], settings: &Settings) -> String {
+    // The long partition runs regardless of the nemeses.
+    let has_partition = profiles.iter().any(|profile| profile.majority_availability().worst.runs > 0);
+    let mut faults: Vec<String> = Vec::new();
+    for nemesis in has_partition.then_some("partition").into_iter().chain(settings.nemeses.iter().map(String::as_str)) {
+        if nemesis != "none" && !faults.contains(&describe_nemesis(nemesis)) {
+            faults.push(describe_nemesis(nemesis));
+        }
+    }
+    let condition =
+        if faults.is_empty() { "without random faults".to_owned() } else { format!("under {}", format_list(&faults)) };
+    let seeds = format_count(usize::try_from(settings.seeds).unwrap_or(usize::MAX), "seed");
+    format!("{} {condition} ({seeds}, {} links)", format_count(profiles.len(), "system"), settings.latency)
+}
+
+pub(super) fn describe_nemesis(nemesis: &str) -> String {
+    match nemesis {
+        "partition" => "partitions".to_owned(),
+        "crash" => "crashes".to_owned(),
+        _ => format!("{nemesis} faults"),
+    }
+}
+
+/// Returns the paragraphs that a reader needs to interpret the table.
+pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
+    let mut notes = vec![format!(
+        "Latencies are p50 / p99 without faults. A range spans the placements of a {} s fault: it may or may not hit the \
+         leader or the Redis server.",
+        settings.fault_length().as_secs_f64()
+    )];
+    notes.extend(profiles.iter().filter_map(|profile| describe_other_requests(profile, profiles)));
+    let is_seen = |profile| [LOST_WRITES, STALE_READS].iter().any(|row| (row.compute_cell)(profile).text == SEEN);
+    if profiles.iter().any(is_seen) {
+        notes.push(format!(
+            "“{SEEN}” means that a checker found the anomaly outside the counted requests, such as in a stress run."
+        ));
+    }
+    for describe in [describe_bug, describe_failed_requests, describe_inconclusive] {
+        notes.extend(profiles.iter().filter_map(describe));
+    }
+    notes
+}
+
+/// Returns whether two systems got the same requests, link latencies and faults.
+pub(super) fn are_comparable(a: &Profile, b: &Profile) -> bool {
+    !a.compared_system.is_real() && !b.compared_system.is_real() && a.workload == b.workload
+}
+
+fn describe_other_requests(profile: &Profile, profiles: &[Profile]) -> Option<String> {
+    let label = profile.label();
+    if profiles.len() == 1
+        || is_shortener(&profile.compared_system)
+        || profiles.iter().all(|other| are_comparable(profile, other))
+    {
+        return None;
+    }
+    Some(if profile.compared_system.is_real() {
+        format!(
+            "{label} is a real program. It gets the requests of its config ({}) and its own random faults, so its counts \
+             are not directly comparable.",
+            rows::service(profile)
+        )
+    } else {
+        format!("{label} is a different service, so it gets different requests.")
+    })
+}
+
+fn describe_bug(profile: &Profile) -> Option<String> {
+    let name = profile.compared_system.system.name;
+    let bug = DeliberateBug::for_system(name).filter(|_| profile.has_deliberate_bug())?;
+    let description = format!("{} has a deliberate bug: {}.", profile.label(), bug.description);
+    Some(match BUGS.iter().find(|bug| bug.system == name) {
+        Some(bug) if profile.observed() != Observed::Refuted => format!(
+            "{description} These runs did not refute its claim. Try `netsplit run {name} --workload {} --nemesis {} --seed 0..50`.",
+            bug.workload, bug.nemesis
+        ),
+        _ => description,
+    })
+}
+
+fn describe_failed_requests(profile: &Profile) -> Option<String> {
+    let Ratio { hits, all } = profile.share(|observation| observation.latencies.served).total;
+    (hits < all).then(|| {
+        format!(
+            "{}: {} of {all} requests failed without any fault. The latencies omit them.",
+            profile.label(),
+            all - hits
+        )
+    })
+}
+
+/// Explains why some runs of a system were inconclusive, if any were.
+pub(crate) fn describe_inconclusive(profile: &Profile) -> Option<String> {
+    let Ratio { hits, all } = profile.runs_with(&[Overall::Vacuous, Overall::Unknown]);
+    let reason = profile.observations.iter().find_map(|observation| observation.inconclusive_reason.as_deref());
+    let reason = reason.unwrap_or("a checker could not decide");
+    (hits > 0).then(|| format!("{}: {hits} of {all} runs inconclusive: {reason}", profile.label()))
+}
+
+/// Describes an anomaly in one line, as in `crdt: stale read without faults (allowed by its guarantee)`.
+pub fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
+    let name = match anomaly.name.as_str() {
+        LOST_WRITE => "lost write",
+        STALE_READ => "stale read",
+        DUPLICATE_ALIAS => "alias given twice",
+        "stuck" => "failure to recover",
+        other => other,
+    };
+    let condition = match (&anomaly.run.scenario, anomaly.run.scenario.nemesis()) {
+        (Scenario::Partition { .. }, _) => "during a partition".to_owned(),
+        (Scenario::Stress { .. }, _) => "in a stress run".to_owned(),
+        (_, "none") => "without faults".to_owned(),
+        (_, nemesis) => format!("under {}", describe_nemesis(nemesis)),
+    };
+    let status = match anomaly.status {
+        AnomalyStatus::Violation if anomaly.is_safety_finding() => "violates its guarantee",
+        AnomalyStatus::Violation => "the run failed",
+        AnomalyStatus::UntoleratedFault => "it does not guarantee anything under this fault",
+        AnomalyStatus::Allowed if anomaly.signature.is_some() => "this configuration does not guarantee otherwise",
+        AnomalyStatus::Allowed => "allowed by its guarantee",
+    };
+    format!("{}: {name} {condition} ({status})", profile.label())
+}

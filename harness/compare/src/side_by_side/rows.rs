@@ -1,0 +1,217 @@
+//! Defines the rows of the comparison table.
+
+use netsplit_runtime::system::Offer;
+
+use super::cell::TableCell;
+use super::summary::{Metric, Summary};
+use crate::judge::Overall;
+use crate::measure::Profile;
+use crate::measure::anomaly::{LOST_WRITE, STALE_READ};
+use crate::measure::claim::Observed;
+use crate::measure::metrics::latency::RequestKind;
+use crate::measure::metrics::outage::{Downtime, RESOLUTION};
+use crate::measure::metrics::{aliases, availability, freshness, latency, outage};
+use crate::measure::requests::is_shortener;
+use crate::measure::statistics::Share;
+use crate::report::format_count;
+
+/// The text of a cell whose count is zero, although a checker reported the anomaly.
+pub(super) const SEEN: &str = "seen";
+
+type Row = Metric<Profile>;
+
+const SERVICE: Row = Metric { name: "Service", method: "", compute_cell: |profile| TableCell::plain(service(profile)) };
+
+pub(crate) const NODES: Row = Metric {
+    name: "Nodes",
+    method: "The nodes that serve clients, plus any supporting hosts.",
+    compute_cell: |profile| {
+        TableCell::plain(match profile.hosts - profile.nodes {
+            0 => profile.nodes.to_string(),
+            _ if profile.compared_system.system.redis.is_some() => format!("{} + Redis", profile.nodes),
+            other_hosts => format!("{} + {other_hosts}", profile.nodes),
+        })
+    },
+};
+
+const BUG: Row = Metric {
+    name: "Deliberate bug",
+    method: "Whether the system is a variant whose claim is known to be false, even if these runs did not refute it.",
+    compute_cell: |profile| {
+        if profile.has_deliberate_bug() { TableCell::new("yes", true) } else { TableCell::not_measured() }
+    },
+};
+
+const CLAIM: Row = Metric {
+    name: "Claimed guarantee",
+    method: "The guarantee that the system or its config claims, and that the checkers tested. This row is not a measurement.",
+    compute_cell: |profile| match profile.claim() {
+        None => TableCell::plain("not checked"),
+        Some(claim) if claim.is_disclaimed => TableCell::new(format!("less than {}", claim.name), true),
+        Some(claim) => TableCell::plain(&claim.name),
+    },
+};
+
+const EXCLUDED_FAULTS: Row = Metric {
+    name: "Claim excludes",
+    method: "The injected faults under which the system claims nothing.",
+    compute_cell: |profile| match profile.excluded_faults()[..] {
+        [] => TableCell::not_measured(),
+        [family] => TableCell::new(family, true),
+        ref families => TableCell {
+            evidence: vec![families.join(", ")],
+            ..TableCell::new(format_count(families.len(), "fault"), true)
+        },
+    },
+};
+
+const OBSERVED: Row = Metric {
+    name: "Observed",
+    method: "Whether a checker refuted the claim in any run. This includes stress runs, which have a higher request rate, \
+             rotate through the system's own workloads, and add slow disks. “Not refuted” is evidence, not proof.",
+    compute_cell: |profile| TableCell::new(profile.observed().name(), profile.observed() != Observed::NotRefuted),
+};
+
+const VALID_RUNS: Row = Metric {
+    name: "Valid runs",
+    method: "The runs in which the system passed its checkers and recovered. The runs that measure downtime have no verdict.",
+    compute_cell: |profile| {
+        TableCell::new(TableCell::anomalies(profile.runs_with(&[Overall::Valid])).text, profile.failed_runs() > 0)
+    },
+};
+
+pub(super) const LOST_WRITES: Row = Metric {
+    name: "Lost writes",
+    method: freshness::LOST_DEFINITION,
+    compute_cell: |profile| count_cell(profile, profile.lost_writes(), LOST_WRITE),
+};
+
+pub(super) const UNREPLICATED_WRITES: Row = Metric {
+    name: "Unreplicated writes",
+    method: freshness::UNREPLICATED_DEFINITION,
+    compute_cell: |profile| TableCell::anomaly_share(profile.unreplicated_writes()),
+};
+
+pub(super) const STALE_READS: Row = Metric {
+    name: "Stale reads",
+    method: freshness::STALE_DEFINITION,
+    compute_cell: |profile| count_cell(profile, profile.stale_reads(), STALE_READ),
+};
+
+pub(crate) const ALIASES: Row = Metric {
+    name: "Aliases given twice",
+    method: aliases::DEFINITION,
+    compute_cell: |profile| {
+        if lacks(profile, Offer::Claim) {
+            TableCell::not_supported()
+        } else {
+            TableCell::anomaly_share(profile.duplicate_aliases())
+        }
+    },
+};
+
+pub(crate) const MAJORITY: Row = Metric {
+    name: "Majority availability",
+    method: availability::MAJORITY_DEFINITION,
+    compute_cell: |profile| TableCell::availability(profile.majority_availability()),
+};
+
+pub(crate) const MINORITY: Row = Metric {
+    name: "Minority availability",
+    method: availability::MINORITY_DEFINITION,
+    compute_cell: |profile| TableCell::availability(profile.minority_availability()),
+};
+
+pub(crate) const WRITES_DURING_FAILURE: Row = Metric {
+    name: "Writes, one host down",
+    method: outage::WRITES_DEFINITION,
+    compute_cell: |profile| TableCell::availability(profile.writes_during_failure()),
+};
+
+pub(crate) const DOWNTIME: Row = Metric {
+    name: "Node failure downtime",
+    method: outage::DOWNTIME_DEFINITION,
+    compute_cell: |profile| {
+        let downtimes = profile.downtimes();
+        let Some((best, worst)) = downtimes.first().zip(downtimes.last()) else { return TableCell::not_measured() };
+        let mut evidence = vec![format!("worst of {}", format_count(profile.failure_count(), "run"))];
+        if best.label() != worst.label() {
+            evidence.push(format!("best seed: {}", best.label()));
+        }
+        TableCell { evidence, ..TableCell::new(worst.label(), *worst >= Downtime::Recovered(RESOLUTION)) }
+    },
+};
+
+pub(crate) const READ_LATENCY: Row = Metric {
+    name: "Read latency",
+    method: latency::DEFINITION,
+    compute_cell: |profile| TableCell::latency(&profile.latency(Some(RequestKind::Read))),
+};
+
+pub(crate) const CLICK_LATENCY: Row = Metric {
+    name: "Read + click latency",
+    method: "The same for a read that also counts a click on the link. It is a GET request, and a plain read is a HEAD request.",
+    compute_cell: |profile| {
+        if lacks(profile, Offer::Count) {
+            TableCell::not_supported()
+        } else {
+            TableCell::latency(&profile.latency(Some(RequestKind::Click)))
+        }
+    },
+};
+
+pub(crate) const WRITE_LATENCY: Row = Metric {
+    name: "Write latency",
+    method: "The same for an unconditional write, such as changing the target of a link.",
+    compute_cell: |profile| TableCell::latency(&profile.latency(Some(RequestKind::Write))),
+};
+
+const OTHER_LATENCY: Row = Metric {
+    name: "Other request latency",
+    method: "The p50 and p99 without faults of other requests, such as compare-and-sets, transactions and actions.",
+    compute_cell: |profile| TableCell::latency(&profile.latency(Some(RequestKind::Other))),
+};
+
+/// Returns the comparison table. It omits the rows for special cases that apply to none of the systems.
+pub fn summary(profiles: &[Profile]) -> Summary {
+    let cells = |row: &Row| profiles.iter().map(row.compute_cell);
+    let if_measured = |row: Row| cells(&row).any(|cell| cell != TableCell::not_measured()).then_some(row);
+    let if_weakness = |row: Row| cells(&row).any(|cell| cell.is_weakness).then_some(row);
+    let mut rows = vec![SERVICE, NODES];
+    rows.extend(if_weakness(BUG));
+    rows.push(CLAIM);
+    rows.extend(if_weakness(EXCLUDED_FAULTS));
+    rows.extend([OBSERVED, VALID_RUNS, LOST_WRITES]);
+    rows.extend(if_weakness(UNREPLICATED_WRITES));
+    rows.push(STALE_READS);
+    rows.extend(if_measured(ALIASES));
+    rows.extend([MAJORITY, MINORITY, WRITES_DURING_FAILURE, DOWNTIME, READ_LATENCY]);
+    rows.extend(if_measured(CLICK_LATENCY));
+    rows.push(WRITE_LATENCY);
+    rows.extend(if_measured(OTHER_LATENCY));
+    Summary::new(&rows, profiles.iter().map(|profile| (profile.label().to_owned(), profile)))
+}
+
+/// Returns the name of the service that a system provides.
+pub(super) fn service(profile: &Profile) -> &'static str {
+    match profile.workload {
+        _ if is_shortener(&profile.compared_system) => "shortener",
+        "ping" => "ping counter",
+        "actions" => "application",
+        workload => workload,
+    }
+}
+
+/// Returns whether a system is a link shortener without `feature`.
+pub(super) fn lacks(profile: &Profile, feature: Offer) -> bool {
+    is_shortener(&profile.compared_system) && !profile.compared_system.system.offers.contains(&feature)
+}
+
+/// Formats a count. A checker can find an anomaly that the count misses, and the cell must not contradict the checker.
+fn count_cell(profile: &Profile, share: Share, anomaly_name: &str) -> TableCell {
+    if share.total.hits == 0 && profile.all_anomalies().any(|anomaly| anomaly.name == anomaly_name) {
+        TableCell::new(SEEN, true)
+    } else {
+        TableCell::anomaly_share(share)
+    }
+}

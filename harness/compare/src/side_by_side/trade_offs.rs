@@ -1,0 +1,87 @@
+//! States in one sentence what each design gives up. The sentence is derived from the cells of the table.
+
+use netsplit_runtime::system::Offer;
+
+use super::notes::are_comparable;
+use super::rows::{self, lacks};
+use super::summary::Metric;
+use crate::measure::Profile;
+use crate::measure::anomaly::STALE_READ;
+use crate::measure::claim::Observed;
+use crate::measure::metrics::latency::RequestKind;
+use crate::measure::metrics::outage::{Downtime, RESOLUTION};
+use crate::measure::scenario::Scenario;
+use crate::report::formatting::format_list;
+
+/// Returns one sentence for each system.
+pub fn trade_offs(profiles: &[Profile]) -> Vec<String> {
+    profiles.iter().map(|profile| describe(profile, profiles)).collect()
+}
+
+fn describe(profile: &Profile, profiles: &[Profile]) -> String {
+    let label = profile.label();
+    let is_weak = |row: Metric<Profile>| (row.compute_cell)(profile).is_weakness;
+    let is_majority_weak = is_weak(rows::MAJORITY);
+    let is_always_stale =
+        profile.all_anomalies().any(|anomaly| anomaly.name == STALE_READ && anomaly.run.scenario == Scenario::NoFaults);
+    let candidates = [
+        (profile.observed() == Observed::Refuted, "its claimed guarantee"),
+        (is_weak(rows::LOST_WRITES), "acknowledged writes"),
+        (is_weak(rows::UNREPLICATED_WRITES), "agreement between its nodes"),
+        (is_weak(rows::STALE_READS), if is_always_stale { "fresh reads (even without faults)" } else { "fresh reads" }),
+        (profile.duplicate_aliases().total.hits > 0, "unique aliases"),
+        (lacks(profile, Offer::Claim), "custom aliases"),
+        (lacks(profile, Offer::Count), "click counts"),
+        (is_majority_weak, "availability in some partitions (even for the majority)"),
+        (!is_majority_weak && is_weak(rows::MINORITY), "availability for the minority in a partition"),
+    ];
+    let mut costs: Vec<String> =
+        candidates.iter().filter(|(applies, _)| *applies).map(|(_, cost)| (*cost).to_owned()).collect();
+    costs.extend(describe_downtime(profile));
+    costs.extend(describe_slowness(profile, profiles));
+    let caveat = match profile.observed() {
+        Observed::Inconclusive => return format!("{label} had no valid run, so its trade-offs are unknown."),
+        Observed::Refuted => "",
+        _ if profile.failed_runs() > 0 => ", and some of its runs failed",
+        _ if profile.has_deliberate_bug() => ", and its claim is known to be false",
+        _ => "",
+    };
+    if costs.is_empty() {
+        format!("{label} showed no weakness in the rows that were measured{caveat}.")
+    } else {
+        format!("{label} gives up {}{caveat}.", format_list(&costs))
+    }
+}
+
+fn describe_downtime(profile: &Profile) -> Option<String> {
+    let downtime = profile.downtime()?;
+    let worst_runs =
+        profile.observations.iter().filter(|run| run.outage.is_some_and(|outage| outage.downtime == downtime));
+    let hosts: Vec<&String> = worst_runs.flat_map(|observation| observation.run.scenario.hosts()).collect();
+    let host = if hosts.iter().all(|host| *host == hosts[0]) {
+        format!("the host {}", hosts[0])
+    } else {
+        "one host".to_owned()
+    };
+    match downtime {
+        Downtime::UntilRestart => Some(format!("all writes while {host} is down")),
+        Downtime::PartlyUntilRestart => Some("some writes while one host is down".to_owned()),
+        Downtime::Recovered(length) if length >= RESOLUTION => {
+            Some(format!("writes for {} after a host fails", downtime.label()))
+        }
+        Downtime::Recovered(_) => None,
+    }
+}
+
+/// Compares the median write latency with that of the fastest comparable system, if their intervals do not overlap.
+fn describe_slowness(profile: &Profile, profiles: &[Profile]) -> Option<String> {
+    let writes = |profile: &Profile| profile.latency(Some(RequestKind::Write));
+    let rivals = profiles.iter().filter(|other| are_comparable(profile, other));
+    let medians = rivals.filter_map(|rival| Some((writes(rival).percentile(50)?, rival)));
+    let (fastest_median, fastest) = medians.min_by_key(|(median, _)| *median)?;
+    let [own_low, _] = writes(profile).interval(50);
+    let [_, fastest_high] = writes(fastest).interval(50);
+    let factor = writes(profile).percentile(50)?.div_duration_f64(fastest_median);
+    (own_low? > fastest_high? && factor >= 1.1)
+        .then(|| format!("speed (writes take {factor:.1} times as long as in {})", fastest.label()))
+}

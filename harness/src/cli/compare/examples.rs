@@ -1,0 +1,102 @@
+//! Shrinks one example of each anomaly of a comparison, and writes its report.
+
+use std::path::Path;
+
+use netsplit_checker::formats::{self, Format};
+use netsplit_compare::matrix::counterexamples::dir_name;
+use netsplit_compare::measure::{Anomaly, AnomalyStatus, Example, Profile};
+use netsplit_compare::side_by_side::{ListedAnomaly, describe_anomaly};
+use serde_json::json;
+
+use super::jobs_error;
+use crate::capsule;
+use crate::cli::planted_bugs::write_file;
+use crate::cli::progress_bar::with_bar;
+use crate::cli::{CliError, interrupt, output, write_error};
+use crate::cluster::ProgramCluster;
+use crate::pipeline::Trial;
+use crate::report::Report;
+use crate::rerun_command::Launcher;
+use crate::untrusted::shell_quote;
+
+/// An anomaly and its shrunk run.
+pub(super) struct ShrunkAnomaly<'a> {
+    profile: &'a Profile,
+    anomaly: &'a Anomaly,
+    example: Example,
+}
+
+/// Shrinks the first occurrence of each anomaly of each system.
+pub(super) fn shrink_all(profiles: &[Profile], jobs: usize) -> Result<Vec<ShrunkAnomaly<'_>>, CliError> {
+    let anomalies: Vec<(&Profile, &Anomaly)> = profiles
+        .iter()
+        .flat_map(|profile| profile.anomalies().into_iter().map(move |anomaly| (profile, anomaly)))
+        .collect();
+    if !anomalies.is_empty() {
+        output::print_progress("Shrinking one example of each anomaly");
+    }
+    let result = with_bar(jobs, |jobs, _| {
+        jobs.try_map(&anomalies, |&(profile, anomaly)| {
+            Ok(ShrunkAnomaly { profile, anomaly, example: Example::new(profile, anomaly, &interrupt::stop_requested)? })
+        })
+    });
+    result.map_err(|error| jobs_error(error, "shrinking", 0, anomalies.len()))
+}
+
+/// Writes the files of each anomaly. With `--format json`, this also prints each anomaly.
+pub(super) fn write_all(
+    shrunk_anomalies: &[ShrunkAnomaly<'_>],
+    out_dir: &Path,
+) -> Result<Vec<ListedAnomaly>, CliError> {
+    let mut base_names: Vec<String> = Vec::new();
+    let mut listed_anomalies = Vec::new();
+    for ShrunkAnomaly { profile, anomaly, example } in shrunk_anomalies {
+        // Different labels can have the same file name, and an anomaly can occur with several statuses.
+        let base_name = dir_name(profile.label(), &anomaly.name);
+        let repeat_count = base_names.iter().filter(|earlier| base_name.eq_ignore_ascii_case(earlier)).count();
+        let name = if repeat_count == 0 { base_name.clone() } else { format!("{base_name}_{}", repeat_count + 1) };
+        base_names.push(base_name);
+
+        let dir = out_dir.join(&name);
+        let command = write_example(example, &dir)?;
+        let signatures = example.trial.signatures();
+        let signature =
+            signatures.first().filter(|_| anomaly.status != AnomalyStatus::Allowed).map(ToString::to_string);
+        output::emit_json(
+            "anomaly",
+            &json!({
+                "system": profile.label(), "anomaly": anomaly.name, "status": anomaly.status, "command": command,
+                "signature": signature, "report": dir.join("report.html").to_string_lossy(),
+            }),
+        );
+        listed_anomalies.push(ListedAnomaly::new(
+            describe_anomaly(profile, anomaly),
+            command,
+            Some(format!("{name}/report.html")),
+        ));
+    }
+    Ok(listed_anomalies)
+}
+
+/// Writes the report of an example to `dir`, and returns the command that shows the anomaly.
+fn write_example(example: &Example, dir: &Path) -> Result<String, CliError> {
+    let Trial { case, recording, results } = &example.trial;
+    let launcher = Launcher::for_system(case.system.name);
+    let (command, files) = if let Some(model) = example.strict_model {
+        let history_path = dir.with_extension("jsonl");
+        let mut history = Vec::new();
+        formats::write(Format::Jsonl, &recording.history, &mut history).expect("writing to memory cannot fail");
+        write_file(&history_path, &String::from_utf8_lossy(&history))?;
+        let command =
+            launcher.command(&format!("check {} --model {model}", shell_quote(&history_path.to_string_lossy())));
+        let report = Report { case, recording, results, replay: &command, frequency: None };
+        let (html, markdown) = report.files_for_allowed_anomaly();
+        let files = vec![("report.html", html.into_bytes()), ("report.md", markdown.into_bytes())];
+        (command, Ok(files))
+    } else {
+        case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
+        (launcher.replay_command(dir), example.trial.files(dir, None, None))
+    };
+    files.and_then(|files| capsule::write_run_dir(dir, &files)).map_err(|error| write_error(dir, &error))?;
+    Ok(command)
+}

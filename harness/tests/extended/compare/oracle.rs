@@ -1,0 +1,351 @@
+//! Recomputes every cell of a comparison from the saved histories by brute force. This file follows the definitions in
+//! the manual, and uses none of netsplit's code.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use serde_json::Value;
+
+pub(super) type Row = BTreeMap<String, String>;
+
+const MS: u64 = 1_000_000;
+
+pub(super) fn read_rows(path: &Path) -> Vec<Row> {
+    csv::Reader::from_path(path)
+        .expect("the file exists")
+        .deserialize()
+        .map(|row| row.expect("the row is valid"))
+        .collect()
+}
+
+struct Request {
+    f: String,
+    key: String,
+    node: String,
+    process: u64,
+    argument: Value,
+    result: Value,
+    outcome: String,
+    /// The line numbers of the invocation and the completion.
+    lines: (usize, usize),
+    sent: u64,
+    done: u64,
+}
+
+impl Request {
+    fn is_ok(&self) -> bool {
+        self.outcome == "ok"
+    }
+
+    fn is_acknowledged_write(&self) -> bool {
+        self.f != "read" && self.is_ok() && self.result.get("refused").is_none()
+    }
+
+    fn precedes(&self, other: &Request) -> bool {
+        self.lines.1 < other.lines.0
+    }
+
+    /// Returns whether the request proves that its register has had `value`.
+    fn reveals(&self, value: &Value) -> bool {
+        if self.f == "read" {
+            self.is_ok() && self.result == *value
+        } else {
+            self.is_acknowledged_write() && self.argument == *value
+        }
+    }
+}
+
+struct Run {
+    row: Row,
+    requests: Vec<Request>,
+}
+
+impl Run {
+    fn load(dir: &Path, row: Row) -> Run {
+        let text = std::fs::read_to_string(dir.join(&row["history"])).expect("the history was saved");
+        let events: Vec<Value> =
+            text.lines().map(|line| serde_json::from_str(line).expect("the line is JSON")).collect();
+        let mut requests = Vec::new();
+        for (line, event) in events.iter().enumerate().filter(|(_, event)| event["type"] == "invoke") {
+            let Some(process) = event["process"].as_u64() else { continue };
+            let end =
+                (line + 1..events.len()).find(|end| events[*end]["process"] == process).expect("the request ends");
+            let string = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+            let time = |event: &Value| event["time"].as_u64().expect("the event has a time");
+            requests.push(Request {
+                f: string(&event["f"]),
+                key: string(&event["key"]),
+                node: string(&event["node"]),
+                process,
+                argument: event["value"].clone(),
+                result: events[end]["value"].clone(),
+                outcome: string(&events[end]["type"]),
+                lines: (line, end),
+                sent: time(event),
+                done: time(&events[end]),
+            });
+        }
+        Run { row, requests }
+    }
+
+    fn time(&self, column: &str) -> u64 {
+        self.row[column].parse::<u64>().expect("the column is a number") * MS
+    }
+
+    /// Returns the time after this many quarters of the fault.
+    fn fault_quarter(&self, quarters: u64) -> u64 {
+        self.time("fault_start_ms") + (self.time("fault_end_ms") - self.time("fault_start_ms")) * quarters / 4
+    }
+
+    fn same_key<'a>(&'a self, request: &'a Request) -> impl Iterator<Item = &'a Request> {
+        self.requests.iter().filter(|other| other.key == request.key)
+    }
+
+    fn misses(&self, read: &Request, write: &Request) -> bool {
+        match &*self.row["workload"] {
+            "ping" => {
+                let pings = self
+                    .same_key(write)
+                    .filter(|other| other.is_acknowledged_write() && other.lines.1 <= write.lines.1);
+                read.result.as_u64() < Some(pings.count() as u64)
+            }
+            "set" => !read.result.as_array().expect("a set is a list").contains(&write.argument),
+            _ if read.result == write.argument => false,
+            _ => {
+                read.result.is_null()
+                    || self.same_key(read).any(|other| other.reveals(&read.result) && other.precedes(write))
+            }
+        }
+    }
+
+    fn stale_reads(&self) -> Vec<bool> {
+        let is_stale = |read: &Request| {
+            let earlier = || self.same_key(read).filter(|other| other.precedes(read));
+            if self.row["workload"] == "ping" {
+                return earlier().any(|other| {
+                    other.result.as_u64() > read.result.as_u64()
+                        || other.is_acknowledged_write() && self.misses(read, other)
+                });
+            }
+            let mut writes = self.same_key(read).filter(|write| write.f != "read" && write.outcome != "fail");
+            writes.any(|write| earlier().any(|other| other.reveals(&write.argument)) && self.misses(read, write))
+        };
+        let reads =
+            self.requests.iter().filter(|read| read.f == "read" && read.is_ok() && self.row["workload"] != "set");
+        reads.filter(|read| read.sent < self.time("final_reads_ms")).map(is_stale).collect()
+    }
+
+    /// Returns, for each acknowledged write, whether each final read misses it.
+    fn final_misses(&self) -> Vec<Vec<bool>> {
+        let misses_of = |write| {
+            let reads = self.same_key(write).filter(|read| read.is_ok() && read.sent >= self.time("final_reads_ms"));
+            reads.map(|read| self.misses(read, write)).collect::<Vec<bool>>()
+        };
+        self.requests
+            .iter()
+            .filter(|write| write.is_acknowledged_write())
+            .map(misses_of)
+            .filter(|misses| !misses.is_empty())
+            .collect()
+    }
+
+    fn duplicate_aliases(&self) -> Vec<bool> {
+        let mut claims: BTreeMap<&str, Vec<bool>> = BTreeMap::new();
+        for claim in self.requests.iter().filter(|request| request.f == "claim") {
+            claims.entry(&claim.key).or_default().push(claim.is_acknowledged_write());
+        }
+        claims.values().filter(|rivals| rivals.len() > 1).map(|rivals| hits(rivals) > 1).collect()
+    }
+
+    fn served_during_fault(&self, from_quarter: u64, is_selected: impl Fn(bool) -> bool) -> Vec<bool> {
+        let window = self.fault_quarter(from_quarter)..self.fault_quarter(3);
+        let is_faulty = |request: &Request| self.row["faulty_hosts"].split(' ').any(|host| host == request.node);
+        let requests =
+            self.requests.iter().filter(|request| window.contains(&request.sent) && is_selected(is_faulty(request)));
+        requests.map(|request| request.is_ok() && request.done < self.fault_quarter(4)).collect()
+    }
+
+    /// Returns the downtime in milliseconds, and whether no write at all succeeded.
+    fn downtime(&self) -> (u64, bool) {
+        let [start, window_end, end] = [0, 3, 4].map(|quarters| self.fault_quarter(quarters));
+        let successes =
+            || self.requests.iter().filter(|write| write.is_ok() && write.done < end).map(|write| write.done);
+        let wait_from = |time: u64| successes().filter(|done| *done > time).min().unwrap_or(end) - time;
+        let gap = successes().map(|time| wait_from(time.max(start))).max().expect("a write succeeded");
+        let failures =
+            self.requests.iter().filter(|write| (!write.is_ok() || write.done >= end) && write.sent < window_end);
+        let last_failure = failures.map(|write| write.sent).max().unwrap_or(0).max(start);
+        let is_total = gap + 500 * MS > end - start;
+        let lasts = is_total || last_failure + 500 * MS >= window_end;
+        (if lasts { end - start } else { gap.max(last_failure - start) } / MS, is_total)
+    }
+
+    fn latencies(&self, is_selected: &dyn Fn(&Request) -> bool) -> Vec<u64> {
+        let window = (4 * self.time("start_ms") + self.time("end_ms")) / 5..self.time("end_ms");
+        let has_connection = |request: &Request| {
+            self.requests
+                .iter()
+                .any(|other| other.precedes(request) && other.process == request.process && other.node == request.node)
+        };
+        let requests = self.requests.iter().filter(|request| request.is_ok() && window.contains(&request.sent));
+        requests
+            .filter(|request| is_selected(request) && has_connection(request))
+            .map(|request| (request.done - request.sent) / MS)
+            .collect()
+    }
+}
+
+fn hits(items: &[bool]) -> usize {
+    items.iter().filter(|item| **item).count()
+}
+
+fn float(count: usize) -> f64 {
+    f64::from(u32::try_from(count).expect("the count is small"))
+}
+
+/// The expected results for one system.
+#[derive(Default)]
+pub(super) struct Expected {
+    /// The text of each cell of the table, without thousands separators.
+    pub(super) cells: BTreeMap<&'static str, String>,
+    /// The number in each column of the CSV file.
+    pub(super) numbers: BTreeMap<String, f64>,
+}
+
+impl Expected {
+    /// Adds the counts of a share, and finds its Wilson interval by trying every candidate in a score test.
+    fn add_share(
+        &mut self,
+        prefix: &str,
+        [hits_column, total_column]: [&str; 2],
+        runs: &[Vec<bool>],
+    ) -> (usize, usize) {
+        let items = runs.concat();
+        let run_count = float(runs.iter().filter(|run| !run.is_empty()).count());
+        self.numbers.insert(format!("{prefix}_runs"), run_count);
+        if !items.is_empty() {
+            let share = float(hits(&items)) / float(items.len());
+            let candidates = (0..=100_000).map(|step| f64::from(step) / 100_000.0);
+            let plausible: Vec<f64> =
+                candidates.filter(|p| (share - p).powi(2) * run_count <= 3.841_46 * p * (1.0 - p)).collect();
+            self.numbers.insert(format!("{prefix}_low"), plausible[0]);
+            self.numbers.insert(format!("{prefix}_high"), plausible[plausible.len() - 1]);
+            self.numbers.insert(hits_column.into(), float(hits(&items)));
+            self.numbers.insert(total_column.into(), float(items.len()));
+        }
+        (hits(&items), items.len())
+    }
+
+    fn add_count(&mut self, label: &'static str, columns: [&str; 2], runs: &[&Run], measure: fn(&Run) -> Vec<bool>) {
+        let (count, total) =
+            self.add_share(columns[0], columns, &runs.iter().map(|run| measure(run)).collect::<Vec<_>>());
+        self.cells.extend((total > 0).then(|| (label, format!("{count} of {total}"))));
+    }
+
+    fn add_range(&mut self, label: &'static str, prefix: &str, runs: &[&Run], measure: fn(&Run) -> Vec<bool>) {
+        let mut by_seed: BTreeMap<&str, Vec<Vec<bool>>> = BTreeMap::new();
+        for run in runs {
+            by_seed.entry(&run.row["seed"]).or_default().push(measure(run));
+        }
+        let share = |run: &Vec<bool>| float(hits(run)) / float(run.len());
+        for runs in by_seed.values_mut() {
+            runs.sort_by(|a, b| share(a).total_cmp(&share(b)));
+        }
+        let worst: Vec<_> = by_seed.values().filter_map(|runs| runs.first().cloned()).collect();
+        let best: Vec<_> = by_seed.values().filter_map(|runs| runs.last().cloned()).collect();
+        let [low, high] = [("worst", worst), ("best", best)].map(|(end, runs)| {
+            let prefix = format!("{prefix}_{end}");
+            let (served, total) =
+                self.add_share(&prefix, [&format!("{prefix}_served"), &format!("{prefix}_requests")], &runs);
+            (100 * served / total).max(served.min(1))
+        });
+        self.cells.insert(label, if low == high { format!("{low}%") } else { format!("{low}–{high}%") });
+    }
+
+    fn add_latency(
+        &mut self,
+        label: &'static str,
+        prefix: &str,
+        runs: &[&Run],
+        is_selected: &dyn Fn(&Request) -> bool,
+    ) {
+        let times: Vec<u64> = runs.iter().flat_map(|run| run.latencies(is_selected)).collect();
+        let percentile = |percent: usize| {
+            (0..60_000)
+                .find(|ms| 100 * times.iter().filter(|time| **time <= u64::from(*ms)).count() >= percent * times.len())
+        };
+        let [p50, p99]: [u32; 2] = [50, 99].map(|percent| percentile(percent).expect("the maximum qualifies"));
+        if !times.is_empty() {
+            self.numbers.extend([(format!("{prefix}p50_ms"), p50.into()), (format!("{prefix}p99_ms"), p99.into())]);
+            self.cells.insert(label, format!("{p50} / {p99} ms"));
+        }
+    }
+}
+
+/// Recomputes the results of `system` from the directory of runs. `counts_clicks` says whether its GET requests write.
+pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expected {
+    let rows = read_rows(&dir.join("runs.csv")).into_iter().filter(|row| row["system"] == system);
+    let runs: Vec<Run> = rows.map(|row| Run::load(dir, row)).collect();
+    let select =
+        |scenarios: &[&str]| runs.iter().filter(|run| scenarios.contains(&&*run.row["scenario"])).collect::<Vec<_>>();
+    let mut expected = Expected::default();
+
+    let verdicts: Vec<&str> =
+        runs.iter().map(|run| &*run.row["verdict"]).filter(|verdict| !verdict.is_empty()).collect();
+    let valid_count = verdicts.iter().filter(|verdict| **verdict == "valid").count();
+    expected.cells.insert("Valid runs", format!("{valid_count} of {}", verdicts.len()));
+    expected.cells.insert("Observed", if verdicts.contains(&"invalid") { "refuted" } else { "not refuted" }.into());
+    let failures = select(&["host-failure"]);
+    let nodes: BTreeSet<&str> = runs.iter().flat_map(|run| &run.requests).map(|request| &*request.node).collect();
+    let has_redis = failures.iter().any(|run| run.row["faulty_hosts"] == "redis");
+    expected.cells.insert("Nodes", format!("{}{}", nodes.len(), if has_redis { " + Redis" } else { "" }));
+
+    let counted = select(&["no-faults", "partition", "random-faults"]);
+    expected.add_count("Lost writes", ["writes_lost", "writes_acknowledged"], &counted, |run| {
+        run.final_misses().iter().map(|misses| !misses.contains(&false)).collect()
+    });
+    expected.add_count("Unreplicated writes", ["writes_unreplicated", "writes_acknowledged"], &counted, |run| {
+        run.final_misses().iter().map(|misses| misses.contains(&false) && misses.contains(&true)).collect()
+    });
+    expected.add_count("Stale reads", ["reads_stale", "reads"], &counted, Run::stale_reads);
+    expected.add_count(
+        "Aliases given twice",
+        ["aliases_duplicated", "aliases_contested"],
+        &counted,
+        Run::duplicate_aliases,
+    );
+
+    let mut partitions = select(&["partition"]);
+    partitions.retain(|run| run.row["workload"] == runs[0].row["workload"]);
+    expected.add_range("Majority availability", "majority", &partitions, |run| {
+        run.served_during_fault(1, |is_cut_off| !is_cut_off)
+    });
+    expected.add_range("Minority availability", "minority", &partitions, |run| {
+        run.served_during_fault(1, |is_cut_off| is_cut_off)
+    });
+    for side in ["majority", "minority"] {
+        let [served, total] = ["served", "requests"].map(|count| expected.numbers[&format!("{side}_worst_{count}")]);
+        expected.numbers.insert(format!("available_{side}"), served / total);
+    }
+    expected.add_range("Writes, one host down", "host_down", &failures, |run| run.served_during_fault(0, |_| true));
+    let (downtime_ms, is_total) = failures.iter().map(|run| run.downtime()).max().expect("a host failed");
+    let length_ms = f64::from(u32::try_from(downtime_ms).expect("the failure is short"));
+    let downtime = match downtime_ms {
+        _ if is_total => "until restart".to_owned(),
+        ms if ms * MS == failures[0].fault_quarter(4) - failures[0].fault_quarter(0) => {
+            "until restart (some writes)".into()
+        }
+        0..500 => "< 0.5 s".into(),
+        _ => format!("{:.1} s", length_ms / 1000.0),
+    };
+    expected.cells.insert("Node failure downtime", downtime);
+    expected.numbers.insert("downtime_ms".into(), length_ms);
+
+    let calm = select(&["no-faults"]);
+    let is_click = |request: &Request| counts_clicks && request.f == "read" && request.argument.is_null();
+    expected.add_latency("Read latency", "read_", &calm, &|request| request.f == "read" && !is_click(request));
+    expected.add_latency("Read + click latency", "click_", &calm, &is_click);
+    expected.add_latency("Write latency", "write_", &calm, &|request| request.f != "read");
+    expected.add_latency("Latency", "", &calm, &|_| true);
+    expected
+}
