@@ -102,8 +102,9 @@ pub(super) struct Arguments {
     /// servers.md and servers.csv
     #[arg(long, conflicts_with_all = ["check", "render_only", "quick", "messages", "lessons"])]
     servers: bool,
-    /// With --servers, test only these servers. The saved results for the other servers are kept
-    #[arg(long, value_name = "NAMES", value_delimiter = ',', requires = "servers")]
+    /// Measure only these systems again, or these servers with --servers. The other saved results are kept, and the
+    /// gallery keeps its examples
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["check", "render_only", "messages", "lessons"])]
     only: Vec<String>,
     /// With --servers, the CPU time to spend on each server. The time is divided equally among three steps: searching
     /// for the bug, shrinking the failing run, and testing a safer configuration of the server
@@ -214,6 +215,9 @@ pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     }
     if arguments.servers {
         return servers::measure(arguments, registry);
+    }
+    if !arguments.only.is_empty() {
+        return check::measure_again(arguments, registry);
     }
     if arguments.messages {
         return measure_messages(arguments, registry);

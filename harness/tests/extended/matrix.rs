@@ -52,6 +52,19 @@ fn check_accepts_generated_files_and_rejects_modified_files() {
 }
 
 #[test]
+fn only_the_named_systems_are_measured_again() {
+    let dir = tempfile::tempdir().unwrap();
+    assert_eq!(run_matrix(dir.path(), &[]).0, 0);
+    let read_table = || std::fs::read_to_string(dir.path().join("matrix.csv")).unwrap();
+    let table = read_table();
+    std::fs::write(dir.path().join("matrix.csv"), table.replace("register+", "outdated+")).unwrap();
+    assert_eq!(run_matrix(dir.path(), &["--only=raft"]).0, 64);
+    assert_eq!(run_matrix(dir.path(), &["--only=redis", "--nodes=3"]).0, 64);
+    assert_eq!(run_matrix(dir.path(), &["--only=redis"]).0, 0);
+    assert_eq!(read_table(), table.replacen("register+", "outdated+", 1));
+}
+
+#[test]
 fn check_rejects_a_modified_lesson() {
     let dir = tempfile::tempdir().unwrap();
     let out_dir = dir.path();

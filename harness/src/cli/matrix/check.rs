@@ -19,7 +19,7 @@ use crate::shrink::with_experiments;
 use netsplit_campaign::cell::Cell;
 use netsplit_compare::lessons;
 use netsplit_compare::matrix::aggregate::Aggregate;
-use netsplit_compare::matrix::{Scope, counterexamples, describe, messages};
+use netsplit_compare::matrix::{Scope, counterexamples, describe, messages, stored};
 use netsplit_report::table::{Row, Table};
 
 /// The saved comparison files.
@@ -69,6 +69,31 @@ pub(super) fn check(arguments: &Arguments, registry: &Registry, sample_size: usi
         arguments.regenerate_command(scope)
     ));
     Ok(1)
+}
+
+/// Measures the rows of the systems in `--only` again, and regenerates the pages.
+pub(super) fn measure_again(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    let out_dir = arguments.out_dir();
+    let markdown = read_text(out_dir, "matrix.md")?;
+    let saved_arguments = arguments.with_saved_scope(&markdown)?;
+    let scope = saved_arguments.scope(registry)?;
+    if describe::parse_command(&markdown) != Some(&saved_arguments.regenerate_command(&scope)) {
+        return Err(CliError::usage("`--only` needs the settings of the saved matrix; remove the options that differ"));
+    }
+    let mut aggregates = stored::parse_aggregates(&read_table(out_dir, "matrix.csv")?);
+    if let Some(name) = arguments.only.iter().find(|name| aggregates.iter().all(|row| row.system != **name)) {
+        return Err(CliError::usage(format!("matrix.csv has no system `{name}`; for a real server, add `--servers`")));
+    }
+    let mut cells = scope.cells();
+    cells.retain(|cell| arguments.only.contains(&cell.system));
+    let new_rows = with_bar(arguments.parallelism(), |jobs, _| scope.measure(&cells, jobs))?;
+    for row in &mut aggregates {
+        if let Some(new_row) = new_rows.iter().find(|new| new.system == row.system && new.nemesis == row.nemesis) {
+            row.clone_from(new_row);
+        }
+    }
+    write_file(&out_dir.join("matrix.csv"), &describe::data_table(&aggregates).csv())?;
+    regenerate(arguments, registry)
 }
 
 /// Replays every saved counterexample and regenerates its files and the result pages, without searching for new
