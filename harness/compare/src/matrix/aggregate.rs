@@ -88,6 +88,11 @@ impl Aggregate {
         Some(format!("{GALLERY_DIR}/{}", counterexamples::dir_name(&signature.system, &signature.anomaly)))
     }
 
+    /// Returns the number of runs of each workload.
+    pub(super) fn seed_count(&self) -> u64 {
+        self.broken.all / self.workloads.len().max(1) as u64
+    }
+
     fn merge_service(&mut self, other: ServiceStats) {
         let service = &mut self.service;
         service.answered.add(other.answered);

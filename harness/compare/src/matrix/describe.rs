@@ -10,7 +10,6 @@ use super::literature::check_expectations;
 use super::measure::Ratio;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_describe::*;
-use crate::measure::metrics::{availability, freshness};
 use crate::measure::statistics::Share;
 pub use crate::measure::statistics::fraction;
 use crate::registry::Registry;
@@ -19,6 +18,9 @@ pub use crate::side_by_side::cell::to_ms;
 use crate::side_by_side::cell::{TableCell, format_number};
 use netsplit_report::table::Table;
 use netsplit_report::table::sortable::Column;
+
+pub(super) const LOST_DEFINITION: &str = "Acknowledged new links that were missing at the end of a run of the set workload. \
+    Lost updates of existing links are not counted here, but `netsplit compare` counts them.";
 
 /// The columns of the detailed table, except for the counterexample.
 pub const COLUMNS: &[Column<Aggregate>] = &[
@@ -75,7 +77,7 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     },
     Column {
         name: "Lost writes",
-        about: freshness::LOST_DEFINITION,
+        about: LOST_DEFINITION,
         text: format_lost_writes,
         key: Some(|aggregate| fraction(aggregate.lost)),
     },
@@ -87,13 +89,14 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     },
     Column {
         name: "Majority side",
-        about: availability::MAJORITY_DEFINITION,
+        about: "Availability during partitions at nodes that could reach a majority of the cluster.",
         text: |aggregate| format_percent(fraction(aggregate.service.majority)),
         key: Some(|aggregate| fraction(aggregate.service.majority)),
     },
     Column {
         name: "Minority side",
-        about: availability::MINORITY_DEFINITION,
+        about: "Availability during partitions at nodes that could not reach a majority. Some requests succeed by waiting \
+                until the partition heals.",
         text: |aggregate| format_percent(fraction(aggregate.service.minority)),
         key: Some(|aggregate| fraction(aggregate.service.minority)),
     },
@@ -154,7 +157,7 @@ fn format_lost_writes(aggregate: &Aggregate) -> String {
 }
 
 fn lost_interval(aggregate: &Aggregate) -> Option<(f64, f64)> {
-    Share { total: aggregate.lost, runs: aggregate.broken.all }.interval()
+    Share { total: aggregate.lost, runs: aggregate.seed_count() }.interval()
 }
 
 fn format_duration(time: Option<Duration>) -> String {

@@ -12,7 +12,6 @@ use super::aggregate::Aggregate;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_choice::*;
 use crate::costs::WAN_LATENCY;
-use crate::measure::metrics::freshness;
 use crate::measure::scenario::{PLACEMENT_DEFINITION, Scenario};
 use crate::measure::statistics::Share;
 use crate::measure::{ComparedSystem, Experiment, MeasureError, Profile, Settings};
@@ -93,7 +92,7 @@ const METRICS: [Metric<SystemResults>; 17] = [
     },
     Metric {
         name: "Lost writes",
-        method: freshness::LOST_DEFINITION,
+        method: super::describe::LOST_DEFINITION,
         compute_cell: |measured| lost_writes(measured.rows_for_expected_faults()),
     },
     Metric {
@@ -165,7 +164,7 @@ fn lost_writes<'a>(aggregates: impl Iterator<Item = &'a Aggregate>) -> TableCell
     let mut share = Share::default();
     for aggregate in aggregates {
         share.total.add(aggregate.lost);
-        share.runs += aggregate.broken.all;
+        share.runs += aggregate.seed_count();
     }
     TableCell::anomaly_share(share)
 }

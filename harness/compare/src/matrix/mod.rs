@@ -2,7 +2,7 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`measure`] | Applies the metrics of [`crate::measure`] to one run. |
+//! | [`measure`] | Extracts the measurements from one run. |
 //! | [`model_results`] | Finds the strongest consistency model that held in all runs. |
 //! | [`aggregate`] | Combines the runs of one system under one nemesis. |
 //! | [`counterexamples`], [`gallery`] | Produce a shrunk run for every anomaly. |
@@ -12,7 +12,7 @@
 //! | [`design_table`], [`page`], [`chart`] | Render the HTML page, which starts with a comparison of six designs. |
 //!
 //! Each system runs two workloads. A register workload measures consistency, availability and latency, and a set
-//! workload adds to its count of lost writes. The output is deterministic: it is the same for any number of jobs and on any
+//! workload measures lost writes. The output is deterministic: it is the same for any number of jobs and on any
 //! machine.
 
 pub mod aggregate;
