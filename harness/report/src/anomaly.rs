@@ -123,6 +123,9 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
     if LostAppend::find(context, evidence).is_some() {
         return format!("Lost write: {system_name} lost an append of a committed transaction");
     }
+    if is_stale_at_every_node(context, evidence) {
+        return format!("Lost write: no node of {system_name} returns the latest write");
+    }
     if let Some(finding) = typed_finding(context, evidence) {
         let title = finding.title(&finding_context(context));
         let predicate = if found_no_value_after_a_read(context, evidence) && title.name == "Stale read" {
@@ -146,6 +149,23 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
         }
         None => format!("{}: {system_name} failed a check", formatting::capitalize(&anomaly.replace('-', " "))),
     }
+}
+
+/// Returns whether a stale read is a final read, and the final reads at all other nodes returned the same value.
+fn is_stale_at_every_node(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let is_final = |read: &&netsplit_checker::Operation<'_>| {
+        formatting::is_ok(read) && read.invocation.time.as_millis() >= context.case.settled_ms().into()
+    };
+    let Some(culprit) = evidence.culprit.and_then(|index| context.operation(index)).filter(is_final) else {
+        return false;
+    };
+    let final_reads =
+        || context.operations.iter().filter(is_final).filter(|read| read.invocation.key == culprit.invocation.key);
+    let nodes = context.case.client_facing_nodes();
+    evidence.anomaly == "stale-read"
+        && nodes.len() > 1
+        && final_reads().all(|read| read.outcome() == culprit.outcome())
+        && nodes.iter().all(|node| final_reads().any(|read| read.invocation.node.as_deref() == Some(node)))
 }
 
 /// Returns whether the anomalous read found no value, although an earlier read in `evidence` returned a value.

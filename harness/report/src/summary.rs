@@ -43,7 +43,27 @@ pub(super) fn lines_for_file(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     {
         *location = format!("{}, at the \"Deliberate bug\" comment for {}", bug.path, bug.system);
     }
+    if let Some((_, trigger)) = lines.iter_mut().find(|(label, _)| *label == "Trigger") {
+        trigger.extend(describe_removed_nodes(context));
+    }
     lines
+}
+
+/// Returns a sentence with a leading space about a cluster that has been reduced. A plan does not store its original
+/// size, so only a gap in the node names proves that nodes were removed.
+fn describe_removed_nodes(context: &ReportContext<'_>) -> Option<String> {
+    let settings = context.case.settings();
+    let nodes = &context.case.nodes;
+    if !settings.has_known_design {
+        return None;
+    }
+    if (1..=nodes.len()).any(|number| !nodes.contains(&format!("n{number}"))) {
+        return Some(format!(" Shrinking removed all nodes except {}.", formatting::format_list(nodes)));
+    }
+    let count = formatting::format_count(nodes.len(), "node");
+    let subject = if context.results.experiments.is_empty() { "This run" } else { "This shrunk run" };
+    (nodes.len() < settings.default_nodes)
+        .then(|| format!(" {subject} has {count} instead of the default {}.", settings.default_nodes))
 }
 
 /// Returns a sentence with a leading space that gives the quorum sizes, if the nodes reported them.

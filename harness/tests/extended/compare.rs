@@ -147,6 +147,29 @@ fn subtle_quorum_bugs_are_refuted_and_the_correct_quorum_is_not() {
 }
 
 #[test]
+fn lost_writes_are_counted_and_their_reports_show_a_loss() {
+    let (dir, cells) = compare("redis-everysec redis-failover quorum-sloppy registry --nemeses none --seeds 1");
+    let cell = |system: &str, label: &str| &*cells[&(system.into(), label.into())];
+    for system in ["redis-everysec", "redis-failover"] {
+        assert!(cell(system, "Lost writes").starts_with(|digit| ('1'..='9').contains(&digit)), "{system}");
+        let report = std::fs::read_to_string(dir.path().join(format!("{system}-lost/report.md"))).unwrap();
+        assert!(report.starts_with("# Lost write"), "{report}");
+    }
+    assert_eq!(
+        ["Claimed guarantee", "Observed"].map(|label| cell("quorum-sloppy", label)),
+        ["linearizable", "refuted"]
+    );
+    assert_eq!(cell("registry", "Aliases given twice"), "–");
+}
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[test]
+fn the_majority_of_etcd_is_fully_available_if_it_has_the_leader() {
+    let (_, cells) = compare("etcd --nemeses none --duration 4s");
+    assert!(cells[&("etcd".into(), "Majority availability".into())].ends_with("100%"), "{cells:?}");
+}
+
+#[test]
 fn latencies_on_a_slow_network_equal_the_round_trips_of_each_design() {
     let (dir, _) = compare("redis quorum crdt --latency 100ms --nodes 3 --nemeses none --seeds 1");
     let cells = read_csv(dir.path());

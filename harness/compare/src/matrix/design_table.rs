@@ -218,7 +218,9 @@ impl Designs {
             columns.push(SystemResults {
                 unimplemented_features: design.map_or(&[], |design| design.unimplemented_features),
                 choose_if: design.map_or(TableCell::NOT_MEASURED, |design| design.choose_if),
-                profile: measure(&settings, |scenario| !matches!(scenario, Scenario::Stress { .. }))?,
+                profile: measure(&settings, |scenario| {
+                    !matches!(scenario, Scenario::Stress { .. } | Scenario::Blackout)
+                })?,
                 wan_profile: measure(&wan_settings, |scenario| *scenario == Scenario::NoFaults)?,
                 aggregates: aggregates.iter().filter(|row| row.system == system.name).cloned().collect(),
             });

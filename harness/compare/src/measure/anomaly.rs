@@ -45,6 +45,11 @@ pub struct Anomaly {
 }
 
 impl Anomaly {
+    /// Returns whether the anomaly disproves the claim that its run was checked for.
+    pub(crate) fn refutes_claim(&self) -> bool {
+        self.is_safety_finding() && self.status == AnomalyStatus::Violation
+    }
+
     /// Returns whether a checker rejected the values that the system returned or stored.
     pub(crate) fn is_safety_finding(&self) -> bool {
         self.signature.as_ref().is_some_and(|signature| tests_safety(&signature.checker))
@@ -62,7 +67,7 @@ pub(super) fn find_all(run: &Run, trial: &Trial, freshness: &Freshness, duplicat
     };
     let signatures = trial.signatures();
     let safety_findings = || signatures.iter().filter(|signature| tests_safety(&signature.checker));
-    let is_strict = matches!(trial.case.applicable_claim().level, Level::Linearizable | Level::Serializable);
+    let level = trial.case.applicable_claim().level;
     let mut anomalies = Vec::new();
     for (name, tally) in [
         (LOST_WRITE, &freshness.lost_writes),
@@ -71,13 +76,22 @@ pub(super) fn find_all(run: &Run, trial: &Trial, freshness: &Freshness, duplicat
     ] {
         let Some(key) = &tally.example_key else { continue };
         let finding = safety_findings().find(|signature| signature.anomaly == name).or(safety_findings().next());
-        // If a weak model is violated, the counted anomaly may still be one that the model allows.
-        let has_known_status = if finding.is_some() { is_strict } else { trial.results.overall != Overall::Unknown };
-        if has_known_status {
+        // A run can violate a weak model and also have anomalies that the model allows.
+        let is_allowed = match name {
+            STALE_READ => !matches!(level, Level::Linearizable | Level::Serializable),
+            DUPLICATE_ALIAS => level == Level::Eventual,
+            _ => false,
+        };
+        if is_allowed {
+            anomalies.push(new_anomaly(name, None, Some(key)));
+        } else if finding.is_some() || trial.results.overall != Overall::Unknown {
             anomalies.push(new_anomaly(name, finding, Some(key)));
         }
     }
-    anomalies.extend(signatures.iter().map(|signature| new_anomaly(&signature.anomaly, Some(signature), None)));
+    // The linearizability checker calls a duplicate alias a lost update.
+    let is_listed = |signature: &Signature| signature.anomaly == "lost-update" && duplicate_aliases.ratio.hits > 0;
+    let other_findings = signatures.iter().filter(|signature| !is_listed(signature));
+    anomalies.extend(other_findings.map(|signature| new_anomaly(&signature.anomaly, Some(signature), None)));
     anomalies
 }
 

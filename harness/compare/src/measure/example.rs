@@ -14,6 +14,7 @@ use super::anomaly::{Anomaly, LOST_WRITE};
 use super::claim::tests_safety;
 use super::experiment::MeasureError;
 use super::metrics::freshness::ObjectKind;
+use super::observation::measure_freshness;
 use super::profile::Profile;
 use crate::cluster::ConsistencyGuarantee;
 use crate::judge::signature::Signature;
@@ -56,7 +57,7 @@ impl Example {
         }
         let strict_model = strict_object.map(ObjectKind::strict_model);
         let (trial, work_limit) = match focus_on_key(&case, anomaly).map(Trial::run).transpose()? {
-            Some(trial) if find_signature(&trial, anomaly).is_some() => {
+            Some(trial) if shows(&trial, anomaly) => {
                 (trial, if strict_model.is_some() { ALLOWED_WORK_LIMIT } else { WORK_LIMIT })
             }
             _ => (Trial::run(case)?, WORK_LIMIT),
@@ -67,9 +68,29 @@ impl Example {
         let (budget, max_work) = search_limits(&trial.case, None, REAL_PROGRAM_BUDGET, work_limit);
         let options = Options { jobs: 1, budget, stop, progress: &|_, _| () };
         // The original run still shows the anomaly if it cannot be shrunk.
-        let trial = shrink_within(trial.clone(), &signature, &options, max_work).map_or(trial, |shrunk| shrunk.trial);
-        Ok(Example { trial, strict_model })
+        let mut shrunk = shrink_within(trial.clone(), &signature, &options, max_work).ok().map(|result| result.trial);
+        if anomaly.name == LOST_WRITE && anomaly.key.is_some() {
+            shrunk = shrunk.and_then(|shrunk| confirm_loss(shrunk, anomaly));
+        }
+        Ok(Example { trial: shrunk.unwrap_or(trial), strict_model })
     }
+}
+
+/// Restores the final reads at all nodes, and returns the run if it still loses a write. Shrinking keeps only the
+/// checker's finding, for which one stale node is enough.
+fn confirm_loss(Trial { mut case, results, .. }: Trial, anomaly: &Anomaly) -> Option<Trial> {
+    case.plan.finale_nodes = case.client_facing_nodes();
+    let mut trial = Trial::run(case).ok()?;
+    trial.results.experiments = results.experiments;
+    shows(&trial, anomaly).then_some(trial)
+}
+
+/// Returns whether a checker rejects `trial`, and the metric still counts a write that was counted as lost.
+fn shows(trial: &Trial, anomaly: &Anomaly) -> bool {
+    let needs_loss = anomaly.name == LOST_WRITE && anomaly.key.is_some();
+    let operations = trial.recording.history.operations().unwrap_or_default();
+    find_signature(trial, anomaly).is_some()
+        && (!needs_loss || measure_freshness(trial, &operations).lost_writes.ratio.hits > 0)
 }
 
 /// Returns the finding of `trial` that corresponds to `anomaly`. The checkers have their own names for the anomalies

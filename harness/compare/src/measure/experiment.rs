@@ -5,10 +5,12 @@ use std::io;
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_checker::History;
 use netsplit_nemesis::NONE;
+use netsplit_nemesis::power::POWER_LOSS;
 use netsplit_nemesis::uneven_disks::{BUSY_DISKS, UNEVEN_DISKS};
 use netsplit_workloads::crowd::CROWD;
 use netsplit_workloads::retarget::RETARGET;
 
+use super::metrics::freshness::ObjectKind;
 use super::observation::Observation;
 use super::profile::Profile;
 use super::requests;
@@ -106,6 +108,11 @@ impl Experiment {
                 if nemesis == NONE.name { disks.name.to_owned() } else { format!("{nemesis}+{}", disks.name) };
             let nemesis = if self.is_claimed(&with_disks) { with_disks } else { nemesis.to_owned() };
             add_group(&[Scenario::Stress { nemesis }], &[CROWD.name]);
+        }
+        let workload = write_only_workload(&self.compared_system);
+        if self.is_claimed(POWER_LOSS.name) && ObjectKind::from_workload(workload).is_some() {
+            let plan_seed = (seed + 1) * PLAN_SEED_STRIDE - 1;
+            runs.push(Run { scenario: Scenario::Blackout, workload: workload.to_owned(), seed, plan_seed });
         }
         runs
     }

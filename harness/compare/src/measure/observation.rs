@@ -4,6 +4,8 @@ use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::{Kind, Operation};
+use netsplit_workloads::counter::COUNTER;
+use netsplit_workloads::retarget::RETARGET;
 
 use super::anomaly::{self, Anomaly};
 use super::claim::CheckedClaim;
@@ -75,11 +77,15 @@ impl Observation {
         }
         observation.verdict = Some(results.overall);
         observation.inconclusive_reason = results.vacuous.clone().filter(|_| results.overall == Overall::Vacuous);
+        let is_stress = matches!(run.scenario, Scenario::Stress { .. });
         // If the test setup is wrong, for example because no write was ever read back, the history proves nothing.
         if results.was_checked() {
             observation.claim = Some(CheckedClaim::new(trial));
-            if !matches!(run.scenario, Scenario::Stress { .. }) {
+            // In a stress run, the counts only show whether a checker's finding is a lost write.
+            if !is_stress || results.overall == Overall::Invalid && case.workload.name != COUNTER.name {
                 observation.freshness = measure_freshness(trial, &operations);
+            }
+            if case.workload.name == RETARGET.name {
                 observation.duplicate_aliases = aliases::count_duplicates(&operations);
             }
             if let Scenario::Partition { .. } = run.scenario {
@@ -92,6 +98,9 @@ impl Observation {
             }
         }
         observation.anomalies = anomaly::find_all(run, trial, &observation.freshness, &observation.duplicate_aliases);
+        if is_stress {
+            observation.freshness = Freshness::default();
+        }
         observation
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use netsplit_runtime::system::Level;
 
-use super::anomaly::{Anomaly, AnomalyStatus};
+use super::anomaly::{Anomaly, LOST_WRITE};
 use super::claim::{CheckedClaim, Observed, level_name};
 use super::metrics::latency::RequestKind;
 use super::metrics::outage::Downtime;
@@ -60,10 +60,18 @@ impl Profile {
         self.observations.iter().flat_map(|observation| &observation.anomalies)
     }
 
-    /// Returns the weakest guarantee that a run of the main workload was checked for.
+    /// Returns the weakest guarantee that was refuted, or else the weakest that the main workload was checked for. A
+    /// system can claim less under some faults.
     pub(crate) fn claim(&self) -> Option<&CheckedClaim> {
         let main_runs = self.observations.iter().filter(|observation| observation.run.workload == self.workload);
-        main_runs.filter_map(|observation| observation.claim.as_ref()).rev().max_by_key(|claim| claim.level)
+        let mut main_claims = main_runs.filter_map(|observation| observation.claim.as_ref());
+        let refuting_runs = self.observations.iter().filter(|run| run.anomalies.iter().any(Anomaly::refutes_claim));
+        match refuting_runs.filter_map(|observation| observation.claim.as_ref()).max_by_key(|claim| claim.level) {
+            Some(refuted) => {
+                main_claims.find(|claim| claim.level == refuted.level && !claim.is_disclaimed).or(Some(refuted))
+            }
+            None => main_claims.rev().max_by_key(|claim| claim.level),
+        }
     }
 
     /// Returns the injected fault families under which the system claims nothing.
@@ -78,10 +86,9 @@ impl Profile {
     }
 
     pub(crate) fn observed(&self) -> Observed {
-        let findings = || self.all_anomalies().filter(|anomaly| anomaly.is_safety_finding());
-        if findings().any(|finding| finding.status == AnomalyStatus::Violation) {
+        if self.all_anomalies().any(Anomaly::refutes_claim) {
             Observed::Refuted
-        } else if findings().next().is_some() {
+        } else if self.all_anomalies().any(Anomaly::is_safety_finding) {
             Observed::FailsBeyondClaim
         } else if self.runs_with(&[Overall::Valid]).hits > 0 {
             Observed::NotRefuted
@@ -96,8 +103,8 @@ impl Profile {
         let has_converged = self.lost_writes().runs > 0 && self.unreplicated_writes().total.hits == 0;
         match self.observed() {
             Observed::Inconclusive => "unknown",
-            _ if self.lost_writes().total.hits > 0 => "none",
-            Observed::NotRefuted if claim.is_disclaimed => "unknown",
+            _ if self.all_anomalies().any(|anomaly| anomaly.name == LOST_WRITE) => "none",
+            Observed::NotRefuted if claim.is_disclaimed || self.has_deliberate_bug() => "unknown",
             Observed::NotRefuted => &claim.name,
             _ if has_converged && claim.level < Level::Eventual => level_name(Level::Eventual),
             _ => "none",

@@ -142,7 +142,6 @@ pub(super) fn kind_of(case: &Case, request: &Operation<'_>) -> RequestKind {
         _ if ObjectKind::from_workload(case.workload.name).is_none() => RequestKind::Other,
         "read" if counts_clicks && request.invocation.value.is_nil() => RequestKind::Click,
         "read" => RequestKind::Read,
-        "cas" => RequestKind::Other,
         _ => RequestKind::Write,
     }
 }

@@ -18,6 +18,9 @@ pub(crate) const PLACEMENT_DEFINITION: &str = "Availability is measured in long 
 /// The shortest period without faults before a host fails.
 const MIN_WARM_UP: Duration = Duration::from_millis(1500);
 
+/// The length of a blackout. It ends the run, so no later write hides a loss.
+const BLACKOUT_MS: u64 = 100;
+
 /// The faults and the purpose of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Scenario {
@@ -27,6 +30,8 @@ pub(crate) enum Scenario {
     Partition { minority: Vec<String> },
     /// Measures downtime while this host is powered off. The run has only writes, so it has no verdict.
     HostFailure { host: String },
+    /// Looks for lost writes after all hosts lose power at once.
+    Blackout,
     /// Looks for anomalies under one nemesis.
     RandomFaults { nemesis: String },
     /// Tries to refute the system's claim at a high request rate. Each system gets its own workloads, so the run
@@ -41,6 +46,7 @@ impl Scenario {
             Scenario::NoFaults => "no-faults",
             Scenario::Partition { .. } => "partition",
             Scenario::HostFailure { .. } => "host-failure",
+            Scenario::Blackout => "blackout",
             Scenario::RandomFaults { .. } => "random-faults",
             Scenario::Stress { .. } => "stress",
         }
@@ -121,6 +127,8 @@ impl Run {
             nodes: settings.nodes.unwrap_or_else(|| Config::default_nodes(registry)),
             time_limit: match self.scenario {
                 Scenario::NoFaults => fault_length,
+                // The seeds hit different phases of a periodic fsync.
+                Scenario::Blackout => fault_length / 3 + Duration::from_millis(BLACKOUT_MS + self.seed * 370 % 1000),
                 Scenario::Partition { .. } => fault_length.saturating_add(fault_length / 2),
                 Scenario::HostFailure { .. } => fault_length.saturating_add(MIN_WARM_UP.max(fault_length / 5)),
                 Scenario::RandomFaults { .. } | Scenario::Stress { .. } => settings.duration,
@@ -150,8 +158,10 @@ impl Run {
         match &self.scenario {
             Scenario::Partition { minority } => add_partition(&mut case, minority, fault_ms),
             Scenario::HostFailure { host } => add_host_failure(&mut case, host, fault_ms),
+            Scenario::Blackout => add_blackout(&mut case),
             _ => {}
         }
+        replace_compare_and_sets(&mut case);
         let is_latency_run = self.scenario == Scenario::NoFaults;
         if requests::is_shortener(compared_system) && self.workload != SET_WORKLOAD {
             let mix = if is_latency_run { Mix::Latency } else { Mix::Everything };
@@ -177,11 +187,16 @@ pub(crate) fn write_only_rate(workload: &str) -> u32 {
     if workload == SET_WORKLOAD { DEFAULT_RATE } else { 2 * DEFAULT_RATE }
 }
 
-/// Removes all reads, including the final reads.
+/// Removes all reads, including the final reads. A workload without writes keeps its requests.
 pub(crate) fn keep_only_writes(Case { plan, workload, .. }: &mut Case) {
     plan.finale.clear();
     plan.quiet_ms = 0;
-    plan.scripts.iter_mut().for_each(|script| script.retain(|request| !(workload.pure)(&request.op)));
+    if plan.scripts.iter().flatten().all(|request| (workload.pure)(&request.op)) {
+        return;
+    }
+    for script in &mut plan.scripts {
+        script.retain(|request| !(workload.pure)(&request.op));
+    }
 }
 
 fn add_partition(case: &mut Case, minority: &[String], length_ms: u64) {
@@ -199,6 +214,23 @@ fn add_host_failure(case: &mut Case, host: &str, length_ms: u64) {
         case.plan.scripts.iter_mut().flatten().filter(|request| request.node == host).zip(other_nodes)
     {
         request.node.clone_from(other_node);
+    }
+}
+
+fn add_blackout(case: &mut Case) {
+    let hosts = Scenario::host_failures(case).iter().flat_map(Scenario::hosts).cloned().map(Target::Host).collect();
+    set_fault(case, Fault::PowerLoss { hosts, torn_permille: 0 }, case.length_ms - BLACKOUT_MS, BLACKOUT_MS);
+}
+
+/// Turns the compare-and-sets of a register workload into plain writes. A history records a mismatch as a failure,
+/// which would count as unavailability. The stress runs keep their compare-and-sets.
+fn replace_compare_and_sets(case: &mut Case) {
+    if ObjectKind::from_workload(case.workload.name) != Some(ObjectKind::Register) {
+        return;
+    }
+    for request in case.plan.scripts.iter_mut().flatten().filter(|request| request.op.f == "cas") {
+        "write".clone_into(&mut request.op.f);
+        request.op.args = request.op.args.pop().into_iter().collect();
     }
 }
 

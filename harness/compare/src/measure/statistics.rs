@@ -9,7 +9,8 @@ use std::time::Duration;
 use netsplit_campaign::statistics::wilson_interval_of_share;
 
 pub(crate) const DEFINITION: &str = "The requests of one run are not independent, so the intervals treat each run as one \
-    sample. A share has a Wilson interval with one trial per run, which is conservative. A percentile has a Woodruff \
+    sample. A share has a Wilson interval with one trial per run, which is conservative: it allows for rare runs \
+    in which every request is affected. A percentile has a Woodruff \
     interval, which is based on the variation between runs.";
 
 /// A count of matching items out of a total.
@@ -97,6 +98,13 @@ impl Distribution {
         let mut sorted = by_run.concat();
         sorted.sort_unstable();
         Distribution { by_run, sorted }
+    }
+
+    /// Pairs the runs of two systems that got the same requests and links. Counts the pairs in which this system had the
+    /// higher mean latency.
+    pub(crate) fn slower_runs(&self, other: &Distribution) -> Ratio {
+        let mean = |run: &[Duration]| run.iter().sum::<Duration>().div_f64(to_f64(run.len() as u64));
+        self.by_run.iter().zip(&other.by_run).map(|(own_run, other_run)| mean(own_run) > mean(other_run)).collect()
     }
 
     pub(crate) fn request_count(&self) -> usize {

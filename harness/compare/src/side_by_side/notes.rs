@@ -14,12 +14,15 @@ use crate::planted_bugs::bugs::BUGS;
 use crate::report::format_count;
 use crate::report::formatting::format_list;
 
-/// Describes the conditions of the comparison, as in `4 systems under partitions and crashes, 2 seeds`.
+/// Describes the conditions of the comparison.
 pub fn title(profiles: &[Profile], settings: &Settings) -> String {
-    // The long partition runs regardless of the nemeses.
-    let has_partition = profiles.iter().any(|profile| profile.majority_availability().worst.runs > 0);
+    // The long partition and the blackout run regardless of the nemeses.
+    let scenarios =
+        || profiles.iter().flat_map(|profile| &profile.observations).map(|observation| &observation.run.scenario);
+    let partition = scenarios().any(|scenario| matches!(scenario, Scenario::Partition { .. })).then_some("partition");
+    let blackout = scenarios().any(|scenario| *scenario == Scenario::Blackout).then_some("power-loss");
     let mut faults: Vec<String> = Vec::new();
-    for nemesis in has_partition.then_some("partition").into_iter().chain(settings.nemeses.iter().map(String::as_str)) {
+    for nemesis in partition.into_iter().chain(settings.nemeses.iter().map(String::as_str)).chain(blackout) {
         if nemesis != "none" && !faults.contains(&describe_nemesis(nemesis)) {
             faults.push(describe_nemesis(nemesis));
         }
@@ -34,6 +37,7 @@ pub(super) fn describe_nemesis(nemesis: &str) -> String {
     match nemesis {
         "partition" => "partitions".to_owned(),
         "crash" => "crashes".to_owned(),
+        "power-loss" => "power loss".to_owned(),
         _ => format!("{nemesis} faults"),
     }
 }
@@ -41,11 +45,16 @@ pub(super) fn describe_nemesis(nemesis: &str) -> String {
 /// Returns the paragraphs that a reader needs to interpret the table.
 pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
     let mut notes = vec![format!(
-        "Latencies are p50 / p99 without faults. A range spans the placements of a {} s fault: it may or may not hit the \
-         leader or the Redis server.",
+        "Latencies are p50 / p99 without faults. Partitions and host failures last {} s, and a range spans the worst \
+         and the best placement of the fault.",
         settings.fault_length().as_secs_f64()
     )];
     notes.extend(profiles.iter().filter_map(|profile| describe_other_requests(profile, profiles)));
+    if profiles.iter().any(|profile| profile.nodes < 3 || profile.workload == "actions") {
+        notes.push(
+            "Availability in a partition is not measured for applications or for fewer than three nodes.".to_owned(),
+        );
+    }
     let is_seen = |profile| [LOST_WRITES, STALE_READS].iter().any(|row| (row.compute_cell)(profile).text == SEEN);
     if profiles.iter().any(is_seen) {
         notes.push(format!(
@@ -99,7 +108,8 @@ fn describe_failed_requests(profile: &Profile) -> Option<String> {
     let Ratio { hits, all } = profile.share(|observation| observation.latencies.served).total;
     (hits < all).then(|| {
         format!(
-            "{}: {} of {all} requests failed without any fault. The latencies omit them.",
+            "{}: {} of {all} requests failed without any fault. The latencies omit them, and such failures also lower its \
+             availability.",
             profile.label(),
             all - hits
         )
@@ -125,6 +135,7 @@ pub fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
     };
     let condition = match (&anomaly.run.scenario, anomaly.run.scenario.nemesis()) {
         (Scenario::Partition { .. }, _) => "during a partition".to_owned(),
+        (Scenario::Blackout, _) => "after all hosts lost power".to_owned(),
         (Scenario::Stress { .. }, _) => "in a stress run".to_owned(),
         (_, "none") => "without faults".to_owned(),
         (_, nemesis) => format!("under {}", describe_nemesis(nemesis)),

@@ -57,7 +57,8 @@ pub fn render_html(profiles: &[Profile], settings: &Settings, anomalies: &[Liste
         p { (requests::DEFINITION) }
         p {
             "Each run with random faults lasts " (settings.duration.as_secs_f64()) " simulated seconds. Lost writes, stale "
-            "reads and aliases are counted in those runs, in the long partitions and in the runs without faults. "
+            "reads and aliases are counted in those runs, in the long partitions, in the runs without faults, and in a run that "
+            "ends with a power loss on all hosts. The shares depend on this mix, so they are not rates to expect in production. "
             (scenario::PLACEMENT_DEFINITION)
         }
         p { (statistics::DEFINITION) " Use " code { "--seeds" } " to narrow the intervals." }

@@ -168,7 +168,7 @@ pub(crate) const WRITE_LATENCY: Row = Metric {
 
 const OTHER_LATENCY: Row = Metric {
     name: "Other request latency",
-    method: "The p50 and p99 without faults of other requests, such as compare-and-sets, transactions and actions.",
+    method: "The p50 and p99 without faults of other requests, such as transactions and actions.",
     compute_cell: |profile| TableCell::latency(&profile.latency(Some(RequestKind::Other))),
 };
 

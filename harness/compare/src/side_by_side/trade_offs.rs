@@ -2,6 +2,7 @@
 
 use netsplit_runtime::system::Offer;
 
+use super::cell::TableCell;
 use super::notes::are_comparable;
 use super::rows::{self, lacks};
 use super::summary::Metric;
@@ -11,7 +12,14 @@ use crate::measure::claim::Observed;
 use crate::measure::metrics::latency::RequestKind;
 use crate::measure::metrics::outage::{Downtime, RESOLUTION};
 use crate::measure::scenario::Scenario;
+use crate::measure::statistics::{Share, fraction};
 use crate::report::formatting::format_list;
+
+/// The smallest ratio of median latencies that is worth a mention.
+const MIN_SLOWDOWN: f64 = 1.2;
+
+/// The share of the paired runs in which a system must be slower, so that lucky links do not decide.
+const MIN_SLOWER_RUNS: f64 = 0.85;
 
 /// Returns one sentence for each system.
 pub fn trade_offs(profiles: &[Profile]) -> Vec<String> {
@@ -21,7 +29,6 @@ pub fn trade_offs(profiles: &[Profile]) -> Vec<String> {
 fn describe(profile: &Profile, profiles: &[Profile]) -> String {
     let label = profile.label();
     let is_weak = |row: Metric<Profile>| (row.compute_cell)(profile).is_weakness;
-    let is_majority_weak = is_weak(rows::MAJORITY);
     let is_always_stale =
         profile.all_anomalies().any(|anomaly| anomaly.name == STALE_READ && anomaly.run.scenario == Scenario::NoFaults);
     let candidates = [
@@ -32,11 +39,10 @@ fn describe(profile: &Profile, profiles: &[Profile]) -> String {
         (profile.duplicate_aliases().total.hits > 0, "unique aliases"),
         (lacks(profile, Offer::Claim), "custom aliases"),
         (lacks(profile, Offer::Count), "click counts"),
-        (is_majority_weak, "availability in some partitions (even for the majority)"),
-        (!is_majority_weak && is_weak(rows::MINORITY), "availability for the minority in a partition"),
     ];
     let mut costs: Vec<String> =
         candidates.iter().filter(|(applies, _)| *applies).map(|(_, cost)| (*cost).to_owned()).collect();
+    costs.extend(describe_partitions(profile));
     costs.extend(describe_downtime(profile));
     costs.extend(describe_slowness(profile, profiles));
     let caveat = match profile.observed() {
@@ -67,21 +73,43 @@ fn describe_downtime(profile: &Profile) -> Option<String> {
         Downtime::UntilRestart => Some(format!("all writes while {host} is down")),
         Downtime::PartlyUntilRestart => Some("some writes while one host is down".to_owned()),
         Downtime::Recovered(length) if length >= RESOLUTION => {
-            Some(format!("writes for {} after a host fails", downtime.label()))
+            Some(format!("uninterrupted writes ({} after a host fails)", downtime.label()))
         }
         Downtime::Recovered(_) => None,
     }
 }
 
-/// Compares the median write latency with that of the fastest comparable system, if their intervals do not overlap.
+/// Describes the requests that failed on each side of a partition.
+fn describe_partitions(profile: &Profile) -> Option<String> {
+    let ranges = [profile.minority_availability(), profile.majority_availability()];
+    let is_down = |share: Share| share.runs > 0 && share.total.hits == 0;
+    if ranges.iter().all(|range| is_down(range.worst) && !is_down(range.best))
+        && profile.compared_system.system.redis.is_some()
+    {
+        return Some("the side of a partition without the Redis server".to_owned());
+    }
+    let weak_sides = ["minority", "majority"]
+        .into_iter()
+        .zip(ranges)
+        .filter(|(_, range)| TableCell::availability(*range).is_weakness);
+    let sides: Vec<String> = weak_sides
+        .map(|(side, range)| format!("{} {side}-side", if is_down(range.best) { "all" } else { "some" }))
+        .collect();
+    (!sides.is_empty()).then(|| format!("{} requests in a partition", sides.join(" and ")))
+}
+
+/// Describes the reads or the writes, whichever are slower relative to the fastest comparable system.
 fn describe_slowness(profile: &Profile, profiles: &[Profile]) -> Option<String> {
-    let writes = |profile: &Profile| profile.latency(Some(RequestKind::Write));
-    let rivals = profiles.iter().filter(|other| are_comparable(profile, other));
-    let medians = rivals.filter_map(|rival| Some((writes(rival).percentile(50)?, rival)));
-    let (fastest_median, fastest) = medians.min_by_key(|(median, _)| *median)?;
-    let [own_low, _] = writes(profile).interval(50);
-    let [_, fastest_high] = writes(fastest).interval(50);
-    let factor = writes(profile).percentile(50)?.div_duration_f64(fastest_median);
-    (own_low? > fastest_high? && factor >= 1.1)
-        .then(|| format!("speed (writes take {factor:.1} times as long as in {})", fastest.label()))
+    let compare = |(kind, name): (RequestKind, &str)| {
+        let rivals = profiles.iter().filter(|other| are_comparable(profile, other));
+        let medians = rivals.filter_map(|rival| Some((rival.latency(Some(kind)).percentile(50)?, rival)));
+        let (fastest_median, fastest) = medians.min_by_key(|(median, _)| *median)?;
+        let latencies = profile.latency(Some(kind));
+        let factor = latencies.percentile(50)?.div_duration_f64(fastest_median);
+        let is_consistent = fraction(latencies.slower_runs(&fastest.latency(Some(kind))))? >= MIN_SLOWER_RUNS;
+        (is_consistent && factor >= MIN_SLOWDOWN)
+            .then(|| (factor, format!("speed ({name} take {factor:.1} times as long as in {})", fastest.label())))
+    };
+    let slowdowns = [(RequestKind::Read, "reads"), (RequestKind::Write, "writes")].into_iter().filter_map(compare);
+    slowdowns.max_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, text)| text)
 }

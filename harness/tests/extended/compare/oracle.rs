@@ -300,7 +300,7 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
     let has_redis = failures.iter().any(|run| run.row["faulty_hosts"] == "redis");
     expected.cells.insert("Nodes", format!("{}{}", nodes.len(), if has_redis { " + Redis" } else { "" }));
 
-    let counted = select(&["no-faults", "partition", "random-faults"]);
+    let counted = select(&["no-faults", "partition", "blackout", "random-faults"]);
     expected.add_count("Lost writes", ["writes_lost", "writes_acknowledged"], &counted, |run| {
         run.final_misses().iter().map(|misses| !misses.contains(&false)).collect()
     });

@@ -36,7 +36,9 @@ impl ObjectKind {
     /// Returns the object of a workload, or `None` if this module cannot measure the workload.
     pub(crate) fn from_workload(workload: &str) -> Option<ObjectKind> {
         match workload {
-            "register" | "retarget" | "registers" | "read-write" | "read-write-cas" => Some(ObjectKind::Register),
+            "register" | "retarget" | "crowd" | "registers" | "read-write" | "read-write-cas" => {
+                Some(ObjectKind::Register)
+            }
             "ping" | "counter" | "increment" => Some(ObjectKind::Counter),
             "set" | "add" => Some(ObjectKind::Set),
             _ => None,
