@@ -290,8 +290,20 @@ pub(super) fn verify_replay(path: &Path, capsule: &Capsule, trial: &Trial) -> Re
     if trial.results.digest == capsule.digest && trial.results.overall == capsule.verdict {
         return portability::verify_contents(path, &trial.recording);
     }
+    if trial.results.overall == capsule.verdict && has_revised_protocol(&trial.case) {
+        warn(
+            "warning: the verdict is the same, but the digest differs. Older builds used other gossip messages for this system",
+        );
+        return Ok(());
+    }
     let causes = portability::describe_causes(path, &trial.recording);
     Err(CliError::internal(describe_difference(path, &trial.recording) + &causes))
+}
+
+/// Returns whether released builds sent other messages for the same plan. A capsule does not identify its build.
+fn has_revised_protocol(case: &Case) -> bool {
+    const REVISED_SYSTEMS: [&str; 5] = ["crdt", "crdt-lossy", "crdt-no-fsync", "crdt-resurrects", "crdt-sum"];
+    case.plan.cluster.is_none() && REVISED_SYSTEMS.contains(&case.system.name)
 }
 
 /// Describes the first difference between the replayed history and the saved history next to the capsule.
