@@ -111,10 +111,11 @@ pub(super) const GENERIC_FAILURES: &[(&str, FailureMode)] = &[
                 "Data that existed only on that disk is lost. The node also forgets its votes and the writes \
                  that it acknowledged as part of a majority.",
                 "The other nodes still rely on a machine that has forgotten its state. Acknowledged writes \
-                 disappear, or a unique value is issued twice.",
+                 disappear, or a unique value is issued twice. A reused request ID can receive the stored response \
+                 to an older request.",
             ],
-            remedy: "Treat a node with an empty disk as a new member. It must not vote or serve requests until it \
-                 has caught up with a majority (Liskov & Cowling, \"Viewstamped Replication Revisited\", 2012, \
+            remedy: "Treat a node with an empty disk as a new member with a new ID. It must not vote or serve \
+                 requests until it has caught up with a majority (Liskov & Cowling, \"Viewstamped Replication Revisited\", 2012, \
                  section 4.3). Replicate all data that exists on only one machine.",
             variant: None,
             cost: "The cluster has one voter fewer until the new member has caught up. A node must also \

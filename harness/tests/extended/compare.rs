@@ -127,7 +127,7 @@ fn every_cell_of_the_default_table_equals_a_brute_force_count() {
 #[test]
 fn every_cell_of_a_table_with_failures_equals_a_brute_force_count() {
     assert_matches_oracle(
-        "redis-failover quorum-weak quorum-lww ping-pong-volatile two-phase-commit raft --nemeses skew+crash",
+        "redis-failover quorum-weak quorum-lww ping-pong-volatile two-phase-commit raft redis-cache --nemeses skew+crash",
     );
 }
 
@@ -170,6 +170,27 @@ fn the_majority_of_etcd_is_fully_available_if_it_has_the_leader() {
 }
 
 #[test]
+fn a_cache_that_serves_reads_does_not_hide_a_write_outage() {
+    let (_, cells) = compare("redis-cache --nemeses none --seeds 1");
+    assert_eq!(cells[&("redis-cache".into(), "Majority, writes only".into())], "0–100%");
+}
+
+#[test]
+fn the_example_of_a_duplicate_alias_has_its_claims() {
+    let (dir, _) = compare("crdt --nodes 2 --nemeses amnesia --seeds 1");
+    let report = std::fs::read_to_string(dir.path().join("crdt-double-claim/report.md")).unwrap();
+    assert!(report.starts_with("# Double claim"), "{report}");
+}
+
+#[test]
+fn a_deposed_primary_that_waits_for_replicas_serves_stale_reads_but_no_writes() {
+    let (_, cells) = compare("redis-wait --nemeses none");
+    let cell = |label: &str| &*cells[&("redis-wait".into(), label.into())];
+    assert!(cell("Stale reads").starts_with(|digit| ('1'..='9').contains(&digit)), "{cells:?}");
+    assert_eq!(cell("Minority, writes only"), "0%");
+}
+
+#[test]
 fn latencies_on_a_slow_network_equal_the_round_trips_of_each_design() {
     let (dir, _) = compare("redis quorum crdt --latency 100ms --nodes 3 --nemeses none --seeds 1");
     let cells = read_csv(dir.path());
@@ -208,7 +229,11 @@ fn every_printed_command_shows_its_violation() {
     assert!(violations.len() >= 4, "{output}");
     for violation in violations {
         let [command, signature] = ["command", "signature"].map(|key| violation[key].as_str().unwrap());
-        assert!(run_printed_command(command, dir.path()).contains(signature), "{violation}");
+        assert!(
+            run_printed_command(command, dir.path())
+                .contains(&format!("anomaly: {}", signature.rsplit('/').next().unwrap())),
+            "{violation}"
+        );
     }
 }
 
@@ -265,6 +290,6 @@ fn a_config_file_is_compared_next_to_a_built_in_system() {
     let cell_value = |column: &str| &*cells[&("store".into(), column.into())];
     assert!(cell_value("consistency") != "linearizable" && cell_value("reads_stale") != "0", "{output}");
     assert_eq!(cell_value("nodes"), "3");
-    let command = output.lines().find(|line| line.contains("netsplit replay ")).expect("a violation has a command");
+    let command = output.lines().find(|line| line.contains("netsplit explain ")).expect("a violation has a command");
     run_printed_command(command, dir.path());
 }

@@ -227,7 +227,9 @@ fn is_expected_response(system: &System, case: &ApiCase, response: &HttpResponse
         let is_unsupported = response.body.contains("is not offered by this variant");
         return response.status == 501 && is_unsupported && !response.headers.contains_key("effect");
     }
-    if case.method == "GET" && case.expected_status < 405 && STALE_READ_VARIANTS.contains(&system.name) {
+    // `raft-stale-read` serves HEAD from the same local state as GET.
+    let may_be_stale = case.method == "GET" || case.method == "HEAD" && system.name == "raft-stale-read";
+    if may_be_stale && case.expected_status < 405 && STALE_READ_VARIANTS.contains(&system.name) {
         return [200, 302, 404].contains(&response.status);
     }
     let body_matches = match case.expected_body {

@@ -4,16 +4,17 @@
 
 use std::time::Duration;
 
-use netsplit_checker::Value;
 use netsplit_checker::objects::counter::Counter;
+use netsplit_checker::{Value, Verdict};
 use netsplit_runtime::system::description::SystemDescription;
 use netsplit_runtime::system::{Claim, Level, System};
 use netsplit_workloads::{Op, Workload};
 
-use super::anomaly::{Anomaly, LOST_WRITE};
+use super::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE};
 use super::claim::tests_safety;
 use super::experiment::MeasureError;
-use super::metrics::freshness::ObjectKind;
+use super::metrics::aliases::count_duplicates;
+use super::metrics::freshness::{Freshness, ObjectKind};
 use super::observation::measure_freshness;
 use super::profile::Profile;
 use crate::cluster::ConsistencyGuarantee;
@@ -56,12 +57,13 @@ impl Example {
             case = with_strict_checker(case, object_kind)?;
         }
         let strict_model = strict_object.map(ObjectKind::strict_model);
-        let (trial, work_limit) = match focus_on_key(&case, anomaly).map(Trial::run).transpose()? {
+        let (mut trial, work_limit) = match focus_on_key(&case, anomaly).map(Trial::run).transpose()? {
             Some(trial) if shows(&trial, anomaly) => {
                 (trial, if strict_model.is_some() { ALLOWED_WORK_LIMIT } else { WORK_LIMIT })
             }
             _ => (Trial::run(case)?, WORK_LIMIT),
         };
+        put_key_first(&mut trial, anomaly);
         let Some(signature) = find_signature(&trial, anomaly).filter(|_| !trial.case.is_nondeterministic()) else {
             return Ok(Example { trial, strict_model });
         };
@@ -70,36 +72,49 @@ impl Example {
         // The original run still shows the anomaly if it cannot be shrunk.
         let mut shrunk = shrink_within(trial.clone(), &signature, &options, max_work).ok().map(|result| result.trial);
         if anomaly.name == LOST_WRITE && anomaly.key.is_some() {
-            shrunk = shrunk.and_then(|shrunk| confirm_loss(shrunk, anomaly));
+            shrunk = shrunk.and_then(with_all_final_reads);
         }
-        Ok(Example { trial: shrunk.unwrap_or(trial), strict_model })
+        Ok(Example { trial: shrunk.filter(|shrunk| shows(shrunk, anomaly)).unwrap_or(trial), strict_model })
     }
 }
 
-/// Restores the final reads at all nodes, and returns the run if it still loses a write. Shrinking keeps only the
-/// checker's finding, for which one stale node is enough.
-fn confirm_loss(Trial { mut case, results, .. }: Trial, anomaly: &Anomaly) -> Option<Trial> {
+/// Restores the final reads at all nodes. One stale node is enough for a checker's finding, but not for a lost write.
+fn with_all_final_reads(Trial { mut case, results, .. }: Trial) -> Option<Trial> {
     case.plan.finale_nodes = case.client_facing_nodes();
     let mut trial = Trial::run(case).ok()?;
     trial.results.experiments = results.experiments;
-    shows(&trial, anomaly).then_some(trial)
+    Some(trial)
 }
 
-/// Returns whether a checker rejects `trial`, and the metric still counts a write that was counted as lost.
+/// Returns whether a checker rejects `trial`, and the metric that counted `anomaly` still counts it.
 fn shows(trial: &Trial, anomaly: &Anomaly) -> bool {
-    let needs_loss = anomaly.name == LOST_WRITE && anomaly.key.is_some();
     let operations = trial.recording.history.operations().unwrap_or_default();
-    find_signature(trial, anomaly).is_some()
-        && (!needs_loss || measure_freshness(trial, &operations).lost_writes.ratio.hits > 0)
+    let Freshness { stale_reads, lost_writes, unreplicated_writes } = measure_freshness(trial, &operations);
+    let count = match anomaly.name.as_str() {
+        LOST_WRITE => lost_writes.ratio.hits,
+        DUPLICATE_ALIAS => count_duplicates(&operations).ratio.hits,
+        _ => stale_reads.ratio.hits + unreplicated_writes.ratio.hits + lost_writes.ratio.hits,
+    };
+    find_signature(trial, anomaly).is_some() && (anomaly.key.is_none() || count > 0)
+}
+
+/// Moves the evidence about the anomaly's key to the front, where the report and the shrinker look first.
+fn put_key_first(trial: &mut Trial, anomaly: &Anomaly) {
+    let key = anomaly.key.as_ref().map(Value::to_string);
+    for result in &mut trial.results.verdicts {
+        if let Verdict::Invalid(evidence) = &mut result.verdict {
+            evidence.sort_by_key(|evidence| (Some(&evidence.key) != key.as_ref(), evidence.anomaly != anomaly.name));
+        }
+    }
 }
 
 /// Returns the finding of `trial` that corresponds to `anomaly`. The checkers have their own names for the anomalies
 /// that the metrics count.
 fn find_signature(trial: &Trial, anomaly: &Anomaly) -> Option<Signature> {
-    let signatures = trial.signatures();
-    let same_finding = signatures.iter().find(|signature| Some(*signature) == anomaly.signature.as_ref());
-    let any_finding = signatures.iter().find(|signature| anomaly.key.is_some() && tests_safety(&signature.checker));
-    same_finding.or(any_finding).cloned()
+    trial.signatures().into_iter().find(|signature| match anomaly.key {
+        Some(_) => tests_safety(&signature.checker),
+        None => Some(signature) == anomaly.signature.as_ref(),
+    })
 }
 
 /// Returns the case with only the operations that can show a counted anomaly, so that shrinking cannot switch to

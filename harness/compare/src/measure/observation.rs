@@ -11,7 +11,7 @@ use super::anomaly::{self, Anomaly};
 use super::claim::CheckedClaim;
 use super::metrics::availability::{self, Availability};
 use super::metrics::freshness::{self, Freshness, ObjectKind};
-use super::metrics::latency::{self, Latencies};
+use super::metrics::latency::{self, Latencies, RequestKind};
 use super::metrics::outage::{self, Outage};
 use super::metrics::{Tally, aliases, served_at};
 use super::requests;
@@ -30,6 +30,7 @@ pub(crate) struct Observation {
     pub(crate) freshness: Freshness,
     pub(crate) duplicate_aliases: Tally,
     pub(crate) availability: Availability,
+    pub(crate) write_availability: Availability,
     pub(crate) outage: Option<Outage>,
     pub(crate) latencies: Latencies,
     pub(crate) anomalies: Vec<Anomaly>,
@@ -67,6 +68,7 @@ impl Observation {
             freshness: Freshness::default(),
             duplicate_aliases: Tally::default(),
             availability: Availability::default(),
+            write_availability: Availability::default(),
             outage: None,
             latencies: Latencies::default(),
             anomalies: Vec::new(),
@@ -90,8 +92,13 @@ impl Observation {
             }
             if let Scenario::Partition { .. } = run.scenario {
                 observation.availability = availability::by_side(case, recording, &operations);
+                let mut writes = operations.clone();
+                writes.retain(|request| requests::kind_of(case, request) == RequestKind::Write);
+                // A refusal, such as "this alias is taken", needs only a read.
+                writes.retain(|write| write.completion.is_none_or(|response| response.value.as_refused().is_none()));
+                observation.write_availability = availability::by_side(case, recording, &writes);
             }
-            if run.scenario == Scenario::NoFaults {
+            if matches!(run.scenario, Scenario::NoFaults | Scenario::RandomFaults { .. }) {
                 let main_phase = &observation.timeline.main_phase;
                 observation.latencies =
                     latency::measure(&operations, main_phase, |request| requests::kind_of(case, request));

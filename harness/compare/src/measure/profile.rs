@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use netsplit_nemesis::NONE;
 use netsplit_runtime::system::Level;
 
-use super::anomaly::{Anomaly, LOST_WRITE};
+use super::anomaly::{Anomaly, LOST_WRITE, STALE_READ};
 use super::claim::{CheckedClaim, Observed, level_name};
-use super::metrics::latency::RequestKind;
+use super::metrics::latency::{Latencies, RequestKind};
 use super::metrics::outage::Downtime;
 use super::observation::Observation;
-use super::scenario::Scenario;
+use super::scenario::{Run, Scenario};
 use super::settings::{ComparedSystem, Settings};
 use super::statistics::{Distribution, Ratio, Share};
 use crate::judge::Overall;
@@ -48,6 +49,10 @@ impl Profile {
         let mut occurrences: Vec<&Anomaly> = self.all_anomalies().collect();
         // Without a fault, an allowed anomaly depends on exact timing, which makes its run hard to shrink.
         occurrences.sort_by_key(|anomaly| anomaly.signature.is_none() && anomaly.run.scenario == Scenario::NoFaults);
+        // A checker can miss a loss that has the same cause as a loss that it reported.
+        if occurrences.iter().any(|anomaly| anomaly.name == LOST_WRITE && anomaly.refutes_claim()) {
+            occurrences.retain(|anomaly| anomaly.name != LOST_WRITE || anomaly.signature.is_some());
+        }
         for anomaly in occurrences {
             if !anomalies.iter().any(|earlier| earlier.name == anomaly.name && earlier.status == anomaly.status) {
                 anomalies.push(anomaly);
@@ -101,12 +106,13 @@ impl Profile {
     pub(crate) fn consistency(&self) -> &str {
         let Some(claim) = self.claim() else { return "unknown" };
         let has_converged = self.lost_writes().runs > 0 && self.unreplicated_writes().total.hits == 0;
+        let is_only_stale = self.all_anomalies().all(|anomaly| anomaly.name == STALE_READ);
         match self.observed() {
             Observed::Inconclusive => "unknown",
             _ if self.all_anomalies().any(|anomaly| anomaly.name == LOST_WRITE) => "none",
             Observed::NotRefuted if claim.is_disclaimed || self.has_deliberate_bug() => "unknown",
             Observed::NotRefuted => &claim.name,
-            _ if has_converged && claim.level < Level::Eventual => level_name(Level::Eventual),
+            _ if has_converged && is_only_stale && claim.level < Level::Eventual => level_name(Level::Eventual),
             _ => "none",
         }
     }
@@ -125,7 +131,7 @@ impl Profile {
         self.runs_with(&[Overall::Invalid, Overall::Liveness]).hits
     }
 
-    pub(crate) fn share(&self, metric: fn(&Observation) -> Ratio) -> Share {
+    fn share(&self, metric: fn(&Observation) -> Ratio) -> Share {
         Share::from_runs(self.observations.iter().map(metric))
     }
 
@@ -146,15 +152,34 @@ impl Profile {
     }
 
     pub(crate) fn majority_availability(&self) -> PlacementRange {
-        self.placement_range(|observation| {
-            (observation.run.workload == self.workload).then_some(observation.availability.majority)
-        })
+        self.partition_range(|observation| observation.availability.majority)
     }
 
     pub(crate) fn minority_availability(&self) -> PlacementRange {
-        self.placement_range(|observation| {
-            (observation.run.workload == self.workload).then_some(observation.availability.minority)
-        })
+        self.partition_range(|observation| observation.availability.minority)
+    }
+
+    pub(crate) fn majority_writes(&self) -> PlacementRange {
+        self.partition_range(|observation| observation.write_availability.majority)
+    }
+
+    pub(crate) fn minority_writes(&self) -> PlacementRange {
+        self.partition_range(|observation| observation.write_availability.minority)
+    }
+
+    /// Returns whether a side of a partition served reads but no writes, which its overall availability hides.
+    pub(crate) fn becomes_read_only(&self) -> bool {
+        let sides = [
+            (self.majority_availability(), self.majority_writes()),
+            (self.minority_availability(), self.minority_writes()),
+        ];
+        let mut ends =
+            sides.iter().flat_map(|(requests, writes)| [(requests.worst, writes.worst), (requests.best, writes.best)]);
+        ends.any(|(requests, writes)| requests.total.hits > 0 && writes.runs > 0 && writes.total.hits == 0)
+    }
+
+    fn partition_range(&self, metric: fn(&Observation) -> Ratio) -> PlacementRange {
+        self.placement_range(|observation| (observation.run.workload == self.workload).then(|| metric(observation)))
     }
 
     pub(crate) fn writes_during_failure(&self) -> PlacementRange {
@@ -196,12 +221,37 @@ impl Profile {
         self.downtimes().pop()
     }
 
-    /// Returns the latencies of one kind of request, or of all requests.
+    /// Returns the latencies of one kind of request, or of all requests, without faults.
     pub(crate) fn latency(&self, kind: Option<RequestKind>) -> Distribution {
-        Distribution::from_runs(self.observations.iter().map(|observation| {
+        Distribution::from_runs(self.runs_without_faults().map(|observation| {
             let samples = observation.latencies.samples.iter();
             samples.filter(|sample| kind.is_none_or(|kind| kind == sample.0)).map(|(_, latency)| *latency).collect()
         }))
+    }
+
+    pub(crate) fn runs_without_faults(&self) -> impl Iterator<Item = &Observation> {
+        self.observations.iter().filter(|observation| observation.run.scenario == Scenario::NoFaults)
+    }
+
+    pub(crate) fn served_under_random_faults(&self) -> Share {
+        Share::from_runs(self.requests_under_random_faults().map(|requests| requests.served))
+    }
+
+    pub(crate) fn latency_under_random_faults(&self) -> Distribution {
+        Distribution::from_runs(
+            self.requests_under_random_faults()
+                .map(|requests| requests.samples.iter().map(|(_, latency)| *latency).collect()),
+        )
+    }
+
+    fn requests_under_random_faults(&self) -> impl Iterator<Item = &Latencies> {
+        let has_faults =
+            |run: &Run| matches!(&run.scenario, Scenario::RandomFaults { nemesis } if nemesis != NONE.name);
+        let runs = self
+            .observations
+            .iter()
+            .filter(move |Observation { run, .. }| has_faults(run) && run.workload == self.workload);
+        runs.map(|observation| &observation.latencies)
     }
 
     fn by_seed(&self) -> impl Iterator<Item = &[Observation]> {

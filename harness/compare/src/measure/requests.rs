@@ -20,8 +20,10 @@ use crate::plan::case::Case;
 use crate::registry::Registry;
 
 pub(crate) const DEFINITION: &str = "Every simulated link shortener gets the same requests, link latencies and faults. Under \
-    faults, clients send 20 requests per second: 50% reads, 25% updates, 10% new links and 15% claims of an alias. Reads and \
-    updates go to two links at a time, so stale reads and cache misses are far more common than in a typical deployment.";
+    faults, clients send 20 requests per second: 25% plain reads, 25% reads that count a click, 25% updates, 10% new links \
+    and 15% claims of an alias. Reads and updates go to two links at a time, so stale reads, cache misses and waits for \
+    locks are far more common than in a typical deployment. \
+    Each request touches one link, so only the stress runs have transactions.";
 
 /// The names of the register workloads.
 pub const REGISTER_WORKLOADS: [&str; 3] = ["register", "retarget", "registers"];
@@ -71,7 +73,7 @@ pub(crate) fn is_shortener(compared_system: &ComparedSystem) -> bool {
 pub(super) enum Mix {
     /// Equal numbers of reads, reads that count a click, and updates.
     Latency,
-    /// Reads, updates, new links and contested aliases.
+    /// Both kinds of reads, updates, new links and contested aliases.
     Everything,
 }
 
@@ -88,8 +90,8 @@ impl Mix {
             request_count += 1;
             let new_url = format!("{url}/{request_count}");
             match (self, rng.random_range(0..100)) {
-                (Mix::Latency, 0..33) => Op::on(&short_code(&url), "read", &[WITHOUT_CLICK]),
-                (Mix::Latency, 33..66) | (Mix::Everything, 0..50) => Op::on(&short_code(&url), "read", &[]),
+                (Mix::Latency, 0..33) | (Mix::Everything, 0..25) => Op::on(&short_code(&url), "read", &[WITHOUT_CLICK]),
+                (Mix::Latency, 33..66) | (Mix::Everything, 25..50) => Op::on(&short_code(&url), "read", &[]),
                 (Mix::Latency, _) | (Mix::Everything, 50..75) => Op::on(&short_code(&url), "write", &[&new_url]),
                 (Mix::Everything, 75..85) => Op::on(&short_code(&new_url), "create", &[&new_url]),
                 (Mix::Everything, _) => {

@@ -110,6 +110,8 @@ fn add_details(record: &mut Record, profile: &Profile) {
     for (name, range) in [
         ("majority", profile.majority_availability()),
         ("minority", profile.minority_availability()),
+        ("majority_writes", profile.majority_writes()),
+        ("minority_writes", profile.minority_writes()),
         ("host_down", profile.writes_during_failure()),
     ] {
         for (prefix, share) in [(format!("{name}_worst"), range.worst), (format!("{name}_best"), range.best)] {
@@ -117,6 +119,9 @@ fn add_details(record: &mut Record, profile: &Profile) {
             record.put_interval(&prefix, share);
         }
     }
+    record.put_counts("random_faults_requests", "random_faults_served", profile.served_under_random_faults());
+    record.put_interval("random_faults", profile.served_under_random_faults());
+    record.put_latency("under_faults", &profile.latency_under_random_faults());
     record.put_optional("downtime", profile.downtime().map(Downtime::label));
     record.put("downtime_runs", profile.failure_count());
     record.put_optional("downtime_best_seed_ms", profile.downtimes().first().map(|best| downtime_ms(profile, *best)));

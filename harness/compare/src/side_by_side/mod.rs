@@ -20,7 +20,7 @@ mod trade_offs;
 
 pub use csv::{results_table, runs_table};
 pub(crate) use notes::describe_inconclusive;
-pub use notes::{describe_anomaly, notes, title};
+pub use notes::{describe_anomaly, describe_shrinking, notes, title};
 pub use page::{ListedAnomaly, render_html};
 pub use rows::summary;
 pub use trade_offs::trade_offs;

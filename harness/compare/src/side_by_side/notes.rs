@@ -8,8 +8,8 @@ use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::measure::claim::Observed;
 use crate::measure::requests::is_shortener;
 use crate::measure::scenario::Scenario;
-use crate::measure::statistics::Ratio;
-use crate::measure::{Anomaly, AnomalyStatus, Profile, Settings};
+use crate::measure::statistics::{Ratio, Share};
+use crate::measure::{Anomaly, AnomalyStatus, Example, Profile, Settings};
 use crate::planted_bugs::bugs::BUGS;
 use crate::report::format_count;
 use crate::report::formatting::format_list;
@@ -45,7 +45,7 @@ pub(super) fn describe_nemesis(nemesis: &str) -> String {
 /// Returns the paragraphs that a reader needs to interpret the table.
 pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
     let mut notes = vec![format!(
-        "Latencies are p50 / p99 without faults. Partitions and host failures last {} s, and a range spans the worst \
+        "Latencies are p50 / p99, without faults unless stated. Partitions and host failures last {} s, and a range spans the worst \
          and the best placement of the fault.",
         settings.fault_length().as_secs_f64()
     )];
@@ -55,13 +55,26 @@ pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
             "Availability in a partition is not measured for applications or for fewer than three nodes.".to_owned(),
         );
     }
+    if profiles.iter().any(|profile| profile.failed_runs() > 0 && profile.lost_writes().runs > 0) {
+        notes.push(
+            "A write counts as lost if no node returns it at the end, even if a stale cache only hides it. The count is a \
+             lower bound, because a later update hides a loss."
+                .to_owned(),
+        );
+    }
     let is_seen = |profile| [LOST_WRITES, STALE_READS].iter().any(|row| (row.compute_cell)(profile).text == SEEN);
     if profiles.iter().any(is_seen) {
         notes.push(format!(
             "“{SEEN}” means that a checker found the anomaly outside the counted requests, such as in a stress run."
         ));
     }
-    for describe in [describe_bug, describe_failed_requests, describe_inconclusive] {
+    for describe in [
+        describe_unreadable_writes,
+        describe_bug,
+        describe_small_sample,
+        describe_failed_requests,
+        describe_inconclusive,
+    ] {
         notes.extend(profiles.iter().filter_map(describe));
     }
     notes
@@ -104,8 +117,29 @@ fn describe_bug(profile: &Profile) -> Option<String> {
     })
 }
 
+fn describe_unreadable_writes(profile: &Profile) -> Option<String> {
+    let Ratio { hits, all } =
+        Share::from_runs(profile.runs_without_faults().map(|run| run.freshness.lost_writes.ratio)).total;
+    (all > 0 && hits == all).then(|| {
+        format!(
+            "{}: no write could be read back, even without faults. Check that its reads and writes use the same keys \
+             before you trust this column.",
+            profile.label()
+        )
+    })
+}
+
+fn describe_small_sample(profile: &Profile) -> Option<String> {
+    // With fewer requests, the p99 is only the maximum.
+    const MIN_REQUESTS: usize = 100;
+    let count = profile.latency(None).request_count();
+    (1..MIN_REQUESTS).contains(&count).then(|| {
+        format!("{}: the latencies rest on only {}. Use more seeds.", profile.label(), format_count(count, "request"))
+    })
+}
+
 fn describe_failed_requests(profile: &Profile) -> Option<String> {
-    let Ratio { hits, all } = profile.share(|observation| observation.latencies.served).total;
+    let Ratio { hits, all } = Share::from_runs(profile.runs_without_faults().map(|run| run.latencies.served)).total;
     (hits < all).then(|| {
         format!(
             "{}: {} of {all} requests failed without any fault. The latencies omit them, and such failures also lower its \
@@ -130,6 +164,7 @@ pub fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
         LOST_WRITE => "lost write",
         STALE_READ => "stale read",
         DUPLICATE_ALIAS => "alias given twice",
+        "lost-update" => "conflicting updates",
         "stuck" => "failure to recover",
         other => other,
     };
@@ -148,4 +183,14 @@ pub fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
         AnomalyStatus::Allowed => "allowed by its guarantee",
     };
     format!("{}: {name} {condition} ({status})", profile.label())
+}
+
+/// Returns a suffix for [`describe_anomaly`] if shrinking showed that the faults of the run are not needed.
+pub fn describe_shrinking(anomaly: &Anomaly, example: &Example) -> &'static str {
+    let had_faults = match &anomaly.run.scenario {
+        Scenario::NoFaults | Scenario::Stress { .. } => false,
+        Scenario::RandomFaults { nemesis } => nemesis != "none",
+        _ => true,
+    };
+    if had_faults && example.trial.case.families_in_plan().is_empty() { "; needs no fault" } else { "" }
 }

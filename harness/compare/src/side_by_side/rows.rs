@@ -11,6 +11,7 @@ use crate::measure::claim::Observed;
 use crate::measure::metrics::latency::RequestKind;
 use crate::measure::metrics::outage::{Downtime, RESOLUTION};
 use crate::measure::metrics::{aliases, availability, freshness, latency, outage};
+use crate::measure::profile::PlacementRange;
 use crate::measure::requests::is_shortener;
 use crate::measure::statistics::Share;
 use crate::report::format_count;
@@ -122,6 +123,19 @@ pub(crate) const MINORITY: Row = Metric {
     compute_cell: |profile| TableCell::availability(profile.minority_availability()),
 };
 
+const WRITES_BY_SIDE: [Row; 2] = [
+    Metric {
+        name: "Majority, writes only",
+        method: "The same shares for writes, without refusals. These rows appear if a system serves only reads on one side.",
+        compute_cell: |profile| TableCell::availability(profile.majority_writes()),
+    },
+    Metric {
+        name: "Minority, writes only",
+        method: "",
+        compute_cell: |profile| TableCell::availability(profile.minority_writes()),
+    },
+];
+
 pub(crate) const WRITES_DURING_FAILURE: Row = Metric {
     name: "Writes, one host down",
     method: outage::WRITES_DEFINITION,
@@ -172,6 +186,23 @@ const OTHER_LATENCY: Row = Metric {
     compute_cell: |profile| TableCell::latency(&profile.latency(Some(RequestKind::Other))),
 };
 
+const UNDER_RANDOM_FAULTS: [Row; 2] = [
+    Metric {
+        name: "Served, random faults",
+        method: "The share of all requests that succeeded in the runs with random faults, after the first fifth of each \
+                 run. Clients do not avoid a faulty node in these runs.",
+        compute_cell: |profile| {
+            let share = profile.served_under_random_faults();
+            TableCell { is_weakness: false, ..TableCell::availability(PlacementRange { worst: share, best: share }) }
+        },
+    },
+    Metric {
+        name: "Latency under faults",
+        method: "The p50 and p99 of the requests that succeeded in those runs, except for requests that opened a connection.",
+        compute_cell: |profile| TableCell::latency(&profile.latency_under_random_faults()),
+    },
+];
+
 /// Returns the comparison table. It omits the rows for special cases that apply to none of the systems.
 pub fn summary(profiles: &[Profile]) -> Summary {
     let cells = |row: &Row| profiles.iter().map(row.compute_cell);
@@ -185,10 +216,15 @@ pub fn summary(profiles: &[Profile]) -> Summary {
     rows.extend(if_weakness(UNREPLICATED_WRITES));
     rows.push(STALE_READS);
     rows.extend(if_measured(ALIASES));
-    rows.extend([MAJORITY, MINORITY, WRITES_DURING_FAILURE, DOWNTIME, READ_LATENCY]);
+    rows.extend([MAJORITY, MINORITY]);
+    if profiles.iter().any(Profile::becomes_read_only) {
+        rows.extend(WRITES_BY_SIDE);
+    }
+    rows.extend([WRITES_DURING_FAILURE, DOWNTIME, READ_LATENCY]);
     rows.extend(if_measured(CLICK_LATENCY));
     rows.push(WRITE_LATENCY);
     rows.extend(if_measured(OTHER_LATENCY));
+    rows.extend(UNDER_RANDOM_FAULTS.into_iter().filter_map(if_measured));
     Summary::new(&rows, profiles.iter().map(|profile| (profile.label().to_owned(), profile)))
 }
 

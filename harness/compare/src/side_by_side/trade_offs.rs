@@ -1,5 +1,7 @@
 //! States in one sentence what each design gives up. The sentence is derived from the cells of the table.
 
+use std::collections::BTreeSet;
+
 use netsplit_runtime::system::Offer;
 
 use super::cell::TableCell;
@@ -7,7 +9,7 @@ use super::notes::are_comparable;
 use super::rows::{self, lacks};
 use super::summary::Metric;
 use crate::measure::Profile;
-use crate::measure::anomaly::STALE_READ;
+use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::measure::claim::Observed;
 use crate::measure::metrics::latency::RequestKind;
 use crate::measure::metrics::outage::{Downtime, RESOLUTION};
@@ -29,25 +31,23 @@ pub fn trade_offs(profiles: &[Profile]) -> Vec<String> {
 fn describe(profile: &Profile, profiles: &[Profile]) -> String {
     let label = profile.label();
     let is_weak = |row: Metric<Profile>| (row.compute_cell)(profile).is_weakness;
-    let is_always_stale =
-        profile.all_anomalies().any(|anomaly| anomaly.name == STALE_READ && anomaly.run.scenario == Scenario::NoFaults);
     let candidates = [
-        (profile.observed() == Observed::Refuted, "its claimed guarantee"),
-        (is_weak(rows::LOST_WRITES), "acknowledged writes"),
-        (is_weak(rows::UNREPLICATED_WRITES), "agreement between its nodes"),
-        (is_weak(rows::STALE_READS), if is_always_stale { "fresh reads (even without faults)" } else { "fresh reads" }),
-        (profile.duplicate_aliases().total.hits > 0, "unique aliases"),
-        (lacks(profile, Offer::Claim), "custom aliases"),
-        (lacks(profile, Offer::Count), "click counts"),
+        (profile.observed() == Observed::Refuted, "its claimed guarantee".to_owned()),
+        (is_weak(rows::LOST_WRITES), with_condition(profile, "acknowledged writes", LOST_WRITE)),
+        (is_weak(rows::UNREPLICATED_WRITES), "agreement between its nodes".to_owned()),
+        (is_weak(rows::STALE_READS), with_condition(profile, "fresh reads", STALE_READ)),
+        (profile.duplicate_aliases().total.hits > 0, with_condition(profile, "unique aliases", DUPLICATE_ALIAS)),
+        (lacks(profile, Offer::Claim), "custom aliases".to_owned()),
+        (lacks(profile, Offer::Count), "click counts".to_owned()),
     ];
-    let mut costs: Vec<String> =
-        candidates.iter().filter(|(applies, _)| *applies).map(|(_, cost)| (*cost).to_owned()).collect();
+    let mut costs: Vec<String> = candidates.into_iter().filter_map(|(applies, cost)| applies.then_some(cost)).collect();
     costs.extend(describe_partitions(profile));
     costs.extend(describe_downtime(profile));
     costs.extend(describe_slowness(profile, profiles));
     let caveat = match profile.observed() {
         Observed::Inconclusive => return format!("{label} had no valid run, so its trade-offs are unknown."),
         Observed::Refuted => "",
+        Observed::FailsBeyondClaim => ", and it fails beyond its claim",
         _ if profile.failed_runs() > 0 => ", and some of its runs failed",
         _ if profile.has_deliberate_bug() => ", and its claim is known to be false",
         _ => "",
@@ -57,6 +57,23 @@ fn describe(profile: &Profile, profiles: &[Profile]) -> String {
     } else {
         format!("{label} gives up {}{caveat}.", format_list(&costs))
     }
+}
+
+/// Adds to `cost` that its anomaly occurred without faults, or only under faults that the claim excludes.
+fn with_condition(profile: &Profile, cost: &str, anomaly_name: &str) -> String {
+    let mut runs =
+        profile.observations.iter().filter(|run| run.anomalies.iter().any(|anomaly| anomaly.name == anomaly_name));
+    if runs.clone().any(|observation| observation.run.scenario == Scenario::NoFaults) {
+        return format!("{cost} (even without faults)");
+    }
+    let excluded_faults: BTreeSet<&String> =
+        runs.clone().filter_map(|run| run.claim.as_ref()).flat_map(|claim| &claim.excluded_faults).collect();
+    if excluded_faults.is_empty()
+        || runs.any(|run| run.claim.as_ref().is_some_and(|claim| claim.excluded_faults.is_empty()))
+    {
+        return cost.to_owned();
+    }
+    format!("{cost} (under {} faults)", format_list(&Vec::from_iter(excluded_faults)))
 }
 
 fn describe_downtime(profile: &Profile) -> Option<String> {
@@ -81,12 +98,16 @@ fn describe_downtime(profile: &Profile) -> Option<String> {
 
 /// Describes the requests that failed on each side of a partition.
 fn describe_partitions(profile: &Profile) -> Option<String> {
-    let ranges = [profile.minority_availability(), profile.majority_availability()];
+    let (noun, ranges) = if profile.becomes_read_only() {
+        ("writes", [profile.minority_writes(), profile.majority_writes()])
+    } else {
+        ("requests", [profile.minority_availability(), profile.majority_availability()])
+    };
     let is_down = |share: Share| share.runs > 0 && share.total.hits == 0;
     if ranges.iter().all(|range| is_down(range.worst) && !is_down(range.best))
         && profile.compared_system.system.redis.is_some()
     {
-        return Some("the side of a partition without the Redis server".to_owned());
+        return Some(format!("{noun} at nodes that cannot reach Redis"));
     }
     let weak_sides = ["minority", "majority"]
         .into_iter()
@@ -95,13 +116,13 @@ fn describe_partitions(profile: &Profile) -> Option<String> {
     let sides: Vec<String> = weak_sides
         .map(|(side, range)| format!("{} {side}-side", if is_down(range.best) { "all" } else { "some" }))
         .collect();
-    (!sides.is_empty()).then(|| format!("{} requests in a partition", sides.join(" and ")))
+    (!sides.is_empty()).then(|| format!("{} {noun} in a partition", sides.join(" and ")))
 }
 
-/// Describes the reads or the writes, whichever are slower relative to the fastest comparable system.
+/// Describes the reads or the writes, whichever are slower relative to the fastest comparable system without a bug.
 fn describe_slowness(profile: &Profile, profiles: &[Profile]) -> Option<String> {
     let compare = |(kind, name): (RequestKind, &str)| {
-        let rivals = profiles.iter().filter(|other| are_comparable(profile, other));
+        let rivals = profiles.iter().filter(|other| are_comparable(profile, other) && !other.has_deliberate_bug());
         let medians = rivals.filter_map(|rival| Some((rival.latency(Some(kind)).percentile(50)?, rival)));
         let (fastest_median, fastest) = medians.min_by_key(|(median, _)| *median)?;
         let latencies = profile.latency(Some(kind));
@@ -110,6 +131,7 @@ fn describe_slowness(profile: &Profile, profiles: &[Profile]) -> Option<String> 
         (is_consistent && factor >= MIN_SLOWDOWN)
             .then(|| (factor, format!("speed ({name} take {factor:.1} times as long as in {})", fastest.label())))
     };
-    let slowdowns = [(RequestKind::Read, "reads"), (RequestKind::Write, "writes")].into_iter().filter_map(compare);
+    let slowdowns =
+        [(RequestKind::Read, "plain reads"), (RequestKind::Write, "writes")].into_iter().filter_map(compare);
     slowdowns.max_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, text)| text)
 }

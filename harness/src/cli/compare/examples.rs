@@ -5,7 +5,7 @@ use std::path::Path;
 use netsplit_checker::formats::{self, Format};
 use netsplit_compare::matrix::counterexamples::dir_name;
 use netsplit_compare::measure::{Anomaly, AnomalyStatus, Example, Profile};
-use netsplit_compare::side_by_side::{ListedAnomaly, describe_anomaly};
+use netsplit_compare::side_by_side::{ListedAnomaly, describe_anomaly, describe_shrinking};
 use serde_json::json;
 
 use super::jobs_error;
@@ -70,7 +70,7 @@ pub(super) fn write_all(
             }),
         );
         listed_anomalies.push(ListedAnomaly::new(
-            describe_anomaly(profile, anomaly),
+            describe_anomaly(profile, anomaly) + describe_shrinking(anomaly, example),
             command,
             Some(format!("{name}/report.html")),
         ));
@@ -95,7 +95,10 @@ fn write_example(example: &Example, dir: &Path) -> Result<String, CliError> {
         (command, Ok(files))
     } else {
         case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
-        (launcher.replay_command(dir), example.trial.files(dir, None, None))
+        (
+            launcher.command(&format!("explain {}", shell_quote(&dir.to_string_lossy()))),
+            example.trial.files(dir, None, None),
+        )
     };
     files.and_then(|files| capsule::write_run_dir(dir, &files)).map_err(|error| write_error(dir, &error))?;
     Ok(command)

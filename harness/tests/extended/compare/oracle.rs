@@ -122,10 +122,7 @@ impl Run {
         let is_stale = |read: &Request| {
             let earlier = || self.same_key(read).filter(|other| other.precedes(read));
             if self.row["workload"] == "ping" {
-                return earlier().any(|other| {
-                    other.result.as_u64() > read.result.as_u64()
-                        || other.is_acknowledged_write() && self.misses(read, other)
-                });
+                return earlier().any(|other| other.is_acknowledged_write() && self.misses(read, other));
             }
             let mut writes = self.same_key(read).filter(|write| write.f != "read" && write.outcome != "fail");
             writes.any(|write| earlier().any(|other| other.reveals(&write.argument)) && self.misses(read, write))
@@ -157,11 +154,13 @@ impl Run {
         claims.values().filter(|rivals| rivals.len() > 1).map(|rivals| hits(rivals) > 1).collect()
     }
 
-    fn served_during_fault(&self, from_quarter: u64, is_selected: impl Fn(bool) -> bool) -> Vec<bool> {
+    fn served_during_fault(&self, from_quarter: u64, is_selected: impl Fn(bool, &Request) -> bool) -> Vec<bool> {
         let window = self.fault_quarter(from_quarter)..self.fault_quarter(3);
         let is_faulty = |request: &Request| self.row["faulty_hosts"].split(' ').any(|host| host == request.node);
-        let requests =
-            self.requests.iter().filter(|request| window.contains(&request.sent) && is_selected(is_faulty(request)));
+        let requests = self
+            .requests
+            .iter()
+            .filter(|request| window.contains(&request.sent) && is_selected(is_faulty(request), request));
         requests.map(|request| request.is_ok() && request.done < self.fault_quarter(4)).collect()
     }
 
@@ -180,14 +179,17 @@ impl Run {
         (if lasts { end - start } else { gap.max(last_failure - start) } / MS, is_total)
     }
 
+    fn is_after_warm_up(&self, request: &Request) -> bool {
+        ((4 * self.time("start_ms") + self.time("end_ms")) / 5..self.time("end_ms")).contains(&request.sent)
+    }
+
     fn latencies(&self, is_selected: &dyn Fn(&Request) -> bool) -> Vec<u64> {
-        let window = (4 * self.time("start_ms") + self.time("end_ms")) / 5..self.time("end_ms");
         let has_connection = |request: &Request| {
             self.requests
                 .iter()
                 .any(|other| other.precedes(request) && other.process == request.process && other.node == request.node)
         };
-        let requests = self.requests.iter().filter(|request| request.is_ok() && window.contains(&request.sent));
+        let requests = self.requests.iter().filter(|request| request.is_ok() && self.is_after_warm_up(request));
         requests
             .filter(|request| is_selected(request) && has_connection(request))
             .map(|request| (request.done - request.sent) / MS)
@@ -318,16 +320,26 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
     let mut partitions = select(&["partition"]);
     partitions.retain(|run| run.row["workload"] == runs[0].row["workload"]);
     expected.add_range("Majority availability", "majority", &partitions, |run| {
-        run.served_during_fault(1, |is_cut_off| !is_cut_off)
+        run.served_during_fault(1, |is_cut_off, _| !is_cut_off)
     });
     expected.add_range("Minority availability", "minority", &partitions, |run| {
-        run.served_during_fault(1, |is_cut_off| is_cut_off)
+        run.served_during_fault(1, |is_cut_off, _| is_cut_off)
+    });
+    expected.add_range("Majority, writes only", "majority_writes", &partitions, |run| {
+        run.served_during_fault(1, |is_cut_off, request| {
+            !is_cut_off && request.f != "read" && request.result.get("refused").is_none()
+        })
+    });
+    expected.add_range("Minority, writes only", "minority_writes", &partitions, |run| {
+        run.served_during_fault(1, |is_cut_off, request| {
+            is_cut_off && request.f != "read" && request.result.get("refused").is_none()
+        })
     });
     for side in ["majority", "minority"] {
         let [served, total] = ["served", "requests"].map(|count| expected.numbers[&format!("{side}_worst_{count}")]);
         expected.numbers.insert(format!("available_{side}"), served / total);
     }
-    expected.add_range("Writes, one host down", "host_down", &failures, |run| run.served_during_fault(0, |_| true));
+    expected.add_range("Writes, one host down", "host_down", &failures, |run| run.served_during_fault(0, |_, _| true));
     let (downtime_ms, is_total) = failures.iter().map(|run| run.downtime()).max().expect("a host failed");
     let length_ms = f64::from(u32::try_from(downtime_ms).expect("the failure is short"));
     let downtime = match downtime_ms {
@@ -340,6 +352,15 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
     };
     expected.cells.insert("Node failure downtime", downtime);
     expected.numbers.insert("downtime_ms".into(), length_ms);
+
+    let faulty = select(&["random-faults"]);
+    let outcomes =
+        |run: &&Run| run.requests.iter().filter(|request| run.is_after_warm_up(request)).map(Request::is_ok).collect();
+    let columns = ["random_faults_served", "random_faults_requests"];
+    let (served, total) =
+        expected.add_share("random_faults", columns, &faulty.iter().map(outcomes).collect::<Vec<_>>());
+    expected.cells.insert("Served, random faults", format!("{}%", 100 * served / total));
+    expected.add_latency("Latency under faults", "under_faults_", &faulty, &|_| true);
 
     let calm = select(&["no-faults"]);
     let is_click = |request: &Request| counts_clicks && request.f == "read" && request.argument.is_null();

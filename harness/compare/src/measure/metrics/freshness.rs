@@ -20,7 +20,7 @@ pub(crate) const UNREPLICATED_DEFINITION: &str =
     "The acknowledged writes that the final reads found at some nodes, but not at all of them.";
 
 pub(crate) const STALE_DEFINITION: &str = "The successful reads that missed a newer write, although that write had been \
-    acknowledged or read before they began. The final reads do not count.";
+    acknowledged or read before they began. For a counter, only acknowledged writes count. The final reads are left out.";
 
 /// The kind of object that a workload reads and writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -168,8 +168,7 @@ fn measure_counter(writes: &[Operation<'_>], reads: &[Read<'_>], final_reads: &[
     let mut positions: Vec<usize> = writes.iter().filter_map(acknowledged_at).collect();
     positions.sort_unstable();
     let acknowledged_counts = || positions.iter().copied().zip(1..);
-    let read_counts = reads.iter().map(|read| (read.completed_at, count_of(read)));
-    let known_count = RunningMax::new(acknowledged_counts().chain(read_counts));
+    let known_count = RunningMax::new(acknowledged_counts());
     let is_stale = |read: &Read<'_>| known_count.before(read.invoked_at) > Some(count_of(read));
     let count_misses = |(position, count)| {
         final_reads.iter().filter(|read| read.invoked_at > position && count_of(read) < count).count()

@@ -1,4 +1,4 @@
-//! Measures the latency of each kind of request in a run without faults.
+//! Measures the latency of each kind of request.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
