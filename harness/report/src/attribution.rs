@@ -9,13 +9,13 @@
 //!
 //! A control can be a buggy variant too. If it has the same violation, its bug is tested next.
 
-use netsplit_checker::{Evidence, History, Value};
+use netsplit_checker::{Evidence, History, Value, Verdict};
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::system::System;
 
 use super::context::ReportContext;
 use super::{formatting, protocol_trace, step_conditions, unclaimed_faults};
-use crate::judge::{Overall, check_run};
+use crate::judge::{CheckerResult, Overall, check_run};
 use crate::plan::case::Case;
 use crate::simulate;
 
@@ -138,7 +138,12 @@ fn rerun(context: &ReportContext<'_>, evidence: &Evidence, case: &Case) -> Optio
     let is_no_longer_acknowledged = |value: &&Value| {
         is_acknowledged(&context.recording.history, value) && !is_acknowledged(&recording.history, value)
     };
+    let (checker, _) = context.counterexample()?;
+    let is_accepted =
+        |result: &CheckerResult| result.checker == checker && result.verdict == Verdict::Valid { vacuous: None };
     match results.overall {
+        // Another checker may have lost its operations to shrinking.
+        Overall::Unknown if results.verdicts.iter().any(is_accepted) => Some(Rerun::Passes),
         Overall::Invalid => Some(Rerun::FailsOtherwise),
         Overall::Valid | Overall::Vacuous => Some(Rerun::Passes),
         // A run that never acknowledged the write cannot lose it, even if the checker has no read to decide with.
