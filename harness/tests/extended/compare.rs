@@ -191,6 +191,22 @@ fn a_deposed_primary_that_waits_for_replicas_serves_stale_reads_but_no_writes() 
 }
 
 #[test]
+fn crashes_occur_at_the_same_times_on_nodes_with_and_without_storage() {
+    let (dir, _) = compare("redis quorum --nemeses crash,mid-write --seeds 1");
+    let runs_dir = dir.path().join("compare-runs");
+    let runs = oracle::read_rows(&runs_dir.join("runs.csv"));
+    let [redis_times, quorum_times] = ["redis", "quorum"].map(|system| {
+        let runs = runs.iter().filter(|run| run["system"] == system && run["scenario"] == "random-faults");
+        let histories: String =
+            runs.map(|run| std::fs::read_to_string(runs_dir.join(&run["history"])).unwrap()).collect();
+        let events = histories.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+        events.filter(|event| event["process"] == "nemesis").map(|event| event["time"].clone()).collect::<Vec<_>>()
+    });
+    assert!(redis_times.len() > 4);
+    assert_eq!(redis_times, quorum_times);
+}
+
+#[test]
 fn latencies_on_a_slow_network_equal_the_round_trips_of_each_design() {
     let (dir, _) = compare("redis quorum crdt --latency 100ms --nodes 3 --nemeses none --seeds 1");
     let cells = read_csv(dir.path());

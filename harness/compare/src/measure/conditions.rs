@@ -33,6 +33,8 @@ pub(super) fn apply(case: &mut Case, config: &Config) -> Result<(), BadConfig> {
     plan.schedule = reference.schedule;
     for step in &mut plan.schedule {
         step.at_ms = step.at_ms - reference.start_ms + plan.start_ms;
+        // A fault that waits for an fsync would start later, and so be shorter, on nodes that store nothing.
+        step.mid_sync &= step.fault.targets().iter().any(Target::is_message_endpoint);
         step.fault = step.fault.with_targets(adapt_targets(step.fault.targets(), system, &plan.nodes[0]));
     }
     if system.redis.is_none() {

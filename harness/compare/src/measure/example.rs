@@ -32,7 +32,7 @@ const REAL_PROGRAM_BUDGET: Duration = Duration::from_secs(5);
 const WORK_LIMIT: u64 = work::DEFAULT_WORK_LIMIT / 12;
 
 /// The work limit for an allowed anomaly that needs only one key. The first attempts usually succeed.
-const ALLOWED_WORK_LIMIT: u64 = work::DEFAULT_WORK_LIMIT / 100;
+const ALLOWED_WORK_LIMIT: u64 = work::DEFAULT_WORK_LIMIT / 40;
 
 /// A small run that shows an anomaly.
 #[non_exhaustive]

@@ -19,8 +19,8 @@ pub(crate) mod summary;
 mod trade_offs;
 
 pub use csv::{results_table, runs_table};
-pub(crate) use notes::describe_inconclusive;
-pub use notes::{describe_anomaly, describe_shrinking, notes, title};
+pub(crate) use notes::{describe_anomaly, describe_inconclusive};
+pub use notes::{describe_example, notes, title};
 pub use page::{ListedAnomaly, render_html};
 pub use rows::summary;
 pub use trade_offs::trade_offs;

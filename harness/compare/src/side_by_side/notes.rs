@@ -46,7 +46,7 @@ pub(super) fn describe_nemesis(nemesis: &str) -> String {
 pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
     let mut notes = vec![format!(
         "Latencies are p50 / p99, without faults unless stated. Partitions and host failures last {} s, and a range spans the worst \
-         and the best placement of the fault.",
+         and the best placement of the fault. Under random faults, clients also use crashed nodes.",
         settings.fault_length().as_secs_f64()
     )];
     notes.extend(profiles.iter().filter_map(|profile| describe_other_requests(profile, profiles)));
@@ -159,7 +159,7 @@ pub(crate) fn describe_inconclusive(profile: &Profile) -> Option<String> {
 }
 
 /// Describes an anomaly in one line, as in `crdt: stale read without faults (allowed by its guarantee)`.
-pub fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
+pub(crate) fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
     let name = match anomaly.name.as_str() {
         LOST_WRITE => "lost write",
         STALE_READ => "stale read",
@@ -185,12 +185,14 @@ pub fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
     format!("{}: {name} {condition} ({status})", profile.label())
 }
 
-/// Returns a suffix for [`describe_anomaly`] if shrinking showed that the faults of the run are not needed.
-pub fn describe_shrinking(anomaly: &Anomaly, example: &Example) -> &'static str {
-    let had_faults = match &anomaly.run.scenario {
-        Scenario::NoFaults | Scenario::Stress { .. } => false,
-        Scenario::RandomFaults { nemesis } => nemesis != "none",
-        _ => true,
-    };
-    if had_faults && example.trial.case.families_in_plan().is_empty() { "; needs no fault" } else { "" }
+/// Like [`describe_anomaly`], but does not blame faults that shrinking has removed.
+pub fn describe_example(profile: &Profile, anomaly: &Anomaly, example: &Example) -> String {
+    let mut anomaly = anomaly.clone();
+    if example.trial.case.families_in_plan().is_empty() && !matches!(anomaly.run.scenario, Scenario::Stress { .. }) {
+        if anomaly.status == AnomalyStatus::UntoleratedFault {
+            return describe_anomaly(profile, &anomaly) + "; it also occurs without faults";
+        }
+        anomaly.run.scenario = Scenario::NoFaults;
+    }
+    describe_anomaly(profile, &anomaly)
 }

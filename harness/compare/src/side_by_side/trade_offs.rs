@@ -50,7 +50,7 @@ fn describe(profile: &Profile, profiles: &[Profile]) -> String {
         Observed::FailsBeyondClaim => ", and it fails beyond its claim",
         _ if profile.failed_runs() > 0 => ", and some of its runs failed",
         _ if profile.has_deliberate_bug() => ", and its claim is known to be false",
-        _ => "",
+        Observed::NotRefuted => "",
     };
     if costs.is_empty() {
         format!("{label} showed no weakness in the rows that were measured{caveat}.")

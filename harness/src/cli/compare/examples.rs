@@ -5,7 +5,7 @@ use std::path::Path;
 use netsplit_checker::formats::{self, Format};
 use netsplit_compare::matrix::counterexamples::dir_name;
 use netsplit_compare::measure::{Anomaly, AnomalyStatus, Example, Profile};
-use netsplit_compare::side_by_side::{ListedAnomaly, describe_anomaly, describe_shrinking};
+use netsplit_compare::side_by_side::{ListedAnomaly, describe_example};
 use serde_json::json;
 
 use super::jobs_error;
@@ -70,7 +70,7 @@ pub(super) fn write_all(
             }),
         );
         listed_anomalies.push(ListedAnomaly::new(
-            describe_anomaly(profile, anomaly) + describe_shrinking(anomaly, example),
+            describe_example(profile, anomaly, example),
             command,
             Some(format!("{name}/report.html")),
         ));
