@@ -61,7 +61,7 @@ pub(crate) fn level_name(level: Level) -> &'static str {
     }
 }
 
-/// What the runs showed about a system's claim.
+/// The result of testing a system's claim.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Observed {
     /// No checker found a violation. This is evidence, not proof.

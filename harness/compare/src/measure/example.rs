@@ -1,4 +1,4 @@
-//! Shrinks the run in which an anomaly first occurred to a small example.
+//! Shrinks a run in which an anomaly occurred to a small example.
 //!
 //! Shrinking needs a failing run. An anomaly that the system allows is therefore checked against linearizability.
 

@@ -26,7 +26,7 @@ pub(super) struct ShrunkAnomaly<'a> {
     example: Example,
 }
 
-/// Shrinks the first occurrence of each anomaly of each system.
+/// Shrinks one occurrence of each anomaly of each system.
 pub(super) fn shrink_all(profiles: &[Profile], jobs: usize) -> Result<Vec<ShrunkAnomaly<'_>>, CliError> {
     let anomalies: Vec<(&Profile, &Anomaly)> = profiles
         .iter()

@@ -40,7 +40,7 @@ fn collection_name(collection: &str, element: &Value) -> String {
     }
 }
 
-/// Returns the text that follows the key in an entry. Like an unset default, an empty default is left out.
+/// Returns the text that follows the key in an entry. Like an unset default, an empty default is omitted.
 fn describe(path: &str, rule: &Value, schema: &Value) -> String {
     let description = rule["description"].as_str().and_then(|text| text.lines().next());
     let description = description.unwrap_or_else(|| panic!("{path} has no description")).replace(" Default: none.", "");

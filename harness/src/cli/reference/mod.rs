@@ -21,7 +21,7 @@ fn read(file: &str) -> String {
     fs::read_to_string(package_path(file)).unwrap_or_else(|error| panic!("cannot read {file}: {error}"))
 }
 
-/// Returns `page` with each generated block replaced by what `generate` returns for the block's name.
+/// Returns `page` with each generated block replaced by the result of `generate` for the block's name.
 fn fill_blocks(page: &str, mut generate: impl FnMut(&str) -> String) -> String {
     const START: &str = "<!-- generated: ";
     const END: &str = "<!-- end -->";

@@ -140,7 +140,7 @@ fn measure_register(writes: &[Operation<'_>], reads: &[Read<'_>], final_reads: &
     for read in reads {
         versions.entry(read.value).and_modify(|version| version.known_from = version.known_from.min(read.completed_at));
     }
-    // Every write is newer than nil. A value that nobody wrote is a different anomaly, which the checkers report.
+    // Every write is newer than nil. An unwritten value is a different anomaly, which the checkers report.
     let outdated_from = |read: &Read<'_>| match versions.get(read.value) {
         Some(version) => version.known_from,
         None if read.value.is_nil() => 0,

@@ -33,7 +33,7 @@ impl Tally {
     }
 }
 
-/// Returns the time at which the system served a request. A definite answer, such as "this alias is taken", counts.
+/// Returns the time at which the system served a request. A refusal, such as "this alias is taken", counts.
 pub(crate) fn served_at(operation: &Operation<'_>) -> Option<Duration> {
     operation.completion.filter(|completion| is_response(completion)).map(|completion| completion.time)
 }
