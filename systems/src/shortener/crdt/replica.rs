@@ -6,8 +6,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
 
 use super::clock::{HybridClock, Timestamp};
 use super::link::Link;
@@ -18,7 +20,7 @@ use crate::node::clock::Clock;
 const MAX_CHUNK_BYTES: usize = 16 << 10;
 
 /// A map from codes to links.
-type LinksByCode = BTreeMap<String, Link>;
+type LinksByCode = BTreeMap<String, Arc<Link>>;
 
 /// A node's in-memory replica of all links.
 #[derive(Debug)]
@@ -29,13 +31,15 @@ pub(super) struct Replica {
     /// The changes that `links` is known to include. `links` may also include later changes.
     version_vector: VersionVector,
     /// An index that maps each actor to its latest change to each link, as a map from timestamp to link code.
-    latest_changes: BTreeMap<Actor, BTreeMap<Timestamp, String>>,
+    latest_changes: BTreeMap<Actor, BTreeMap<Timestamp, SmolStr>>,
+    /// The time of each actor's last change in `latest_changes`, so that a pull can skip the actors that have stopped.
+    newest_changes: BTreeMap<Actor, Timestamp>,
 }
 
 /// A batch of links that a peer is missing, sorted by code.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Chunk {
-    pub(super) links: Vec<(String, Link)>,
+    pub(super) links: Vec<(String, Arc<Link>)>,
     /// Whether more links follow this chunk.
     pub(super) more: bool,
     /// The entries of the sender's version vector that the peer needs.
@@ -51,6 +55,7 @@ impl Replica {
             links: LinksByCode::new(),
             version_vector: VersionVector::default(),
             latest_changes: BTreeMap::new(),
+            newest_changes: BTreeMap::new(),
         }
     }
 
@@ -64,7 +69,7 @@ impl Replica {
 
     /// Returns a link's state. An unknown link is equivalent to a link with no changes.
     pub(super) fn link(&self, code: &str) -> Link {
-        self.links.get(code).cloned().unwrap_or_default()
+        self.links.get(code).map(|link| Link::clone(link)).unwrap_or_default()
     }
 
     /// Returns the ID for this node's next change.
@@ -89,9 +94,11 @@ impl Replica {
         }
         for (actor, timestamp) in new_version.different_from(old_version) {
             self.clock.observe(timestamp);
-            self.latest_changes.entry(actor.clone()).or_default().insert(timestamp, code.to_owned());
+            let newest = self.newest_changes.entry(actor.clone()).or_default();
+            *newest = timestamp.max(*newest);
+            self.latest_changes.entry(actor.clone()).or_default().insert(timestamp, code.into());
         }
-        self.links.insert(code.to_owned(), link);
+        self.links.insert(code.to_owned(), Arc::new(link));
     }
 
     /// Records that this replica includes every change that `version_vector` covers.
@@ -103,17 +110,17 @@ impl Replica {
     /// and holds as many links as fit in one message.
     pub(super) fn chunk_newer_than(&self, peer_version: &VersionVector, after_code: Option<&str>) -> Chunk {
         let mut codes = BTreeSet::new();
-        for (_, changes, covered_until) in peer_version.join(&self.latest_changes) {
-            if changes.last_key_value().is_none_or(|(latest, _)| *latest <= covered_until) {
-                continue;
+        for (actor, &latest, covered_until) in peer_version.join(&self.newest_changes) {
+            if latest > covered_until {
+                let unseen_changes =
+                    self.latest_changes[actor].range((Bound::Excluded(covered_until), Bound::Unbounded));
+                codes.extend(unseen_changes.map(|(_, code)| code.as_str()).filter(|code| Some(*code) > after_code));
             }
-            let unseen_changes = changes.range((Bound::Excluded(covered_until), Bound::Unbounded));
-            codes.extend(unseen_changes.map(|(_, code)| code.as_str()).filter(|code| Some(*code) > after_code));
         }
         let mut chunk = Chunk { seen: self.version_vector.newer_than(peer_version), ..Chunk::default() };
         let mut size_bytes = 0;
         for code in codes {
-            let link = self.link(code);
+            let link = self.links[code].clone();
             size_bytes += code.len() + link.size_bytes();
             if size_bytes > MAX_CHUNK_BYTES && !chunk.links.is_empty() {
                 chunk.more = true;

@@ -121,17 +121,17 @@ impl Store {
     }
 
     /// Merges links from a peer into this replica.
-    pub(super) fn merge_links(&self, links: Vec<(String, Link)>) -> Result<(), DiskError> {
+    pub(super) fn merge_links(&self, links: Vec<(String, Arc<Link>)>) -> Result<(), DiskError> {
         let mut state = self.state();
         for (code, remote_link) in links {
             let unknown_link = Link::default();
-            let local_link = state.replica.links().get(&code).unwrap_or(&unknown_link);
+            let local_link = state.replica.links().get(&code).map_or(&unknown_link, Arc::as_ref);
             let merged_link = match self.config.merge_strategy {
                 // Several peers usually send the same changes.
                 MergeStrategy::Merge if local_link.includes(&remote_link) => continue,
                 MergeStrategy::Merge => local_link.merged_with(&remote_link),
                 // Deliberate bug in `crdt-lossy`.
-                MergeStrategy::Replace => remote_link,
+                MergeStrategy::Replace => Arc::unwrap_or_clone(remote_link),
                 // Deliberate bug in `crdt-sum`.
                 MergeStrategy::AddCounts => local_link.merged_adding_counts(&remote_link),
                 // Deliberate bug in `crdt-resurrects`.
@@ -169,7 +169,8 @@ impl Store {
 
     /// Compacts the journal to one record per link, plus the version vector.
     fn compact_journal(&self, state: &mut StoreState) -> Result<(), DiskError> {
-        let link_records = state.replica.links().iter().map(|(code, link)| Record::Link(code.clone(), link.clone()));
+        let link_records =
+            state.replica.links().iter().map(|(code, link)| Record::Link(code.clone(), Link::clone(link)));
         let records: Vec<Record> = link_records.chain([Record::Seen(state.replica.version_vector().clone())]).collect();
         self.journal.rewrite(&records)?;
         state.record_count = records.len();

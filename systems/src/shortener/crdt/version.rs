@@ -1,22 +1,36 @@
 //! Change IDs (dots), which record who made a change and when, and version vectors, which record the changes that a
 //! replica has seen.
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
 
 use super::clock::Timestamp;
 
 /// One incarnation of a node. A crashed incarnation may have shared changes that never reached its disk, so the next
 /// incarnation must use a different name.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct Actor(Arc<str>);
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Actor(SmolStr);
 
 impl Actor {
     /// Creates an actor with a name such as `n1#2`.
     pub(super) fn new(node: &str, incarnation: u64) -> Actor {
         Actor(format!("{node}#{incarnation}").into())
+    }
+}
+
+impl Ord for Actor {
+    /// Compares the names. They are so short that a loop is faster than the call to `memcmp` that strings make.
+    fn cmp(&self, other: &Actor) -> Ordering {
+        self.0.bytes().cmp(other.0.bytes())
+    }
+}
+
+impl PartialOrd for Actor {
+    fn partial_cmp(&self, other: &Actor) -> Option<Ordering> {
+        Some(self.cmp(other))
     }
 }
 
@@ -102,6 +116,6 @@ impl VersionVector {
 
     /// Returns whether this vector covers every change that `other` covers.
     pub(super) fn includes(&self, other: &VersionVector) -> bool {
-        other.iter().all(|(actor, timestamp)| self.latest_timestamp(actor) >= timestamp)
+        self.join(&other.0).all(|(_, &timestamp, covered_until)| timestamp <= covered_until)
     }
 }
