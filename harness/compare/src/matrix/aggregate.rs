@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use netsplit_runtime::system::Level;
 
+use super::COMMON_WORKLOAD;
 use super::counterexamples::{self, GALLERY_DIR};
 use super::measure::{Measurement, Ratio, ServiceStats};
 use super::model_results::ModelResults;
@@ -48,10 +49,14 @@ impl Aggregate {
         Aggregate { system: system.into(), nemesis: nemesis.into(), ..Aggregate::default() }
     }
 
-    /// Adds the measurements of one run. Only runs of the first workload count toward availability and latency.
+    /// Adds the measurements of one run. Availability and latency come from the `retarget` workload if it was run, and
+    /// from the first workload otherwise.
     pub fn add(&mut self, workload: &str, seed: u64, measurement: Measurement) {
         if !self.workloads.iter().any(|existing| existing == workload) {
             self.workloads.push(workload.to_owned());
+            if workload == COMMON_WORKLOAD {
+                self.service = ServiceStats::default();
+            }
         }
         self.claim = measurement.claim;
         self.broken.record(!measurement.signatures.is_empty());
@@ -69,7 +74,7 @@ impl Aggregate {
         let (converged_runs, max_convergence_time) = &mut self.converged;
         converged_runs.record(measurement.converged.is_some());
         *max_convergence_time = (*max_convergence_time).max(measurement.converged.unwrap_or_default());
-        if self.workloads[0] == workload {
+        if self.workloads.iter().find(|name| *name == COMMON_WORKLOAD).unwrap_or(&self.workloads[0]) == workload {
             self.merge_service(measurement.service);
         }
     }
@@ -86,11 +91,6 @@ impl Aggregate {
         self.claim?;
         let (_, _, signature) = self.first.as_ref()?;
         Some(format!("{GALLERY_DIR}/{}", counterexamples::dir_name(&signature.system, &signature.anomaly)))
-    }
-
-    /// Returns the number of runs of each workload.
-    pub(super) fn seed_count(&self) -> u64 {
-        self.broken.all / self.workloads.len().max(1) as u64
     }
 
     fn merge_service(&mut self, other: ServiceStats) {

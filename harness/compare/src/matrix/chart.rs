@@ -78,7 +78,7 @@ fn render_chart_pair(aggregates: &[&Aggregate]) -> Markup {
         @if !availability_rows.is_empty() {
             (render_chart(PARTITION_CHART_TITLE, &["0%", "25%", "50%", "75%", "100%"], &availability_rows, &html! {
                 "Successful requests on the majority side (filled dot) and the minority side (hollow dot) of random "
-                "partitions. These partitions are short, so some requests succeed by waiting until the partition heals. "
+                "partitions. A system with a Redis server can serve whichever side has that server. "
                 "Systems are grouped by the strongest consistency model that held in all their runs. By "
                 "the CAP theorem, no system can be both linearizable and available on both sides."
             }))

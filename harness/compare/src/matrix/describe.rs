@@ -10,6 +10,7 @@ use super::literature::check_expectations;
 use super::measure::Ratio;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_describe::*;
+use crate::measure::metrics::{availability, freshness};
 use crate::measure::statistics::Share;
 pub use crate::measure::statistics::fraction;
 use crate::registry::Registry;
@@ -18,9 +19,6 @@ pub use crate::side_by_side::cell::to_ms;
 use crate::side_by_side::cell::{TableCell, format_number};
 use netsplit_report::table::Table;
 use netsplit_report::table::sortable::Column;
-
-pub(super) const LOST_DEFINITION: &str = "Acknowledged new links that were missing at the end of a run of the set workload. \
-    Lost updates of existing links are not counted here, but `netsplit compare` counts them.";
 
 /// The columns of the detailed table, except for the counterexample.
 pub const COLUMNS: &[Column<Aggregate>] = &[
@@ -77,26 +75,26 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     },
     Column {
         name: "Lost writes",
-        about: LOST_DEFINITION,
+        about: freshness::LOST_DEFINITION,
         text: format_lost_writes,
         key: Some(|aggregate| fraction(aggregate.lost)),
     },
     Column {
         name: "Availability",
-        about: "The share of requests that succeeded, not counting the final reads.",
+        about: "The share of requests that succeeded, not counting the final reads. For every link shortener, availability, \
+                latency and messages come from the `retarget` workload.",
         text: |aggregate| format_percent(fraction(aggregate.service.answered)),
         key: Some(|aggregate| fraction(aggregate.service.answered)),
     },
     Column {
         name: "Majority side",
-        about: "Availability during partitions at nodes that could reach a majority of the cluster.",
+        about: availability::MAJORITY_DEFINITION,
         text: |aggregate| format_percent(fraction(aggregate.service.majority)),
         key: Some(|aggregate| fraction(aggregate.service.majority)),
     },
     Column {
         name: "Minority side",
-        about: "Availability during partitions at nodes that could not reach a majority. Some requests succeed by waiting \
-                until the partition heals.",
+        about: availability::MINORITY_DEFINITION,
         text: |aggregate| format_percent(fraction(aggregate.service.minority)),
         key: Some(|aggregate| fraction(aggregate.service.minority)),
     },
@@ -157,7 +155,7 @@ fn format_lost_writes(aggregate: &Aggregate) -> String {
 }
 
 fn lost_interval(aggregate: &Aggregate) -> Option<(f64, f64)> {
-    Share { total: aggregate.lost, runs: aggregate.seed_count() }.interval()
+    Share { total: aggregate.lost, runs: aggregate.broken.all }.interval()
 }
 
 fn format_duration(time: Option<Duration>) -> String {

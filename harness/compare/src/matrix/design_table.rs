@@ -12,6 +12,7 @@ use super::aggregate::Aggregate;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_choice::*;
 use crate::costs::WAN_LATENCY;
+use crate::measure::metrics::freshness;
 use crate::measure::scenario::{PLACEMENT_DEFINITION, Scenario};
 use crate::measure::statistics::Share;
 use crate::measure::{ComparedSystem, Experiment, MeasureError, Profile, Settings};
@@ -92,7 +93,7 @@ const METRICS: [Metric<SystemResults>; 17] = [
     },
     Metric {
         name: "Lost writes",
-        method: super::describe::LOST_DEFINITION,
+        method: freshness::LOST_DEFINITION,
         compute_cell: |measured| lost_writes(measured.rows_for_expected_faults()),
     },
     Metric {
@@ -164,7 +165,7 @@ fn lost_writes<'a>(aggregates: impl Iterator<Item = &'a Aggregate>) -> TableCell
     let mut share = Share::default();
     for aggregate in aggregates {
         share.total.add(aggregate.lost);
-        share.runs += aggregate.seed_count();
+        share.runs += aggregate.broken.all;
     }
     TableCell::anomaly_share(share)
 }

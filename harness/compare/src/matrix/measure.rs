@@ -4,10 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use netsplit_checker::linearizable::Limits;
-use netsplit_checker::objects::set_full::SetFull;
 use netsplit_checker::registers::hierarchy::ModelVerdicts;
 use netsplit_checker::{Actor, History, Operation, Outcome, Value, Verdict};
-use netsplit_nemesis::Fault;
 use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_runtime::system::Level;
 
@@ -16,9 +14,12 @@ use super::model_results::{ModelResult, ModelStatus};
 pub use crate::compat::in_comparison_measure::*;
 use crate::judge::convergence;
 use crate::judge::signature::Signature;
+use crate::measure::metrics::availability::{self, Availability};
+use crate::measure::metrics::served_at;
+use crate::measure::observation::measure_freshness;
 pub use crate::measure::statistics::Ratio;
 use crate::pipeline::Trial;
-use crate::plan::{CLIENTS, Plan};
+use crate::plan::Plan;
 
 /// The availability, latency and traffic of the main phase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -49,7 +50,7 @@ pub struct Measurement {
     pub is_vacuous: bool,
     /// The result for each consistency model, strongest first. Empty unless the run used a register workload.
     pub rungs: Vec<ModelResult>,
-    /// The lost writes, out of all acknowledged writes. Measured only for the set workload.
+    /// The lost writes, out of all acknowledged writes.
     pub lost: Ratio,
     /// The availability and latency that clients observed.
     pub service: ServiceStats,
@@ -69,19 +70,8 @@ impl Measurement {
             is_unknown: results.verdicts.iter().any(|check| matches!(check.verdict, Verdict::Unknown(_))),
             is_vacuous: results.vacuous.is_some(),
             rungs: check_models(plan, &recording.history),
-            lost: lost_writes(plan, &recording.history),
-            service: ServiceStats {
-                messages: recording
-                    .record
-                    .messages
-                    .iter()
-                    .filter(|message| {
-                        message.what == MessageEvent::Send
-                            && is_in_main_phase(plan, Duration::from_nanos(message.time_ns))
-                    })
-                    .count() as u64,
-                ..service_stats(plan, &operations)
-            },
+            lost: measure_freshness(trial, &operations).lost_writes.ratio,
+            service: service_stats(trial, &operations),
             converged: convergence::convergence_time(plan, &convergence::final_reads(plan, &operations)),
         }
     }
@@ -137,66 +127,22 @@ fn with_writes_for_creations(history: &History) -> History {
     History { events: events.collect() }
 }
 
-fn lost_writes(plan: &Plan, history: &History) -> Ratio {
-    if plan.workload != super::SET_WORKLOAD {
-        return Ratio::default();
+fn service_stats(Trial { case, recording, .. }: &Trial, operations: &[Operation<'_>]) -> ServiceStats {
+    let Availability { majority, minority } = availability::by_side(case, recording, operations);
+    let requests = || operations.iter().filter(|operation| is_in_main_phase(case, operation.invocation.time));
+    let sent_messages = recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send);
+    ServiceStats {
+        answered: requests().map(|request| served_at(request).is_some()).collect(),
+        majority,
+        minority,
+        latencies: requests().filter_map(|request| served_at(request)?.checked_sub(request.invocation.time)).collect(),
+        messages: sent_messages.filter(|message| is_in_main_phase(case, Duration::from_nanos(message.time_ns))).count()
+            as u64,
     }
-    let counts = SetFull::default().report(history).map(|report| report.counts).unwrap_or_default();
-    Ratio { hits: counts.lost, all: counts.acknowledged }
-}
-
-fn service_stats(plan: &Plan, operations: &[Operation<'_>]) -> ServiceStats {
-    let mut service = ServiceStats::default();
-    for operation in operations.iter().filter(|operation| is_in_main_phase(plan, operation.invocation.time)) {
-        let succeeded = matches!(operation.outcome(), Outcome::Ok(_));
-        service.answered.record(succeeded);
-        if let (true, Some(completion)) = (succeeded, operation.completion) {
-            service.latencies.push(completion.time.saturating_sub(operation.invocation.time));
-        }
-        let node = operation.invocation.node.as_deref().unwrap_or_default();
-        match reaches_majority(plan, node, operation.invocation.time) {
-            Some(true) => service.majority.record(succeeded),
-            Some(false) => service.minority.record(succeeded),
-            None => {}
-        }
-    }
-    service
-}
-
-/// Returns whether `node` can reach a majority of the nodes, counting itself, at `time`.
-///
-/// Returns `None` if no partition is active, or if the clients cannot reach `node`. A request that cannot arrive says
-/// nothing about the system.
-fn reaches_majority(plan: &Plan, node: &str, time: Duration) -> Option<bool> {
-    let now_ms = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-    let active_steps = plan.schedule.iter().filter(|step| (step.at_ms..step.ends_ms()).contains(&now_ms));
-    let partitions: Vec<&Fault> =
-        active_steps.map(|step| &step.fault).filter(|fault| separates_nodes(plan, fault)).collect();
-    if partitions.is_empty() || partitions.iter().any(|partition| is_separated(partition, CLIENTS, node)) {
-        return None;
-    }
-    let reachable_count = plan
-        .nodes
-        .iter()
-        .filter(|other| !partitions.iter().any(|partition| is_separated(partition, node, other)))
-        .count();
-    Some(2 * reachable_count > plan.nodes.len())
-}
-
-fn separates_nodes(plan: &Plan, fault: &Fault) -> bool {
-    plan.nodes.iter().any(|node| plan.nodes.iter().any(|peer| is_separated(fault, node, peer)))
-}
-
-/// Returns `true` if the fault blocks traffic between two hosts in either direction.
-fn is_separated(fault: &Fault, host_a: &str, host_b: &str) -> bool {
-    let hosts = fault.resolve_targets(None);
-    fault.blocks(&hosts, host_a, host_b) || fault.blocks(&hosts, host_b, host_a)
 }
 
 #[cfg(test)]
 mod tests {
-    use netsplit_nemesis::{CutKind, Step};
-
     use super::*;
     use crate::plan::Config;
     use crate::plan::case::Case;
@@ -225,38 +171,11 @@ mod tests {
             assert!(hits == all && all > 0, "{workload}: {hits} of {all}");
             assert_eq!(measurement.service.latencies.len() as u64, all);
             assert!(measurement.service.messages >= 2 * all && measurement.converged.is_some(), "{workload}");
-            assert_eq!((measurement.lost.hits, measurement.lost.all > 0), (0, workload == "set"));
+            assert_eq!((measurement.lost.hits, measurement.lost.all > 0), (0, true));
             assert_eq!(
                 measurement.rungs.first().map(|(_, status)| *status),
                 (workload != "set").then_some(ModelStatus::Holds)
             );
         }
-    }
-
-    #[test]
-    fn partition_side_depends_on_the_reachable_nodes() {
-        let mut case = generate_case("set", "none");
-        let sides = vec![vec!["n1".into(), "n2".into(), "redis".into()], vec!["n3".into(), "n4".into(), "n5".into()]];
-        let fault = Fault::Cut { kind: CutKind::Drop, sides };
-        case.plan.schedule = vec![Step { id: 0, at_ms: 1000, lasts_ms: 1000, mid_sync: false, fault }];
-        let reaches_majority_at = |node, ms| reaches_majority(&case, node, Duration::from_millis(ms));
-        assert_eq!((reaches_majority_at("n1", 1500), reaches_majority_at("n4", 1500)), (Some(false), Some(true)));
-        assert_eq!((reaches_majority_at("n1", 500), reaches_majority_at("n4", 2000)), (None, None));
-        let mut isolated_clients_plan = case.plan.clone();
-        let (client_side, far_side) = (vec!["n4".into(), CLIENTS.into()], vec!["n1".into(), "n2".into(), "n3".into()]);
-        isolated_clients_plan.schedule[0].fault =
-            Fault::Cut { kind: CutKind::Drop, sides: vec![client_side, far_side] };
-        let reaches_majority_at = |node| reaches_majority(&isolated_clients_plan, node, Duration::from_millis(1500));
-        assert_eq!(
-            (reaches_majority_at("n1"), reaches_majority_at("n4")),
-            (None, Some(false)),
-            "no client can reach n1"
-        );
-        // Drop requests sent shortly before the partition heals, because they could succeed by waiting.
-        for script in &mut case.plan.scripts {
-            script.retain(|planned_op| !(1400..2000).contains(&planned_op.at_ms));
-        }
-        let service = run_and_measure(case).service;
-        assert!(service.minority.hits > 0 && service.majority.all > 0 && service.majority.hits == 0, "{service:?}");
     }
 }

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use super::chart::{PLOT_LEFT, PLOT_RIGHT, PLOT_WIDTH, ROW_HEIGHT, render_frame};
 use super::measure::Measurement;
-use super::{Scope, workloads};
+use super::{Scope, service_workload};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_messages::*;
 use netsplit_campaign::SweepError;
@@ -30,7 +30,7 @@ const COLUMNS: [&str; 4] = ["system", "nodes", "operations", "messages"];
 fn plan_runs(scope: &Scope, node_counts: &[usize]) -> Vec<RunParams> {
     let correct_systems = scope.systems.iter().filter(|system| system.claims.iter().any(|claim| !claim.weakened));
     let cells = correct_systems.filter_map(|system| {
-        let workload = *workloads(system, &scope.registry).first()?;
+        let workload = service_workload(system, &scope.registry)?;
         Some(Cell::new(system.name, workload, "none"))
     });
     let runs_for_cell = |cell: Cell| {

@@ -2,7 +2,7 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | [`measure`] | Extracts the measurements from one run. |
+//! | [`measure`] | Applies the metrics of [`crate::measure`] to one run. |
 //! | [`model_results`] | Finds the strongest consistency model that held in all runs. |
 //! | [`aggregate`] | Combines the runs of one system under one nemesis. |
 //! | [`counterexamples`], [`gallery`] | Produce a shrunk run for every anomaly. |
@@ -11,9 +11,8 @@
 //! | [`messages`] | Measures messages per operation in larger clusters. |
 //! | [`design_table`], [`page`], [`chart`] | Render the HTML page, which starts with a comparison of six designs. |
 //!
-//! Each system runs two workloads. A register workload measures consistency, availability and latency, and a set
-//! workload measures lost writes. The output is deterministic: it is the same for any number of jobs and on any
-//! machine.
+//! A link shortener runs its strictest register workload, a set workload and `retarget`, which all shorteners support.
+//! The output is deterministic: it is the same for any number of jobs and on any machine.
 
 pub mod aggregate;
 mod chart;
@@ -51,6 +50,17 @@ use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::{Cell, RunParams, RunSize};
 use netsplit_campaign::jobs::{Jobs, JobsError};
 
+/// The workload that measures availability, latency and messages in every system that supports it, so that the rows of
+/// different designs are comparable.
+const COMMON_WORKLOAD: &str = "retarget";
+
+/// Returns the workload that measures a system's availability, latency and messages.
+fn service_workload(system: &System, registry: &Registry) -> Option<&'static str> {
+    let is_supported =
+        registry.workload(COMMON_WORKLOAD).is_ok_and(|workload| registry.check_supported(workload, system).is_ok());
+    if is_supported { Some(COMMON_WORKLOAD) } else { workloads(system, registry).first().copied() }
+}
+
 /// The systems, nemeses and seeds that a comparison covers.
 #[derive(Clone)]
 pub struct Scope {
@@ -69,12 +79,13 @@ pub struct Scope {
 }
 
 impl Scope {
-    /// Returns all cells, grouped by system and nemesis. The first cell of each group measures availability and
-    /// latency.
+    /// Returns all cells, grouped by system and nemesis.
     pub fn cells(&self) -> Vec<Cell> {
         let mut cells = Vec::new();
         for system in &self.systems {
-            let workloads = workloads(system, &self.registry.with_optional_cluster(self.cluster_for(system.name)));
+            let registry = self.registry.with_optional_cluster(self.cluster_for(system.name));
+            let mut workloads = workloads(system, &registry);
+            workloads.extend(service_workload(system, &registry).filter(|name| !workloads.contains(name)));
             for nemesis in &self.nemeses {
                 cells.extend(workloads.iter().map(|workload| Cell::new(system.name, workload, nemesis)));
             }

@@ -36,6 +36,13 @@ fn single_redis_is_linearizable_and_durable_but_not_always_available() {
 }
 
 #[test]
+fn shorteners_with_different_register_workloads_are_timed_with_the_same_requests() {
+    let [redis, quorum] = ["redis", "quorum"].map(|system| measure_system(system, "none", 1));
+    assert_ne!(redis.workloads[0], quorum.workloads[0]);
+    assert_eq!(redis.service.answered, quorum.service.answered);
+}
+
+#[test]
 fn a_redis_that_syncs_every_second_loses_acknowledged_writes_at_a_power_loss() {
     let aggregate = measure_system("redis-everysec", "power-loss", 5);
     assert!(aggregate.lost.hits > 0 && aggregate.first.is_some(), "{:?}", aggregate.lost);
