@@ -7,9 +7,9 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::SweepError;
-use crate::cluster::ProgramCluster;
 #[doc(hidden)]
 pub use crate::compat::in_cell::*;
+use crate::config::ProgramCluster;
 use crate::deployment;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;

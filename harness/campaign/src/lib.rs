@@ -77,7 +77,7 @@ use std::io;
 use std::path::PathBuf;
 
 use netsplit_core::{
-    builtin, capsule, cluster, date, deployment, judge, pipeline, plan, real_duration, registry, rerun_command, shrink,
+    builtin, capsule, config, date, deployment, judge, pipeline, plan, real_duration, registry, rerun_command, shrink,
     simulate, suggestions, untrusted,
 };
 pub use netsplit_core::{commits, regressions};

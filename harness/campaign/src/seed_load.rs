@@ -4,7 +4,7 @@
 //! confused with a value in an older `campaign.json`.
 
 use crate::cell::RunSize;
-use crate::cluster::ProgramCluster;
+use crate::config::ProgramCluster;
 use crate::plan::default_mix;
 use crate::registry::Registry;
 
@@ -31,7 +31,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::cluster::application::topology::Topology;
+    use crate::config::application::topology::Topology;
     use crate::options::CampaignOptions;
     use crate::plan::Config;
     use crate::plan::case::Case;

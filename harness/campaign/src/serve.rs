@@ -11,7 +11,7 @@ use super::regressions;
 use super::spec::RunParams;
 use super::worker::WORKER_SUBCOMMAND;
 use crate::capsule;
-use crate::cluster::ProgramCluster;
+use crate::config::ProgramCluster;
 use crate::counterexamples;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;

@@ -11,9 +11,9 @@ use super::{CampaignError, canary, seed_load};
 #[doc(hidden)]
 pub use crate::cell::RunSize as Size;
 pub use crate::cell::{Cell, RunParams, RunSize};
-use crate::cluster::ProgramCluster;
 #[doc(hidden)]
 pub use crate::compat::in_spec::*;
+use crate::config::ProgramCluster;
 use crate::plan::Config;
 use crate::registry::Registry;
 

@@ -1,8 +1,8 @@
 //! Hidden aliases that keep the names of earlier releases compiling. New code should not use these names.
 
-/// Old names of items in `crate::cluster::template`.
+/// Old names of items in `crate::config::template`.
 pub(crate) mod in_cluster_template {
-    pub use crate::cluster::template::{
+    pub use crate::config::template::{
         NodeContext as OfNode, PeerContext as OfPeer, RequestContext as OfRequest, TemplateContext as Place,
     };
 }
@@ -55,14 +55,14 @@ impl crate::capsule::Capsule {
     }
 }
 
-impl crate::cluster::ProgramCluster {
+impl crate::config::ProgramCluster {
     #[doc(hidden)]
     pub fn asked(&self, nodes: &[String]) -> Vec<String> {
         self.client_facing_nodes(nodes)
     }
 }
 
-impl crate::cluster::built_in::BuiltInServer {
+impl crate::config::built_in::BuiltInServer {
     #[doc(hidden)]
     pub fn missing(&self) -> Option<String> {
         self.first_missing_dependency()
@@ -188,7 +188,7 @@ impl crate::registry::Registry {
     }
 
     #[doc(hidden)]
-    pub fn ready_made(&self) -> &'static [crate::cluster::built_in::BuiltInServer] {
+    pub fn ready_made(&self) -> &'static [crate::config::built_in::BuiltInServer] {
         self.builtin_servers()
     }
 
@@ -281,9 +281,9 @@ impl crate::registry::UnknownNameError {
     }
 }
 
-/// Old names of items in `crate::cluster::maelstrom::options`.
+/// Old names of items in `crate::config::maelstrom::options`.
 pub(crate) mod in_cluster_maelstrom_options {
-    pub use crate::cluster::maelstrom::options::{LatencyDistribution as Spread, WorkloadKind as Kind};
+    pub use crate::config::maelstrom::options::{LatencyDistribution as Spread, WorkloadKind as Kind};
 }
 
 /// Old names of items in `crate::judge::misconfiguration_hint`.
@@ -301,9 +301,9 @@ pub(crate) mod in_simulate_redis_server {
     pub use crate::simulate::redis_server::installed_version as version;
 }
 
-impl crate::cluster::maelstrom::Maelstrom {
+impl crate::config::maelstrom::Maelstrom {
     #[doc(hidden)]
-    pub fn cluster(self, command: &[String], nodes: usize) -> crate::cluster::ProgramCluster {
+    pub fn cluster(self, command: &[String], nodes: usize) -> crate::config::ProgramCluster {
         self.into_cluster(command, nodes)
     }
 }

@@ -17,7 +17,7 @@
 //! | [`plan`] | Generates a plan from a seed, and parses fault schedule files. |
 //! | [`registry`], [`builtin`] | Look up systems, workloads and nemeses by name. |
 //! | [`deployment`], [`stdio_protocol`] | Define the interface to Rust nodes, real programs and Maelstrom nodes. |
-//! | [`cluster`] | Defines the contents of a config file as plain data. |
+//! | [`config`] | Defines the contents of a config file as plain data. |
 //! | [`recording`] | Stores the history and the network traffic, and computes the digest. |
 //! | [`untrusted`], [`program_output`] | Limit and escape input that netsplit does not control. |
 //! | [`rerun_command`], [`notice`], [`text`], [`suggestions`] | Format commands, notices, counts and suggestions. |
@@ -31,7 +31,7 @@
 //!
 //! | Interface | Registered by | If that crate is not linked |
 //! |---|---|---|
-//! | [`cluster::plugin::ProgramPlugin`] | `netsplit-programs` | There are no built-in servers. |
+//! | [`config::plugin::ProgramPlugin`] | `netsplit-programs` | There are no built-in servers. |
 //! | [`deployment::DeploymentFactory`] | `netsplit-programs` | Running a config panics. |
 //! | [`pipeline::ReportRenderer`] | `netsplit-report` | Writing a run returns an error. |
 //! | [`netsplit_runtime::catalog::Catalog`] | `netsplit-systems` | There are no example systems. |
@@ -43,9 +43,9 @@
 
 pub mod builtin;
 pub mod capsule;
-pub mod cluster;
 pub mod commits;
 mod compat;
+pub mod config;
 pub mod date;
 pub mod deployment;
 #[cfg(test)]
@@ -67,6 +67,9 @@ pub mod stdio_protocol;
 pub mod suggestions;
 pub mod text;
 pub mod untrusted;
+
+#[doc(hidden)]
+pub use config as cluster;
 
 #[cfg(test)]
 use netsplit_systems as _;

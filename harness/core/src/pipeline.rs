@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use crate::capsule::{self, Capsule, OutputFiles, Reports};
-use crate::cluster::ProgramCluster;
+use crate::config::ProgramCluster;
 use crate::judge::signature::Signature;
 use crate::judge::{Results, check_run};
 use crate::plan::case::Case;

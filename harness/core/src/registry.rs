@@ -11,9 +11,9 @@ use netsplit_workloads::Workload;
 
 pub use crate::builtin::{NEMESES, WORKLOADS};
 use crate::builtin::{NEMESIS_ENTRIES, NemesisEntry};
-use crate::cluster::ProgramCluster;
-use crate::cluster::built_in::BuiltInServer;
-use crate::cluster::plugin;
+use crate::config::ProgramCluster;
+use crate::config::built_in::BuiltInServer;
+use crate::config::plugin;
 use crate::deployment::{self, Deployment};
 pub use crate::suggestions::UnknownNameError;
 use crate::suggestions::{find_by_name, format_names, resolve_fault_alias};

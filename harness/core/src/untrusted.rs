@@ -169,9 +169,8 @@ mod tests {
         fs::write(&path, b"\xff\xfe1\0 ").unwrap();
         assert!(read_text(&path, 9).is_err_and(|error| error.to_string().contains("UTF-16")));
         fs::write(&path, "{\"a\\nb\": 1}").unwrap();
-        let error = read_json::<crate::cluster::node_program::NodeProgram>(&path)
-            .expect_err("it has another field")
-            .to_string();
+        let error =
+            read_json::<crate::config::node_program::NodeProgram>(&path).expect_err("it has another field").to_string();
         assert!(error.contains("`a\\nb`") && !error.contains('\n'), "{error}");
     }
 }

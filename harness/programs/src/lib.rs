@@ -6,7 +6,7 @@
 //! |---|---|
 //! | [`cluster`] | Parses config files, implements their clients and lists the built-in servers. |
 //! | [`maelstrom`] | Implements the Maelstrom protocol, services and workloads. |
-//! | `deployment` | Implements [`netsplit_core::cluster::plugin`] and [`netsplit_core::deployment`]. |
+//! | `deployment` | Implements [`netsplit_core::config::plugin`] and [`netsplit_core::deployment`]. |
 
 pub mod cluster;
 mod compat;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use netsplit_checker::{Event, Operation, Outcome};
-use netsplit_core::cluster::application::action_record::{ActionRecord, is_response};
+use netsplit_core::config::application::action_record::{ActionRecord, is_response};
 pub use netsplit_core::text::format_count;
 use netsplit_runtime::clients::shortener::UNEXPECTED_RESPONSE;
 

@@ -5,7 +5,7 @@ use netsplit_runtime::system::Level;
 use super::checks::FailedCheck;
 use super::context::ReportContext;
 use super::{formatting, model};
-use crate::cluster::ProgramCluster;
+use crate::config::ProgramCluster;
 use crate::judge::Overall;
 use crate::judge::signature::Signature;
 use crate::plan::case::Case;

@@ -97,7 +97,7 @@ pub use netsplit_core::pipeline::Frequency;
 use netsplit_core::pipeline::{ReportRenderer, ReportRequest, Trial};
 #[cfg(test)]
 use netsplit_core::{capsule, pipeline};
-use netsplit_core::{cluster, deployment, judge, plan, recording, registry, rerun_command, simulate, untrusted};
+use netsplit_core::{config, deployment, judge, plan, recording, registry, rerun_command, simulate, untrusted};
 
 use crate::judge::Results;
 use crate::plan::case::Case;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::cluster::nodes::CLIENT_FACING_PREFIX;
+use crate::config::nodes::CLIENT_FACING_PREFIX;
 use crate::deployment::RunSelection;
 use crate::plan::case::Case;
 use crate::plan::default_mix::default_load;

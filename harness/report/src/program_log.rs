@@ -5,7 +5,7 @@ use std::borrow::Cow;
 
 use serde_json::Value as Json;
 
-use crate::cluster::node_program::address;
+use crate::config::node_program::address;
 use crate::plan::case::Case;
 
 /// The number of bytes at the start of a line that are searched for a timestamp.

@@ -18,7 +18,7 @@ use crate::registry::Registry;
 use crate::report::format_count;
 use crate::simulate::timeouts;
 use crate::untrusted;
-use netsplit_core::cluster::application::recovery::RecoverySettings;
+use netsplit_core::config::application::recovery::RecoverySettings;
 use netsplit_core::simulate::topology;
 
 /// The maximum size of a fault schedule file.

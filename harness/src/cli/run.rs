@@ -34,7 +34,7 @@ use crate::simulate::{ProgramError, SimulationError, UnfinishedRun, redis_server
 use crate::untrusted::{escape_for_terminal, sanitize};
 use netsplit_campaign::jobs::Jobs;
 use netsplit_checker::{History, Kind};
-use netsplit_core::cluster::application::action_record::is_response;
+use netsplit_core::config::application::action_record::is_response;
 use netsplit_core::deployment::Server;
 
 const EXAMPLES: &str = "\

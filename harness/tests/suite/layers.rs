@@ -112,7 +112,7 @@ fn generic_code_does_not_import_the_maelstrom_module() {
         root.join("src/cli"),
         root.join("src/compat.rs"),
         root.join("core/src/compat.rs"),
-        root.join("core/src/cluster"),
+        root.join("core/src/config"),
     ];
     for directory in ["src", "core/src", "report/src", "testing/src", "campaign/src", "compare/src"] {
         for path in list_files_recursively(&root.join(directory)) {

@@ -22,8 +22,8 @@ use netsplit_checker::formats::{self, Format};
 use serde::{Deserialize, Serialize};
 
 use self::provenance::{CapsuleFile, StoredCapsule};
-use crate::cluster::PROGRAMS_FORMAT;
-use crate::cluster::{self, ProgramDigests};
+use crate::config::PROGRAMS_FORMAT;
+use crate::config::{self, ProgramDigests};
 use crate::deployment;
 use crate::judge::{Overall, Results};
 use crate::plan::case::Case;
@@ -170,7 +170,7 @@ impl Capsule {
             what: FILE_TYPE_MARKER.into(),
             netsplit: env!("CARGO_PKG_VERSION").into(),
             redis_version,
-            programs: plan.cluster.as_ref().map(cluster::ProgramCluster::program_digests).unwrap_or_default(),
+            programs: plan.cluster.as_ref().map(config::ProgramCluster::program_digests).unwrap_or_default(),
             files: ProgramDigests::new(),
             engine: deployment.settings().uses_engine.then_some(ENGINE_VERSION),
             verdict: results.overall,

@@ -9,8 +9,8 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::{Once, OnceLock};
 
 use super::Capsule;
-use crate::cluster::template::Template;
-use crate::cluster::{self, MOUNTED_PROJECT_FORMAT, ProgramCluster, ProgramDigests};
+use crate::config::template::Template;
+use crate::config::{self, MOUNTED_PROJECT_FORMAT, ProgramCluster, ProgramDigests};
 use crate::notice;
 use crate::untrusted::sanitize;
 
@@ -86,9 +86,9 @@ impl Capsule {
         if recorded.is_absolute() && recorded.is_file() {
             // A checkout with the same config is a copy, and takes precedence over the original. Programs in older
             // plans see the path of the project, so they need the original.
-            let digest = cluster::file_digest(recorded).ok().filter(|_| self.plan.format >= MOUNTED_PROJECT_FORMAT)?;
+            let digest = config::file_digest(recorded).ok().filter(|_| self.plan.format >= MOUNTED_PROJECT_FORMAT)?;
             let local = suffixes.iter().map(|suffix| cwd.join(suffix)).filter(is_project);
-            return local.chain(nearby).find(|anchor| cluster::file_digest(anchor).is_ok_and(|other| other == digest));
+            return local.chain(nearby).find(|anchor| config::file_digest(anchor).is_ok_and(|other| other == digest));
         }
         // A capsule in a subproject belongs to that subproject, even if the working directory has a similar project.
         let mut subprojects = capsule_dirs().take_while(|dir| dir.starts_with(cwd)).map(|dir| dir.join(recorded));
@@ -139,7 +139,7 @@ impl Capsule {
             current.extend(digest_of_regular_file(&project_dir.join(name)).map(|digest| (name.clone(), digest)));
         }
         let recorded = self.programs.iter().chain(&self.files).map(|(name, digest)| (name.clone(), digest.clone()));
-        cluster::describe_program_changes(&recorded.collect(), &current)
+        config::describe_program_changes(&recorded.collect(), &current)
     }
 }
 
@@ -153,7 +153,7 @@ fn suffixes(path: &Path) -> Vec<PathBuf> {
 
 fn digest_of_regular_file(path: &Path) -> Option<String> {
     // An untrusted capsule could name a device, and reading a device might never finish.
-    path.is_file().then(|| cluster::file_digest(path).ok())?
+    path.is_file().then(|| config::file_digest(path).ok())?
 }
 
 /// Returns the SHA-256 of each host file that a run has read. The files of the checkout are keyed by their path

@@ -12,7 +12,7 @@ use netsplit_processes::Engine;
 use serde::{Deserialize, Serialize};
 
 use super::{Bug, Capsule, MAX_CAPSULE_BYTES};
-use crate::cluster::{PORTABLE_FORMAT, ProgramDigests};
+use crate::config::{PORTABLE_FORMAT, ProgramDigests};
 use crate::judge::Overall;
 use crate::plan::Plan;
 use crate::recording::Recording;

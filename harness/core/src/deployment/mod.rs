@@ -27,9 +27,9 @@ use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Workload, WorkloadShape};
 use turmoil::Sim;
 
-use crate::cluster::application::calls::ObservedCall;
-use crate::cluster::node_program::NodeProgram;
-use crate::cluster::{Mounts, ProgramCluster, ProgramsNotAllowedError};
+use crate::config::application::calls::ObservedCall;
+use crate::config::node_program::NodeProgram;
+use crate::config::{Mounts, ProgramCluster, ProgramsNotAllowedError};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::recording::{EarlyTermination, NodeFailure, Recording};
 use crate::stdio_protocol::StdioProtocol;

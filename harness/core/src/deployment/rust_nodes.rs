@@ -11,8 +11,8 @@ use netsplit_runtime::system::FsyncPolicy;
 use netsplit_workloads::{Client, Workload};
 
 use super::{DEFAULT_TICK_MS, Deployment, InstalledPrograms, RunParams, Settings, Timing};
-use crate::cluster::node_program::NodeProgram;
-use crate::cluster::{Mounts, ProgramsNotAllowedError};
+use crate::config::node_program::NodeProgram;
+use crate::config::{Mounts, ProgramsNotAllowedError};
 
 /// The time allowed for the setup phase, if the run has a setup phase.
 const SETUP_DURATION: Duration = Duration::from_secs(3);

@@ -8,7 +8,7 @@ use netsplit_checker::{Event, History, Kind, Verdict};
 
 use super::CheckerResult;
 use super::disturbances::Disturbances;
-use crate::cluster::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
+use crate::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
 use crate::plan::case::Case;
 use crate::recording::{NodeFailure, Recording};
 use crate::untrusted::sanitize;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use netsplit_checker::{Evidence, History, Operation, Verdict};
 
 use super::{CheckerResult, unanswered};
-use crate::cluster::application::action_record::is_response;
+use crate::config::application::action_record::is_response;
 use crate::plan::case::Case;
 use crate::untrusted::sanitize;
 

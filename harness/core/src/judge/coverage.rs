@@ -12,7 +12,7 @@ use netsplit_checker::{Actor, Event, Kind};
 use netsplit_nemesis::Fault;
 use netsplit_runtime::node::REDIS_HOST;
 
-use crate::cluster::application::action_record::is_response;
+use crate::config::application::action_record::is_response;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::recording::Recording;

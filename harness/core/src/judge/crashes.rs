@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use super::disturbances::Disturbances;
-use crate::cluster::application::action_record::is_response;
+use crate::config::application::action_record::is_response;
 use crate::plan::case::Case;
 use crate::recording::node_errors::{CRASH_ERROR_KIND, describe_crash};
 use crate::recording::{Exit, NodeFailure, Recording, log};

@@ -38,7 +38,7 @@ use netsplit_runtime::net::message_log::MessageEvent;
 use netsplit_workloads::ConsistencyGuarantee;
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::application::action_record::is_response;
+use crate::config::application::action_record::is_response;
 pub use crate::judge::effects::Effect;
 use crate::judge::effects::measure_effects;
 use crate::judge::experiment::Experiment;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use netsplit_checker::{Event, Evidence, History, Operation, Outcome, Verdict};
 
-use crate::cluster::application::action_record::is_response;
+use crate::config::application::action_record::is_response;
 use crate::judge::CheckerResult;
 use crate::plan::LinkLatency;
 use crate::plan::case::Case;

@@ -15,7 +15,7 @@ use netsplit_runtime::node::monitor::Violation;
 use super::recovery::RecoveryAnalysis;
 use super::signature::{RECOVERY_CHECKER, Signature};
 use super::{Results, checks, child_exits, crash_loops, crashes, invariants, monotonic};
-use crate::cluster::application::database_client;
+use crate::config::application::database_client;
 use crate::plan::case::Case;
 use crate::recording::checks::CheckKind;
 use crate::recording::crashes::ProgramCrash;

@@ -8,8 +8,8 @@ use netsplit_nemesis::{CallEffect, CallPhase, Fault, Schedule, Step, Target};
 use netsplit_runtime::node::rng::labeled_rng;
 use rand::Rng;
 
-use crate::cluster::ProgramCluster;
-use crate::cluster::application::calls::{CallKind, ObservedCall};
+use crate::config::ProgramCluster;
+use crate::config::application::calls::{CallKind, ObservedCall};
 use crate::deployment::Server;
 use crate::registry::Registry;
 

@@ -17,7 +17,7 @@ use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::system::{Claim, System};
 use netsplit_workloads::{Client, ConsistencyGuarantee, PlannedOp, Workload, WorkloadShape};
 
-use crate::cluster::{PROGRAMS_FORMAT, ProgramCluster};
+use crate::config::{PROGRAMS_FORMAT, ProgramCluster};
 use crate::deployment::{self, ActionPhases, ActionRun, Deployment, Settings};
 use crate::plan::faults::GeneratedFaults;
 use crate::plan::latency::required_timeout_scale;

@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::plan::{BadConfig, Plan};
 
 /// The maximum number of nodes in a plan.
-pub(crate) const MAX_NODES: u64 = crate::cluster::MAX_NODES;
+pub(crate) const MAX_NODES: u64 = crate::config::MAX_NODES;
 pub(crate) const MAX_CLIENTS: u64 = 10_000;
 pub(crate) const MAX_LENGTH_MS: u64 = 24 * 60 * 60 * 1000;
 pub(crate) const MAX_OPERATIONS: u64 = 10_000_000;

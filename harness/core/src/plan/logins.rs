@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use netsplit_checker::Operation;
 
 use super::Plan;
-use crate::cluster::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
+use crate::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
 
 /// The number of the client whose login each operation uses, keyed by the number of the operation.
 #[derive(Clone, Debug, Default)]

@@ -27,8 +27,8 @@ use netsplit_nemesis::{Cluster, Schedule};
 use netsplit_workloads::{Op, Script};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::ProgramCluster;
-use crate::cluster::application::action_record::ACTIONS_WORKLOAD;
+use crate::config::ProgramCluster;
+use crate::config::application::action_record::ACTIONS_WORKLOAD;
 use crate::deployment::Settings;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 pub use latency::LinkLatency;

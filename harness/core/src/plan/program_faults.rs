@@ -11,7 +11,7 @@ use rand::seq::{IndexedRandom, IteratorRandom};
 use rand_chacha::ChaCha8Rng;
 
 use super::call_faults::{CallFailures, call_schedule};
-use crate::cluster::ProgramCluster;
+use crate::config::ProgramCluster;
 use crate::plan::Plan;
 use crate::registry::Registry;
 use crate::suggestions::unknown_name_message;

@@ -6,7 +6,7 @@ use netsplit_nemesis::class::FaultClass;
 use netsplit_nemesis::{Fault, Skew, Step};
 
 use super::{Plan, to_millis};
-use crate::cluster::application::recovery::RecoverySettings;
+use crate::config::application::recovery::RecoverySettings;
 
 /// The time that a system has to recover before the next fault, unless the config states a bound.
 const DEFAULT_TIME_BETWEEN_FAULTS: Duration = Duration::from_mins(1);

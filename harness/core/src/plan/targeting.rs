@@ -7,7 +7,7 @@ use netsplit_nemesis::{CLIENTS, Fault, Schedule, Step, Target, program_fault};
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
-use crate::cluster::ProgramCluster;
+use crate::config::ProgramCluster;
 
 /// The nodes that generated faults may affect.
 #[derive(Clone, Debug, Default)]

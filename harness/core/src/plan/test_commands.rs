@@ -1,7 +1,7 @@
 //! The parts of a plan that depend on its Antithesis test commands.
 
 use super::Plan;
-use crate::cluster::application::test_commands::{TEST_COMMANDS_WORKLOAD, TestCommands};
+use crate::config::application::test_commands::{TEST_COMMANDS_WORKLOAD, TestCommands};
 
 impl Plan {
     /// Returns the test commands if they are the workload of this plan.

@@ -16,7 +16,7 @@ use netsplit_checker::{Event, Evidence, History, Operation};
 use netsplit_workloads::Op;
 
 use crate::capsule::{Bug, Capsule, RequiredOperation};
-use crate::cluster::application::action_record::{ActionRecord, PlannedAction, is_response};
+use crate::config::application::action_record::{ActionRecord, PlannedAction, is_response};
 use crate::judge::signature::Signature;
 use crate::judge::{Effect, Overall, Results};
 use crate::pipeline::Trial;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use netsplit_checker::Kind;
 
 use super::passes::{OpPosition, all_op_positions};
-use crate::cluster::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction};
+use crate::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 

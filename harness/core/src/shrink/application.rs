@@ -13,7 +13,7 @@ use super::neighborhood::shift_to_start;
 use super::passes::{OpPosition, all_op_positions, earliest_evidence, evidence_op_positions};
 use super::passes::{pin_to_recorded_times, truncate_plan};
 use super::{Search, actions};
-use crate::cluster::application::action_record::ActionRecord;
+use crate::config::application::action_record::ActionRecord;
 use crate::judge::checks::find_violation;
 use crate::plan::{Plan, to_millis};
 use crate::recording::checks::CheckKind;

@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use super::Search;
-use crate::cluster::application::request::Period;
+use crate::config::application::request::Period;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::plan::to_millis;

@@ -18,7 +18,7 @@ use super::hosts::Hosts;
 use super::leader::LeaderTracker;
 use super::shared_history::{ClientEvent, SharedHistory};
 use super::test_commands::TestRun;
-use crate::cluster::application::action_record::ActionRecord;
+use crate::config::application::action_record::ActionRecord;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
 use recovery::RecoveryPhase;

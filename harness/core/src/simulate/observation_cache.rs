@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use super::cache::{CacheEntry, CacheKey};
-use crate::cluster::ProgramCluster;
+use crate::config::ProgramCluster;
 
 /// Returns the stored result of observing `cluster`, if neither the config nor the programs have changed.
 pub(super) fn load(cluster: &ProgramCluster) -> Option<ProgramCluster> {

@@ -6,8 +6,8 @@ use std::time::Duration;
 use netsplit_nemesis::NONE;
 
 use super::startup_probe::run_and_observe;
-use crate::cluster::ProgramCluster;
-use crate::cluster::application::calls::ObservedCall;
+use crate::config::ProgramCluster;
+use crate::config::application::calls::ObservedCall;
 use crate::plan::case::Case;
 use crate::plan::{Config, Plan};
 use crate::registry::Registry;

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use super::processes::{start_counting_calls, take_counted_calls};
 use super::{Recording, SimulationError, log};
-use crate::cluster::application::calls::ObservedCall;
+use crate::config::application::calls::ObservedCall;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 

@@ -8,7 +8,7 @@ use netsplit_nemesis::NONE;
 use netsplit_runtime::net::message_log::{MessageEvent, MessageLog};
 
 use super::{Recording, startup_probe};
-use crate::cluster::{ProgramCluster, Timeout};
+use crate::config::{ProgramCluster, Timeout};
 use crate::plan::case::Case;
 use crate::plan::{Config, Plan};
 use crate::registry::Registry;

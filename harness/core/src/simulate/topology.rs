@@ -10,8 +10,8 @@ use super::observation_cache;
 use super::observed_calls::light_load_case;
 use super::startup_probe::run_and_observe;
 use super::timeouts::most_frequent_timers;
-use crate::cluster::application::topology::{ServiceLink, Topology};
-use crate::cluster::{ProgramCluster, Timeout};
+use crate::config::application::topology::{ServiceLink, Topology};
+use crate::config::{ProgramCluster, Timeout};
 
 /// The longest timer that counts as the timeout of a request. Longer timers usually close idle connections.
 const MAX_REQUEST_TIMEOUT: Duration = Duration::from_secs(15);

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use netsplit_checker::txn::Model;
-use netsplit_core::cluster::application::Application;
-use netsplit_core::cluster::application::service::Service;
+use netsplit_core::config::application::Application;
+use netsplit_core::config::application::service::Service;
 use serde::Deserialize;
 use toml::de::{DeTable, DeValue, Deserializer, ValueDeserializer};
 

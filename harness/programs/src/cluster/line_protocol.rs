@@ -8,7 +8,7 @@
 //! ```
 
 use netsplit_checker::Value;
-pub use netsplit_core::cluster::clients::ClientProgram;
+pub use netsplit_core::config::clients::ClientProgram;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::Op;
 use serde::Deserialize;

@@ -36,7 +36,7 @@
 //!
 //! A plan contains the entire config, so a capsule can be replayed without the config file.
 //!
-//! The types that a plan stores are defined in [`netsplit_core::cluster`], and this module re-exports them.
+//! The types that a plan stores are defined in [`netsplit_core::config`], and this module re-exports them.
 
 #[doc(hidden)]
 pub mod applications;
@@ -74,7 +74,7 @@ use std::ops::Deref;
 pub use client::by_requests;
 pub(crate) use file::parse;
 pub use file::{ConfigFileError, read, read_with_warnings};
-pub use netsplit_core::cluster::*;
+pub use netsplit_core::config::*;
 pub(crate) use programs::RunContext;
 pub use real_time::NO_REPLAY_REASON;
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
-use netsplit_core::cluster::plugin::NumberReader;
+use netsplit_core::config::plugin::NumberReader;
 use netsplit_runtime::net::Net;
 
 use super::ClusterView;

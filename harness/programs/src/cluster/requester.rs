@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::cluster::ConsistencyGuarantee;
+use netsplit_core::config::ConsistencyGuarantee;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::Op;

@@ -6,7 +6,7 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-pub use netsplit_core::cluster::clients::{Discover, Retry};
+pub use netsplit_core::config::clients::{Discover, Retry};
 use netsplit_runtime::net::call::CallError;
 
 use super::node_program::node_address;

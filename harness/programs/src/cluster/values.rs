@@ -4,7 +4,7 @@
 //! without hiding a write.
 
 use netsplit_checker::Value;
-use netsplit_core::cluster::application::action_record::MAX_EXCERPT_CHARS;
+use netsplit_core::config::application::action_record::MAX_EXCERPT_CHARS;
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::cluster::plugin::{LineProtocol, NumberReader, ProgramPlugin, ProgramSupport};
+use netsplit_core::config::plugin::{LineProtocol, NumberReader, ProgramPlugin, ProgramSupport};
 use netsplit_core::deployment::{Deployment, DeploymentFactory};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::system::System;

@@ -12,9 +12,9 @@ use netsplit_workloads::{Client, Script, Workload, WorkloadShape};
 
 use crate::cluster::applications::actions::{self, ACTIONS};
 use crate::cluster::{ClusterView, NO_REPLAY_REASON, ProgramCluster, ProgramsNotAllowedError, RunContext};
-use netsplit_core::cluster::application::calls::ObservedCall;
-use netsplit_core::cluster::application::recovery::RecoverySettings;
-use netsplit_core::cluster::application::test_commands::TEST_COMMANDS_WORKLOAD;
+use netsplit_core::config::application::calls::ObservedCall;
+use netsplit_core::config::application::recovery::RecoverySettings;
+use netsplit_core::config::application::test_commands::TEST_COMMANDS_WORKLOAD;
 use netsplit_core::deployment::{
     ActionPhases, ActionRun, CallAttempt, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams,
     Server, Settings, Timing,

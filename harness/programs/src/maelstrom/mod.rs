@@ -38,4 +38,4 @@ mod transactions;
 mod validation;
 pub(crate) mod workloads;
 
-pub use netsplit_core::cluster::maelstrom::{Maelstrom, options};
+pub use netsplit_core::config::maelstrom::{Maelstrom, options};

@@ -11,7 +11,7 @@ mod disagreement;
 mod statements;
 
 use netsplit_checker::Evidence;
-use netsplit_core::cluster::application::checks::{Check, Condition};
+use netsplit_core::config::application::checks::{Check, Condition};
 
 use super::context::ReportContext;
 use super::document::{Block, Section};
@@ -62,7 +62,7 @@ impl<'a> FailedCheck<'a> {
     pub(crate) fn expected_line(self, context: &ReportContext<'_>) -> String {
         let subject = formatting::capitalize(&describe::subject(self.record));
         let application = context.case.plan.cluster.as_ref().map(|cluster| &cluster.application);
-        let mut checks = application.into_iter().flat_map(netsplit_core::cluster::application::Application::checks);
+        let mut checks = application.into_iter().flat_map(netsplit_core::config::application::Application::checks);
         let is_this_check =
             |kind, name| !self.record.is_assertion && (kind, name) == (self.record.kind, &*self.record.name);
         let Some((kind, _, check)) = checks.find(|(kind, name, _)| is_this_check(*kind, *name)) else {

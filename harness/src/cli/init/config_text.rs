@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use netsplit_core::cluster::application::service::{DatabaseProtocol, Service};
+use netsplit_core::config::application::service::{DatabaseProtocol, Service};
 use netsplit_programs::cluster::applications::compose::{ComposeServices, LikelyFix, override_header};
 
 /// Returns the first action and the examples for a Compose project.

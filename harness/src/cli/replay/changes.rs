@@ -7,8 +7,8 @@ use crate::cli::{CliError, output};
 use crate::cluster::ProgramCluster;
 use crate::plan::Plan;
 use crate::plan::case::Case;
-use netsplit_core::cluster::nodes::CLIENT_FACING_PREFIX;
-use netsplit_core::cluster::template::Template;
+use netsplit_core::config::nodes::CLIENT_FACING_PREFIX;
+use netsplit_core::config::template::Template;
 use netsplit_core::deployment::RunParams;
 
 /// The flags that change the programs of a replay.

@@ -25,7 +25,7 @@ use crate::recording::Recording;
 use crate::registry::Registry;
 use crate::simulate::{redis_server, require_engine};
 use netsplit_campaign::regressions::{self, RegressionStatus};
-use netsplit_core::cluster::built_in::BuiltInServer;
+use netsplit_core::config::built_in::BuiltInServer;
 use netsplit_programs::cluster::applications::images;
 use serde_json::json;
 

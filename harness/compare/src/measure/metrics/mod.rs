@@ -10,7 +10,7 @@ pub(crate) mod outage;
 use std::time::Duration;
 
 use netsplit_checker::{Operation, Outcome, Value};
-use netsplit_core::cluster::application::action_record::is_response;
+use netsplit_core::config::application::action_record::is_response;
 
 use super::statistics::Ratio;
 

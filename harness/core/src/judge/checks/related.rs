@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use netsplit_checker::{History, Operation, Outcome};
 
-use crate::cluster::application::action_record::{ActionRecord, CLIENT_SETUP};
+use crate::config::application::action_record::{ActionRecord, CLIENT_SETUP};
 use crate::plan::logins::Logins;
 use crate::recording::checks::{CheckViolation, Mismatch};
 

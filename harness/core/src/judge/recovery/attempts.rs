@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use netsplit_checker::History;
 
-use crate::cluster::application::action_record::{ActionRecord, is_response};
+use crate::config::application::action_record::{ActionRecord, is_response};
 use crate::plan::recovery::HealedPeriod;
 use crate::recording::recovery::RecoveryEvent;
 

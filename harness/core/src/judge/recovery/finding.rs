@@ -6,7 +6,7 @@ use netsplit_checker::Evidence;
 
 use super::attempts::Attempt;
 use super::backlog::Backlog;
-use crate::cluster::application::recovery::Percentage;
+use crate::config::application::recovery::Percentage;
 use crate::recording::format_timestamp;
 use crate::untrusted::sanitize;
 

@@ -21,8 +21,8 @@ use netsplit_checker::{Evidence, History, Verdict};
 
 use super::signature::RECOVERY_CHECKER;
 use super::{CheckerResult, Results};
-use crate::cluster::application::action_record::is_response;
-use crate::cluster::application::recovery::RecoverySettings;
+use crate::config::application::action_record::is_response;
+use crate::config::application::recovery::RecoverySettings;
 use crate::plan::Plan;
 use crate::plan::recovery::HealedPeriod;
 use crate::recording::Recording;

@@ -27,7 +27,7 @@ use netsplit_runtime::system::System;
 use super::call_faults::call_schedule;
 use super::program_faults::{command_schedule, upgrade_schedule};
 use super::to_millis;
-use crate::cluster::ProgramCluster;
+use crate::config::ProgramCluster;
 use crate::registry::Registry;
 use catalog::{Scenario, count_call_rounds, list_scenarios};
 use services::ServiceGraph;

@@ -1,6 +1,6 @@
 //! The services and links of an application, in the form that scenarios aim faults at.
 
-use crate::cluster::ProgramCluster;
+use crate::config::ProgramCluster;
 use crate::plan::targeting::Targeting;
 
 /// The nodes of one service.

@@ -20,7 +20,7 @@ use super::super::checks;
 use super::super::processes::RecoveryWatch;
 use super::super::shared_history::SharedHistory;
 use super::ClientTask;
-use crate::cluster::application::recovery::RecoverySettings;
+use crate::config::application::recovery::RecoverySettings;
 use crate::judge::recovery::attempts::{find_attempts, last_attempts};
 use crate::judge::recovery::backlog::{Backlog, is_behind};
 use crate::judge::run_checkers;

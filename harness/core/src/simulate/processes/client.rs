@@ -20,8 +20,8 @@ use tokio::time::{sleep, timeout};
 
 use super::ProgramError;
 use super::engine::Programs;
-use crate::cluster::ClientVersion;
-use crate::cluster::plugin::line_protocol;
+use crate::config::ClientVersion;
+use crate::config::plugin::line_protocol;
 use crate::plan::CLIENTS;
 use crate::plan::case::Case;
 use crate::program_output::{LineBuffer, MAX_LINE_BYTES};

@@ -11,8 +11,8 @@ use tokio::sync::oneshot;
 use super::ProgramError;
 use super::engine::{ProgramNode, ProgramsState};
 use super::machine::MachineState;
-use crate::cluster::Mounts;
-use crate::cluster::node_program::NodeProgram;
+use crate::config::Mounts;
+use crate::config::node_program::NodeProgram;
 use crate::plan::case::Case;
 use crate::simulate::exec::{self, COMMAND_HOST, ExecError, ExecOutput, ExecRequest, ExecResult};
 

@@ -12,7 +12,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 
 use super::engine::{Programs, ProgramsState};
 use super::recovery_watch::ConnectionWatch;
-use crate::cluster::node_program::CLIENTS_ADDRESS;
+use crate::config::node_program::CLIENTS_ADDRESS;
 
 /// A connection that a simulated client opened to a program.
 pub(super) struct Connection {

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 
 use super::ProgramError;
 use super::engine::Programs;
-use crate::cluster::ProgramCluster;
+use crate::config::ProgramCluster;
 use crate::plan::case::Case;
 
 /// The delay before a failed health check is retried.

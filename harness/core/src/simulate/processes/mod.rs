@@ -62,10 +62,10 @@ use std::time::Duration;
 
 use netsplit_processes::Error;
 
-use crate::cluster::ProgramsNotAllowedError;
-pub use crate::cluster::node_program::{NodeProgram, address};
 #[doc(hidden)]
 pub use crate::compat::in_simulate_processes::*;
+use crate::config::ProgramsNotAllowedError;
+pub use crate::config::node_program::{NodeProgram, address};
 use crate::recording::{EarlyEnd, EarlyTermination};
 pub(super) use connection::incoming_source_port;
 pub(crate) use engine::Programs;

@@ -7,7 +7,7 @@ use tokio::task::spawn_local;
 use tokio::time::sleep;
 
 use super::engine::Programs;
-use crate::cluster::plugin::{self, NumberReader};
+use crate::config::plugin::{self, NumberReader};
 use crate::plan::case::Case;
 use crate::recording::{MonotonicReading, log};
 

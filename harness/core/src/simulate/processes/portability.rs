@@ -9,8 +9,8 @@ use netsplit_processes::{Bounds, Engine, Error, PROJECT_DIRECTORY};
 use netsplit_runtime::annotations::OutputLine;
 
 use super::Programs;
-use crate::cluster::PORTABLE_FORMAT;
-use crate::cluster::node_program::NodeProgram;
+use crate::config::PORTABLE_FORMAT;
+use crate::config::node_program::NodeProgram;
 use crate::notice;
 use crate::plan::Plan;
 

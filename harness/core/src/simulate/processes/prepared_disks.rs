@@ -20,8 +20,8 @@ use super::ProgramError;
 use super::engine::ProgramsState;
 use super::files::RunDir;
 use super::portability;
-use crate::cluster::ProgramCluster;
-use crate::cluster::application::service::Service;
+use crate::config::ProgramCluster;
+use crate::config::application::service::Service;
 use crate::simulate::cache::{CacheEntry, CacheKey, MAX_CACHE_BYTES};
 
 /// The simulated time that a setup command may take. It starts this long before the run, so that no timestamp in the

@@ -17,7 +17,7 @@ use netsplit_processes::{Cluster, ConsoleState, Engine, Error, FileLayer, Packet
 
 use super::engine::{Programs, ProgramsState};
 use super::slowdown::SlowdownMonitor;
-use crate::cluster::application::database_client;
+use crate::config::application::database_client;
 use crate::plan::case::Case;
 use crate::recording::{format_timestamp, log};
 use crate::simulate::debug::DebugError;

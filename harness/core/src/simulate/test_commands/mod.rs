@@ -23,7 +23,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::exec::{COMMAND_HOST, ExecError, ExecResult};
 use super::log;
-use crate::cluster::application::test_commands::{TestCommand, TestCommandKind as Kind};
+use crate::config::application::test_commands::{TestCommand, TestCommandKind as Kind};
 use crate::plan::Plan;
 use crate::recording::checks::{
     CheckKind, CheckRecord, CheckViolation, Inconclusive, Mismatch, Observation, record_check,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use netsplit_runtime::node::rng::labeled_rng;
 use rand::seq::IndexedRandom;
 
-use crate::cluster::application::test_commands::{TestCommand, TestCommandKind};
+use crate::config::application::test_commands::{TestCommand, TestCommandKind};
 use crate::plan::Plan;
 use crate::recording::log::with_host;
 use crate::simulate::exec::{self, COMMAND_HOST, ExecError, ExecOutput, ExecRequest, ExecResult};

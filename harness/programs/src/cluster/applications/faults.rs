@@ -1,6 +1,6 @@
 //! Validates the `fault_commands` and `versions` tables, and decides which application faults a config tolerates.
 
-use netsplit_core::cluster::ProgramCluster;
+use netsplit_core::config::ProgramCluster;
 use netsplit_nemesis::family::Family;
 use netsplit_nemesis::program_faults::ORIGINAL_VERSION;
 

@@ -10,7 +10,7 @@ pub(crate) mod requests;
 pub(crate) mod services;
 pub(crate) mod test_commands;
 
-use netsplit_core::cluster::application::Application;
+use netsplit_core::config::application::Application;
 use serde::Deserialize;
 use toml::Spanned;
 use toml::de::{DeTable, Deserializer};

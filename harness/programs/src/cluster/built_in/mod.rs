@@ -14,7 +14,7 @@ mod zookeeper;
 
 #[doc(hidden)]
 pub use crate::compat::in_cluster_ready_made::*;
-pub use netsplit_core::cluster::built_in::{BuiltInServer, Citation, Server};
+pub use netsplit_core::config::built_in::{BuiltInServer, Citation, Server};
 
 /// All built-in cluster configs.
 pub const BUILT_IN_CLUSTERS: &[BuiltInServer] = &[

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use netsplit_checker::Value;
-pub use netsplit_core::cluster::clients::{ClientWorkload, Counter, Lists, Registers, Set, Transactions};
+pub use netsplit_core::config::clients::{ClientWorkload, Counter, Lists, Registers, Set, Transactions};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::load::KeyDistribution;

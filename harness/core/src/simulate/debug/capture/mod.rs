@@ -24,7 +24,7 @@ use std::time::Duration;
 use netsplit_processes::{TappedContent, TappedPacket};
 use netsplit_runtime::net::tap::{SocketEvent, set_tap};
 
-use crate::cluster::node_program::node_address;
+use crate::config::node_program::node_address;
 use pcapng::PcapngWriter;
 use sockets::SimulatedSockets;
 use tcp::Connections;

@@ -11,7 +11,7 @@ use netsplit_runtime::annotations::checks::CHECKS_HOST;
 use netsplit_runtime::net::tap::{SocketAction, SocketEvent};
 
 use super::pcapng::PcapngWriter;
-use crate::cluster::node_program::CLIENTS_ADDRESS;
+use crate::config::node_program::CLIENTS_ADDRESS;
 use crate::plan::CLIENTS;
 use crate::recording::log;
 use crate::simulate::processes::incoming_source_port;

@@ -8,7 +8,7 @@ use netsplit_nemesis::CallPhase;
 use super::error_responses::build_error;
 use super::requests::{Batch, Protocol};
 use super::responses::ResponseReader;
-use crate::cluster::application::calls::{CallKind, ObservedCall};
+use crate::config::application::calls::{CallKind, ObservedCall};
 use crate::plan::Plan;
 
 /// The requests of a run, keyed by caller, server, request name and kind.

@@ -32,8 +32,8 @@ use netsplit_nemesis::{Fault, Step, machine_fault};
 use netsplit_processes::Event;
 
 use super::engine::{Programs, ProgramsState};
-use crate::cluster::application::command::UserCommand;
-use crate::cluster::{Mounts, ProgramCluster};
+use crate::config::application::command::UserCommand;
+use crate::config::{Mounts, ProgramCluster};
 use crate::plan::{CLIENTS, Plan};
 use crate::simulate::exec::COMMAND_HOST;
 pub(crate) use call_counts::{start_counting_calls, take_counted_calls};

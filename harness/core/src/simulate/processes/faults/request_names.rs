@@ -1,6 +1,6 @@
 //! Names requests by their kind. A name omits the keys, IDs and values that differ between requests of one kind.
 
-use crate::cluster::application::calls::CallKind;
+use crate::config::application::calls::CallKind;
 
 /// A request that a caller has sent.
 #[derive(Clone, Debug, PartialEq, Eq)]

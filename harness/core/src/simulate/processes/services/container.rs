@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 
 use netsplit_processes::{Error, InitialEntry, Program};
 
-use crate::cluster::application::service::{Service, SharedVolume};
-use crate::cluster::node_program::NodeProgram;
-use crate::cluster::{Mounts, ProgramCluster};
+use crate::config::application::service::{Service, SharedVolume};
+use crate::config::node_program::NodeProgram;
+use crate::config::{Mounts, ProgramCluster};
 use crate::simulate::processes::ProgramError;
 use crate::simulate::processes::engine::ProgramsState;
 

@@ -18,9 +18,9 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use super::engine::{Programs, ProgramsState};
-use crate::cluster::ProgramCluster;
-use crate::cluster::application::lookup::ServiceInfo;
-use crate::cluster::application::service::{RestartPolicy, Service, StartCondition};
+use crate::config::ProgramCluster;
+use crate::config::application::lookup::ServiceInfo;
+use crate::config::application::service::{RestartPolicy, Service, StartCondition};
 use crate::plan::Plan;
 use crate::recording::log::with_host;
 pub(super) use container::Container;

@@ -11,7 +11,7 @@ use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep};
 
 use super::{MIN_UPTIME, POLL_INTERVAL, Phase, ServiceNode};
-use crate::cluster::application::service::HealthCheck;
+use crate::config::application::service::HealthCheck;
 use crate::plan::Plan;
 use crate::recording::log::with_host;
 use crate::simulate::exec::{self, ExecError, ExecRequest};

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
 use netsplit_checker::Value;
-use netsplit_core::cluster::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
-use netsplit_core::cluster::application::actions::MAX_RETRY_DELAY;
+use netsplit_core::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
+use netsplit_core::config::application::actions::MAX_RETRY_DELAY;
 use netsplit_core::deployment::ActionRun;
 use netsplit_core::simulate::exec;
 use netsplit_runtime::net::call::CallError;

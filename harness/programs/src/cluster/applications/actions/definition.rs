@@ -10,9 +10,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use netsplit_core::cluster::application::Application;
-use netsplit_core::cluster::application::action_record::{CLIENT_SETUP, SETUP};
-use netsplit_core::cluster::application::actions::Action;
+use netsplit_core::config::application::Application;
+use netsplit_core::config::application::action_record::{CLIENT_SETUP, SETUP};
+use netsplit_core::config::application::actions::Action;
 use serde_json::Value as Json;
 
 use super::random_values::NamedValue;

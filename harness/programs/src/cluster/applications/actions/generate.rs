@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use netsplit_core::cluster::application::action_record::{CLIENT_SETUP, PlannedAction, SETUP};
+use netsplit_core::config::application::action_record::{CLIENT_SETUP, PlannedAction, SETUP};
 use netsplit_core::deployment::ActionPhases;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::{Op, PlannedOp, Script, WorkloadShape};

@@ -20,9 +20,9 @@ mod tests;
 
 use std::time::Duration;
 
-use netsplit_core::cluster::application::action_record::ACTIONS_WORKLOAD;
-use netsplit_core::cluster::application::request::split_url;
-use netsplit_core::cluster::application::service::Port;
+use netsplit_core::config::application::action_record::ACTIONS_WORKLOAD;
+use netsplit_core::config::application::request::split_url;
+use netsplit_core::config::application::service::Port;
 use netsplit_workloads::Workload;
 use toml::de::DeTable;
 

@@ -4,7 +4,7 @@
 
 use std::borrow::Cow;
 
-use netsplit_core::cluster::application::actions::Action;
+use netsplit_core::config::application::actions::Action;
 use netsplit_core::simulate::exec::{ExecOutput, ExecResult};
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;

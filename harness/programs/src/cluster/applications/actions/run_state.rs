@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use netsplit_core::cluster::application::action_record::{CLIENT_SETUP, PlannedAction, SETUP};
+use netsplit_core::config::application::action_record::{CLIENT_SETUP, PlannedAction, SETUP};
 use netsplit_core::deployment::ActionRun;
 use tokio::sync::Mutex;
 

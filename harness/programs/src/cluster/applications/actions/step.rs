@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::cluster::application::actions::Action;
-use netsplit_core::cluster::application::command::UserCommand;
-use netsplit_core::cluster::application::request::{RequestKeys, split_url};
+use netsplit_core::config::application::actions::Action;
+use netsplit_core::config::application::command::UserCommand;
+use netsplit_core::config::application::request::{RequestKeys, split_url};
 use netsplit_core::simulate::exec::ExecRequest;
 
 use super::capture::Capture;

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netsplit_core::cluster::application::action_record::PlannedAction;
-use netsplit_core::cluster::application::actions::Action;
+use netsplit_core::config::application::action_record::PlannedAction;
+use netsplit_core::config::application::actions::Action;
 use netsplit_core::deployment::ActionRun;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::{PlannedOp, WorkloadShape};

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
-use netsplit_core::cluster::application::action_record::ACTIONS_WORKLOAD;
-use netsplit_core::cluster::application::checks::{Check, Condition, Keys};
+use netsplit_core::config::application::action_record::ACTIONS_WORKLOAD;
+use netsplit_core::config::application::checks::{Check, Condition, Keys};
 use netsplit_core::recording::checks::{CheckKind, Mismatch, Observation};
 use netsplit_core::simulate::checks::CheckContext;
 use netsplit_core::simulate::exec::ExecOutput;

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_checker::{Actor, Event, Kind};
-use netsplit_core::cluster::application::action_record::ActionRecord;
+use netsplit_core::config::application::action_record::ActionRecord;
 use netsplit_core::recording::checks::{Mismatch, Sample};
 
 /// The minimum number of missing IDs that suggests a mistake in the query, if no ID at all is found.

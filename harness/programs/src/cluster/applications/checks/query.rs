@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
-use netsplit_core::cluster::application::checks::Query;
-use netsplit_core::cluster::application::command::UserCommand;
-use netsplit_core::cluster::application::request::RequestKeys;
+use netsplit_core::config::application::checks::Query;
+use netsplit_core::config::application::command::UserCommand;
+use netsplit_core::config::application::request::RequestKeys;
 use netsplit_core::simulate::checks::CheckContext;
 use netsplit_core::simulate::exec::{self, ExecError, ExecOutput, ExecRequest};
 use serde_json::Value as Json;

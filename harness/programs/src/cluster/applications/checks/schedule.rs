@@ -13,7 +13,7 @@ mod tests;
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use netsplit_core::cluster::application::checks::Check;
+use netsplit_core::config::application::checks::Check;
 use netsplit_core::recording::checks::{
     CheckKind, CheckRecord, CheckViolation, Inconclusive, Mismatch, Observation, record_check,
 };

@@ -6,7 +6,7 @@ mod tests;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_core::cluster::application::checks::{Check, Condition};
+use netsplit_core::config::application::checks::{Check, Condition};
 use netsplit_core::judge::checks::{anomaly_name, checker_name};
 use netsplit_core::recording::checks::CheckKind;
 use serde_json::Value as Json;

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use netsplit_compose::{self as compose, Condition, Container, Diagnostic, Project, Restart, paths};
-use netsplit_core::cluster::application::service::{HealthCheck, Port, RestartPolicy, Service, StartCondition};
+use netsplit_core::config::application::service::{HealthCheck, Port, RestartPolicy, Service, StartCondition};
 
 use super::failure::{BrokenService, Failure};
 use super::program::{LocalProgram, ProgramFinder};

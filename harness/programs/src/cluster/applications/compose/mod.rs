@@ -28,8 +28,8 @@ use std::path::{Path, PathBuf};
 
 pub use netsplit_compose::Diagnostic;
 use netsplit_compose::{Location, Options, Project, Variables, paths};
-use netsplit_core::cluster::MAX_NODES;
-use netsplit_core::cluster::application::service::Service;
+use netsplit_core::config::MAX_NODES;
+use netsplit_core::config::application::service::Service;
 
 pub use self::failure::{Failure, LikelyFix};
 use self::lowering::Lowering;

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use netsplit_compose::paths::{file_name, join_in_container};
 use netsplit_compose::{BuildOutput, Container};
-use netsplit_core::cluster::find_installed_program;
+use netsplit_core::config::find_installed_program;
 
 use crate::untrusted;
 

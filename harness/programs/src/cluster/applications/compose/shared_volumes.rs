@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use netsplit_compose::paths::{file_name, strip_directory};
 use netsplit_compose::{Diagnostic, Location, Project, VolumeSource};
-use netsplit_core::cluster::application::service::{Service, SharedVolume};
+use netsplit_core::config::application::service::{Service, SharedVolume};
 
 use super::{display_path, format_names};
 

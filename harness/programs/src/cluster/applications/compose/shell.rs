@@ -4,7 +4,7 @@
 
 use netsplit_compose::Container;
 use netsplit_compose::paths::join_in_container;
-use netsplit_core::cluster::find_installed_program;
+use netsplit_core::config::find_installed_program;
 
 use crate::untrusted;
 

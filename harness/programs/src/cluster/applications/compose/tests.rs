@@ -1,7 +1,7 @@
 //! Tests the conversion of Compose projects to services.
 
 #[cfg(unix)]
-use netsplit_core::cluster::application::service::{RestartPolicy, StartCondition};
+use netsplit_core::config::application::service::{RestartPolicy, StartCondition};
 
 use super::*;
 
@@ -83,7 +83,7 @@ fn an_override_replaces_the_command_and_runs_in_the_project() {
 #[cfg(target_os = "linux")]
 #[test]
 fn only_an_alpine_script_with_extensions_gets_another_shell() {
-    let has_bash = netsplit_core::cluster::find_installed_program("bash").is_some();
+    let has_bash = netsplit_core::config::find_installed_program("bash").is_some();
     for (image, script, expected) in
         [("alpine", "set -o pipefail", has_bash), ("alpine", "set -e", false), ("debian", "set -o pipefail", false)]
     {

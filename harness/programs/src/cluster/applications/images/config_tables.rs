@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use netsplit_core::cluster::application::command::UserCommand;
-use netsplit_core::cluster::application::service::{Service, StartCondition};
+use netsplit_core::config::application::command::UserCommand;
+use netsplit_core::config::application::service::{Service, StartCondition};
 use serde::Deserialize;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue, ValueDeserializer};

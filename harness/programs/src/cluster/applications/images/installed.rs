@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use netsplit_core::cluster::application::service::Service;
-use netsplit_core::cluster::find_installed_program;
+use netsplit_core::config::application::service::Service;
+use netsplit_core::config::find_installed_program;
 use netsplit_processes::Engine;
 
 use super::{Image, Reference, SCRIPT_DIR};

@@ -23,7 +23,7 @@ mod tests;
 
 use std::path::Path;
 
-use netsplit_core::cluster::application::service::Service;
+use netsplit_core::config::application::service::Service;
 
 pub use self::installed::{NotInstalledError, describe_installed, program_dirs, require_installed};
 use self::reference::Reference;

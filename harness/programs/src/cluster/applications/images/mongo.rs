@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use netsplit_core::cluster::find_installed_program;
+use netsplit_core::config::find_installed_program;
 
 use super::{Image, ImageError, Setup};
 

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use netsplit_core::cluster::application::service::{DatabaseAccess, DatabaseProtocol};
+use netsplit_core::config::application::service::{DatabaseAccess, DatabaseProtocol};
 
 use super::{Image, ImageError, SCRIPT_DIR, Setup};
 

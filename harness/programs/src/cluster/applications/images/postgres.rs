@@ -1,6 +1,6 @@
 //! The `postgres` image.
 
-use netsplit_core::cluster::application::service::{DatabaseAccess, DatabaseProtocol, HealthCheck};
+use netsplit_core::config::application::service::{DatabaseAccess, DatabaseProtocol, HealthCheck};
 
 use super::{Image, ImageError, Setup};
 

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use netsplit_core::cluster::application::service::{DatabaseAccess, DatabaseProtocol};
+use netsplit_core::config::application::service::{DatabaseAccess, DatabaseProtocol};
 
 use super::{Image, ImageError, Setup};
 

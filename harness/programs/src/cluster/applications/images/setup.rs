@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
-use netsplit_core::cluster::application::service::{Port, Service};
+use netsplit_core::config::application::service::{Port, Service};
 
 use super::command_line::{self, ENTRY_SCRIPT};
 use super::{ImageError, Reference, SCRIPT_DIR};

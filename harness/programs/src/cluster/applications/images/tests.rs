@@ -1,6 +1,6 @@
 use std::path::Path;
 
-use netsplit_core::cluster::application::service::{Port, Service};
+use netsplit_core::config::application::service::{Port, Service};
 
 use super::installed::find_version;
 use super::{ImageError, Reference, apply};

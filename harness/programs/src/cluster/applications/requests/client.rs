@@ -9,7 +9,7 @@ use std::time::Duration;
 use axum::http::header::{LOCATION, SET_COOKIE};
 use axum::http::{self, HeaderMap, Method};
 use http_body_util::Full;
-use netsplit_core::cluster::application::request::split_url;
+use netsplit_core::config::application::request::split_url;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client as HttpClient;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use axum::http::{HeaderName, Method};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use netsplit_core::cluster::application::request::{RequestKeys, split_url};
+use netsplit_core::config::application::request::{RequestKeys, split_url};
 use serde_json::Value as Json;
 
 use super::template::{Part, RenderError, Template, TemplateParser, Values};

@@ -21,8 +21,8 @@ mod tests;
 
 use std::sync::Arc;
 
-use netsplit_core::cluster::application::request::{RequestKeys, split_url};
-use netsplit_core::cluster::application::service::DatabaseProtocol;
+use netsplit_core::config::application::request::{RequestKeys, split_url};
+use netsplit_core::config::application::service::DatabaseProtocol;
 
 pub(crate) use client::{HttpResponse, Response, SendError, ServiceClient, Table};
 pub(crate) use cookies::CookieJar;

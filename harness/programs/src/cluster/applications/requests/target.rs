@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use netsplit_core::cluster::application::lookup::ServiceInfo;
-use netsplit_core::cluster::application::request::RequestKeys;
-use netsplit_core::cluster::application::service::DatabaseProtocol;
+use netsplit_core::config::application::lookup::ServiceInfo;
+use netsplit_core::config::application::request::RequestKeys;
+use netsplit_core::config::application::service::DatabaseProtocol;
 
 use super::KeyError;
 use crate::cluster::ProgramCluster;

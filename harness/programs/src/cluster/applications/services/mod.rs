@@ -13,9 +13,9 @@ mod validation;
 
 use std::time::Duration;
 
-use netsplit_core::cluster::ProgramCluster;
-use netsplit_core::cluster::application::lookup::ServiceInfo;
-use netsplit_core::cluster::application::service::{Port, Service};
+use netsplit_core::config::ProgramCluster;
+use netsplit_core::config::application::lookup::ServiceInfo;
+use netsplit_core::config::application::service::{Port, Service};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 

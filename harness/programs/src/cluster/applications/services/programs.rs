@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use netsplit_core::cluster::Mounts;
-use netsplit_core::cluster::application::service::Service;
-use netsplit_core::cluster::node_program::NodeProgram;
+use netsplit_core::config::Mounts;
+use netsplit_core::config::application::service::Service;
+use netsplit_core::config::node_program::NodeProgram;
 
 use crate::cluster::ClusterView;
 use crate::cluster::applications::images;

@@ -7,8 +7,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use netsplit_core::cluster::application::service::Service;
-use netsplit_core::cluster::{Mounts, find_installed_program};
+use netsplit_core::config::application::service::Service;
+use netsplit_core::config::{Mounts, find_installed_program};
 
 use crate::cluster::ClusterView;
 
@@ -97,7 +97,7 @@ fn program_names<'w>(words: impl Iterator<Item = &'w str>) -> impl Iterator<Item
 
 #[cfg(test)]
 mod tests {
-    use netsplit_core::cluster::{PROGRAMS_FORMAT, ProgramCluster};
+    use netsplit_core::config::{PROGRAMS_FORMAT, ProgramCluster};
     use serde_json::json;
 
     use super::*;

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netsplit_core::cluster::MAX_NODES;
-use netsplit_core::cluster::application::service::{Service, StartCondition};
+use netsplit_core::config::MAX_NODES;
+use netsplit_core::config::application::service::{Service, StartCondition};
 use netsplit_nemesis::CLIENTS;
 use netsplit_nemesis::target::{LEADER, NEXT_LEADER, RECEIVER, SENDER};
 
@@ -166,7 +166,7 @@ fn find_dependency_cycle(services: &BTreeMap<String, Service>) -> Option<String>
 
 #[cfg(test)]
 mod tests {
-    use netsplit_core::cluster::ProgramCluster;
+    use netsplit_core::config::ProgramCluster;
     use serde_json::{Value, json};
 
     use super::*;

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
-use netsplit_core::cluster::ProgramCluster;
-use netsplit_core::cluster::application::test_commands::{TestCommand, TestCommandKind, TestCommands};
+use netsplit_core::config::ProgramCluster;
+use netsplit_core::config::application::test_commands::{TestCommand, TestCommandKind, TestCommands};
 
 use super::MAX_COMMANDS;
 use crate::untrusted;

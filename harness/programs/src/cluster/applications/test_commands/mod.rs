@@ -11,8 +11,8 @@ mod tests;
 
 use std::time::Duration;
 
-use netsplit_core::cluster::application::recovery::RecoverySettings;
-use netsplit_core::cluster::application::test_commands::{
+use netsplit_core::config::application::recovery::RecoverySettings;
+use netsplit_core::config::application::test_commands::{
     TEST_COMMANDS_WORKLOAD, TestCommand, TestCommandKind as Kind, TestCommands,
 };
 use netsplit_runtime::node::rng::labeled_rng;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use netsplit_core::cluster::ProgramCluster;
+use netsplit_core::config::ProgramCluster;
 use serde_json::json;
 
 use super::*;

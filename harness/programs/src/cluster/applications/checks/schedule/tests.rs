@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
-use netsplit_core::cluster::application::request::Period;
+use netsplit_core::config::application::request::Period;
 
 use super::*;
 use crate::cluster::applications::checks::Evaluation;

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::cluster::string_or_list::{self, StringOrList};
+use crate::config::string_or_list::{self, StringOrList};
 use crate::untrusted::shell_quote;
 
 /// The maximum length of one argument, which is also the limit of Linux.

@@ -6,7 +6,7 @@ use super::Application;
 use super::action_record::ACTIONS_WORKLOAD;
 use super::calls::ObservedCall;
 use super::recovery::RecoverySettings;
-use crate::cluster::ProgramCluster;
+use crate::config::ProgramCluster;
 
 /// The connections between an application's services, as observed in a run without faults.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -12,9 +12,9 @@ use std::net::Ipv4Addr;
 
 use super::known_servers::KnownServer;
 use super::service::{DatabaseAccess, Service, StartCondition};
-use crate::cluster::ProgramCluster;
-use crate::cluster::nodes::{CLIENT_FACING_PREFIX, split_node_name};
-use crate::cluster::template::{NodeContext, Template};
+use crate::config::ProgramCluster;
+use crate::config::nodes::{CLIENT_FACING_PREFIX, split_node_name};
+use crate::config::template::{NodeContext, Template};
 use crate::suggestions::unknown_name_message;
 
 /// The properties that all kinds of services have.

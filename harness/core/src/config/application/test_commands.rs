@@ -22,7 +22,7 @@ pub struct TestCommands {
     /// The maximum number of commands that start per second.
     pub max_rate: u32,
     /// The time that a command may run once the faults have ended.
-    #[serde(with = "crate::cluster::duration")]
+    #[serde(with = "crate::config::duration")]
     pub timeout: Duration,
     /// The commands. netsplit fills this in; it is not written in the config file.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -11,7 +11,7 @@ use serde_json::{Number, Value as Json};
 use super::Application;
 use super::command::UserCommand;
 use super::request::{Period, RequestKeys, with_request_keys};
-use crate::cluster::string_or_list::{self, StringOrList};
+use crate::config::string_or_list::{self, StringOrList};
 
 /// The default time that an `eventually` check has to become true. It covers the retry delays and the lock timeouts of
 /// common job queues. Only a failing run waits this long.

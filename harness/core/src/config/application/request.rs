@@ -5,14 +5,14 @@ use std::time::Duration;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::cluster::string_or_list::{self, StringOrList};
+use crate::config::string_or_list::{self, StringOrList};
 
 /// Defines a config struct that has the keys of a request in addition to its own fields.
 ///
 /// `#[serde(flatten)]` cannot do this job, because it accepts unknown keys and loses the line numbers of errors.
 macro_rules! with_request_keys {
     ($(#[$attribute:meta])* pub struct $name:ident { $($own_fields:tt)* }) => {
-        $crate::cluster::application::request::with_request_keys! {
+        $crate::config::application::request::with_request_keys! {
             @define $(#[$attribute])* $name { $($own_fields)* }
             /// The service that receives the request.
             service: String,
@@ -45,9 +45,9 @@ macro_rules! with_request_keys {
             /// One or more SQL statements.
             sql: String,
             /// A Redis command.
-            redis: $crate::cluster::application::request::RedisCommand,
+            redis: $crate::config::application::request::RedisCommand,
             /// The protocol of a database whose protocol netsplit cannot detect.
-            protocol: $crate::cluster::application::service::DatabaseProtocol,
+            protocol: $crate::config::application::service::DatabaseProtocol,
             /// The user name for the database or for HTTP basic authentication.
             user: String,
             /// The password for the database or for HTTP basic authentication.
@@ -75,8 +75,8 @@ macro_rules! with_request_keys {
         impl $name {
             /// Returns a copy of the keys that describe the request.
             #[must_use]
-            pub fn request(&self) -> $crate::cluster::application::request::RequestKeys {
-                $crate::cluster::application::request::RequestKeys { $($key: self.$key.clone(),)* }
+            pub fn request(&self) -> $crate::config::application::request::RequestKeys {
+                $crate::config::application::request::RequestKeys { $($key: self.$key.clone(),)* }
             }
         }
     };
@@ -174,7 +174,7 @@ impl StringOrList for RedisCommand {
 
 /// A duration that a config file writes as a string, such as `"5s"`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Period(#[serde(with = "crate::cluster::duration")] pub Duration);
+pub struct Period(#[serde(with = "crate::config::duration")] pub Duration);
 
 #[cfg(test)]
 mod tests {

@@ -1,7 +1,7 @@
 //! Connects the command-line clients of databases to the services of a run, so that `psql` works without arguments.
 
 use super::service::{DatabaseAccess, DatabaseProtocol};
-use crate::cluster::ProgramCluster;
+use crate::config::ProgramCluster;
 
 /// Returns the command that opens a prompt for the database on `node`. It is empty if the node runs no known database.
 pub(crate) fn command(cluster: &ProgramCluster, node: &str) -> Vec<String> {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::some_duration;
+use crate::config::some_duration;
 
 /// How long a system may make no progress after the last fault. The default exceeds the longest TCP retransmission
 /// timeout and the reconnection delays of common client libraries.

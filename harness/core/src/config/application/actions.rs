@@ -9,7 +9,7 @@ use super::Application;
 use super::action_record::{CLIENT_SETUP, SETUP};
 use super::command::UserCommand;
 use super::request::{Period, with_request_keys};
-use crate::cluster::request_config::Matchers;
+use crate::config::request_config::Matchers;
 
 /// The longest delay before a step is sent again.
 pub const MAX_RETRY_DELAY: Duration = Duration::from_secs(2);

@@ -10,10 +10,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 pub use super::topology::Topology;
-use crate::cluster::ProgramCluster;
-use crate::cluster::template::{NodeContext, Template};
 #[doc(hidden)]
 pub use crate::compat::in_cluster_maelstrom_options::*;
+use crate::config::ProgramCluster;
+use crate::config::template::{NodeContext, Template};
 
 /// The Maelstrom workload to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]

@@ -6,7 +6,7 @@ use super::clients::ClientProgram;
 use super::template::{NodeContext, Template};
 use super::words::Words;
 use super::{ProgramCluster, find_installed_program};
-use crate::cluster::plugin;
+use crate::config::plugin;
 
 /// A built-in server, which can be tested without writing a config file.
 #[derive(Clone, Copy, Debug)]
