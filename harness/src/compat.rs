@@ -34,8 +34,13 @@ pub mod sweep {
     pub use netsplit_testing::explore;
 }
 
-/// Old names of items in `crate::capsule`.
+/// Old names and undocumented items of `crate::capsule`.
 pub(crate) mod in_capsule {
+    pub use netsplit_core::capsule::{
+        Bug, LOG_FILE, OutputFiles, Provenance, Reports, RequiredOperation, capsule_path, choose_project,
+        create_output_dir, digest, output_files, read_system_and_workload, resolve_latest, run_dir_name, transcript,
+        update_latest_link, write_atomically, write_run_dir,
+    };
     pub use netsplit_core::capsule::{
         CapsuleError as BadCapsule, RequiredOperation as Needed, capsule_path as capsule_of, output_files as files,
         run_dir_name as name,
@@ -54,37 +59,57 @@ pub(crate) mod in_cluster {
     pub use netsplit_programs::cluster::{built_in as ready_made, line_protocol as lines};
 }
 
-/// Old names of items in `crate::judge`.
+/// Old names and undocumented items of `crate::judge`.
 pub(crate) mod in_judge {
     pub use netsplit_core::judge::misconfiguration_hint as hint;
     pub use netsplit_core::judge::{CheckerResult as Judged, check_run as judge};
+    pub use netsplit_core::judge::{
+        EXIT_HARNESS_FAILURE, checks, collect_findings, convergence, coverage, crashes, data_loss, effects, experiment,
+        invariants, misconfiguration_hint, monotonic, no_success_reason, overall_verdict, recovery, run_checkers,
+        signature, stack_trace, total_operations, violation_time, worst_exit_code,
+    };
 }
 
-/// Old names of items in `crate::plan`.
+/// Old names and undocumented items of `crate::plan`.
 pub(crate) mod in_plan {
     pub use netsplit_core::plan::MANUAL_NEMESIS as BY_HAND;
+    pub use netsplit_core::plan::{FORMAT, MANUAL_NEMESIS, case, default_mix, latency, logins, seeds};
 }
 
-/// Old names of items in `crate::recording`.
+/// Old names and undocumented items of `crate::recording`.
 pub(crate) mod in_recording {
     pub use netsplit_core::recording::{
         EarlyTermination as Panicked, MonotonicReading as Reading, NodeFailure as Mistake, StuckNode as Stuck,
     };
+    pub use netsplit_core::recording::{
+        checks, content_digest, crashes, digest, error_kinds, format_timestamp, log, node_errors, transcript,
+    };
 }
 
-/// Old names of items in `crate::report`.
+/// Old names and undocumented items of `crate::report`.
 pub(crate) mod in_report {
+    #[expect(deprecated, reason = "the name is released")]
+    pub use netsplit_report::Often;
     pub use netsplit_report::TerminalOptions as Paper;
+    pub use netsplit_report::{
+        SCRIPTS, context, escaped_for_markdown, format_count, formatting, layout, message_trace, table, verdict_style,
+    };
 }
 
-/// Old names of items in `crate::shrink`.
+/// Old names and undocumented items of `crate::shrink`.
 pub(crate) mod in_shrink {
     pub use netsplit_core::shrink::ShrinkError as Failed;
     pub use netsplit_core::shrink::ShrinkResult as Shrunk;
+    pub use netsplit_core::shrink::{search_limits, shrink_within, with_experiments, work};
 }
 
-/// Old names of items in `crate::simulate`.
+/// Old names and undocumented items of `crate::simulate`.
 pub(crate) mod in_simulate {
+    pub use netsplit_core::simulate::{
+        EarlyEnd, EarlyTermination, Exit, Recording, StuckNode, UnfinishedRun, checks, debug, error_kinds, exec, log,
+        node_errors, observed_calls, panics, probe_engine, processes, redis_kind, redis_server, require_engine,
+        run_idle, run_with_debugging, timeouts, topology,
+    };
     pub use netsplit_core::simulate::{EarlyTermination as Panicked, StuckNode as Stuck, run_idle as idle};
     pub use netsplit_core::simulate::{ProgramError as NoPrograms, SimulationError as NoRun};
 }

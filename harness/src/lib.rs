@@ -62,13 +62,11 @@ pub use netsplit_testing::explore::{Exploration, ExplorationResult, TestFailure,
 pub use netsplit_testing::prelude;
 pub use netsplit_workloads as workloads;
 
-// Each module below lists its supported items. The hidden glob re-export keeps the module's other released paths
-// working.
+// Each module below lists its supported items. Its other released paths are listed by name in a `compat` module,
+// so that a new internal item never becomes public.
 
 /// Reads a capsule, which is the file that contains everything needed to replay a run.
 pub mod capsule {
-    #[doc(hidden)]
-    pub use netsplit_core::capsule::*;
     pub use netsplit_core::capsule::{Capsule, CapsuleError, write_capsule};
 
     #[doc(hidden)]
@@ -89,8 +87,6 @@ pub mod cluster {
 /// Checks a run and holds the resulting verdicts.
 pub mod judge {
     pub use netsplit_core::judge::signature::Signature;
-    #[doc(hidden)]
-    pub use netsplit_core::judge::*;
     pub use netsplit_core::judge::{CheckerResult, Effect, Overall, Results, check_run};
 
     #[doc(hidden)]
@@ -105,8 +101,6 @@ pub mod pipeline {
 /// Generates a plan, which contains every operation, fault and latency of a run.
 pub mod plan {
     pub use netsplit_core::plan::case::Case;
-    #[doc(hidden)]
-    pub use netsplit_core::plan::*;
     pub use netsplit_core::plan::{BadConfig, CLIENTS, Config, Latency, LinkLatency, Plan, RedisKind, schedule};
 
     #[doc(hidden)]
@@ -115,8 +109,6 @@ pub mod plan {
 
 /// The history, network traffic and logs of a run.
 pub mod recording {
-    #[doc(hidden)]
-    pub use netsplit_core::recording::*;
     pub use netsplit_core::recording::{
         EarlyEnd, EarlyTermination, Exit, MonotonicReading, NodeFailure, Recording, StuckNode,
     };
@@ -136,8 +128,6 @@ pub mod registry {
 
 /// Renders a run as HTML, Markdown or terminal text.
 pub mod report {
-    #[doc(hidden)]
-    pub use netsplit_report::*;
     pub use netsplit_report::{Frequency, Report, TerminalOptions};
 
     #[doc(hidden)]
@@ -146,8 +136,6 @@ pub mod report {
 
 /// Reduces a failing plan to a minimal example.
 pub mod shrink {
-    #[doc(hidden)]
-    pub use netsplit_core::shrink::*;
     pub use netsplit_core::shrink::{Options, ShrinkError, ShrinkResult, Size, shrink};
 
     #[doc(hidden)]
@@ -156,8 +144,6 @@ pub mod shrink {
 
 /// Executes a plan without checking the result, or injects faults into your own turmoil simulation.
 pub mod simulate {
-    #[doc(hidden)]
-    pub use netsplit_core::simulate::*;
     pub use netsplit_core::simulate::{ProgramError, SimulationError, run};
     pub use netsplit_testing::direct;
 

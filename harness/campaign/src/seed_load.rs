@@ -44,7 +44,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("netsplit.toml");
         std::fs::write(&path, CONFIG).unwrap();
-        let mut cluster = netsplit_programs::cluster::read(&path).unwrap();
+        let mut cluster = netsplit_programs::config::read(&path).unwrap();
         cluster.application.topology = Some(Topology::default());
         Registry::builtin().with_cluster(&cluster)
     }

@@ -27,5 +27,4 @@ pub mod speed;
 pub use {compat::compare, matrix as comparison};
 
 use netsplit_core::{capsule, date, judge, pipeline, plan, recording, registry, rerun_command, shrink, simulate};
-use netsplit_programs::cluster;
 use netsplit_report as report;

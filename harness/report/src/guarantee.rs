@@ -233,7 +233,7 @@ fn describe_fault_condition(families: &[&str]) -> String {
 #[cfg(test)]
 mod tests {
     use super::DISCLAIMED_GUARANTEES;
-    use netsplit_programs::cluster::built_in::BUILT_IN_CLUSTERS;
+    use netsplit_programs::servers::BUILT_IN_CLUSTERS;
 
     #[test]
     fn every_disclaimer_belongs_to_a_built_in_server() {

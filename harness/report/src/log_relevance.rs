@@ -95,7 +95,7 @@ mod tests {
     use super::*;
     use crate::plan::Config;
     use crate::registry::Registry;
-    use netsplit_programs::cluster::built_in::BUILT_IN_CLUSTERS;
+    use netsplit_programs::servers::BUILT_IN_CLUSTERS;
 
     #[test]
     fn ranks_elections_above_errors_and_banners_last() {

@@ -72,7 +72,7 @@ mod tests {
     use crate::plan::Config;
     use crate::plan::case::Case;
     use crate::registry::Registry;
-    use netsplit_programs::cluster::built_in::BUILT_IN_CLUSTERS;
+    use netsplit_programs::servers::BUILT_IN_CLUSTERS;
 
     #[test]
     fn replaces_addresses_and_strips_timestamps() {

@@ -94,7 +94,7 @@ mod tests {
     use super::*;
     use crate::registry::Registry;
     use crate::unclaimed_faults;
-    use netsplit_programs::cluster::built_in::BUILT_IN_CLUSTERS;
+    use netsplit_programs::servers::BUILT_IN_CLUSTERS;
 
     #[test]
     fn selects_the_first_alternative_whose_fault_occurred() {

@@ -5,10 +5,8 @@ mod config_text;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use netsplit_programs::cluster::applications::compose::{
-    self, ComposeServices, LikelyFix, LocalProgram, override_header,
-};
-use netsplit_programs::cluster::applications::images;
+use netsplit_programs::application::compose::{self, ComposeServices, LikelyFix, LocalProgram, override_header};
+use netsplit_programs::application::images;
 
 use super::{CliError, doctor, print_info};
 use crate::untrusted::shell_quote;

@@ -13,7 +13,7 @@ use super::{
     CliError, EXIT_HARNESS_FAILURE, auto_shrink, cpu_count, create_output_dir, interrupt, print_evidence,
     worst_exit_code, write_error,
 };
-use netsplit_programs::cluster::applications::images;
+use netsplit_programs::application::images;
 use serde_json::json;
 
 use crate::capsule::{self, Capsule, Reports};

@@ -3,7 +3,7 @@
 #[doc(hidden)]
 pub use crate::compat::in_prelude::*;
 pub use netsplit_checker::{Checker, Value};
-pub use netsplit_programs::cluster::by_requests;
+pub use netsplit_programs::workloads::by_requests;
 pub use netsplit_runtime::net::Net;
 pub use netsplit_runtime::net::call::CallError;
 pub use netsplit_runtime::net::http_client::HttpClient;

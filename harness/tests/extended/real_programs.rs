@@ -83,7 +83,7 @@ inbox = next(line for line in wire.makefile("rb") if line.startswith(b"PUB")).sp
 wire.send(2 * (b'MSG %s 1 9\r\n{"seq":1}\r\n' % inbox))
 client.wait()
 "#;
-    let client_path = concat!(env!("CARGO_MANIFEST_DIR"), "/programs/src/cluster/built_in/nats.py");
+    let client_path = concat!(env!("CARGO_MANIFEST_DIR"), "/programs/src/servers/nats.py");
     let stdout = program::run_to_completion(std::process::Command::new("/usr/bin/python3").args([
         "-c",
         fake_server_script,

@@ -208,7 +208,7 @@ fn toml_files(directory: &Path) -> Vec<PathBuf> {
 #[test]
 fn every_config_in_the_repository_matches_the_schema() {
     let (schema, root) = (schema(), Path::new(env!("CARGO_MANIFEST_DIR")));
-    for directory in ["examples", "programs/src/cluster/built_in", "../results/analyses"] {
+    for directory in ["examples", "programs/src/servers", "../results/analyses"] {
         let files = toml_files(&root.join(directory)).into_iter();
         let files = files.map(|path| (parse_toml(&fs::read_to_string(&path).expect("the file is readable")), path));
         let configs: Vec<_> = files.filter(|(table, _)| table.contains_key("command")).collect();

@@ -38,7 +38,6 @@ pub mod cell {
 
 use netsplit_runtime::system::System;
 
-use crate::cluster::ProgramCluster;
 #[doc(hidden)]
 pub use crate::compat::in_comparison::*;
 pub use crate::measure::requests::{REGISTER_WORKLOADS, SET_WORKLOAD, workloads};
@@ -49,6 +48,7 @@ use measure::Measurement;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::{Cell, RunParams, RunSize};
 use netsplit_campaign::jobs::{Jobs, JobsError};
+use netsplit_core::config::ProgramCluster;
 
 /// The workload that measures availability, latency and messages in every system that supports it, so that the rows of
 /// different designs are comparable.

@@ -17,13 +17,13 @@ use super::metrics::aliases::count_duplicates;
 use super::metrics::freshness::{Freshness, ObjectKind};
 use super::observation::measure_freshness;
 use super::profile::Profile;
-use crate::cluster::ConsistencyGuarantee;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::plan::BadConfig;
 use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::shrink::{Options, search_limits, shrink_within, work};
+use netsplit_core::config::ConsistencyGuarantee;
 
 /// The wall-clock time for shrinking one anomaly of a real program.
 const REAL_PROGRAM_BUDGET: Duration = Duration::from_secs(5);

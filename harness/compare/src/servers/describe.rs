@@ -7,13 +7,13 @@ use maud::{Markup, html};
 use netsplit_checker::escape;
 
 use super::{SeedResults, ServerResult};
-use crate::cluster::built_in::{BuiltInServer, Citation};
 #[doc(hidden)]
 pub use crate::compat::in_servers_describe::*;
 use crate::costs;
 use crate::report::layout::render_inline_code;
 use crate::report::{escaped_for_markdown, format_count};
 use crate::shrink::Size;
+use netsplit_programs::servers::{BuiltInServer, Citation};
 use netsplit_report::table::{Row, Table};
 
 /// The file name of the machine-readable table, in the comparison's directory.

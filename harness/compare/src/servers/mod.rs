@@ -15,8 +15,6 @@ pub mod describe;
 use std::process::Command;
 use std::time::Duration;
 
-use crate::cluster::built_in::{BUILT_IN_CLUSTERS, BuiltInServer};
-use crate::cluster::find_installed_program;
 #[doc(hidden)]
 pub use crate::compat::in_servers::*;
 use crate::costs;
@@ -31,6 +29,8 @@ use crate::registry::Registry;
 use crate::shrink::{Options, ShrinkResult, shrink};
 use cpu::CpuInstant;
 use netsplit_campaign::SweepError;
+use netsplit_core::config::find_installed_program;
+use netsplit_programs::servers::{BUILT_IN_CLUSTERS, BuiltInServer};
 
 /// The combined results of consecutive seeds, starting at seed 0.
 #[derive(Clone, Debug, Default)]

@@ -4,22 +4,23 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use netsplit_checker::{Checker, Evidence, Value};
+use netsplit_core::config::{ProgramCluster, ProgramsNotAllowedError};
+use netsplit_core::deployment::{
+    Deployment, InstalledPrograms, MIN_RECOVERY_TIME, MessageProtocol, RunParams, RunSelection, Settings, Timing,
+};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::{Client, ConsistencyGuarantee, Script, Workload, WorkloadShape};
 use turmoil::Sim;
 
 use super::programs::ProgramDeployment;
-use crate::cluster::{ClusterView, ProgramCluster, ProgramsNotAllowedError};
 use crate::maelstrom::nemesis::PARTITION;
 use crate::maelstrom::session::MaelstromProtocol;
 use crate::maelstrom::{Maelstrom, checkers, client, command_line, delivery_trace, services, workloads};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::recording::{EarlyEnd, EarlyTermination, NodeFailure, Recording};
 use crate::untrusted::shell_quote;
-use netsplit_core::deployment::{
-    Deployment, InstalledPrograms, MIN_RECOVERY_TIME, MessageProtocol, RunParams, RunSelection, Settings, Timing,
-};
+use crate::view::ClusterView;
 
 /// A deployment of Maelstrom nodes, defined by a cluster config and the Maelstrom options.
 pub(super) struct MaelstromDeployment<'c> {

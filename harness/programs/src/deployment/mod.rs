@@ -14,16 +14,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use netsplit_core::config::node_program::NodeProgram;
 use netsplit_core::config::plugin::{LineProtocol, NumberReader, ProgramPlugin, ProgramSupport};
+use netsplit_core::config::request::Request;
+use netsplit_core::config::{ProgramCluster, ProgramDigests};
 use netsplit_core::deployment::{Deployment, DeploymentFactory};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
 
-use crate::cluster::built_in::BUILT_IN_CLUSTERS;
-use crate::cluster::node_program::NodeProgram;
-use crate::cluster::request::Request;
-use crate::cluster::{self, ClusterView, ProgramCluster, ProgramDigests, line_protocol};
+use crate::config;
+use crate::servers::BUILT_IN_CLUSTERS;
+use crate::view::ClusterView;
+use crate::workloads::line_protocol;
 use maelstrom::MaelstromDeployment;
 use programs::ProgramDeployment;
 
@@ -50,7 +53,7 @@ struct ProgramSupportImpl;
 
 impl ProgramSupport for ProgramSupportImpl {
     fn parse(&self, text: &str) -> Result<ProgramCluster, (usize, String)> {
-        cluster::parse(text)
+        config::parse(text)
     }
 
     fn system(&self, cluster: &ProgramCluster) -> &'static System {

@@ -5,20 +5,22 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
+use netsplit_core::config::application::calls::ObservedCall;
+use netsplit_core::config::application::recovery::RecoverySettings;
+use netsplit_core::config::application::test_commands::TEST_COMMANDS_WORKLOAD;
+use netsplit_core::config::{ProgramCluster, ProgramsNotAllowedError};
+use netsplit_core::deployment::{
+    ActionPhases, ActionRun, CallAttempt, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams,
+    Server, Settings, Timing,
+};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Client, Script, Workload, WorkloadShape};
 
-use crate::cluster::applications::actions::{self, ACTIONS};
-use crate::cluster::{ClusterView, NO_REPLAY_REASON, ProgramCluster, ProgramsNotAllowedError, RunContext};
-use netsplit_core::config::application::calls::ObservedCall;
-use netsplit_core::config::application::recovery::RecoverySettings;
-use netsplit_core::config::application::test_commands::TEST_COMMANDS_WORKLOAD;
-use netsplit_core::deployment::{
-    ActionPhases, ActionRun, CallAttempt, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams,
-    Server, Settings, Timing,
-};
+use crate::application::actions::{self, ACTIONS};
+use crate::config::NO_REPLAY_REASON;
+use crate::view::{ClusterView, RunContext};
 
 /// A deployment of the programs in a cluster config.
 pub(super) struct ProgramDeployment<'c>(pub(super) ClusterView<'c>);

@@ -145,10 +145,8 @@ fn expected_line_does_not_attribute_a_guarantee_to_a_built_in_server() {
         ("redis-sentinel", "checked for linearizability, which this configuration does not guarantee."),
         ("etcd", "checked for linearizability."),
     ] {
-        let server = netsplit_programs::cluster::built_in::BUILT_IN_CLUSTERS
-            .iter()
-            .find(|server| server.name == server_name)
-            .unwrap();
+        let server =
+            netsplit_programs::servers::BUILT_IN_CLUSTERS.iter().find(|server| server.name == server_name).unwrap();
         let (mut sample, cluster) = (valid_run(), server.cluster());
         sample.case.system = cluster.system();
         sample.case.plan.cluster = Some(cluster);

@@ -8,7 +8,7 @@ use crate::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::{anomaly, counterexample, program_cause, value_trace};
-use netsplit_programs::cluster::built_in::BUILT_IN_CLUSTERS;
+use netsplit_programs::servers::BUILT_IN_CLUSTERS;
 
 fn summary_line(sample: &SampleRun, label: &str) -> Option<String> {
     sample.report().summary().into_iter().find(|(line_label, _)| *line_label == label).map(|(_, line)| line)

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use netsplit_core::config::application::service::{DatabaseProtocol, Service};
-use netsplit_programs::cluster::applications::compose::{ComposeServices, LikelyFix, override_header};
+use netsplit_programs::application::compose::{ComposeServices, LikelyFix, override_header};
 
 /// Returns the first action and the examples for a Compose project.
 pub(super) fn for_compose(project: &ComposeServices) -> String {

@@ -26,7 +26,7 @@ use crate::registry::Registry;
 use crate::simulate::{redis_server, require_engine};
 use netsplit_campaign::regressions::{self, RegressionStatus};
 use netsplit_core::config::built_in::BuiltInServer;
-use netsplit_programs::cluster::applications::images;
+use netsplit_programs::application::images;
 use serde_json::json;
 
 /// Arguments of `replay`.

@@ -1,0 +1,352 @@
+//! Performs the operations of the `actions` workload.
+//!
+//! An action is `ok` if every step was acknowledged, and `fail` if no attempt of any step can have had an effect.
+//! Otherwise it is `info`.
+
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::LocalBoxFuture;
+use netsplit_checker::Value;
+use netsplit_core::config::ProgramCluster;
+use netsplit_core::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
+use netsplit_core::config::application::actions::MAX_RETRY_DELAY;
+use netsplit_core::deployment::ActionRun;
+use netsplit_core::simulate::exec;
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::{Net, message_log};
+use netsplit_workloads::{Client, Invocation, Op};
+use serde_json::Value as Json;
+use tokio::time::sleep;
+
+use super::definition::Definition;
+use super::outcome::{Attempt, Effect, Handling};
+use super::random_values::select;
+use super::run_state::{RunState, Session};
+use super::step::{Step, Task};
+use crate::requests::values::{excerpt, to_plain_text};
+use crate::requests::{ServiceClient, Values};
+
+/// The delay before the first retry. It doubles with each further retry.
+const FIRST_RETRY_DELAY: Duration = Duration::from_millis(100);
+
+/// The default number of retries for a setup request that may have been received, while the services warm up.
+const SETUP_RETRIES: u32 = 4;
+
+/// The interval at which a setup operation checks whether it can start.
+const SETUP_POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Creates a client for one script of a run.
+pub(crate) fn create_client(cluster: &ProgramCluster, run: &ActionRun<'_>, net: Net) -> Box<dyn Client> {
+    Box::new(ActionClient {
+        state: RunState::current(cluster, run),
+        requests: ServiceClient::new(net),
+        record: ActionRecord::default(),
+        last_node: None,
+        attempted_setups: BTreeSet::new(),
+    })
+}
+
+struct ActionClient {
+    state: Rc<RunState>,
+    requests: ServiceClient,
+    /// The record of the current operation, or of the last one.
+    record: ActionRecord,
+    /// The node that received the last attempt.
+    last_node: Option<Arc<str>>,
+    /// The numbers of the setup operations that this client has performed. They have their own retries.
+    attempted_setups: BTreeSet<u32>,
+}
+
+/// The reason for which the steps of an action are performed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    Action,
+    Setup,
+    /// A client setup that runs again, because it failed or because the login was lost.
+    RepeatedSetup,
+}
+
+/// An action in progress.
+struct Execution<'a> {
+    action: &'a Definition,
+    op: &'a PlannedAction,
+    purpose: Purpose,
+    /// The node that the plan chose for the operation.
+    node: &'a Arc<str>,
+    values: Values,
+    /// Whether an attempt of any step may have had an effect.
+    may_have_effect: bool,
+}
+
+impl Client for ActionClient {
+    fn prepare<'a>(&'a mut self, op: &'a Op) -> LocalBoxFuture<'a, bool> {
+        Box::pin(async move {
+            let state = &self.state;
+            let Some((action, planned)) = state.definitions.actions.get(&op.f).zip(PlannedAction::from_op(op)) else {
+                return false;
+            };
+            // The operations of `[setup]` run one at a time, and before all other operations.
+            let has_turn = || {
+                let next_setup = state.pending_setups.borrow().first().copied();
+                next_setup.is_none_or(|number| op.f == SETUP && number >= planned.number)
+            };
+            while !has_turn() && !state.has_setup_failed.get() && message_log::now() < state.start_time {
+                sleep(SETUP_POLL_INTERVAL).await;
+            }
+            let is_repeated =
+                [SETUP, CLIENT_SETUP].contains(&op.f.as_str()) && !self.attempted_setups.insert(planned.number);
+            has_turn() && !is_repeated && state.values_for(action, &planned).is_some()
+        })
+    }
+
+    fn can_send(&self, node: &str, op: &Op) -> bool {
+        let state = &self.state;
+        state.definitions.actions.get(&op.f).zip(PlannedAction::from_op(op)).is_some_and(|(action, planned)| {
+            let nodes = action.steps.iter().map(Step::nodes).find(|nodes| !nodes.is_empty());
+            nodes.is_none_or(|nodes| nodes.iter().any(|replica| **replica == *node))
+                && state.pending_setups.borrow().is_empty()
+                && state.values_for(action, &planned).is_some()
+        })
+    }
+
+    fn invocation_value(&mut self, op: &Op) -> Value {
+        let state = self.state.clone();
+        if let Some((action, planned)) = state.definitions.actions.get(&op.f).zip(PlannedAction::from_op(op)) {
+            self.start_record(action, &planned);
+        }
+        self.record.to_value()
+    }
+
+    fn failure_value(&self, _: &Op) -> Value {
+        self.record.to_value()
+    }
+
+    fn ended_at(&self) -> Option<Arc<str>> {
+        self.last_node.clone()
+    }
+
+    fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+        Box::pin(async move {
+            let state = self.state.clone();
+            let definition = state.definitions.actions.get(&op.f).zip(PlannedAction::from_op(op));
+            let (action, planned) =
+                definition.ok_or_else(|| CallError::NotSent(format!("the config has no action `{}`", op.f)))?;
+            let session = state.session(planned.client);
+            self.requests.cookies = session.cookies.clone();
+            self.last_node = None;
+            let login_result = if op.f == SETUP { Ok(()) } else { self.log_in(&session, node).await };
+            if op.f == CLIENT_SETUP {
+                login_result?;
+            } else {
+                self.start_record(action, &planned);
+                login_result.map_err(|error| CallError::NotSent(format!("`[client_setup]` failed: {error}")))?;
+                let purpose = if op.f == SETUP { Purpose::Setup } else { Purpose::Action };
+                let result = self.perform(action, &planned, purpose, node).await;
+                self.update_state(&session, &planned, purpose, result.is_ok());
+                state.export(action, &planned, result?);
+            }
+            Ok(self.record.to_value())
+        })
+    }
+}
+
+impl ActionClient {
+    /// Returns all values that an operation starts with, or `None` if a value has not been captured yet.
+    fn initial_values(&self, action: &Definition, op: &PlannedAction) -> Option<Values> {
+        let mut values = self.state.session(op.client).values.borrow().clone();
+        values.extend(self.state.values_for(action, op)?);
+        Some(values)
+    }
+
+    fn start_record(&mut self, action: &Definition, op: &PlannedAction) {
+        let mut values = self.initial_values(action, op).unwrap_or_default();
+        let own_values = self.state.values_for(action, op).unwrap_or_default();
+        let id = render_id(action, &values);
+        // The client may log in only after the invocation, so the summary needs substitutes for the values of the login.
+        for name in self.state.definitions.actions.get(CLIENT_SETUP).into_iter().flat_map(|setup| &setup.exports) {
+            values.entry(name.clone()).or_insert_with(|| name.as_str().into());
+        }
+        self.record = ActionRecord {
+            number: op.number,
+            request: action.steps[0].summary(&values).unwrap_or_default(),
+            id,
+            values: own_values.into_iter().map(|(name, value)| (name, shorten(&value))).collect(),
+            ..ActionRecord::default()
+        };
+    }
+
+    /// Performs the client's setup, unless the client is logged in.
+    async fn log_in(&mut self, session: &Session, node: &Arc<str>) -> Result<(), CallError> {
+        let state = self.state.clone();
+        let Some((action, op)) = state.definitions.actions.get(CLIENT_SETUP).zip(session.setup.as_ref()) else {
+            return Ok(());
+        };
+        let _guard = session.setup_lock.lock().await;
+        if !session.is_logged_in.get() {
+            let purpose =
+                if session.has_attempted_setup.replace(true) { Purpose::RepeatedSetup } else { Purpose::Setup };
+            self.start_record(action, op);
+            let mut values = self.perform(action, op, purpose, node).await?;
+            if let Some(name) = &self.record.missing_capture {
+                return Err(CallError::Lost(format!("the response does not contain `{name}`")));
+            }
+            values.retain(|name, _| action.exports.contains(name));
+            session.values.replace(values);
+            session.is_logged_in.set(true);
+        }
+        Ok(())
+    }
+
+    /// Records the end of a setup operation, or the loss of a login.
+    fn update_state(&self, session: &Session, op: &PlannedAction, purpose: Purpose, is_ok: bool) {
+        match purpose {
+            Purpose::Setup if is_ok => drop(self.state.pending_setups.borrow_mut().remove(&op.number)),
+            Purpose::Setup => self.state.has_setup_failed.set(true),
+            _ if self.record.status == Some(401) && self.record.unexpected => session.is_logged_in.set(false),
+            _ => {}
+        }
+    }
+
+    /// Performs the steps of an action in order, and returns its values including the captured values.
+    async fn perform(
+        &mut self,
+        action: &Definition,
+        op: &PlannedAction,
+        purpose: Purpose,
+        node: &Arc<str>,
+    ) -> Result<Values, CallError> {
+        let values = self.initial_values(action, op);
+        let values = values.ok_or_else(|| CallError::NotSent("a value has not been captured yet".into()))?;
+        let mut execution = Execution { action, op, purpose, node, values, may_have_effect: false };
+        for (index, step) in action.steps.iter().enumerate() {
+            if let Some(name) =
+                self.record.missing_capture.as_ref().filter(|_| step.summary(&execution.values).is_err())
+            {
+                // The application has responded, but it has nothing to offer, such as an empty list of products.
+                let reason = format!("the response does not contain `{name}`");
+                (self.record.refused, self.record.unexpected) = (true, true);
+                return Err(if execution.may_have_effect {
+                    CallError::Lost(reason)
+                } else {
+                    CallError::Refused(reason)
+                });
+            }
+            let attempt = self.send_with_retries(step, &mut execution).await;
+            let is_last = index + 1 == action.steps.len();
+            // A setup continues if its data already exists.
+            let is_tolerated = match (attempt.handling, purpose) {
+                (Handling::ExpectedRefusal, Purpose::Setup | Purpose::RepeatedSetup) => true,
+                (Handling::UnexpectedRefusal, Purpose::Setup) => !is_last && self.record.attempts > 1,
+                (Handling::UnexpectedRefusal, Purpose::RepeatedSetup) => !is_last,
+                _ => false,
+            };
+            if attempt.handling != Handling::Acknowledged && !is_tolerated {
+                return Err(self.finish_with_error(attempt, &execution));
+            }
+            self.capture_values(step, &attempt, &mut execution);
+        }
+        Ok(execution.values)
+    }
+
+    fn finish_with_error(&mut self, attempt: Attempt, execution: &Execution<'_>) -> CallError {
+        self.record.refused = attempt.handling != Handling::Failed;
+        self.record.unexpected = attempt.handling == Handling::UnexpectedRefusal;
+        let reason = self.record.format_response().unwrap_or(attempt.description);
+        match attempt.effect {
+            Effect::None if execution.may_have_effect => {
+                CallError::Lost(format!("{reason} (an earlier request may have taken effect)"))
+            }
+            Effect::None if self.record.refused => CallError::Refused(reason),
+            Effect::None => CallError::NotSent(reason),
+            Effect::Applied | Effect::Unknown => CallError::Lost(reason),
+        }
+    }
+
+    fn capture_values(&mut self, step: &Step, attempt: &Attempt, execution: &mut Execution<'_>) {
+        // The multiplier is odd and large, so consecutive operations select unrelated elements of a list.
+        let random_number = u64::from(execution.op.number).wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32;
+        for (name, capture) in &step.captures {
+            let cookies = self.requests.cookies.borrow();
+            if let Some(value) =
+                attempt.reply.as_ref().and_then(|reply| capture.extract(reply, &cookies, random_number))
+            {
+                self.record.captured.insert(name.clone(), shorten(&value));
+                execution.values.insert(name.clone(), value);
+            } else if execution.purpose != Purpose::RepeatedSetup || !execution.values.contains_key(name) {
+                self.record.missing_capture.get_or_insert_with(|| name.clone());
+            }
+        }
+        self.record.id = render_id(execution.action, &execution.values);
+    }
+
+    /// Sends a step until the application handles it or no retries are left. Each retry goes to the next replica.
+    async fn send_with_retries(&mut self, step: &Step, execution: &mut Execution<'_>) -> Attempt {
+        let is_starting = |state: &RunState| {
+            execution.purpose == Purpose::Setup && message_log::now() + 2 * FIRST_RETRY_DELAY < state.start_time
+        };
+        let is_request = matches!(step.task, Task::Request(_));
+        self.record.request = step.summary(&execution.values).unwrap_or_default();
+        self.record.attempts = 0;
+        loop {
+            let attempt = self.send(step, execution).await;
+            let is_unreachable = attempt.effect == Effect::None && attempt.handling == Handling::Failed;
+            // A setup request waits for its service without using up its retries.
+            if is_request && is_unreachable && attempt.reply.is_none() && is_starting(&self.state) {
+                sleep(FIRST_RETRY_DELAY).await;
+                continue;
+            }
+            execution.may_have_effect |= attempt.effect != Effect::None && !step.is_read_only();
+            self.record.attempts += 1;
+            self.record.status = attempt.status;
+            let has_response = attempt.reply.is_some() || attempt.handling != Handling::Failed;
+            self.record.response = Some(attempt.description.clone()).filter(|text| has_response && !text.is_empty());
+            let default_retries = if is_request && is_starting(&self.state) { SETUP_RETRIES } else { 0 };
+            let is_retryable = attempt.handling == Handling::Failed || attempt.status == Some(429) && is_request;
+            if !is_retryable || self.record.attempts > step.retries.unwrap_or(default_retries) {
+                return attempt;
+            }
+            sleep(MAX_RETRY_DELAY.min(FIRST_RETRY_DELAY * (1 << (self.record.attempts - 1)))).await;
+        }
+    }
+
+    async fn send(&mut self, step: &Step, execution: &Execution<'_>) -> Attempt {
+        let (nodes, timeout) = (step.nodes(), step.timeout.unwrap_or(self.state.default_timeout));
+        let planned_index = nodes.iter().position(|node| node == execution.node);
+        let first_index = planned_index.map_or(u64::from(execution.op.number), |index| index as u64);
+        let node = (!nodes.is_empty()).then(|| select(nodes, first_index + u64::from(self.record.attempts)));
+        self.last_node = node.cloned().or(self.last_node.take());
+        let result = match (&step.task, node) {
+            (Task::Request(template), Some(node)) => match template.render(&execution.values) {
+                Ok(request) => {
+                    let result = self.requests.send(&request, node, timeout).await;
+                    Ok(step.rules.classify_request(result, request.redis_words()))
+                }
+                Err(error) => Err(error),
+            },
+            (Task::Command(template), node) if node.is_some() || template.nodes.is_none() => {
+                match template.render(&execution.values, timeout) {
+                    Ok(command) => {
+                        Ok(step.rules.classify_command(exec::run(command.on_node(node.map(|node| &**node))).await))
+                    }
+                    Err(error) => Err(error),
+                }
+            }
+            _ => Ok(Attempt::failed(Effect::None, "the service has no node in this run".into())),
+        };
+        result.unwrap_or_else(|error| Attempt::failed(Effect::None, error.to_string()))
+    }
+}
+
+fn render_id(action: &Definition, values: &Values) -> Option<String> {
+    action.id.as_ref()?.render(values, str::to_owned).ok()
+}
+
+/// Truncates a long value, such as a token, for the history.
+fn shorten(value: &Json) -> Json {
+    let text = to_plain_text(value);
+    let short_text = excerpt(&text);
+    if short_text.len() < text.trim_end().len() { short_text.into() } else { value.clone() }
+}

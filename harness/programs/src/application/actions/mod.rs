@@ -1,0 +1,102 @@
+//! The `actions` workload, which performs the `[actions.*]` tables of a config.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `definition`, `step` | Validate the config, and determine the origin of each placeholder's value. |
+//! | `generate`, `random_values` | Generate the operations of a plan. |
+//! | `client`, `run_state` | Perform the operations, and keep the logins and the captured values. |
+//! | `outcome`, `capture` | Interpret a response. |
+
+mod capture;
+mod client;
+mod definition;
+mod generate;
+mod outcome;
+mod random_values;
+mod run_state;
+mod step;
+#[cfg(test)]
+mod tests;
+
+use std::time::Duration;
+
+use netsplit_core::config::application::action_record::ACTIONS_WORKLOAD;
+use netsplit_core::config::application::request::split_url;
+use netsplit_core::config::application::service::Port;
+use netsplit_workloads::Workload;
+use toml::de::DeTable;
+
+pub(crate) use client::create_client;
+use definition::Definitions;
+pub(crate) use definition::exported_names;
+pub(crate) use generate::{clients_and_rate, generate_phases, generate_scripts};
+pub(crate) use run_state::adopt_setup_login;
+
+use crate::placeholder_client::placeholder_client;
+use crate::view::ValidationError;
+use netsplit_core::config::ProgramCluster;
+
+/// The default of `request_timeout` for a config with actions. A web request often makes several calls in sequence.
+const DEFAULT_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The `actions` workload. Its operations depend on the config, so the deployment generates them. It has no checkers,
+/// because the config's checks decide whether the application is correct.
+pub(crate) static ACTIONS: Workload = Workload {
+    name: ACTIONS_WORKLOAD,
+    about: "performs the actions that the config file defines",
+    needs: &[],
+    generate: |_, shape| vec![Vec::new(); shape.clients],
+    setup: |_| Vec::new(),
+    finale: |_| Vec::new(),
+    client: placeholder_client,
+    checkers: |_| Vec::new(),
+    pure: |_| false,
+};
+
+/// Returns the first error in the actions of a config.
+pub(crate) fn find_error(cluster: &ProgramCluster) -> Option<ValidationError> {
+    Definitions::parse(cluster, &cluster.all_nodes()).err()
+}
+
+/// Declares the port in an action's URL for a service that declares none, so that the run waits until it listens.
+pub(crate) fn declare_ports(cluster: &mut ProgramCluster) {
+    let steps = cluster.application.all_actions().flat_map(|(_, action)| action.all_steps());
+    let find_port = |url: &str| {
+        let (host, port) = split_url(url).0?.split_once(':')?;
+        Some((cluster.find_service(host)?.name, port.parse().ok()?))
+    };
+    let ports: Vec<(String, u16)> = steps.filter_map(|step| find_port(step.request().urls().next()?.1)).collect();
+    for (name, target) in ports {
+        if let Some(service) = cluster.application.services.get_mut(&name).filter(|service| service.ports.is_empty()) {
+            service.ports.push(Port { target, published: None });
+        }
+    }
+}
+
+/// Fills in the request timeout and the ids of the actions, unless the config file `document` sets them. The config
+/// must be valid.
+pub(crate) fn apply_defaults(cluster: &mut ProgramCluster, document: &DeTable<'_>) {
+    if cluster.application.actions.is_empty() {
+        return;
+    }
+    if !document.contains_key("request_timeout") && !document.contains_key("deadline") {
+        cluster.deadline = DEFAULT_REQUEST_TIMEOUT;
+    }
+    let definitions = Definitions::parse(cluster, &cluster.all_nodes()).ok().expect("the config was validated");
+    for (name, action) in &mut cluster.application.actions {
+        action.id = action.id.take().or_else(|| default_id(&definitions, name));
+    }
+}
+
+/// Returns whether the action `name` has an id, including a default id that has not been applied yet.
+pub(crate) fn has_id(cluster: &ProgramCluster, name: &str) -> bool {
+    let has_default_id = |definitions: Definitions| default_id(&definitions, name).is_some();
+    cluster.application.actions.get(name).is_some_and(|action| {
+        action.has_id() || Definitions::parse(cluster, &cluster.all_nodes()).is_ok_and(has_default_id)
+    })
+}
+
+fn default_id(definitions: &Definitions, action_name: &str) -> Option<String> {
+    let built_in_values = &definitions.actions[action_name].built_in_values;
+    ["unique", "uuid"].into_iter().find(|name| built_in_values.contains(name)).map(|name| format!("{{{name}}}"))
+}

@@ -1,0 +1,42 @@
+//! Reads and validates a config file, which defines how the nodes start and which requests the clients send.
+//!
+//! ```toml
+//! nodes = 3
+//! command = ["./target/release/store", "--listen", "{address}:80", "--peers", "{peers}"]
+//! health_check = { get = "/health" }
+//!
+//! [registers]
+//! read = { get = "/kv/{key}" }
+//! write = { put = "/kv/{key}", body = "{value}" }
+//! ```
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `file` | Reads the config file and reports errors with line numbers. |
+//! | `validation` | Finds semantic errors in a parsed config. |
+//! | `limits` | Enforces the limits on numbers and sizes. |
+//! | `programs` | Builds each node's command, environment and files. |
+//! | `version_manager` | Finds the programs behind the shims of pyenv and similar tools. |
+//! | `identity` | Hashes the programs so that a replay can detect changes. |
+//! | `trust` | Decides which programs are allowed to run on this machine. |
+//! | `real_time` | Defines the restrictions of running without the engine. |
+//! | `system` | Describes the config as a system under test, including its guarantees. |
+//!
+//! A plan contains the entire config, so a capsule can be replayed without the config file. The types that a plan
+//! stores are defined in [`netsplit_core::config`].
+
+mod file;
+mod identity;
+mod limits;
+mod programs;
+mod real_time;
+mod system;
+#[cfg(test)]
+mod tests;
+mod trust;
+mod validation;
+mod version_manager;
+
+pub(crate) use file::parse;
+pub use file::{ConfigFileError, read, read_with_warnings};
+pub use real_time::NO_REPLAY_REASON;

@@ -1,0 +1,152 @@
+//! Semantic validation of a config that has been parsed successfully. Configs in capsules are also validated, because a
+//! capsule may be untrusted.
+
+use std::path::{Component, Path};
+
+use netsplit_core::config::request::Request;
+use netsplit_core::config::template::{NodeContext, Template};
+use netsplit_nemesis::CLIENTS;
+use netsplit_nemesis::target::LEADER;
+
+use crate::builtin;
+use crate::suggestions::unknown_name_message;
+use crate::view::{ClusterView, ValidationError, new_error};
+
+impl ClusterView<'_> {
+    /// Returns the first validation error, or `None` if the config is valid.
+    pub(crate) fn validation_error(&self) -> Option<ValidationError> {
+        // The services come first, because the other checks look up their nodes.
+        self.find_service_error()
+            .or_else(|| self.find_workload_error())
+            .or_else(|| self.find_node_error())
+            .or_else(|| self.find_test_command_error())
+            .or_else(|| crate::application::actions::find_error(self))
+            .or_else(|| self.find_env_or_path_error())
+            .or_else(|| self.find_fault_family_error())
+            .or_else(|| crate::application::faults::find_error(self.0).map(|(key, reason)| new_error(&key, reason)))
+            .or_else(|| self.find_check_error())
+            .or_else(|| self.find_fault_setting_error())
+    }
+
+    fn find_workload_error(&self) -> Option<ValidationError> {
+        if self.workloads().is_empty() {
+            let hint = "add [actions.NAME], [registers] with `read` and `write`, or [set], [counter], [lists], [transactions] or [client]";
+            return Some(new_error("", format!("the config defines no workload; {hint}")));
+        }
+        let names: Vec<&str> = self.workloads().iter().map(|workload| workload.name).collect();
+        if let Some(name) =
+            (1..names.len()).find_map(|index| names[..index].contains(&names[index]).then_some(names[index]))
+        {
+            return Some(new_error(
+                "does",
+                format!("the workload `{name}` is defined twice; remove it from `does` or remove its table"),
+            ));
+        }
+        if let Some(service_name) =
+            self.discover.iter().filter_map(|discovery| discovery.at.as_ref()).find(|service_name| {
+                !self.also.contains_key(*service_name) && !self.application.services.contains_key(*service_name)
+            })
+        {
+            return Some(new_error(
+                "discover",
+                format!("`discover.at` names `{service_name}`, but there is no `[services.{service_name}]` table"),
+            ));
+        }
+        if let Some(error) =
+            self.request_tables().find_map(|(name, table)| Some(new_error(name, table.validate().err()?)))
+        {
+            return Some(error);
+        }
+        if self.ready.as_ref().is_some_and(Request::has_placeholder) {
+            return Some(new_error(
+                "health_check",
+                "`health_check` cannot use placeholders, because it has no key or value".into(),
+            ));
+        }
+        let (name, _) = self.monotonic.iter().find(|(_, request)| request.has_key() || request.has_placeholder())?;
+        Some(new_error(
+            &format!("monotonic.{name}"),
+            format!("`monotonic.{name}` cannot use placeholders, because it has no key or value"),
+        ))
+    }
+
+    fn find_node_error(&self) -> Option<ValidationError> {
+        if self.has_command_nodes() && !(1..=128).contains(&self.nodes) {
+            return Some(new_error("nodes", format!("`nodes` is {}; it must be from 1 to 128", self.nodes)));
+        }
+        for name in self.also.keys() {
+            let is_valid_name = name.len() <= 24 && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'-');
+            if !is_valid_name || ["", "n", CLIENTS, LEADER].contains(&name.as_str()) {
+                return Some(new_error(
+                    &format!("services.{name}"),
+                    format!(
+                        "invalid service name `{name}`; use up to 24 lowercase letters and hyphens (`n`, `clients` and `leader` are reserved)"
+                    ),
+                ));
+            }
+        }
+        if let Err(error) = self.check_limits() {
+            return Some(error);
+        }
+        let nodes = self.node_names(self.nodes);
+        let unknown_node_message = |name: &str| format!("unknown node `{name}`; valid nodes: {}", nodes.join(", "));
+        if let Some(name) = self.node.keys().find(|name| self.service_definition(name).is_some()) {
+            let reason = format!("`[node.{name}]` applies only to `command`; change the service `{name}` instead");
+            return Some(new_error(&format!("node.{name}"), reason));
+        }
+        if let Some(name) = self.node.keys().find(|name| !nodes.contains(name)) {
+            return Some(new_error(&format!("node.{name}"), unknown_node_message(name)));
+        }
+        let name = self
+            .node_templates()
+            .flat_map(Template::referenced_nodes)
+            .find(|name| !nodes.iter().any(|node| node == name))?;
+        Some(new_error(&format!("{{{name}"), unknown_node_message(name)))
+    }
+
+    fn find_env_or_path_error(&self) -> Option<ValidationError> {
+        let node_settings = self.node.values().map(|node| (&node.environment, &node.files));
+        let service_settings = self.also.values().map(|service| (&service.environment, &service.files));
+        let all_settings: Vec<_> =
+            [(&self.environment, &self.files)].into_iter().chain(node_settings).chain(service_settings).collect();
+        let mut variable_names = all_settings.iter().flat_map(|(environment, _)| environment.keys());
+        if let Some(name) = variable_names.find(|name| name.is_empty() || name.contains(['=', '\0'])) {
+            return Some(new_error(name, format!("invalid environment variable name `{name}`")));
+        }
+        let is_inside_node_dir = |name: &str| {
+            !name.is_empty() && Path::new(name).components().all(|component| matches!(component, Component::Normal(_)))
+        };
+        let name = all_settings
+            .iter()
+            .flat_map(|(_, files)| files.keys())
+            .chain(&self.copy)
+            .find(|name| !is_inside_node_dir(name))?;
+        Some(new_error(
+            name,
+            format!(
+                "the path `{name}` is not inside the node's directory; use a relative path such as `a.conf` or `etc/a.conf`"
+            ),
+        ))
+    }
+
+    fn find_fault_family_error(&self) -> Option<ValidationError> {
+        let families = self.tolerates.as_ref()?;
+        let known_families = builtin::fault_families();
+        let name = families.iter().find(|name| !known_families.contains(&name.as_str()))?;
+        Some(new_error("tolerates", unknown_name_message(("fault family", "fault families"), name, &known_families)))
+    }
+
+    /// Returns all templates that are used to start nodes: commands, environment variables and files.
+    pub(super) fn node_templates(&self) -> impl Iterator<Item = &Template<NodeContext>> {
+        let override_templates =
+            self.node.values().flat_map(|node| node.environment.values().chain(node.files.values()));
+        let service_templates =
+            self.also.values().flat_map(|service| service.environment.values().chain(service.files.values()));
+        let top_level_templates = self.environment.values().chain(self.files.values());
+        self.all_commands()
+            .flat_map(|words| words.iter())
+            .chain(top_level_templates)
+            .chain(override_templates)
+            .chain(service_templates)
+    }
+}

@@ -1,0 +1,42 @@
+//! The handle through which every module of this crate reads and validates a config.
+
+use std::ops::Deref;
+use std::path::Path;
+
+use netsplit_core::config::ProgramCluster;
+
+/// A borrowed [`ProgramCluster`] with the methods that validate it and run its programs.
+///
+/// `netsplit-core` defines `ProgramCluster`, so this crate cannot add methods to that type directly.
+pub(crate) struct ClusterView<'c>(pub(crate) &'c ProgramCluster);
+
+impl Deref for ClusterView<'_> {
+    type Target = ProgramCluster;
+
+    fn deref(&self) -> &ProgramCluster {
+        self.0
+    }
+}
+
+/// A semantic error in a config.
+pub(crate) struct ValidationError {
+    /// The key path or text that locates the error in the config file.
+    pub(crate) search_text: String,
+    /// A description of the problem and how to fix it.
+    pub(crate) reason: String,
+}
+
+/// Creates an error that `search_text` locates in the config file.
+pub(crate) fn new_error(search_text: &str, reason: String) -> ValidationError {
+    ValidationError { search_text: search_text.to_owned(), reason }
+}
+
+/// The values of the placeholders that depend on the run.
+#[derive(Clone, Copy)]
+pub(crate) struct RunContext<'a> {
+    pub(crate) nodes: &'a [String],
+    pub(crate) seed: u64,
+    pub(crate) plan_format: u32,
+    /// The path at which programs see the config file's directory.
+    pub(crate) config_dir: &'a Path,
+}

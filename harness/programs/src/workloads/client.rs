@@ -1,0 +1,97 @@
+//! The client for a cluster of real programs. It translates operations into requests, and responses into outcomes.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use netsplit_core::config::ClientVersion;
+use netsplit_runtime::net::Net;
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::node::HTTP_PORT;
+use netsplit_workloads::{Client, Invocation, Op};
+
+use super::{Registers, RequestTable};
+use crate::requests::outcome::RequestPurpose;
+use crate::requests::requester::{RequestArgs, Requester};
+use crate::requests::route::Routes;
+use crate::view::ClusterView;
+
+/// Creates a client for an in-process service from the requests that read and write its registers. The requests use the
+/// config file syntax.
+///
+/// ```
+/// # mod netsplit { pub mod prelude {
+/// #     pub use netsplit_programs::workloads::by_requests;
+/// #     pub use netsplit_workloads::{Workload, read_write::read_write};
+/// # } }
+/// use netsplit::prelude::*;
+///
+/// const WORKLOAD: Workload = read_write(|net, timeout| {
+///     by_requests(net, timeout, r#"read = { get = "/kv/{key}" }
+///                                  write = { put = "/kv/{key}", body = "{value}" }"#)
+/// });
+/// assert_eq!(WORKLOAD.name, "read-write");
+/// ```
+///
+/// # Panics
+///
+/// Panics if `registers` does not define valid requests. The message identifies the invalid line.
+#[expect(clippy::needless_pass_by_value, reason = "a workload gives its client the network")]
+pub fn by_requests(net: Net, timeout: Duration, registers: &str) -> Box<dyn Client> {
+    let registers: Registers =
+        toml::from_str(registers).unwrap_or_else(|error| panic!("invalid requests in `by_requests`: {error}"));
+    Box::new(ClusterClient { request_table: Box::new(registers), requester: Requester::new(&net, HTTP_PORT, timeout) })
+}
+
+struct ClusterClient {
+    request_table: Box<dyn RequestTable>,
+    requester: Requester,
+}
+
+impl ClusterView<'_> {
+    /// Creates a client for the named workload. The client applies the timeout `timeout` to each call.
+    pub(crate) fn create_client(
+        &self,
+        workload: &str,
+        nodes: &[String],
+        net: &Net,
+        timeout: Duration,
+        version: ClientVersion,
+    ) -> Box<dyn Client> {
+        let table = self.request_table(workload).expect("the config of a case defines its workload").clone_boxed();
+        let requester = Requester::new(net, self.port, timeout).with_routes(Routes::new(self, nodes, version));
+        Box::new(ClusterClient {
+            request_table: table,
+            requester: requester.with_version(version).with_guarantee(self.promises),
+        })
+    }
+
+    /// Checks once whether a node is ready for clients.
+    pub(crate) async fn probe_readiness(&self, net: &Net, node: &Arc<str>, timeout: Duration) -> Result<(), CallError> {
+        match &self.ready {
+            Some(request) => Requester::new(net, self.port, timeout)
+                .send(node, (request, RequestPurpose::Ready, RequestArgs::default()))
+                .await
+                .map(drop),
+            None => net.connect(node, self.port, timeout).await.map(drop),
+        }
+    }
+}
+
+impl Client for ClusterClient {
+    fn wait_longer(&mut self, timeout: Duration) {
+        self.requester.set_timeout(timeout);
+    }
+
+    fn ended_at(&self) -> Option<Arc<str>> {
+        self.requester.last_contacted_node()
+    }
+
+    fn stop_failover(&mut self) {
+        self.requester.failover_enabled = false;
+    }
+
+    fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+        self.requester.begin_operation();
+        self.request_table.invoke(&mut self.requester, node, op)
+    }
+}
