@@ -12,7 +12,6 @@ pub(crate) mod limits;
 pub mod logins;
 mod outages;
 pub(crate) mod program_faults;
-pub(crate) mod recovery;
 pub mod schedule;
 pub mod seeds;
 mod targeting;

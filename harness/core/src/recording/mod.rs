@@ -11,7 +11,6 @@ pub mod digest;
 pub mod error_kinds;
 pub mod log;
 pub mod node_errors;
-pub(crate) mod recovery;
 pub mod transcript;
 
 use std::collections::BTreeMap;

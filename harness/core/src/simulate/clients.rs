@@ -1,7 +1,7 @@
 //! Runs the clients as tasks on a single host. Each client performs its share of the setup, then its script, and then
 //! its share of the final reads, which read every object from every node.
 
-mod recovery;
+mod final_phase;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ use super::test_commands::TestRun;
 use crate::config::application::action_record::ActionRecord;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
-use recovery::RecoveryPhase;
+use final_phase::RecoveryPhase;
 
 /// The delay before a client retries a setup operation or a final read.
 const RETRY_DELAY: Wait = Wait::from_millis(FINAL_READ_RETRY_MS);
@@ -120,7 +120,7 @@ pub(crate) fn start_clients(
                 write_leader_tracker: leader_tracker.clone().filter(|_| !case.system.leads),
                 extends_timeout: case.settings().may_miss_deadlines,
             };
-            let extra_ops = if client_index == 0 { recovery::reads_between_faults(&case) } else { Vec::new() };
+            let extra_ops = if client_index == 0 { final_phase::reads_between_faults(&case) } else { Vec::new() };
             tasks.push(tokio::task::spawn_local(client_task.run(plan.clone(), client_index, extra_ops)));
         }
         let mut clients = Vec::new();
@@ -225,7 +225,7 @@ impl ClientTask {
                 && let Err(reason) = self.invoke(&node, op).await
             {
                 let is_overdue = Instant::now() + RETRY_DELAY >= recovery_deadline
-                    || recovery::is_crash_looping(plan, &self.history_writer);
+                    || final_phase::is_crash_looping(plan, &self.history_writer);
                 if is_overdue && (is_retry || self.tracker.is_stuck(&node)) {
                     self.tracker.record_abandoned_read(&node, reason);
                     break;

@@ -9,8 +9,8 @@ use netsplit_checker::{Actor, Event, History, Kind, Value};
 use netsplit_nemesis::Step;
 use netsplit_runtime::net::message_log;
 
+use crate::judge::recovery::events::{RECOVERY_ACTOR, RecoveryEvent};
 use crate::recording::Exit;
-use crate::recording::recovery::{RECOVERY_ACTOR, RecoveryEvent};
 
 /// The name of the event that records a process's own exit.
 const EXIT_EVENT: &str = "exit";

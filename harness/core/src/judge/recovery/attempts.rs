@@ -6,8 +6,8 @@ use std::time::Duration;
 use netsplit_checker::History;
 
 use crate::config::application::action_record::{ActionRecord, is_response};
-use crate::plan::recovery::HealedPeriod;
-use crate::recording::recovery::RecoveryEvent;
+use crate::judge::recovery::events::RecoveryEvent;
+use crate::judge::recovery::periods::HealedPeriod;
 
 /// The operations that a working system may reject every time, depending on its state.
 const CONDITIONAL_OPERATIONS: [&str; 3] = ["cas", "acquire", "release"];

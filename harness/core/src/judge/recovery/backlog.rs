@@ -15,7 +15,7 @@ use std::time::Duration;
 use netsplit_checker::{History, Operation, Outcome, Value, Verdict};
 
 use super::super::CheckerResult;
-use crate::plan::recovery::HealedPeriod;
+use crate::judge::recovery::periods::HealedPeriod;
 
 /// The anomalies that disappear if a system catches up.
 const LAG_ANOMALIES: [&str; 5] = ["lost", "divergence", "overwritten", "below-lower-bound", "inexact-final-read"];

@@ -5,13 +5,19 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
+//! | `periods` | Finds the periods without faults |
+//! | `events` | Stores the clients' observations in the history |
+//! | [`data_loss`] | Excuses the losses that the config allows |
 //! | `attempts` | Measures how long requests kept failing |
 //! | `backlog` | Tells late, stalled and lost work apart |
 //! | `finding` | Describes the findings |
 
 pub(crate) mod attempts;
 pub(crate) mod backlog;
+pub mod data_loss;
+pub(crate) mod events;
 mod finding;
+pub(crate) mod periods;
 #[cfg(test)]
 pub(super) mod tests;
 
@@ -23,10 +29,10 @@ use super::signature::RECOVERY_CHECKER;
 use super::{CheckerResult, Results};
 use crate::config::application::action_record::is_response;
 use crate::config::application::recovery::RecoverySettings;
+use crate::judge::recovery::events::RecoveryEvent;
+use crate::judge::recovery::periods::HealedPeriod;
 use crate::plan::Plan;
-use crate::plan::recovery::HealedPeriod;
 use crate::recording::Recording;
-use crate::recording::recovery::RecoveryEvent;
 use attempts::{Attempt, find_attempts, find_comebacks, last_attempts};
 use backlog::{Backlog, find_stall_between_faults, is_behind};
 pub use finding::RecoveryFinding;

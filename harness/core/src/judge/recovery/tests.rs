@@ -5,9 +5,9 @@ use netsplit_nemesis::{Fault, Step};
 use serde_json::json;
 
 use super::*;
+use crate::judge::recovery::events::RECOVERY_ACTOR;
 use crate::plan::Config;
 use crate::plan::case::Case;
-use crate::recording::recovery::RECOVERY_ACTOR;
 use crate::registry::Registry;
 
 /// Builds the history of a single client. Times are in seconds unless their name says otherwise.

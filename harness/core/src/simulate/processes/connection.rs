@@ -11,7 +11,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 
 use super::engine::{Programs, ProgramsState};
-use super::recovery_watch::ConnectionWatch;
+use super::open_requests::ConnectionWatch;
 use crate::config::node_program::CLIENTS_ADDRESS;
 
 /// A connection that a simulated client opened to a program.

@@ -15,7 +15,7 @@
 //! | `links` | Routes packets between programs, subject to network faults |
 //! | `machine` | Applies clock faults, disk faults, pauses and crashes |
 //! | `faults` | Applies faults to individual connections, requests and processes |
-//! | `recovery_watch` | Finds requests that a program never completes |
+//! | `open_requests` | Finds requests that a program never completes |
 //! | `slowdown` | Reports busy programs when simulated time advances slowly |
 //! | `files` | Creates the run's directory and the programs' initial files |
 //! | `log` | Copies program output to the run's log |
@@ -46,11 +46,11 @@ mod links;
 mod log;
 mod machine;
 mod monotonic;
+mod open_requests;
 mod output_limits;
 mod platform_support;
 mod portability;
 mod prepared_disks;
-mod recovery_watch;
 mod services;
 mod session;
 mod slowdown;
@@ -70,8 +70,8 @@ use crate::recording::{EarlyEnd, EarlyTermination};
 pub(super) use connection::incoming_source_port;
 pub(crate) use engine::Programs;
 pub(crate) use faults::{start_counting_calls, take_counted_calls};
+pub(crate) use open_requests::RecoveryWatch;
 pub use platform_support::{probe_engine, require_engine};
-pub(crate) use recovery_watch::RecoveryWatch;
 
 /// The reason that the programs of a case could not be started or could not continue.
 #[derive(Debug, thiserror::Error)]

@@ -5,8 +5,8 @@ use std::time::Duration;
 use netsplit_nemesis::class::FaultClass;
 use netsplit_nemesis::{Fault, Skew, Step};
 
-use super::{Plan, to_millis};
 use crate::config::application::recovery::RecoverySettings;
+use crate::plan::{Plan, to_millis};
 
 /// The time that a system has to recover before the next fault, unless the config states a bound.
 const DEFAULT_TIME_BETWEEN_FAULTS: Duration = Duration::from_mins(1);
@@ -81,7 +81,7 @@ impl Plan {
 
     /// Returns an upper bound on the time that the recovery checks add to a run whose final reads take at most
     /// `final_reads_ms`.
-    pub(super) fn max_recovery_wait_ms(&self, final_reads_ms: u64) -> u64 {
+    pub(crate) fn max_recovery_wait_ms(&self, final_reads_ms: u64) -> u64 {
         // The late work is followed by a last round of final reads, by the probes and by the wait for open requests.
         self.recovery_settings().map_or(0, |settings| {
             let waits = settings.late_work_timeout().saturating_add(settings.stall_timeout().saturating_mul(3));

@@ -76,7 +76,7 @@ mod tests {
     use netsplit_checker::objects::set_full::SetFull;
     use netsplit_checker::{Checker, Value};
 
-    use super::super::recovery::tests::Script;
+    use super::super::tests::Script;
     use super::*;
 
     #[test]

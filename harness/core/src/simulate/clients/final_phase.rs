@@ -23,10 +23,10 @@ use super::ClientTask;
 use crate::config::application::recovery::RecoverySettings;
 use crate::judge::recovery::attempts::{find_attempts, last_attempts};
 use crate::judge::recovery::backlog::{Backlog, is_behind};
+use crate::judge::recovery::events::RecoveryEvent;
 use crate::judge::run_checkers;
 use crate::plan::case::Case;
 use crate::plan::{Plan, to_millis};
-use crate::recording::recovery::RecoveryEvent;
 use crate::untrusted::sanitize;
 
 /// The shortest and the longest pause between two rounds of final reads or probes.
