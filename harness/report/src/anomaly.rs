@@ -11,7 +11,7 @@ use super::context::ReportContext;
 use super::formatting;
 use super::lost_append::LostAppend;
 use crate::judge::recovery::RecoveryAnalysis;
-use crate::judge::{invariants, monotonic};
+use crate::judge::{exits, invariants, monotonic};
 
 /// The maximum length of a summary that does not come from a netsplit template.
 const MAX_SUMMARY_CHARS: usize = 900;
@@ -50,6 +50,8 @@ const TITLES: &[(&str, &str, &str)] = &[
     ("two-votes-in-one-term", "Double vote", "let a node vote twice in one term"),
     // Crashes and missing responses
     ("crash-loop", "Crash loop", "kept exiting after restarts"),
+    ("server-error", "Server error", "failed a request without any fault"),
+    ("stayed-down", "Service down", "exited and was not restarted"),
     ("crashed", "Crash", "exited unexpectedly"),
     ("excess", "Limit exceeded", "exceeded a limit of the simulation"),
     ("exited-successfully", "Failure reported as success", "exited with status 0 after a child process was killed"),
@@ -114,7 +116,9 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
     if let Some(check) = FailedCheck::from_evidence(context, evidence) {
         return check.title(context);
     }
-    let system_name = context.case.system.name;
+    let failed_node = exits::find_failure(context.case, context.recording, &evidence.anomaly)
+        .filter(|_| context.has_several_services());
+    let system_name = failed_node.as_ref().map_or(context.subject(), |failure| &failure.node);
     let analysis = RecoveryAnalysis::new(context.case, context.recording, &context.results.verdicts);
     let mut recovery_findings = analysis.iter().flat_map(RecoveryAnalysis::findings);
     if let Some(finding) = recovery_findings.find(|finding| finding.anomaly() == evidence.anomaly) {

@@ -208,6 +208,19 @@ impl<'a> ReportContext<'a> {
         matches!(self.results.overall, Overall::Invalid | Overall::Liveness)
     }
 
+    /// Returns whether the nodes run different services.
+    pub(crate) fn has_several_services(&self) -> bool {
+        self.case.plan.cluster.as_ref().is_some_and(|cluster| cluster.file.is_some() && cluster.services().len() > 1)
+    }
+
+    /// Returns the name of the whole system in a sentence. The default name of an application is that of one service,
+    /// which may not be at fault.
+    pub(crate) fn subject(&self) -> &'static str {
+        let name = self.case.system.name;
+        let is_default_name = self.case.plan.cluster.as_ref().is_some_and(|cluster| cluster.name.is_none());
+        if is_default_name && self.has_several_services() { "the application" } else { name }
+    }
+
     /// Returns a label that identifies the run, such as `redis · register · crash · seed 7`.
     pub fn run_label(&self) -> String {
         let plan = &self.case.plan;

@@ -107,7 +107,13 @@ impl Guarantee {
         if checker == "set-full" && anomaly == "stale-read" {
             return Some(Guarantee::from_level(case.applicable_claim().level));
         }
-        Guarantee::for_checker(case, checker)
+        match anomaly {
+            "server-error" => {
+                Some(Guarantee::new("server errors", "No request gets a 5xx response while nothing has failed"))
+            }
+            "stayed-down" => Some(Guarantee::new("recovery", "Every service is running at the end of the run")),
+            _ => Guarantee::for_checker(case, checker),
+        }
     }
 
     fn for_checker(case: &Case, checker: &str) -> Option<Guarantee> {

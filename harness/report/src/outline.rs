@@ -28,9 +28,15 @@ pub(super) fn chapters(context: &ReportContext<'_>) -> Vec<Chapter> {
         chapters.push(Chapter::expanded("what", "What happened", visible_sections));
         chapters.push(Chapter::collapsed("steps", "Step by step", counterexample_sections));
         detail_sections.extend(checks::rules_section(context));
+        detail_sections.extend(checks::actions_section(context));
         detail_sections.extend([verdicts_section, charts_section.collapsed()]);
     } else {
-        let sections = [Some(verdicts_section), checks::rules_section(context), Some(charts_section)];
+        let sections = [
+            Some(verdicts_section),
+            checks::rules_section(context),
+            checks::actions_section(context),
+            Some(charts_section),
+        ];
         chapters.push(Chapter::expanded("what", "What happened", sections.into_iter().flatten().collect()));
     }
     let experiments_section =

@@ -18,7 +18,6 @@ use crate::registry::Registry;
 use crate::report::format_count;
 use crate::simulate::timeouts;
 use crate::untrusted;
-use netsplit_core::config::application::recovery::RecoverySettings;
 use netsplit_core::simulate::topology;
 
 /// The maximum size of a fault schedule file.
@@ -223,17 +222,11 @@ pub(super) fn resolve_registry(
 ///
 /// For an application, the run also shows which services call each other.
 pub(super) fn with_observed_timeouts(registry: Registry) -> Registry {
-    if let Some(application) = registry.cluster().and_then(topology::observe_application) {
-        return registry.with_cluster(&application);
+    let Some(cluster) = registry.cluster().map(topology::decide_kind) else { return registry };
+    let registry = if cluster.application.kind.is_some() { registry.with_cluster(&cluster) } else { registry };
+    if cluster.application.topology.is_some() {
+        return registry;
     }
-    // A config that only looks like an application is a replicated server, which does not redeliver jobs after an hour.
-    let registry = match registry.cluster().filter(|cluster| cluster.is_application()).cloned() {
-        Some(mut server) => {
-            server.application.recovery.iter_mut().for_each(RecoverySettings::skip_wait_for_redelivery);
-            registry.with_cluster(&server)
-        }
-        None => registry,
-    };
     let cluster_without_timeouts =
         registry.cluster().filter(|cluster| cluster.timeouts.is_none() && !cluster.real_time);
     let Some(cluster) = cluster_without_timeouts.cloned() else { return with_measured_startup(registry) };

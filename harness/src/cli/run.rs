@@ -33,9 +33,8 @@ use crate::report::formatting::format_duration;
 use crate::simulate::{ProgramError, SimulationError, UnfinishedRun, redis_server, require_engine};
 use crate::untrusted::{escape_for_terminal, sanitize};
 use netsplit_campaign::jobs::Jobs;
-use netsplit_checker::{History, Kind};
-use netsplit_core::config::application::action_record::is_response;
 use netsplit_core::deployment::Server;
+use netsplit_core::judge::activity::Activity;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -96,8 +95,7 @@ pub(super) struct FinishedRun {
     coverage: Coverage,
     /// The conditions that must be true in at least one run of the batch.
     goals: Goals,
-    /// The number of actions that the application refused.
-    refusal_count: u64,
+    activity: Activity,
     /// Lines that describe the client load of this seed.
     load_description: Vec<String>,
     /// A line that states how long the `eventually` checks took to hold.
@@ -320,7 +318,7 @@ fn run_seed(
         (source.describe_load(&trial.case), trial.case.clone(), trial.results.clone());
     let recovery_time = netsplit_core::judge::recovery::describe_recovery_time(&case, &trial.recording, &results);
     let goals = Goals::from_run(&trial.recording);
-    let refusal_count = if case.runs_actions() { count_refusals(&trial.recording.history) } else { 0 };
+    let activity = Activity::from_run(&case, &trial.recording);
     let convergence = describe::convergence(trial.recording.checks(), !case.schedule.is_empty());
     let crash_lines = super::crashes::summarize(&trial);
     let trial = Some(trial).filter(|trial| !trial.signatures().is_empty());
@@ -330,7 +328,7 @@ fn run_seed(
         dir,
         coverage,
         goals,
-        refusal_count,
+        activity,
         load_description,
         convergence,
         recovery_time,
@@ -338,12 +336,6 @@ fn run_seed(
         hint,
         trial,
     })
-}
-
-/// Counts the actions that failed because the application refused them.
-fn count_refusals(history: &History) -> u64 {
-    history.events.iter().filter(|event| matches!(event.kind, Kind::Fail | Kind::Info) && is_response(event)).count()
-        as u64
 }
 
 /// Formats the share of refused actions, such as `, 87.7% refused`. Returns an empty string if there are no refusals.
@@ -395,7 +387,7 @@ fn print_run(run: &FinishedRun, varies_by_seed: bool) {
         "ok": overall_stats.ok, "fail": overall_stats.fail, "info": overall_stats.info, "messages": results.messages,
         "faults": results.effects.len(), "faults_hit": results.effects.iter().filter(|effect| effect.is_effective()).count(),
         "simulated_ms": u64::try_from(results.simulated.as_millis()).unwrap_or(u64::MAX), "digest": results.digest,
-        "folder": run.dir,
+        "folder": run.dir, "actions": run.activity.actions, "rules": run.activity.rules,
     });
     output::emit_json("run", &document);
 }
@@ -421,7 +413,8 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
         total => format!("{effective_fault_count} of {total} faults took effect"),
     };
     let availability_permille = overall_stats.availability_permille.unwrap_or(0);
-    let refusals = format_refusals(run.refusal_count, total_operations(overall_stats));
+    let refusal_count = run.activity.actions.values().map(|counts| counts.refused + counts.unexpected).sum();
+    let refusals = format_refusals(refusal_count, total_operations(overall_stats));
     let mut lines = vec![format!(
         "{} operations, {}.{}% succeeded{refusals}, {fault_summary}, {:.1} s simulated",
         total_operations(overall_stats),
@@ -434,6 +427,7 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
     );
     lines.extend(run.load_description.iter().cloned());
     lines.extend(describe_seed_settings(&run.case));
+    lines.extend(run.activity.lines());
     lines.extend(run.convergence.clone());
     lines.extend(run.recovery_time.clone());
     if let Some((checker, evidence)) = results.evidence().next() {

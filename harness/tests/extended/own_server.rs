@@ -10,6 +10,7 @@ mod checks;
 mod client_programs;
 mod compose;
 mod debugging;
+mod evidence;
 mod faults;
 mod gdb;
 mod hostile_output;

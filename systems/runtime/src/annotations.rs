@@ -172,6 +172,8 @@ pub struct Annotations {
     /// The crashes of real programs, in order.
     #[doc(hidden)]
     pub crashes: Vec<crashes::ProgramCrash>,
+    /// The nodes that had exited at the end of the run, and that their restart policy left down.
+    pub stopped_services: Vec<String>,
     /// The protocol steps that nodes reported, in order.
     pub protocol_events: Vec<ProtocolEvent>,
     /// The lines that real programs printed, in chronological order.

@@ -127,13 +127,21 @@ pub const EXPECTATIONS: &[Expectation] = &[
     Expectation {
         says: "A CRDT set loses no acknowledged additions",
         source: "Kingsbury 2013, \"Call me maybe: Riak\"",
-        system: "crdt", applies_to: has_sound_claim,
-// The count of lost writes includes updates. A lost addition breaks the guarantee of the set workload.
-condition: Condition::AllRows(|row| row.text("broken") == "0"), note: "", },
-Expectation {
-says: "A register in which the last writer wins discards acknowledged updates. Here, even shortening a URL again at \
+        system: "crdt",
+        applies_to: has_sound_claim,
+        // The count of lost writes includes updates. A lost addition breaks the guarantee of the set workload.
+        condition: Condition::AllRows(|row| row.text("broken") == "0"),
+        note: "",
+    },
+    Expectation {
+        says: "A register in which the last writer wins discards acknowledged updates. Here, even shortening a URL again at \
                a stale replica undoes an update of its link",
-source: "Kingsbury 2013, \"Call me maybe: Riak\"", system: "crdt", applies_to: has_sound_claim, condition: Condition::AnyRow(loses_writes), note: "", },
+        source: "Kingsbury 2013, \"Call me maybe: Riak\"",
+        system: "crdt",
+        applies_to: has_sound_claim,
+        condition: Condition::AnyRow(loses_writes),
+        note: "",
+    },
     Expectation {
         says: "Asynchronous replication with failover loses acknowledged writes",
         source: "Kingsbury 2013, \"Call me maybe: Redis\"",

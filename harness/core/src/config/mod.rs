@@ -6,7 +6,7 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | [`template`], [`words`] | Strings and commands with placeholders |
+//! | [`placeholders`], [`template`], [`words`] | Strings and commands with placeholders |
 //! | [`request`], [`request_config`] | A request and its serialized form |
 //! | [`clients`] | The workload tables, the client program and the retry settings |
 //! | [`application`] | The services, actions and checks of an application |
@@ -25,6 +25,7 @@ pub mod maelstrom;
 mod mounts;
 pub mod node_program;
 pub mod nodes;
+pub mod placeholders;
 pub mod plugin;
 pub mod request;
 pub mod request_config;
@@ -48,7 +49,7 @@ pub use mounts::Mounts;
 use request::Request;
 use template::{NodeContext, PeerContext, Template};
 pub(crate) use version::MOUNTED_PROJECT_FORMAT;
-pub use version::{ClientVersion, PORTABLE_FORMAT, PROGRAMS_FORMAT};
+pub use version::{ClientVersion, EVIDENCE_FORMAT, PORTABLE_FORMAT, PROGRAMS_FORMAT};
 use words::Words;
 
 use crate::date;

@@ -10,6 +10,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::placeholders::{self, Segment, TripleBraces};
 use super::request_config::RequestOptions;
 #[doc(hidden)]
 pub use crate::compat::in_cluster_template::*;
@@ -21,6 +22,8 @@ pub trait TemplateContext {
     const NAMES: &'static [&'static str];
     /// Whether a node name is a valid placeholder. Such a placeholder expands to the node's address.
     const HAS_NODES: bool;
+    /// Whether a config can define more names. Its parser then validates the placeholders.
+    const HAS_CONFIG_NAMES: bool = false;
 }
 
 /// The context of templates that are used to start a node.
@@ -62,6 +65,7 @@ pub enum RequestContext {}
 
 impl TemplateContext for RequestContext {
     const NAMES: &'static [&'static str] = &["key", "value", "old"];
+    const HAS_CONFIG_NAMES: bool = true;
     const HAS_NODES: bool = false;
 }
 
@@ -74,47 +78,16 @@ pub struct Template<P> {
     request_options: Option<Box<RequestOptions>>,
 }
 
-/// A segment of a template: either literal text, or a placeholder and its encoding.
-enum Segment<'t> {
-    Text(&'t str),
-    Placeholder { name: &'t str, is_base64: bool },
-}
-
 /// The placeholder suffix that encodes the value as base64.
 const BASE64_SUFFIX: &str = ":base64";
 
 /// Splits `text` into literal segments and placeholders, in order.
-fn parse_segments(mut text: &str) -> Vec<Segment<'_>> {
-    let mut segments = Vec::new();
-    let mut search_start = 0;
-    while let Some(open_brace) = text[search_start..].find('{').map(|offset| search_start + offset) {
-        let after_brace = &text[open_brace + 1..];
-        let is_escaped = after_brace.starts_with('{');
-        let after_brace = after_brace.strip_prefix('{').unwrap_or(after_brace);
-        let name_end = after_brace.find(['{', '}']).filter(|name_end| {
-            after_brace[*name_end..].starts_with('}') && is_placeholder_name(&after_brace[..*name_end])
-        });
-        let is_closed = name_end.is_some_and(|name_end| !is_escaped || after_brace[name_end..].starts_with("}}"));
-        let Some(name_end) = name_end.filter(|_| is_closed) else {
-            search_start = open_brace + 1;
-            continue;
-        };
-        if is_escaped {
-            segments.extend([Segment::Text(&text[..=open_brace]), Segment::Text(&after_brace[..=name_end])]);
-        } else {
-            let name = &after_brace[..name_end];
-            let is_base64 = name.ends_with(BASE64_SUFFIX);
-            let name = name.strip_suffix(BASE64_SUFFIX).unwrap_or(name);
-            segments.extend([Segment::Text(&text[..open_brace]), Segment::Placeholder { name, is_base64 }]);
-        }
-        text = &after_brace[name_end + 1 + usize::from(is_escaped)..];
-        search_start = 0;
-    }
-    segments.push(Segment::Text(text));
-    segments
+fn parse_segments(text: &str) -> Vec<Segment<'_>> {
+    placeholders::split(text, TripleBraces::Text, |_, name| is_placeholder_name(name))
 }
 
-fn is_placeholder_name(text: &str) -> bool {
+/// Returns whether `text` in braces is a placeholder, even if no context defines it.
+pub fn is_placeholder_name(text: &str) -> bool {
     let name = text.strip_suffix(BASE64_SUFFIX).unwrap_or(text);
     if NodeContext::NAMES.contains(&name) {
         return true;
@@ -133,9 +106,7 @@ impl<P: TemplateContext> Template<P> {
     pub fn literal(text: &str) -> Template<P> {
         let escape_segment = |escape_segment| match escape_segment {
             Segment::Text(text) => text.to_owned(),
-            Segment::Placeholder { name, is_base64 } => {
-                format!("{{{{{name}{}}}}}", if is_base64 { BASE64_SUFFIX } else { "" })
-            }
+            Segment::Placeholder(name) => format!("{{{{{name}}}}}"),
         };
         Template {
             text: parse_segments(text).into_iter().map(escape_segment).collect(),
@@ -160,10 +131,19 @@ impl<P: TemplateContext> Template<P> {
         }
     }
 
+    /// Parses a string of a config file.
+    pub(super) fn from_config(text: String) -> Result<Template<P>, String> {
+        if P::HAS_CONFIG_NAMES {
+            Ok(Template { text, context: PhantomData, request_options: None })
+        } else {
+            Template::new(text)
+        }
+    }
+
     /// Returns the names of the placeholders in the template.
     pub fn placeholder_names(&self) -> impl Iterator<Item = &str> {
         parse_segments(&self.text).into_iter().filter_map(|segment| match segment {
-            Segment::Placeholder { name, .. } => Some(name),
+            Segment::Placeholder(name) => Some(name.strip_suffix(BASE64_SUFFIX).unwrap_or(name)),
             Segment::Text(_) => None,
         })
     }
@@ -182,8 +162,10 @@ impl<P: TemplateContext> Template<P> {
     pub fn expand(&self, lookup: impl Fn(&str) -> String) -> String {
         let pieces = parse_segments(&self.text).into_iter().map(|segment| match segment {
             Segment::Text(text) => text.to_owned(),
-            Segment::Placeholder { name, is_base64: false } => lookup(name),
-            Segment::Placeholder { name, is_base64: true } => BASE64_STANDARD.encode(lookup(name)),
+            Segment::Placeholder(name) => match name.strip_suffix(BASE64_SUFFIX) {
+                Some(name) => BASE64_STANDARD.encode(lookup(name)),
+                None => lookup(name),
+            },
         });
         pieces.collect()
     }
@@ -213,7 +195,7 @@ impl<P> Serialize for Template<P> {
 
 impl<'de, P: TemplateContext> Deserialize<'de> for Template<P> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Template<P>, D::Error> {
-        Template::new(String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
+        Template::from_config(String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
     }
 }
 

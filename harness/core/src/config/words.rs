@@ -60,7 +60,7 @@ impl<P: TemplateContext> StringOrList for Words<P> {
                 "commands do not run in a shell, so quotes, `$`, pipes and redirections have no effect; use a list such as [\"./store\", \"a b\"] or [\"sh\", \"-c\", \"...\"]",
             ));
         }
-        let words = text.split_whitespace().map(|word| Template::new(word).map_err(E::custom));
+        let words = text.split_whitespace().map(|word| Template::from_config(word.to_owned()).map_err(E::custom));
         words.collect::<Result<_, _>>().map(Words)
     }
 

@@ -114,20 +114,8 @@ pub trait Deployment {
         None
     }
 
-    /// Creates a client if `workload` performs the actions of a config.
-    fn create_action_client(&self, _workload: &Workload, _run: &ActionRun<'_>, _net: &Net) -> Option<Box<dyn Client>> {
-        None
-    }
-
-    /// Creates a client that applies the timeout `timeout` to each call.
-    fn create_client(
-        &self,
-        workload: &Workload,
-        nodes: &[String],
-        plan_format: u32,
-        net: Net,
-        timeout: Duration,
-    ) -> Box<dyn Client>;
+    /// Creates a client for one script of a run.
+    fn create_client(&self, workload: &Workload, run: &ClientRun<'_>, net: Net) -> Box<dyn Client>;
 
     /// Returns the checkers to run on the history.
     fn checkers(
@@ -216,15 +204,19 @@ pub struct ActionPhases {
     pub final_nodes: Vec<String>,
 }
 
-/// The parts of a plan that the clients of the `actions` workload need.
-pub struct ActionRun<'p> {
+/// The parts of a plan that its clients need.
+pub struct ClientRun<'p> {
     /// The names of all nodes.
     pub nodes: &'p [String],
     /// The operations before the main phase.
     pub setup: &'p [Op],
     /// The time at which the main phase starts.
     pub start_time: Duration,
-    /// The timeout of a step that sets none.
+    /// The format of the plan.
+    pub plan_format: u32,
+    /// The number of scripts.
+    pub client_count: usize,
+    /// The timeout of a request that sets none.
     pub request_timeout: Duration,
 }
 

@@ -10,7 +10,7 @@ use netsplit_runtime::node::{REDIS_HOST, REDIS_PORT};
 use netsplit_runtime::system::FsyncPolicy;
 use netsplit_workloads::{Client, Workload};
 
-use super::{DEFAULT_TICK_MS, Deployment, InstalledPrograms, RunParams, Settings, Timing};
+use super::{ClientRun, DEFAULT_TICK_MS, Deployment, InstalledPrograms, RunParams, Settings, Timing};
 use crate::config::node_program::NodeProgram;
 use crate::config::{Mounts, ProgramsNotAllowedError};
 
@@ -83,14 +83,7 @@ impl Deployment for RustNodes {
         }))
     }
 
-    fn create_client(
-        &self,
-        workload: &Workload,
-        _nodes: &[String],
-        _plan_format: u32,
-        net: Net,
-        timeout: Duration,
-    ) -> Box<dyn Client> {
-        (workload.client)(net, timeout)
+    fn create_client(&self, workload: &Workload, run: &ClientRun<'_>, net: Net) -> Box<dyn Client> {
+        (workload.client)(net, run.request_timeout)
     }
 }

@@ -44,6 +44,8 @@ pub struct Settings {
     pub has_unstructured_logs: bool,
     /// netsplit knows the system's design and guarantees. Otherwise, a report describes only the recorded events.
     pub has_known_design: bool,
+    /// The nodes run services with different roles, which find each other by name. One node cannot replace another.
+    pub has_services: bool,
     /// A run is inconclusive if none of its faults had an effect.
     pub requires_effective_fault: bool,
 }
@@ -68,6 +70,7 @@ impl Settings {
         checks_exits: false,
         has_unstructured_logs: false,
         has_known_design: true,
+        has_services: false,
         requires_effective_fault: true,
     };
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use netsplit_checker::{Evidence, History, Operation, Verdict};
 
 use super::{CheckerResult, unanswered};
-use crate::config::application::action_record::is_response;
+use crate::config::application::action_record::is_success;
 use crate::plan::case::Case;
 use crate::untrusted::sanitize;
 
@@ -119,7 +119,7 @@ impl<'h> MainPhase<'h> {
 /// Describes `operations` if fewer than `min_percent` of them succeeded.
 fn describe_low_success_rate(noun: &str, operations: &[&Operation<'_>], min_percent: usize) -> Option<String> {
     let total = operations.len();
-    let success_count = operations.iter().filter(|operation| operation.completion.is_some_and(is_response)).count();
+    let success_count = operations.iter().filter(|operation| operation.completion.is_some_and(is_success)).count();
     if total < MIN_REQUESTS || success_count * 100 >= total * min_percent {
         return None;
     }

@@ -201,7 +201,7 @@ impl Coverage {
                 .filter(|step| recording.impacts.get(&step.id).is_some_and(|impact| impact.hosts.contains(host)));
             let mut stop_times = stop_steps.map(|step| Duration::from_millis(recording.resolve_step(step).at_ms));
             // Any service of an application can take part in a write, as the Redis host does.
-            let receiver = Some(host.as_str()).filter(|host| *host != REDIS_HOST && !plan.is_application());
+            let receiver = Some(host.as_str()).filter(|host| *host != REDIS_HOST && !plan.settings().has_services);
             let is_covered = stop_times.any(|stopped_at| has_write_in_flight(recording, receiver, stopped_at));
             self.record_goal(Goal::Crash, host.clone(), is_covered);
         }
@@ -223,7 +223,7 @@ impl Coverage {
                 read_after_fault.insert(node);
             }
         }
-        let application = plan.cluster.as_ref().filter(|_| plan.is_application());
+        let application = plan.cluster.as_ref().filter(|_| plan.settings().has_services);
         let nodes = crate::deployment::client_facing_nodes(application, &plan.nodes);
         for node in nodes.iter().filter(|node| !plan.dead.contains(node)) {
             self.record_goal(Goal::ReadDuring, node.clone(), read_during_fault.contains(node.as_str()));

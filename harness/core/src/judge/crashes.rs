@@ -2,12 +2,15 @@
 //!
 //! Exiting is often correct. A server that cannot trust its disk, has lost its lease, or finds no peer at startup
 //! relies on its supervisor to restart it. An exit therefore counts as a crash only if it was unintentional, the
-//! program had started successfully, its storage was intact, and the faults were within its fault model.
+//! program had started successfully, its storage was intact, and the faults were within its fault model. A worker may
+//! also leave a lost dependency to its restart policy.
 
 use std::time::Duration;
 
 use super::disturbances::Disturbances;
+use super::exits::may_exit;
 use crate::config::application::action_record::is_response;
+use crate::config::application::service::RestartPolicy;
 use crate::plan::case::Case;
 use crate::recording::node_errors::{CRASH_ERROR_KIND, describe_crash};
 use crate::recording::{Exit, NodeFailure, Recording, log};
@@ -58,11 +61,16 @@ pub fn find_crashes(case: &Case, recording: &Recording) -> Vec<NodeFailure> {
         let Some(&(_, status)) = exit_statuses.min_by_key(|(exit_time, _)| exit_time.abs_diff(exited_at)) else {
             continue;
         };
+        let may_rely_on_restart = || {
+            may_exit(case, host)
+                || is_restarted_worker(case, recording, host) && disturbances.may_have_lost_dependency(host, exited_at)
+        };
         let last_lines = log::parse_lines(&recording.log)
             .filter(|line| line.host == host && line.time.abs_diff(exited_at) <= EXIT_WINDOW);
         if !crashes.iter().any(|crash| crash.node == *host)
             && !disturbances.may_see_storage_failure(host, exited_at)
             && had_started()
+            && (is_crash_signal(status) || !may_rely_on_restart())
             && is_crash(status, last_lines.map(|line| line.text))
         {
             crashes.push(NodeFailure {
@@ -76,10 +84,21 @@ pub fn find_crashes(case: &Case, recording: &Recording) -> Vec<NodeFailure> {
     crashes
 }
 
-fn is_crash<'l>(status: i32, mut last_lines: impl Iterator<Item = &'l str>) -> bool {
+/// Returns whether `node` has a restart policy and has served no request of a client.
+fn is_restarted_worker(case: &Case, recording: &Recording, node: &str) -> bool {
+    let service = case.plan.cluster.as_ref().and_then(|cluster| cluster.service_definition(node));
+    let has_served =
+        || recording.history.events.iter().any(|event| event.node.as_deref() == Some(node) && is_response(event));
+    service.is_some_and(|service| service.restart != RestartPolicy::No) && !has_served()
+}
+
+fn is_crash_signal(status: i32) -> bool {
     // A shell exits with status 128 + N when its child is killed by signal N.
-    let signal = if status < 0 { -status } else { status - 128 };
-    CRASH_SIGNALS.contains(&signal)
+    CRASH_SIGNALS.contains(&if status < 0 { -status } else { status - 128 })
+}
+
+fn is_crash<'l>(status: i32, mut last_lines: impl Iterator<Item = &'l str>) -> bool {
+    is_crash_signal(status)
         || status != 0 && last_lines.any(|line| CRASH_MARKERS.iter().any(|marker| line.contains(marker)))
 }
 

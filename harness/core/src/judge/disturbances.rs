@@ -21,6 +21,10 @@ struct Disturbance {
 }
 
 impl Disturbance {
+    fn is_thread_order(&self) -> bool {
+        matches!(self.fault, Some(Fault::Interleave { .. }))
+    }
+
     fn ends_processes(&self) -> bool {
         self.fault.as_ref().is_none_or(Fault::kills_processes)
     }
@@ -47,6 +51,26 @@ impl Disturbances {
 
     pub(super) fn is_undisturbed_until(&self, time: Duration) -> bool {
         self.started_before(time).next().is_none()
+    }
+
+    /// Returns whether nothing has failed before `time`. A different order of threads is not a failure.
+    pub(super) fn is_healthy_until(&self, time: Duration) -> bool {
+        self.started_before(time).all(Disturbance::is_thread_order)
+    }
+
+    /// Returns the number of times that a disturbance has started or ended before `time`.
+    pub(super) fn epoch(&self, time: Duration) -> usize {
+        self.started_before(time).map(|disturbance| 1 + usize::from(disturbance.end < time)).sum()
+    }
+
+    /// Returns whether a fault, or the exit of another host, may have broken a connection of the process on `host` that
+    /// exited at `time`. An idle process notices a broken connection only when it uses the connection again.
+    pub(super) fn may_have_lost_dependency(&self, host: &str, time: Duration) -> bool {
+        let process_start = self.last_exit_time(host, time).unwrap_or_default();
+        self.started_before(time).any(|disturbance| {
+            let ends_only_this_host = disturbance.ends_processes() && disturbance.hosts == [host];
+            disturbance.end >= process_start && !ends_only_this_host && !disturbance.is_thread_order()
+        })
     }
 
     /// Returns whether no fault was active at the time of the write or the read, and no process exited between them.

@@ -1,26 +1,31 @@
-//! Computes the verdict of a run. Runs the checkers, and verifies that the faults had an effect and that every node
-//! recovered.
+//! Computes the verdict of a run.
+//!
+//! `sources` has one function for each source of findings, and the table in `precedence` says which source hides which.
+//! The other modules implement the sources.
 
 mod accesses;
 mod actions;
+pub mod activity;
 mod availability;
 #[doc(hidden)]
 pub mod checks;
-mod child_exits;
 pub mod convergence;
 pub mod coverage;
 mod crash_loops;
 pub mod crashes;
 mod disturbances;
 pub mod effects;
+pub mod exits;
 pub mod experiment;
 pub mod invariants;
 mod misconfiguration;
 pub mod misconfiguration_hint;
 pub mod monotonic;
 mod node_errors;
+mod precedence;
 pub mod recovery;
 pub mod signature;
+mod sources;
 pub mod stack_trace;
 mod unanswered;
 #[doc(hidden)]
@@ -41,12 +46,12 @@ use crate::config::application::action_record::is_response;
 pub use crate::judge::effects::Effect;
 use crate::judge::effects::measure_effects;
 use crate::judge::experiment::Experiment;
+use crate::judge::precedence::Judgment;
 pub use crate::judge::recovery::data_loss;
 use crate::judge::signature::Signature;
 use crate::plan::case::Case;
-use crate::plan::logins::Logins;
 use crate::recording::error_kinds::ErrorKinds;
-use crate::recording::{EarlyEnd, EarlyTermination, NodeFailure, Recording, StuckNode, digest};
+use crate::recording::{Recording, StuckNode, digest};
 
 /// The pseudo-checker name that replaces all checker results when the test is misconfigured.
 const SETUP_CHECKER: &str = "test-setup";
@@ -171,99 +176,25 @@ impl Results {
 /// Checks the `recording` of a run of `case`, and returns the results.
 pub fn check_run(case: &Case, recording: &Recording) -> Results {
     let fault_effects = measure_effects(case, recording);
-    let mut verdicts = run_checkers(case, &recording.history, &recording.contents.annotations.errors);
-    let deployment = case.deployment();
-    let (settings, protocol) = (deployment.settings(), deployment.message_protocol());
-    let has_violation = verdicts.iter().any(|result| result.verdict.is_invalid());
-    let crash_loops = if settings.checks_exits { crash_loops::find_crash_loops(case, recording) } else { Vec::new() };
-    let oversized_response_reason =
-        settings.diagnoses_config.then(|| misconfiguration::find_oversized_response(case, recording)).flatten();
-    let action_outcomes = actions::ActionOutcomes::from_run(case, recording);
-    let check_error = checks::find_misconfiguration(recording);
-    let setup_error = oversized_response_reason
-        .clone()
-        .or_else(|| action_outcomes.as_ref()?.setup_error())
-        .or_else(|| no_success_reason(case, recording))
-        .or_else(|| {
-            (settings.diagnoses_config && action_outcomes.is_none())
-                .then(|| misconfiguration::find_misconfiguration(case, recording, has_violation))?
-        })
-        .map(|reason| match crash_loops.first() {
-            Some(NodeFailure { node, text, .. }) => format!("{reason}. Node {node} {text}"),
-            None => reason + &misconfiguration::most_frequent_log_error(&recording.log),
-        });
-    let setup_error = check_error.clone().or(setup_error);
-    if let Some(reason) = setup_error.as_ref().filter(|_| settings.diagnoses_config) {
-        verdicts = vec![CheckerResult {
-            checker: SETUP_CHECKER.into(),
-            verdict: Verdict::Valid { vacuous: Some(reason.clone()) },
-        }];
-    }
-    if setup_error.is_none() {
-        verdicts.extend(monotonic::check_readings(&recording.readings));
-    }
-    if settings.checks_exits && oversized_response_reason.is_none() {
-        // The report of a stuck node already shows why the program exits.
-        let crash_loops = if setup_error.is_none() && recording.stuck.is_empty() { crash_loops } else { Vec::new() };
-        verdicts.extend(check_crashes(case, recording, crash_loops));
-    }
-    let fatal_error = recording.panicked.as_ref().and_then(|panic| protocol?.node_error(panic, recording.simulated));
-    if let Some(panicked) = recording.panicked.as_ref().filter(|_| fatal_error.is_none() && check_error.is_none()) {
-        verdicts.push(CheckerResult { checker: "no-panic".into(), verdict: early_end_verdict(panicked) });
-    }
-    if setup_error.is_none() {
-        verdicts.extend(checks::check_records(recording, &Logins::from_plan(case), !case.schedule.is_empty()));
-    }
-    // Invariants between nodes are only required to hold under faults that the system claims to tolerate.
-    if !case.has_unclaimed_faults() {
-        verdicts.extend(recording.contradictions.iter().map(invariants::violation_to_result));
-    }
-    // A panic leaves requests unanswered and has already been reported, so skip the availability check after a panic.
-    let main_phase = availability::MainPhase::new(case, &recording.history);
-    if recording.panicked.is_none() {
-        let timeout_finding =
-            || main_phase.timeout_finding().filter(|_| setup_error.is_none() && recording.stuck.is_empty());
-        verdicts.extend(unanswered::check_unanswered_requests(case, &recording.history).or_else(timeout_finding));
-    }
-    if setup_error.is_none() {
-        recovery::add_findings(case, recording, &mut verdicts);
-    }
-    let node_error_list: Vec<&NodeFailure> = fatal_error.iter().chain(&recording.mistakes).collect();
-    verdicts.splice(0..0, node_errors::to_checker_result(&node_error_list, &recording.log));
-    for result in &mut verdicts {
-        if let (Verdict::Invalid(all), Some(protocol)) = (&mut result.verdict, protocol) {
-            for evidence in all {
+    let Judgment { overall, mut verdicts, stuck, vacuous } =
+        precedence::judge(&sources::Run::new(case, recording, &fault_effects));
+    if let Some(protocol) = case.deployment().message_protocol() {
+        for result in &mut verdicts {
+            let Verdict::Invalid(all_evidence) = &mut result.verdict else { continue };
+            for evidence in all_evidence {
                 protocol.add_message_details(evidence, recording);
             }
         }
     }
-    let stuck_nodes = if setup_error.is_some() { Vec::new() } else { recording.stuck.clone() };
-    let vacuous_reason = setup_error.clone().or_else(|| {
-        // A default scenario whose target happens to be idle still tests as much as the scenario without faults.
-        let needs_effect = settings.requires_effective_fault && case.nemesis != crate::builtin::APPLICATION.name;
-        find_vacuous_reason(&verdicts, if needs_effect { &fault_effects } else { &[] })
-    });
-    // A checker cannot decide anything about a misconfigured run, so its `Unknown` verdict is ignored.
-    let is_ignored = |verdict: &Overall| setup_error.is_some() && *verdict == Overall::Unknown;
-    let all = verdicts.iter().map(|result| overall_verdict(&result.verdict)).filter(|verdict| !is_ignored(verdict));
-    let worst_checker_verdict = all.max().unwrap_or(Overall::Valid);
-    let liveness_verdict = if stuck_nodes.is_empty() { Overall::Valid } else { Overall::Liveness };
-    let vacuous_reason = vacuous_reason.or_else(|| {
-        let action_reason = action_outcomes.and_then(|outcomes| outcomes.inconclusive_reason());
-        action_reason
-            .or_else(|| main_phase.inconclusive_reason())
-            .filter(|_| worst_checker_verdict.max(liveness_verdict) == Overall::Valid)
-    });
-    let vacuity_verdict = if vacuous_reason.is_some() { Overall::Vacuous } else { Overall::Valid };
     let fault_windows: Vec<(Duration, Duration)> = fault_effects
         .iter()
         .map(|effect| (Duration::from_millis(effect.window_ms.0), Duration::from_millis(effect.window_ms.1)))
         .collect();
     Results {
-        overall: worst_checker_verdict.max(liveness_verdict).max(vacuity_verdict),
+        overall,
         verdicts,
-        vacuous: vacuous_reason,
-        stuck: stuck_nodes,
+        vacuous,
+        stuck,
         stats: Stats::from_history(&recording.history, &fault_windows).unwrap_or_default(),
         effects: fault_effects,
         messages: recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send).count() as u64,
@@ -271,21 +202,6 @@ pub fn check_run(case: &Case, recording: &Recording) -> Results {
         digest: digest::compute(recording),
         experiments: Vec::new(),
     }
-}
-
-/// Reports the programs that crashed. If there are none, reports `crash_loops` instead.
-fn check_crashes(case: &Case, recording: &Recording, crash_loops: Vec<NodeFailure>) -> Option<CheckerResult> {
-    let mut crashes = Vec::new();
-    if !case.has_unclaimed_faults() {
-        crashes.extend(crashes::find_crashes(case, recording));
-        crashes.extend(child_exits::find_successful_exits(recording));
-    }
-    if crashes.is_empty() {
-        crashes = crash_loops;
-    }
-    let mut result = node_errors::to_checker_result(&Vec::from_iter(&crashes), &recording.log)?;
-    actions::add_open_actions(&mut result, crashes.first()?, &recording.history);
-    Some(CheckerResult { checker: "no-panic".into(), ..result })
 }
 
 /// Runs the checkers on `history`. If the history is malformed, no checker runs and the only result is the lint error.
@@ -358,40 +274,11 @@ pub fn no_success_reason(case: &Case, recording: &Recording) -> Option<String> {
     ))
 }
 
-/// Returns a reason if a pass would be vacuous: either a checker had nothing to check, or none of the planned faults
-/// had an effect.
-fn find_vacuous_reason(verdicts: &[CheckerResult], effects: &[Effect]) -> Option<String> {
-    let checker_reason = verdicts.iter().find_map(|result| match &result.verdict {
-        Verdict::Valid { vacuous: Some(reason) } => Some(format!("{}: {reason}", result.checker)),
-        _ => None,
-    });
-    let no_fault_had_effect = !effects.is_empty() && !effects.iter().any(Effect::is_effective);
-    checker_reason.or_else(|| {
-        no_fault_had_effect.then(|| "none of the planned faults affected a message or an operation".to_owned())
-    })
-}
-
-/// Returns the verdict for a run that ended early. A panic or an exceeded limit is a finding, and an aborted run is
-/// undecided.
-fn early_end_verdict(early_end: &EarlyTermination) -> Verdict {
-    if early_end.end == EarlyEnd::CutOff {
-        return Verdict::Unknown(Cause::Undecided(format!("the run was aborted: {}", early_end.message)));
-    }
-    if let EarlyEnd::Excess(excess) = &early_end.end {
-        let summary = format!("a limit was exceeded: {excess}");
-        return Verdict::Invalid(vec![Evidence { anomaly: "panic".into(), summary, ..Evidence::default() }]);
-    }
-    Verdict::Invalid(vec![Evidence {
-        anomaly: "panic".into(),
-        summary: format!("node code panicked: {}", early_end.message),
-        steps: vec![format!("The panic occurred at {}. The backtrace is in log.txt.", early_end.location)],
-        ..Evidence::default()
-    }])
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{EarlyEnd, EarlyTermination, Overall, early_end_verdict, worst_exit_code};
+    use super::sources::early_end_verdict;
+    use super::{Overall, worst_exit_code};
+    use crate::recording::{EarlyEnd, EarlyTermination};
 
     #[test]
     fn each_exit_code_has_one_label_and_stored_values_are_unchanged() {

@@ -56,7 +56,7 @@ impl StackTrace {
     }
 
     /// Returns the last trace in `output`, which has no blank lines.
-    fn find_last(output: &[&str]) -> Option<StackTrace> {
+    pub(super) fn find_last(output: &[&str]) -> Option<StackTrace> {
         let matches = [
             find_python_trace(output),
             find_rust_trace(output),

@@ -14,12 +14,12 @@ use netsplit_runtime::node::monitor::Violation;
 
 use super::recovery::RecoveryAnalysis;
 use super::signature::{RECOVERY_CHECKER, Signature};
-use super::{Results, checks, child_exits, crash_loops, crashes, invariants, monotonic};
+use super::{Results, checks, crash_loops, exits, invariants, monotonic};
 use crate::config::application::database_client;
 use crate::plan::case::Case;
+use crate::recording::Recording;
 use crate::recording::checks::CheckKind;
 use crate::recording::crashes::ProgramCrash;
-use crate::recording::{NodeFailure, Recording};
 use crate::untrusted::shell_quote;
 
 /// The maximum number of operations, and of faults, that lead up to a violation.
@@ -114,7 +114,9 @@ impl Run<'_> {
         let (time, node) = location.unwrap_or((self.recording.simulated, stuck_node));
         let (time, node) = (time.min(self.recording.simulated), node.filter(|node| self.case.nodes.contains(node)));
         let has_exited = self.recording.exits.iter().any(|exit| Some(&exit.host) == node.as_ref());
-        let may_be_down = has_exited && (checker == RECOVERY_CHECKER || signature.anomaly == crash_loops::ERROR_KIND);
+        let may_be_down = has_exited
+            && (checker == RECOVERY_CHECKER
+                || [crash_loops::ERROR_KIND, exits::STAYED_DOWN].contains(&&*signature.anomaly));
         let earlier_events = self.earlier_events(checker, evidence, time);
         ViolationTime { signature, time, node, earlier_events, may_be_down }
     }
@@ -183,12 +185,10 @@ impl Run<'_> {
     }
 
     fn locate_exit(&self, evidence: &Evidence) -> Option<Location> {
-        let find = |failures: Vec<NodeFailure>| failures.into_iter().find(|failure| failure.kind == evidence.anomaly);
-        if let Some(failure) = find(child_exits::find_successful_exits(self.recording)) {
+        let failure = exits::find_failure(self.case, self.recording, &evidence.anomaly)?;
+        if failure.kind == exits::EXITED_SUCCESSFULLY {
             return Some((failure.at, Some(failure.node)));
         }
-        let failure = find(crashes::find_crashes(self.case, self.recording))
-            .or_else(|| find(crash_loops::find_crash_loops(self.case, self.recording)))?;
         // An exit is noticed in the step after the one in which the process ended.
         Some((self.step_start(failure.at).saturating_sub(self.tick()), Some(failure.node)))
     }

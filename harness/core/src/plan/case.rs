@@ -18,7 +18,7 @@ use netsplit_runtime::system::{Claim, System};
 use netsplit_workloads::{Client, ConsistencyGuarantee, PlannedOp, Workload, WorkloadShape};
 
 use crate::config::{PROGRAMS_FORMAT, ProgramCluster};
-use crate::deployment::{self, ActionPhases, ActionRun, Deployment, Settings};
+use crate::deployment::{self, ActionPhases, ClientRun, Deployment, Settings};
 use crate::plan::faults::GeneratedFaults;
 use crate::plan::latency::required_timeout_scale;
 use crate::plan::limits::{self, MAX_CLIENTS, MAX_LENGTH_MS, MAX_MICRO_OPS, MAX_NODES, MAX_OPERATIONS, check_range};
@@ -201,22 +201,20 @@ impl Case {
     /// Creates a client for the workload. Each request uses the plan's timeout.
     #[doc(hidden)]
     pub fn create_client(&self, net: Net) -> Box<dyn Client> {
-        let run = ActionRun {
+        self.deployment().create_client(self.workload, &self.client_run(), net)
+    }
+
+    /// Returns the parts of the plan that its clients need.
+    #[doc(hidden)]
+    pub fn client_run(&self) -> ClientRun<'_> {
+        ClientRun {
             nodes: &self.nodes,
             setup: &self.setup,
+            plan_format: self.format,
+            client_count: self.scripts.len(),
             start_time: Duration::from_millis(self.start_ms),
             request_timeout: Duration::from_millis(self.deadline_ms),
-        };
-        if let Some(client) = self.deployment().create_action_client(self.workload, &run, &net) {
-            return client;
         }
-        self.deployment().create_client(
-            self.workload,
-            &self.nodes,
-            self.format,
-            net,
-            Duration::from_millis(self.deadline_ms),
-        )
     }
 
     /// Returns the checkers that test the history against the given guarantee.

@@ -4,7 +4,7 @@
 use netsplit_nemesis::Step;
 use serde_json::Value;
 
-use crate::plan::{BadConfig, Plan};
+use crate::plan::{BadConfig, Plan, to_millis};
 
 /// The maximum number of nodes in a plan.
 pub(crate) const MAX_NODES: u64 = crate::config::MAX_NODES;
@@ -56,8 +56,17 @@ fn check_times(plan: &Plan) -> Result<(), BadConfig> {
     check_range("the settle time in milliseconds", plan.quiet_ms, 0, MAX_WAIT_MS)?;
     check_range("the recovery time in milliseconds", plan.recovery_ms, 1, MAX_WAIT_MS)?;
     check_range("the request timeout in milliseconds", plan.deadline_ms, 1, MAX_WAIT_MS)?;
-    let tick_count = plan.latest_end_ms() / plan.tick_ms;
-    check_range("hosts × ticks", tick_count.saturating_mul(len_u64(&plan.nodes) + 2), 0, MAX_HOST_TICKS)
+    // The rules wait concurrently, so only the longest wait adds to the cost.
+    let checks = plan.cluster.iter().flat_map(|cluster| cluster.application.checks());
+    let longest_wait = checks.map(|(_, _, check)| to_millis(check.time_limit(plan.largest_clock_step()))).max();
+    let tick_count =
+        plan.latest_end_without_checks_ms().saturating_add(longest_wait.unwrap_or_default()) / plan.tick_ms;
+    check_range(
+        "the size of the run (hosts × ticks, which grows with the nodes, the duration and the timeouts)",
+        tick_count.saturating_mul(len_u64(&plan.nodes) + 2),
+        0,
+        MAX_HOST_TICKS,
+    )
 }
 
 fn check_operations(plan: &Plan) -> Result<(), BadConfig> {

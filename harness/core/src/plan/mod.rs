@@ -32,7 +32,7 @@ use crate::deployment::Settings;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 pub use latency::LinkLatency;
 
-/// The format version of plans for simulated systems. Plans for real programs have format 6, or format 4 or 5 in
+/// The format version of plans for simulated systems. Plans for real programs have format 7, or a format from 4 to 6 in
 /// older capsules.
 pub const FORMAT: u32 = 4;
 
@@ -267,15 +267,18 @@ impl Plan {
     /// Returns an upper bound on the end time of the run. After the recovery time, each final read is attempted at most
     /// once more, and a node's first read at most twice. Every attempt may time out.
     pub(crate) fn latest_end_ms(&self) -> u64 {
+        let check_time =
+            self.cluster.as_ref().map(|cluster| cluster.application.max_check_time(self.largest_clock_step()));
+        self.latest_end_without_checks_ms().saturating_add(to_millis(check_time.unwrap_or_default()))
+    }
+
+    pub(crate) fn latest_end_without_checks_ms(&self) -> u64 {
         let reads_per_client = self.finale.len() * self.finale_nodes.len() / self.scripts.len().max(1);
         let timeouts_ms = (EXTRA_TIMEOUTS + reads_per_client as u64).saturating_mul(self.deadline_ms);
         let timeouts_ms = timeouts_ms.saturating_add(self.max_action_ms().saturating_mul(3 + reads_per_client as u64));
         let timeouts_ms = timeouts_ms.saturating_add(self.max_test_command_ms());
         let retries_ms =
             (self.finale_nodes.len() as u64).saturating_mul(self.deadline_ms.saturating_add(FINAL_READ_RETRY_MS));
-        let max_check_time = |cluster: &ProgramCluster| cluster.application.max_check_time(self.largest_clock_step());
-        let check_time = self.cluster.as_ref().map(max_check_time).unwrap_or_default();
-        let timeouts_ms = timeouts_ms.saturating_add(u64::try_from(check_time.as_millis()).unwrap_or(u64::MAX));
         let final_reads_ms = self.recovery_ms.saturating_add(timeouts_ms).saturating_add(retries_ms);
         self.settled_ms().saturating_add(final_reads_ms).saturating_add(self.max_recovery_wait_ms(final_reads_ms))
     }
@@ -286,16 +289,17 @@ impl Plan {
         self.cluster.is_some() && self.workload == ACTIONS_WORKLOAD
     }
 
-    /// Returns whether the config has the services, actions or checks of an application.
-    pub(crate) fn is_application(&self) -> bool {
-        self.cluster.as_ref().is_some_and(|cluster| !cluster.application.without_fault_settings().is_empty())
+    /// Returns the properties of the plan's nodes.
+    pub(crate) fn settings(&self) -> Settings {
+        crate::deployment::for_cluster(self.cluster.as_ref()).settings()
     }
 
-    /// Returns the longest time that one action can take, or 0 if the config has no actions.
+    /// Returns the longest time that one action can take, or 0 if the plan has no actions.
     fn max_action_ms(&self) -> u64 {
         let timeout = Duration::from_millis(self.deadline_ms);
         let time = self.cluster.as_ref().map(|cluster| cluster.application.max_action_time(timeout));
-        u64::try_from(time.unwrap_or_default().as_millis()).unwrap_or(u64::MAX)
+        // A refused final action is repeated for up to a minute.
+        if self.runs_actions() { to_millis(time.unwrap_or_default()).saturating_add(60_000) } else { 0 }
     }
 
     /// Checks that every host name in the plan is valid, unambiguous and part of `cluster`.

@@ -109,7 +109,7 @@ pub(super) fn node_permutation(plan: &Plan, variation_number: u64) -> BTreeMap<S
     let op_mentions_node =
         |op: &Op| mentions_node(op.key()) || op.args.iter().any(|arg| mentions_node(&arg.to_string()));
     if variation_number > 0
-        && !plan.is_application()
+        && !plan.settings().has_services
         && rng.random_bool(0.5)
         && !scripted_ops.chain(&plan.setup).chain(&plan.finale).any(op_mentions_node)
     {

@@ -34,7 +34,7 @@ const MIN_ID_BYTES: usize = 5;
 
 /// Returns whether `plan` tests an application and has few faults and operations.
 pub(super) fn is_small(plan: &Plan) -> bool {
-    plan.is_application()
+    plan.settings().has_services
         && plan.schedule.len() <= MAX_SMALL_PLAN_FAULTS
         && plan.scripts.iter().map(Vec::len).sum::<usize>() <= MAX_SMALL_PLAN_OPS
 }

@@ -59,7 +59,8 @@ fn without_fault(plan: &Plan, step: &Step) -> Plan {
 fn bisect_duration(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, NoRedis> {
     let (mut low_ms, mut high_ms) = (0_u64, step.lasts_ms.min(search.plan().length_ms.saturating_sub(step.at_ms)));
     let mut bound_experiments = [None, None];
-    let step_count = if search.plan().is_application() { APPLICATION_BISECTION_STEPS } else { MAX_BISECTION_STEPS };
+    let step_count =
+        if search.plan().settings().has_services { APPLICATION_BISECTION_STEPS } else { MAX_BISECTION_STEPS };
     for _ in 0..step_count {
         let duration_ms = low_ms.midpoint(high_ms) / DURATION_GRANULARITY_MS * DURATION_GRANULARITY_MS;
         if duration_ms <= low_ms || duration_ms >= high_ms {

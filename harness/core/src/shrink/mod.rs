@@ -5,6 +5,7 @@
 //! | `rounds` | Chooses the passes for a plan and repeats them. |
 //! | `oracle` | Runs candidates in parallel and finds the first candidate that reproduces the failure. |
 //! | `final_read_guard` | Rejects candidates that fail only because their final reads were removed. |
+//! | `same_violation` | Rejects candidates that break the same rule for another reason. |
 //! | `heuristics` | Tries only the operations in the evidence and the nearby faults. |
 //! | `neighborhood` | Applies similar heuristics to real programs, whose runs take seconds. |
 //! | `application` | Goes straight to the requests that an application's finding names. |
@@ -39,6 +40,7 @@ mod oracle;
 mod passes;
 mod retiming;
 mod rounds;
+mod same_violation;
 mod short_waits;
 mod times;
 pub mod work;

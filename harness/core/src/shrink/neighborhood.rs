@@ -133,7 +133,7 @@ pub(super) fn try_fault_windows(search: &mut Search<'_>) -> Result<(), NoRedis> 
         )
     });
     let plans: Vec<Plan> = plans.collect();
-    let permutations = if pinned.is_application() {
+    let permutations = if pinned.settings().has_services {
         // The services of an application are not interchangeable.
         vec![pinned.nodes.clone()]
     } else {
@@ -270,9 +270,9 @@ impl Neighborhood {
         let mut counterexample =
             first_evidence.map(|evidence| evidence_op_positions(search, evidence)).unwrap_or_default();
         // An application's rule can break long after the operation, when a fault hits its background work.
-        let is_application = search.plan().is_application();
+        let has_services = search.plan().settings().has_services;
         let has_no_final_read =
-            !is_application && first_evidence.is_some_and(|evidence| evidence.operations.len() == counterexample.len());
+            !has_services && first_evidence.is_some_and(|evidence| evidence.operations.len() == counterexample.len());
         if counterexample.is_empty() {
             counterexample = last_op_before_stall(search, &pinned_plan);
         }
@@ -290,7 +290,7 @@ impl Neighborhood {
         let mut other_ops: Vec<OpPosition> =
             all_op_positions(&pinned_plan).into_iter().filter(|position| !counterexample.contains(position)).collect();
         // An application's failure often needs a request that opens a connection or is in flight when a fault begins.
-        let fault_times = pinned_plan.schedule.iter().filter(|_| is_application).map(|step| step.at_ms);
+        let fault_times = pinned_plan.schedule.iter().filter(|_| has_services).map(|step| step.at_ms);
         let anchor_times: Vec<u64> =
             counterexample_ops.iter().map(|planned_op| planned_op.at_ms).chain(fault_times).collect();
         other_ops.sort_by_cached_key(|(client, index)| {

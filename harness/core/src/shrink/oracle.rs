@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use sha2::{Digest, Sha256};
 
+use super::same_violation::SameViolation;
 use super::short_waits::{ShortenedCase, wait_after_main_phase};
 use super::{Options, Size, final_read_guard, work};
 use crate::judge::Overall;
@@ -37,6 +38,7 @@ pub(crate) struct Oracle<'a> {
     /// Whether the original run was conclusive, in which case the search accepts only conclusive runs. See
     /// [`final_read_guard`].
     must_be_conclusive: bool,
+    same_violation: Option<SameViolation>,
     /// Whether the candidates of the search run with [short time limits](super::short_waits).
     pub(super) uses_short_waits: bool,
     options: &'a Options<'a>,
@@ -111,6 +113,7 @@ impl<'a> Oracle<'a> {
         let (case, must_be_conclusive) = (original.case.clone(), final_read_guard::is_conclusive(original, &signature));
         let state = Mutex::new(SearchProgress { size: Some(Size::from_plan(&case)), ..SearchProgress::default() });
         Oracle {
+            same_violation: SameViolation::new(original, &signature),
             case,
             signature,
             must_be_conclusive,
@@ -252,6 +255,8 @@ impl<'a> Oracle<'a> {
         let reproduces_failure = |trial: &Trial| {
             trial.signatures().contains(&self.signature)
                 && (!must_be_conclusive || final_read_guard::is_conclusive(trial, &self.signature))
+                && (purpose != BatchPurpose::Search
+                    || self.same_violation.as_ref().is_none_or(|same| same.accepts(trial)))
         };
         let (cost, verdict) =
             (trial.as_ref().map_or(0, work::run_cost), trial.as_ref().map(|trial| trial.results.overall));

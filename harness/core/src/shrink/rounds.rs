@@ -10,7 +10,7 @@ use crate::simulate::redis_kind::NoRedis;
 /// Repeats the passes until a round removes nothing or a limit is reached. Returns `false` if the passes were
 /// interrupted because a [confirmation](short_waits::confirm) is due.
 pub(super) fn run_passes(search: &mut Search<'_>) -> Result<bool, NoRedis> {
-    if search.plan().is_application() {
+    if search.plan().settings().has_services {
         application::try_named_operations(search)?;
         if search.plan().schedule.len() <= MAX_APPLICATION_FAULTS {
             run_round(search, APPLICATION_PASSES, application::is_small)?;

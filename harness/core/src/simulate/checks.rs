@@ -23,8 +23,27 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 thread_local! {
     // Each run has its own thread, so these flags belong to the current run.
     static ARE_CHECKS_DISABLED: Cell<bool> = const { Cell::new(false) };
-    static ARE_CHECKS_RUNNING: Cell<bool> = const { Cell::new(false) };
-    static IS_WORKLOAD_FINISHED: Cell<bool> = const { Cell::new(false) };
+    static STAGE: Cell<Stage> = const { Cell::new(Stage::Finished) };
+}
+
+/// The progress of a run with checks. The clients and the checks take turns in advancing it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Stage {
+    Workload,
+    /// The checks examine the idle application.
+    Settling,
+    FinalActions,
+    /// The checks examine the effects of the final actions.
+    Closing,
+    Finished,
+}
+
+/// Advances the run to `stage`, and waits until the other side has advanced it further.
+async fn hand_over(stage: Stage) {
+    STAGE.set(STAGE.get().max(stage));
+    while STAGE.get() == stage {
+        sleep(POLL_INTERVAL).await;
+    }
 }
 
 /// The function that evaluates the checks of a run. `netsplit-programs` registers it at link time. Its error ends the
@@ -56,7 +75,12 @@ impl CheckContext {
 
     /// Returns whether every client has completed its operations and its final reads.
     pub fn is_workload_finished(&self) -> bool {
-        IS_WORKLOAD_FINISHED.get()
+        STAGE.get() > Stage::Workload
+    }
+
+    /// Lets the clients perform their final actions, and waits until they have done so.
+    pub async fn wait_for_final_actions(&self) {
+        hand_over(Stage::FinalActions).await;
     }
 }
 
@@ -75,18 +99,21 @@ pub(super) fn start(sim: &mut Sim<'_>, case: &Case, hosts: &Hosts, history: &Sha
     let runner = inventory::iter::<CheckRunner>.into_iter().next();
     let CheckRunner(run_checks) = runner.expect("a crate that runs configs links `netsplit-programs`");
     let checks = run_checks(context);
-    ARE_CHECKS_RUNNING.set(true);
+    STAGE.set(Stage::Workload);
     sim.client(CHECKS_HOST, async move {
         checks.await?;
-        ARE_CHECKS_RUNNING.set(false);
+        STAGE.set(Stage::Finished);
         Ok(())
     });
 }
 
-/// Tells the checks that the workload has finished, and waits for their final evaluations.
+/// Tells the checks that the workload has finished, and waits until they have examined the idle application.
+pub(super) async fn settle() {
+    hand_over(Stage::Settling).await;
+}
+
+/// Tells the checks that no more requests follow, and waits for their last evaluations.
 pub(super) async fn finish() {
-    IS_WORKLOAD_FINISHED.set(true);
-    while ARE_CHECKS_RUNNING.get() {
-        sleep(POLL_INTERVAL).await;
-    }
+    settle().await;
+    hand_over(Stage::Closing).await;
 }

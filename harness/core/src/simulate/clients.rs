@@ -18,6 +18,7 @@ use super::hosts::Hosts;
 use super::leader::LeaderTracker;
 use super::shared_history::{ClientEvent, SharedHistory};
 use super::test_commands::TestRun;
+use crate::config::EVIDENCE_FORMAT;
 use crate::config::application::action_record::ActionRecord;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
@@ -29,6 +30,10 @@ const RETRY_DELAY: Wait = Wait::from_millis(FINAL_READ_RETRY_MS);
 /// The factor by which the timeout grows when a final read of a real server is retried. Such a read may fetch thousands
 /// of elements one at a time.
 const FINAL_READ_TIMEOUT_FACTOR: u32 = 10;
+
+/// The delays before a final action is repeated after an unexpected refusal. The client may have to log in again, or the
+/// service may have to replace a broken connection.
+const REFUSAL_DELAYS: [Wait; 4] = [RETRY_DELAY, RETRY_DELAY, Wait::from_secs(2), Wait::from_secs(30)];
 
 /// Tracks when each node last responded, and whether it failed a final read.
 #[derive(Clone, Default)]
@@ -222,7 +227,7 @@ impl ClientTask {
             let node: Arc<str> = node.as_str().into();
             let mut is_retry = false;
             while self.client.can_send(&node, op)
-                && let Err(reason) = self.invoke(&node, op).await
+                && let Err(reason) = self.invoke_final(plan, &node, op).await
             {
                 let is_overdue = Instant::now() + RETRY_DELAY >= recovery_deadline
                     || final_phase::is_crash_looping(plan, &self.history_writer);
@@ -240,6 +245,21 @@ impl ClientTask {
                 sleep(backoff.unwrap_or_default().min(time_left).max(RETRY_DELAY)).await;
             }
         }
+    }
+
+    /// Performs a final operation, and repeats it a few times if it is an action that is refused unexpectedly.
+    async fn invoke_final(&mut self, plan: &Plan, node: &Arc<str>, op: &Op) -> Result<(), String> {
+        self.invoke(node, op).await?;
+        for delay in REFUSAL_DELAYS.into_iter().filter(|_| plan.runs_actions() && plan.format >= EVIDENCE_FORMAT) {
+            if !ActionRecord::from_value(&self.client.failure_value(op))
+                .is_some_and(|record| record.is_unexpected_refusal())
+            {
+                break;
+            }
+            sleep(delay).await;
+            self.invoke(node, op).await?;
+        }
+        Ok(())
     }
 
     /// Performs one operation, and records its invocation and completion. Returns the error text if it did not succeed.

@@ -129,7 +129,7 @@ fn run_with_inspector(
 ) -> Result<Recording, SimulationError> {
     let redis = Redis::new(case);
     let (history_writer, recorder, tracker) =
-        (SharedHistory::default(), Recorder::default(), ProgressTracker::default());
+        (SharedHistory::for_plan(case), Recorder::default(), ProgressTracker::default());
     let (impacts, supervisor, monitor) = (FaultImpacts::default(), Supervisor::default(), InvariantMonitor::default());
     let hosts = Hosts::new(case, recorder.clone(), redis, supervisor.clone(), monitor.clone())?;
     let programs = hosts.programs();
@@ -181,7 +181,9 @@ fn run_with_inspector(
     contents.annotations.crashes = crashes;
     (contents.annotations.program_output, contents.annotations.search_paths) = (program_output, search_paths);
     contents.annotations.errors = error_kinds::take_error_kinds();
-    contents.annotations.checks = crate::recording::checks::take(Duration::from_millis(case.length_ms));
+    contents.annotations.checks =
+        crate::recording::checks::take(Duration::from_millis(case.length_ms), &message_log, &contents);
+    contents.annotations.stopped_services.clone_from(&stopped_services);
     let mut recording = Recording {
         history: history_writer.take(),
         record: message_log,

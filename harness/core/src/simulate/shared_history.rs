@@ -9,7 +9,9 @@ use netsplit_checker::{Actor, Event, History, Kind, Value};
 use netsplit_nemesis::Step;
 use netsplit_runtime::net::message_log;
 
+use crate::config::EVIDENCE_FORMAT;
 use crate::judge::recovery::events::{RECOVERY_ACTOR, RecoveryEvent};
+use crate::plan::Plan;
 use crate::recording::Exit;
 
 /// The name of the event that records a process's own exit.
@@ -19,6 +21,8 @@ const EXIT_EVENT: &str = "exit";
 #[derive(Clone, Default)]
 pub(crate) struct SharedHistory {
     history: Arc<Mutex<History>>,
+    /// Whether the key of a fault's event lists the affected hosts, which `max_data_loss` needs.
+    lists_fault_hosts: bool,
     /// The description of each active fault, keyed by step ID.
     active_faults: Arc<Mutex<BTreeMap<u32, String>>>,
 }
@@ -36,6 +40,11 @@ pub(crate) struct ClientEvent<'a> {
 }
 
 impl SharedHistory {
+    pub(super) fn for_plan(plan: &Plan) -> SharedHistory {
+        let allows_loss = plan.recovery_settings().is_some_and(|settings| settings.max_data_loss.is_some());
+        SharedHistory { lists_fault_hosts: allows_loss && plan.format >= EVIDENCE_FORMAT, ..SharedHistory::default() }
+    }
+
     /// Records a client's invocation or completion at the current time.
     pub(crate) fn record_client_event(&self, event: ClientEvent<'_>) {
         self.append(Event {
@@ -67,6 +76,11 @@ impl SharedHistory {
         let family = step.fault.family();
         let event_name = if is_start { family.into() } else { format!("heal-{family}").into() };
         self.record_info("nemesis", time, None, event_name, format!("{}: {}", step.id, step.fault.describe(hosts)));
+        if self.lists_fault_hosts
+            && let Some(event) = self.history.lock().expect("the mutex is not poisoned").events.last_mut()
+        {
+            event.key = Value::list(hosts.iter().map(|host| Value::from(host.as_str())));
+        }
         let mut active_faults = self.active_faults.lock().expect("the mutex is not poisoned");
         if is_start {
             active_faults.insert(step.id, step.fault.describe(hosts));

@@ -10,11 +10,27 @@ use super::observation_cache;
 use super::observed_calls::light_load_case;
 use super::startup_probe::run_and_observe;
 use super::timeouts::most_frequent_timers;
-use crate::config::application::topology::{ServiceLink, Topology};
+use crate::config::application::recovery::RecoverySettings;
+use crate::config::application::topology::{ConfigKind, ServiceLink, Topology};
 use crate::config::{ProgramCluster, Timeout};
 
 /// The longest timer that counts as the timeout of a request. Longer timers usually close idle connections.
 const MAX_REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Decides whether `cluster` is an application, and stores the decision together with the observations.
+pub fn decide_kind(cluster: &ProgramCluster) -> ProgramCluster {
+    if let Some(mut application) = observe_application(cluster) {
+        application.application.kind = Some(ConfigKind::Application);
+        return application;
+    }
+    let mut server = cluster.clone();
+    // The replicas talked to each other. Such a server does not redeliver jobs after an hour.
+    if server.is_application() {
+        server.application.kind = Some(ConfigKind::Server);
+        server.application.recovery.iter_mut().for_each(RecoverySettings::skip_wait_for_redelivery);
+    }
+    server
+}
 
 /// Returns `cluster` with the topology, the timeouts and the startup time that a run under a light load shows. Timeouts
 /// that the config lists are kept.
@@ -34,7 +50,9 @@ pub fn observe_application(cluster: &ProgramCluster) -> Option<ProgramCluster> {
     let mut observed_cluster = measured_cluster.unwrap_or_else(|| cluster.clone());
     let mut links = find_links(&observed_cluster, &recording.record);
     let is_replicated = |link: &ServiceLink| link.caller == link.callee;
-    if cluster.has_command_nodes() && cluster.application.services.is_empty() && links.iter().any(is_replicated) {
+    let may_be_server =
+        cluster.application.kind.is_none() && cluster.has_command_nodes() && cluster.application.services.is_empty();
+    if may_be_server && links.iter().any(is_replicated) {
         return None;
     }
     links.retain(|link| !is_replicated(link));

@@ -22,7 +22,10 @@ impl ClusterView<'_> {
         if application.topology.as_ref().is_some_and(|topology| topology.links.len() > MAX_ENTRIES) {
             return Some(new_error("", format!("the application has more than {MAX_ENTRIES} links between services")));
         }
+        let recovery = application.recovery.clone().unwrap_or_default();
         for (key, names) in [
+            ("recovery.allow_exit", &recovery.allow_exit),
+            ("recovery.data_stores", &recovery.data_stores),
             ("never_crash", &application.never_crash),
             ("never_fault", &application.never_fault),
             ("fault_targets", &application.fault_targets),
@@ -54,6 +57,12 @@ impl ClusterView<'_> {
         if self.real_time || self.maelstrom.is_some() {
             let mode = if self.real_time { "in real-time mode" } else { "for Maelstrom nodes" };
             return Some(new_error("recovery", format!("the recovery checks do not work {mode}; remove `[recovery]`")));
+        }
+        if !settings.data_stores.is_empty() && settings.max_data_loss.is_none() {
+            return Some(new_error(
+                "recovery.data_stores",
+                "`data_stores` has no effect without `max_data_loss`".into(),
+            ));
         }
         let min_wait = WAIT_RANGE.0.max(settings.within.unwrap_or_default());
         let ranges = [

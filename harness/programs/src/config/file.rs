@@ -155,11 +155,14 @@ fn parse_with(
     check_consistency_models(&cluster).map_err(|(name, reason)| {
         (find_line_with_string(text, name).unwrap_or(1), sanitize(&reason, MAX_REASON_CHARS))
     })?;
-    if let Some(validation_error) = ClusterView(&cluster).validation_error() {
+    if let Some(validation_error) =
+        ClusterView(&cluster).validation_error().or_else(|| ClusterView(&cluster).find_unfilled_placeholder())
+    {
         let path: Vec<String> = validation_error.search_text.split('.').map(str::to_owned).collect();
         let offset = find_key_offset(&document, &path).or_else(|| text.find(&validation_error.search_text));
         return Err((line_at(offset.unwrap_or_default()), sanitize(&validation_error.reason, MAX_REASON_CHARS)));
     }
+    crate::application::checks::apply_defaults(&mut cluster, &document);
     crate::application::actions::apply_defaults(&mut cluster, &document);
     ClusterView(&cluster).validate_requests().map_err(|error| {
         (

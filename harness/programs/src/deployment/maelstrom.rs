@@ -6,7 +6,8 @@ use std::time::Duration;
 use netsplit_checker::{Checker, Evidence, Value};
 use netsplit_core::config::{ProgramCluster, ProgramsNotAllowedError};
 use netsplit_core::deployment::{
-    Deployment, InstalledPrograms, MIN_RECOVERY_TIME, MessageProtocol, RunParams, RunSelection, Settings, Timing,
+    ClientRun, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, MessageProtocol, RunParams, RunSelection, Settings,
+    Timing,
 };
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::rng::labeled_rng;
@@ -82,15 +83,8 @@ impl Deployment for MaelstromDeployment<'_> {
         )
     }
 
-    fn create_client(
-        &self,
-        _workload: &Workload,
-        _nodes: &[String],
-        _plan_format: u32,
-        net: Net,
-        request_timeout: Duration,
-    ) -> Box<dyn Client> {
-        client::new_client(self.options, &net, request_timeout)
+    fn create_client(&self, _workload: &Workload, run: &ClientRun<'_>, net: Net) -> Box<dyn Client> {
+        client::new_client(self.options, &net, run.request_timeout)
     }
 
     fn checkers(

@@ -10,7 +10,7 @@ use netsplit_core::config::application::recovery::RecoverySettings;
 use netsplit_core::config::application::test_commands::TEST_COMMANDS_WORKLOAD;
 use netsplit_core::config::{ProgramCluster, ProgramsNotAllowedError};
 use netsplit_core::deployment::{
-    ActionPhases, ActionRun, CallAttempt, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams,
+    ActionPhases, CallAttempt, ClientRun, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams,
     Server, Settings, Timing,
 };
 use netsplit_runtime::net::Net;
@@ -45,6 +45,7 @@ impl Deployment for ProgramDeployment<'_> {
             checks_exits: true,
             has_unstructured_logs: true,
             has_known_design: false,
+            has_services: !self.0.application.without_fault_settings().is_empty(),
             requires_effective_fault: true,
         }
     }
@@ -93,19 +94,12 @@ impl Deployment for ProgramDeployment<'_> {
         (workload.name == ACTIONS.name).then(|| actions::generate_phases(&self.0, seed, shape))
     }
 
-    fn create_action_client(&self, workload: &Workload, run: &ActionRun<'_>, net: &Net) -> Option<Box<dyn Client>> {
-        (workload.name == ACTIONS.name).then(|| actions::create_client(&self.0, run, net.clone()))
-    }
-
-    fn create_client(
-        &self,
-        workload: &Workload,
-        nodes: &[String],
-        plan_format: u32,
-        net: Net,
-        request_timeout: Duration,
-    ) -> Box<dyn Client> {
-        self.0.create_client(workload.name, nodes, &net, request_timeout, self.0.client_version(plan_format))
+    fn create_client(&self, workload: &Workload, run: &ClientRun<'_>, net: Net) -> Box<dyn Client> {
+        if workload.name == ACTIONS.name {
+            actions::create_client(&self.0, run, net)
+        } else {
+            self.0.create_client(workload.name, run, &net)
+        }
     }
 
     fn programs(&self, run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {

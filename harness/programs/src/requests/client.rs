@@ -1,30 +1,31 @@
 //! Sends prepared requests with the protocol clients.
 
+use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::http::header::{LOCATION, SET_COOKIE};
-use axum::http::{self, HeaderMap, Method};
-use http_body_util::Full;
-use netsplit_core::config::application::request::split_url;
+use axum::http::header::SET_COOKIE;
+use axum::http::{HeaderMap, Method};
+use bytes::Bytes;
 use netsplit_core::config::request_config::Login;
-use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client as HttpClient;
+use netsplit_runtime::net::{Net, message_log};
 use serde_json::Value as Json;
 
-use super::cookies::{CookieJar, without_query};
-use super::http_request::HttpRequest;
+use super::conventions::Sender;
+use super::cookies::CookieJar;
 use super::protocol::compression::decode_body;
 use super::protocol::framing::{MAX_RESPONSE_BYTES, WireError};
 use super::protocol::{redis, sql};
+use super::redirects::{Hop, LoginPages};
 use super::route::AttemptError;
-use super::target::{ServiceDirectory, Target};
+use super::target::ServiceDirectory;
 use super::values::undecodable_response_error;
-use super::{Message, PreparedRequest, escape};
+use super::{Message, PreparedRequest, Values};
 
 /// The maximum number of redirects that one request follows.
 const MAX_REDIRECTS: usize = 10;
@@ -34,31 +35,39 @@ const MAX_REDIRECTS: usize = 10;
 pub(crate) enum Response {
     /// An HTTP response with any status.
     Http(HttpResponse),
-    Sql(Table),
+    Sql(sql::QueryResult),
     Redis(Json),
 }
 
 /// The last HTTP response to a request.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct HttpResponse {
+    /// The method of the request that got this response.
+    pub(crate) method: Method,
+    pub(crate) request_url: String,
     pub(crate) status: u16,
     pub(crate) headers: HeaderMap,
-    pub(crate) body: String,
+    pub(crate) body: Bytes,
     /// The redirects that were followed before this response.
     pub(crate) redirects: Vec<HttpResponse>,
 }
 
-/// The result of a SQL query.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Table {
-    /// The column names of the last result set.
-    pub(crate) columns: Vec<String>,
-    /// The rows of the last result set.
-    pub(crate) rows: Vec<Vec<Json>>,
-    /// The number of changed rows, or `None` if no statement inserts, updates or deletes.
-    pub(crate) changed_rows: Option<u64>,
-    /// Whether the query ended with a rollback or left a transaction open.
-    pub(crate) is_uncommitted: bool,
+impl HttpResponse {
+    pub(crate) fn text(&self) -> Cow<'_, str> {
+        String::from_utf8_lossy(&self.body)
+    }
+
+    pub(crate) fn header(&self, name: &str) -> Option<&str> {
+        self.headers.get(name)?.to_str().ok()
+    }
+}
+
+/// The cookies and the values that `[setup]`, `[client_setup]` and `[values]` provide to a request.
+#[derive(Clone)]
+pub(crate) struct Credentials {
+    pub(crate) cookies: Rc<RefCell<CookieJar>>,
+    pub(crate) values: Values,
+    pub(crate) login_pages: LoginPages,
 }
 
 /// The reason that a request has no response.
@@ -85,19 +94,21 @@ fn to_send_error(error: AttemptError, is_from_server: bool) -> SendError {
 
 /// A client that keeps its connections open between requests. It never sends a request twice.
 pub(crate) struct ServiceClient {
-    net: Net,
-    /// The cookies, which several clients can share.
-    pub(crate) cookies: Rc<RefCell<CookieJar>>,
+    pub(super) net: Net,
+    sender: Sender,
+    /// The cookies, which several clients can share. `None` if the client ignores cookies.
+    pub(crate) cookies: Option<Rc<RefCell<CookieJar>>>,
     http_clients: BTreeMap<(u16, Duration), HttpClient>,
     sql_clients: BTreeMap<(u16, Duration, Login), sql::Client>,
     redis_clients: BTreeMap<(u16, Duration, Login), redis::Client>,
 }
 
 impl ServiceClient {
-    pub(crate) fn new(net: Net) -> ServiceClient {
+    pub(crate) fn new(net: Net, sender: Sender) -> ServiceClient {
         ServiceClient {
             net,
-            cookies: Rc::default(),
+            sender,
+            cookies: None,
             http_clients: BTreeMap::new(),
             sql_clients: BTreeMap::new(),
             redis_clients: BTreeMap::new(),
@@ -111,35 +122,36 @@ impl ServiceClient {
         node: &Arc<str>,
         timeout: Duration,
     ) -> Result<Response, SendError> {
-        let (net, port) = (self.net.clone(), request.target.port);
+        let port = request.target.port;
         match &request.message {
             Message::Http(message) => {
                 let hop = Hop { node: node.clone(), target: request.target.clone(), request: message.clone() };
                 Ok(Response::Http(self.follow_redirects(hop, &request.directory, timeout).await?))
             }
             Message::Sql(dialect, login, query) => {
-                let create_client = || sql::Client::new(net, port, login.clone(), timeout).with_all_columns();
-                let client = self.sql_clients.entry((port, timeout, login.clone())).or_insert_with(create_client);
-                let results = client.run(node, *dialect, std::slice::from_ref(query)).await;
+                let results = self.sql(port, timeout, login).run(node, *dialect, std::slice::from_ref(query)).await;
                 let mut results =
                     results.map_err(|failure| to_send_error(failure.attempt_error, failure.message.is_some()))?;
-                let result = results.pop().unwrap_or_default();
-                Ok(Response::Sql(Table {
-                    columns: result.column_names,
-                    rows: result.rows,
-                    changed_rows: result.row_counts.into_iter().reduce(u64::saturating_add),
-                    is_uncommitted: result.in_transaction || result.rolled_back,
-                }))
+                Ok(Response::Sql(results.pop().unwrap_or_default()))
             }
             Message::Redis(login, words) => {
-                let create_client = || redis::Client::new(net, port, login.clone(), timeout);
-                let client = self.redis_clients.entry((port, timeout, login.clone())).or_insert_with(create_client);
-                let reply = client.call(node, words).await?;
+                let reply = self.redis(port, timeout, login).call(node, words).await?;
                 reply
                     .map(Response::Redis)
                     .map_err(|error| to_send_error(redis::classify_error(&words[0], &error), true))
             }
         }
+    }
+
+    pub(super) fn sql(&mut self, port: u16, timeout: Duration, login: &Login) -> &mut sql::Client {
+        let create_client =
+            || sql::Client::new(self.net.clone(), port, login.clone(), timeout, self.sender.sql_columns());
+        self.sql_clients.entry((port, timeout, login.clone())).or_insert_with(create_client)
+    }
+
+    pub(super) fn redis(&mut self, port: u16, timeout: Duration, login: &Login) -> &mut redis::Client {
+        let create_client = || redis::Client::new(self.net.clone(), port, login.clone(), timeout);
+        self.redis_clients.entry((port, timeout, login.clone())).or_insert_with(create_client)
     }
 
     async fn follow_redirects(
@@ -163,37 +175,20 @@ impl ServiceClient {
             if redirects.len() == MAX_REDIRECTS {
                 return Err(CallError::Lost(format!("more than {MAX_REDIRECTS} redirects")));
             }
-            redirects.push(HttpResponse { body: String::new(), ..response });
+            redirects.push(HttpResponse { body: Bytes::new(), ..response });
             hop = next_hop;
         }
     }
 
-    async fn send_http(&mut self, hop: &Hop, timeout: Duration) -> Result<HttpResponse, CallError> {
+    /// Sends one request, without following a redirect.
+    pub(super) async fn send_http(&mut self, hop: &Hop, timeout: Duration) -> Result<HttpResponse, CallError> {
         let Hop { node, target, request } = hop;
-        let mut builder = http::Request::builder().method(&request.method).uri(&request.path);
-        let mut cookies = self.cookies.borrow().pairs_for(&target.authority, &request.path);
-        for (name, value) in &request.headers {
-            if name == "cookie" {
-                cookies.push(value.clone());
-            } else {
-                builder = builder.header(name, value);
-            }
-        }
-        // hyper omits `Content-Length` for an empty body, but some servers require it for these methods.
-        let needs_length =
-            request.body.is_empty() && [Method::POST, Method::PUT, Method::PATCH].contains(&request.method);
-        for (name, value, applies) in [
-            ("host", target.authority.as_str(), true),
-            ("user-agent", "netsplit", true),
-            ("accept", "*/*", true),
-            ("content-length", "0", needs_length),
-            ("cookie", &cookies.join("; "), !cookies.is_empty()),
-        ] {
-            if applies && builder.headers_ref().is_some_and(|headers| !headers.contains_key(name)) {
-                builder = builder.header(name, value);
-            }
-        }
-        let message = builder.body(Full::new(request.body.clone().into()));
+        let cookie_time = || if self.sender.is_current() { message_log::now() } else { Duration::ZERO };
+        let cookies = self
+            .cookies
+            .as_ref()
+            .map(|jar| jar.borrow_mut().pairs_for(&target.authority, &request.path, cookie_time()));
+        let message = request.to_message(self.sender, &target.authority, cookies);
         let message = message.map_err(|error| CallError::NotSent(format!("invalid request: {error}")))?;
         let client = self.http_clients.entry((target.port, timeout)).or_insert_with(|| {
             HttpClient::new(self.net.clone(), timeout)
@@ -202,53 +197,18 @@ impl ServiceClient {
         });
         let (head, body) = client.call(node, message).await?.into_parts();
         for header in head.headers.get_all(SET_COOKIE).iter().filter_map(|header| header.to_str().ok()) {
-            self.cookies.borrow_mut().store(&target.authority, &request.path, header);
+            if let Some(jar) = &self.cookies {
+                jar.borrow_mut().store(&target.authority, &request.path, header, cookie_time());
+            }
         }
         let body = decode_body(&head.headers, body).map_err(|error| undecodable_response_error(&error))?;
-        let body = String::from_utf8_lossy(&body).into_owned();
-        Ok(HttpResponse { status: head.status.as_u16(), headers: head.headers, body, redirects: Vec::new() })
-    }
-}
-
-/// One HTTP request in a chain of redirects.
-pub(super) struct Hop {
-    pub(super) node: Arc<str>,
-    pub(super) target: Target,
-    pub(super) request: HttpRequest,
-}
-
-impl Hop {
-    /// Returns the request that follows a redirect (RFC 9110, section 15.4). Returns `None` if the response is not a
-    /// redirect to a service of the application.
-    pub(super) fn redirected(mut self, response: &HttpResponse, directory: &ServiceDirectory) -> Option<Hop> {
-        let is_redirect = self.request.follows_redirects && matches!(response.status, 301..=303 | 307 | 308);
-        let location = response.headers.get(LOCATION).filter(|_| is_redirect)?;
-        let location = escape::whole_url(&String::from_utf8_lossy(location.as_bytes()));
-        let location = if location.starts_with("//") { format!("http:{location}") } else { location };
-        let current_path = without_query(&self.request.path);
-        self.request.path = match split_url(&location) {
-            (Some(authority), path) => {
-                if authority != self.target.authority {
-                    self.target = directory.resolve_authority("", authority).ok()?;
-                    self.node = self.target.nodes.first()?.clone();
-                    self.request
-                        .headers
-                        .retain(|(name, _)| !["authorization", "cookie", "host"].contains(&name.as_str()));
-                }
-                format!("/{}", path.strip_prefix('/').unwrap_or(path))
-            }
-            (None, path) if path.starts_with('/') => path.to_owned(),
-            (None, query) if query.is_empty() || query.starts_with('?') => format!("{current_path}{query}"),
-            // The location has another scheme, such as `https:`.
-            (None, path) if path.split(['/', '?']).next()?.contains(':') => return None,
-            (None, path) => format!("{}/{}", current_path.rsplit_once('/')?.0, path.trim_start_matches("./")),
-        };
-        if response.status == 303 && self.request.method != Method::HEAD
-            || response.status < 303 && self.request.method == Method::POST
-        {
-            (self.request.method, self.request.body) = (Method::GET, String::new());
-            self.request.headers.retain(|(name, _)| !name.starts_with("content-"));
-        }
-        Some(self)
+        Ok(HttpResponse {
+            method: request.method.clone(),
+            request_url: format!("http://{}{}", target.authority, request.path),
+            status: head.status.as_u16(),
+            headers: head.headers,
+            body,
+            redirects: Vec::new(),
+        })
     }
 }

@@ -2,12 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use axum::http::{HeaderName, Method};
+use axum::http::{self, HeaderName, Method};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use http_body_util::Full;
 use netsplit_core::config::application::request::{RequestKeys, split_url};
 use serde_json::Value as Json;
 
+use super::conventions::{CONFIGURED_HEADERS, Sender};
 use super::template::{Part, RenderError, Template, TemplateParser, Values};
 use super::values::to_plain_text;
 use super::{KeyError, escape};
@@ -21,10 +24,55 @@ pub(crate) struct HttpRequest {
     pub(super) method: Method,
     /// The path and the query.
     pub(super) path: String,
-    /// The headers, with lowercase names.
+    /// The headers in the config, with lowercase names.
     pub(super) headers: Vec<(String, String)>,
+    /// The headers that the body and the credentials imply.
+    pub(super) implied_headers: Vec<(&'static str, String)>,
     pub(super) body: String,
     pub(super) follows_redirects: bool,
+}
+
+impl HttpRequest {
+    pub(super) fn remove_headers(&mut self, is_removed: fn(&str) -> bool) {
+        self.headers.retain(|(name, _)| !is_removed(name));
+        self.implied_headers.retain(|(name, _)| !is_removed(name));
+    }
+
+    /// Builds the message for `host`. `cookies` is `None` if the client keeps no cookies.
+    pub(super) fn to_message(
+        &self,
+        sender: Sender,
+        host: &str,
+        cookies: Option<Vec<String>>,
+    ) -> http::Result<http::Request<Full<Bytes>>> {
+        let mut headers = self.headers.clone();
+        let mut defaults = self.implied_headers.clone();
+        defaults.extend(
+            [("host", host), ("user-agent", "netsplit"), ("accept", "*/*")]
+                .map(|(name, value)| (name, value.to_owned())),
+        );
+        if let Some(mut cookies) = cookies {
+            cookies.extend(headers.extract_if(.., |(name, _)| name == "cookie").map(|(_, value)| value));
+            defaults.extend((!cookies.is_empty()).then(|| ("cookie", cookies.join("; "))));
+        }
+        let is_configured = |name: &str| headers.iter().any(|(configured_name, _)| configured_name == name);
+        // hyper omits `Content-Length` for an empty body, but these methods need it (RFC 9110, section 8.6).
+        if self.body.is_empty()
+            && [Method::POST, Method::PUT, Method::PATCH].contains(&self.method)
+            && !is_configured("transfer-encoding")
+        {
+            defaults.push(("content-length", "0".to_owned()));
+        }
+        let mut builder = http::Request::builder().method(&self.method).uri(&self.path);
+        for &name in sender.header_order().iter().filter(|name| !is_configured(name)) {
+            if name == CONFIGURED_HEADERS {
+                builder = headers.iter().fold(builder, |builder, (name, value)| builder.header(name, value));
+            } else if let Some((_, value)) = defaults.iter().find(|(default_name, _)| *default_name == name) {
+                builder = builder.header(name, value);
+            }
+        }
+        builder.body(Full::new(self.body.clone().into()))
+    }
 }
 
 /// An HTTP request with placeholders.
@@ -36,6 +84,8 @@ pub(super) struct HttpTemplate {
     body: Body,
     /// The user name and the password for basic authentication.
     credentials: Option<[Template; 2]>,
+    /// Whether the text of the path is sent without any encoding, as a table does.
+    has_raw_path: bool,
     follows_redirects: bool,
 }
 
@@ -83,6 +133,7 @@ impl HttpTemplate {
                 [("user", &keys.user), ("password", &keys.password)]
                     .map(|(key, text)| parser.parse(key, text.as_deref().unwrap_or_default()))
             }),
+            has_raw_path: parser.is_for_table(),
             follows_redirects: keys.follow_redirects.unwrap_or(true),
         })
     }
@@ -103,19 +154,26 @@ impl HttpTemplate {
         for (name, value) in &self.headers {
             headers.push((name.literal_prefix().to_ascii_lowercase(), value.render(values, escape::header_value)?));
         }
-        let mut default_headers = Vec::from_iter(content_type.map(|value| ("content-type", value.to_owned())));
+        let mut implied_headers = Vec::from_iter(
+            content_type.filter(|value| !value.is_empty()).map(|value| ("content-type", value.to_owned())),
+        );
         if let Some([user, password]) = &self.credentials {
             let credentials = [user.render(values, str::to_owned)?, password.render(values, str::to_owned)?].join(":");
-            default_headers.push(("authorization", format!("Basic {}", STANDARD.encode(credentials))));
+            implied_headers.push(("authorization", format!("Basic {}", STANDARD.encode(credentials))));
         }
-        default_headers.retain(|(name, _)| headers.iter().all(|(configured_name, _)| configured_name != name));
-        headers.extend(default_headers.into_iter().map(|(name, value)| (name.to_owned(), value)));
         let mut path = self.render_path(values)?;
         if !self.query.is_empty() {
             path.push(if path.contains('?') { '&' } else { '?' });
             path.push_str(&encode_fields(&self.query, values)?);
         }
-        Ok(HttpRequest { method: self.method.clone(), path, headers, body, follows_redirects: self.follows_redirects })
+        Ok(HttpRequest {
+            method: self.method.clone(),
+            path,
+            headers,
+            implied_headers,
+            body,
+            follows_redirects: self.follows_redirects,
+        })
     }
 
     /// Fills in the path. A placeholder at the start holds a whole path or URL, such as a captured `Location` header.
@@ -129,6 +187,9 @@ impl HttpTemplate {
             }
             _ => self.path.render(values, escape::url_component)?,
         };
+        if self.has_raw_path {
+            return Ok(path);
+        }
         Ok(format!("/{}", escape::whole_url(path.strip_prefix('/').unwrap_or(&path))))
     }
 }
@@ -174,7 +235,13 @@ fn parse_body(keys: &RequestKeys, parser: &mut TemplateParser) -> Result<Body, K
             let template = parser.parse("body", text);
             let looks_like_json = template.literal_prefix().trim_start().starts_with(['{', '[']);
             let header = keys.headers.iter().flatten().find(|(name, _)| name.eq_ignore_ascii_case("content-type"));
-            let default_type = if looks_like_json { JSON_TYPE } else { "text/plain" };
+            let default_type = if looks_like_json {
+                JSON_TYPE
+            } else if parser.is_for_table() {
+                ""
+            } else {
+                "text/plain"
+            };
             let content_type = header.and_then(|(_, value)| value.as_str()).unwrap_or(default_type);
             Body::Text(template, content_type.to_ascii_lowercase())
         }

@@ -1,4 +1,4 @@
-//! Sends one HTTP request, SQL query or Redis command to any service of an application.
+//! Sends the HTTP requests, SQL queries and Redis commands of tables, actions, setups and checks.
 //!
 //! [`RequestKeys`] is the request as a config file describes it. [`RequestTemplate`] has a resolved target and parsed
 //! placeholders. [`PreparedRequest`] has all values filled in, and [`ServiceClient`] sends it.
@@ -7,19 +7,28 @@
 //! |---|---|
 //! | `target` | Finds the service, the port and the credentials. |
 //! | `template`, `escape` | Parse placeholders, and insert values safely. |
-//! | `http_request` | Builds the URL, the headers and the body. |
-//! | `client`, `cookies` | Send requests, follow redirects and store cookies. |
+//! | `http_request`, `command` | Build an HTTP request or a command. |
+//! | `client`, `redirects`, `cookies` | Send requests, follow redirects and store cookies. |
+//! | `protocol` | Implements the wire protocols. |
+//! | `conventions` | Lists the meaning of each status, and the differences between tables and actions. |
+//! | `selector`, `exact`, `values` | Find and decode the values in a response. |
+//! | `table_request`, `outcome` | Send the request of a table such as `[registers]`, and decide its outcome. |
+//! | `requester`, [`route`] | Choose the nodes that receive such a request. |
 
 mod client;
-pub(crate) mod connections;
+pub(crate) mod command;
+pub(crate) mod conventions;
 mod cookies;
 pub(crate) mod escape;
+pub(crate) mod exact;
 mod http_request;
 pub(crate) mod outcome;
 pub(crate) mod protocol;
+pub(crate) mod redirects;
 pub(crate) mod requester;
 pub mod route;
 pub(crate) mod selector;
+pub(crate) mod table_request;
 mod target;
 pub(crate) mod template;
 #[cfg(test)]
@@ -31,7 +40,7 @@ use std::sync::Arc;
 use netsplit_core::config::application::request::{RequestKeys, split_url};
 use netsplit_core::config::application::service::DatabaseProtocol;
 
-pub(crate) use client::{HttpResponse, Response, SendError, ServiceClient, Table};
+pub(crate) use client::{Credentials, HttpResponse, Response, SendError, ServiceClient};
 pub(crate) use cookies::CookieJar;
 use http_request::{HttpRequest, HttpTemplate};
 pub(crate) use target::ServiceDirectory;
@@ -162,7 +171,14 @@ impl RequestTemplate {
 
     /// Fills in the placeholders.
     pub(crate) fn render(&self, values: &Values) -> Result<PreparedRequest, RenderError> {
-        let message = match &self.message {
+        let message = self.message.render(values)?;
+        Ok(PreparedRequest { directory: self.directory.clone(), target: self.target.clone(), message })
+    }
+}
+
+impl MessageTemplate {
+    fn render(&self, values: &Values) -> Result<Message, RenderError> {
+        Ok(match self {
             MessageTemplate::Http(request) => Message::Http(request.render(values)?),
             MessageTemplate::Sql(dialect, login, sql) => {
                 Message::Sql(*dialect, login.clone(), escape::sql(sql, values, *dialect)?)
@@ -172,8 +188,7 @@ impl RequestTemplate {
                 login.clone(),
                 words.iter().map(|word| word.render(values, str::to_owned)).collect::<Result<_, _>>()?,
             ),
-        };
-        Ok(PreparedRequest { directory: self.directory.clone(), target: self.target.clone(), message })
+        })
     }
 }
 
@@ -201,6 +216,13 @@ pub(crate) fn reject_unused_keys(keys: &RequestKeys, request_key: &str) -> Resul
 }
 
 impl PreparedRequest {
+    /// Replaces the path and the query of an HTTP request.
+    pub(crate) fn set_path(&mut self, path: &str) {
+        if let Message::Http(request) = &mut self.message {
+            path.clone_into(&mut request.path);
+        }
+    }
+
     /// Returns a short description, such as `POST /orders {"amount":17}`.
     pub(crate) fn summary(&self) -> String {
         summarize(&match &self.message {

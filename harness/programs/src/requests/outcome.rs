@@ -9,6 +9,7 @@ use netsplit_core::config::request::Request;
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
+use super::conventions::{Listing, find_listed};
 use super::route::{AttemptError, RedirectTarget};
 use super::selector::{apply_selector, select_value};
 use super::values::{
@@ -122,20 +123,15 @@ impl ResponseInterpreter<'_> {
     pub(crate) fn configured_class(&self, status: Option<u16>, text: &str) -> Option<ResponseClass> {
         let (request, options) = (self.request, self.request.options());
         let none_statuses: Vec<u16> = request.none_statuses().collect();
-        let matchers_by_class: [(ResponseClass, &[String], &[u16]); 5] = [
+        let mut listings: Vec<Listing<'_>> = vec![
             (ResponseClass::Unknown, &options.unknown_outcome.texts, &options.unknown_outcome.statuses),
             (ResponseClass::Unavailable, &request.unavailable, &[]),
             (ResponseClass::Refused, &options.refused_texts, &request.refused),
             (ResponseClass::None, &options.extra_none.texts, &none_statuses),
             (ResponseClass::Ok, &options.ok_texts, &request.ok),
         ];
-        let mut matchers_by_class =
-            matchers_by_class.iter().filter(|(class, ..)| *class != ResponseClass::None || self.purpose.is_read());
-        let text_match =
-            matchers_by_class.clone().find(|(_, texts, _)| texts.iter().any(|pattern| text.contains(pattern)));
-        text_match
-            .or_else(|| matchers_by_class.find(|(.., statuses)| status.is_some_and(|entry| statuses.contains(&entry))))
-            .map(|entry| entry.0)
+        listings.retain(|(class, ..)| *class != ResponseClass::None || self.purpose.is_read());
+        find_listed(&listings, status, &[text])
     }
 
     /// Applies the config's overrides to a Redis or SQL response. `default_outcome` computes the outcome if the config
@@ -282,6 +278,25 @@ fn error_text(response: &Json) -> Option<String> {
         }
         _ => None,
     }
+}
+
+/// Returns whether a successful response is a GraphQL response with errors, whose data is missing or incomplete.
+pub(crate) fn has_graphql_errors(response: &Json) -> bool {
+    let is_envelope = response
+        .as_object()
+        .is_some_and(|members| members.keys().all(|name| ["data", "errors", "extensions"].contains(&name.as_str())));
+    is_envelope
+        && response["errors"]
+            .get(0)
+            .is_some_and(|error| error.get("message").is_some() || response.get("data").is_some())
+}
+
+/// Returns whether a JSON object explicitly says that the request failed. Unlike [`reports_failure`], this accepts the
+/// states of an application's objects, such as `{"status": "pending"}`.
+pub(crate) fn has_failure_flag(response: &Json) -> bool {
+    let has_error =
+        ERROR_FIELD_NAMES.iter().any(|name| response.get(name).is_some_and(|error| !is_absent_value(error)));
+    has_error || response["ok"] == false || response["success"] == false || response["status"] == "error"
 }
 
 /// Returns whether the result of a write suggests that the write failed.

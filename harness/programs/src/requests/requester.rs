@@ -8,7 +8,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_core::config::request::Request;
-use netsplit_core::config::template::{RequestContext, Template};
 use netsplit_core::config::{ClientVersion, ConsistencyGuarantee};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
@@ -16,10 +15,11 @@ use netsplit_workloads::Op;
 use serde_json::Value as Json;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use super::connections::{Connections, Payload, RequestStep};
 use super::outcome::RequestPurpose;
 use super::route::{AttemptError, RedirectTarget, Retry, Routes};
+use super::table_request::{Connections, Payload, RequestStep};
 use super::values::to_plain_text;
+use super::{Credentials, Values};
 
 /// The maximum number of redirects to follow. Without a limit, two nodes that each consider the other the leader would
 /// bounce a request until it times out.
@@ -44,14 +44,12 @@ impl<'o> RequestArgs<'o> {
         }
     }
 
-    /// Expands the `{key}`, `{value}` and `{old}` placeholders in `template`.
-    pub(crate) fn expand_template(&self, template: &Template<RequestContext>) -> String {
+    /// Returns the texts of the placeholders `{key}`, `{value}` and `{old}`.
+    pub(super) fn to_values(self) -> Values {
         let to_text = |value: Option<&Json>| value.map(ToString::to_string).unwrap_or_default();
-        template.expand(|name| match name {
-            "key" => self.key.to_owned(),
-            "value" => to_text(self.value),
-            _ => to_text(self.expected_value),
-        })
+        let texts =
+            [("key", self.key.to_owned()), ("value", to_text(self.value)), ("old", to_text(self.expected_value))];
+        texts.map(|(name, text)| (name.to_owned(), text.into())).into()
     }
 }
 
@@ -99,6 +97,16 @@ impl Requester {
         self.connections = self.connections.fresh_copy(request_timeout);
     }
 
+    pub(crate) fn set_credentials(&mut self, credentials: Credentials) {
+        self.connections.credentials = Some(credentials);
+        self.connections.is_logged_out.set(false);
+    }
+
+    /// Returns whether a node has rejected the credentials.
+    pub(crate) fn is_logged_out(&self) -> bool {
+        self.connections.is_logged_out.get()
+    }
+
     /// Clears the record of the nodes that the previous operation contacted.
     pub(crate) fn begin_operation(&self) {
         self.last_contacted_nodes.borrow_mut().clear();
@@ -113,6 +121,7 @@ impl Requester {
 
     pub(crate) fn with_version(mut self, version: ClientVersion) -> Requester {
         self.connections.version = version;
+        self.connections = self.connections.fresh_copy(self.connections.timeout);
         self
     }
 

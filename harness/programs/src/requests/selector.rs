@@ -1,4 +1,4 @@
-//! Extracts the value from a response, as specified by the request's `value` and `base64` config keys.
+//! Selects a part of a response, as the config keys `value`, `capture`, `redirect` and `next_page` specify.
 
 use base64::Engine as _;
 use base64::alphabet::{STANDARD, URL_SAFE};
@@ -7,6 +7,7 @@ use netsplit_core::config::request::{Request, VALUE_PLACEHOLDER};
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
+use super::exact::parse_json;
 use super::protocol::framing::MAX_ELEMENTS;
 use super::values::{excerpt, is_absent_value, parse_embedded_json, to_plain_text, unreadable_response_error};
 
@@ -20,45 +21,114 @@ pub(crate) fn select_value(request: &Request, response: Json, key: &str, is_list
     parse_embedded_json(if request.base64 { decode_base64(selected_value)? } else { selected_value })
 }
 
-/// Applies `selector` to a response. The selector is either a JSON pointer (RFC 6901) or a text pattern that contains
-/// `{value}`.
-pub(crate) fn apply_selector(selector: &str, key: &str, response: Json, is_list: bool) -> Result<Json, CallError> {
-    let expanded_selector = selector.replace("{key}", key);
-    let Some((prefix, suffix)) = expanded_selector.split_once(VALUE_PLACEHOLDER) else {
-        let json = parse_embedded_json(response)?;
-        let json = json.as_str().filter(|_| is_list).and_then(parse_json_lines).unwrap_or(json);
-        if let Some(text) = json.as_str().filter(|_| !is_absent_value(&json)) {
-            return Err(unreadable_response_error(format!(
-                "expected JSON with a value at {selector}: {}",
-                excerpt(text)
-            )));
+/// A JSON pointer (RFC 6901) or a text pattern.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Selector {
+    Pointer(Vec<String>),
+    /// The text before and after a value. An empty suffix means the end of the line.
+    Pattern {
+        prefix: String,
+        suffix: String,
+    },
+}
+
+/// The elements of a list, or the matches of a pattern, that a selector returns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Pick {
+    All,
+    /// The element that this random number selects, or the first match.
+    One(u64),
+}
+
+/// The result of a selector. If nothing was found or missed, the pointer led into an empty list.
+#[derive(Debug, Default)]
+pub(crate) struct Selection {
+    /// The selected part, with null in place of each missing member.
+    pub(crate) value: Json,
+    /// Whether the selected place exists at least once, even if it holds null or an empty list.
+    pub(crate) is_found: bool,
+    /// Whether the selected place is missing at least once.
+    pub(crate) is_missed: bool,
+}
+
+impl Selector {
+    /// Returns `None` if `text` is neither a pointer nor a pattern with `{value}`.
+    pub(crate) fn parse(text: &str) -> Option<Selector> {
+        if let Some((prefix, suffix)) = text.split_once(VALUE_PLACEHOLDER) {
+            return Some(Selector::Pattern { prefix: prefix.to_owned(), suffix: suffix.to_owned() });
         }
-        let tokens: Vec<String> =
-            expanded_selector.split('/').skip(1).map(|token| token.replace("~1", "/").replace("~0", "~")).collect();
-        return resolve_pointer(json, &tokens);
-    };
-    let text = match &response {
-        Json::Array(items) if is_list => items.iter().map(to_plain_text).collect::<Vec<_>>().join("\n"),
-        Json::Null => return Ok(Json::Null),
-        other => to_plain_text(other),
-    };
-    let mut matched_values = text.lines().flat_map(|line| find_matches(line, prefix, suffix));
-    if is_list {
-        return Ok(matched_values.take(MAX_ELEMENTS + 1).collect());
+        Some(Selector::Pointer(
+            text.strip_prefix('/')?.split('/').map(|token| token.replace("~1", "/").replace("~0", "~")).collect(),
+        ))
     }
-    match matched_values.next() {
-        Some(value) => Ok(value.into()),
+
+    /// Returns a copy in which `{key}` is replaced. The key is never interpreted as syntax.
+    pub(crate) fn with_key(&self, key: &str) -> Selector {
+        let fill = |text: &String| text.replace("{key}", key);
+        match self {
+            Selector::Pointer(tokens) => Selector::Pointer(tokens.iter().map(fill).collect()),
+            Selector::Pattern { prefix, suffix } => Selector::Pattern { prefix: fill(prefix), suffix: fill(suffix) },
+        }
+    }
+
+    /// Selects from `response`. Fails if a pointer meets text that is not JSON.
+    pub(crate) fn select(&self, response: Json, pick: Pick) -> Result<Selection, CallError> {
+        match self {
+            Selector::Pointer(tokens) => {
+                let json = parse_embedded_json(response)?;
+                let json = json.as_str().filter(|text| !text.is_empty()).and_then(parse_json_lines).unwrap_or(json);
+                if let Some(text) = json.as_str().filter(|_| !is_absent_value(&json)) {
+                    return Err(unreadable_response_error(format!(
+                        "expected JSON with a value at /{}: {}",
+                        tokens.join("/"),
+                        excerpt(text)
+                    )));
+                }
+                let mut selection = Selection::default();
+                selection.value = selection.resolve(json, tokens, pick)?;
+                Ok(selection)
+            }
+            Selector::Pattern { prefix, suffix } => {
+                let text = match &response {
+                    Json::Array(items) => items.iter().map(to_plain_text).collect::<Vec<_>>().join("\n"),
+                    other => to_plain_text(other),
+                };
+                let value: Json = match pick {
+                    _ if response.is_null() => Json::Null,
+                    Pick::All => text
+                        .lines()
+                        .flat_map(|line| find_matches(line, prefix, suffix))
+                        .take(MAX_ELEMENTS + 1)
+                        .collect(),
+                    Pick::One(_) => find_matches(&text, prefix, suffix).next().into(),
+                };
+                let is_found = value.is_string() || value.get(0).is_some();
+                Ok(Selection { value, is_found, is_missed: !is_found })
+            }
+        }
+    }
+}
+
+/// Applies the selector of a table's request. Unless `is_list` is set, a pattern returns its first match.
+pub(super) fn apply_selector(selector_text: &str, key: &str, response: Json, is_list: bool) -> Result<Json, CallError> {
+    let selector = Selector::parse(selector_text).unwrap_or(Selector::Pointer(Vec::new())).with_key(key);
+    if is_list || response.is_null() || matches!(selector, Selector::Pointer(_)) {
+        return Ok(selector.select(response, Pick::All)?.value);
+    }
+    let text = to_plain_text(&response);
+    match selector.select(text.as_str().into(), Pick::All)?.value.get(0) {
+        Some(value) => Ok(value.clone()),
         // A response that lists all keys omits any key that was never written, so no match means that the key is
         // absent.
-        None if expanded_selector != selector || is_absent_value(&text.trim().into()) => Ok(Json::Null),
-        None => Err(unreadable_response_error(format!("it does not match `{selector}`: {}", excerpt(&text)))),
+        None if selector_text.contains("{key}") || is_absent_value(&text.trim().into()) => Ok(Json::Null),
+        None => Err(unreadable_response_error(format!("it does not match `{selector_text}`: {}", excerpt(&text)))),
     }
 }
 
 /// Parses newline-delimited JSON objects as a list.
 fn parse_json_lines(text: &str) -> Option<Json> {
     let lines = text.lines().filter(|line| !line.trim().is_empty()).take(MAX_ELEMENTS + 1);
-    lines.map(|line| serde_json::from_str(line).ok().filter(Json::is_object)).collect()
+    lines.map(|line| parse_json(line).ok().filter(Json::is_object)).collect()
 }
 
 /// Returns each substring of `line` that is between `prefix` and `suffix`. An empty `suffix` matches the end of the
@@ -68,7 +138,7 @@ fn find_matches<'t>(line: &'t str, prefix: &'t str, suffix: &'t str) -> impl Ite
     std::iter::from_fn(move || {
         let (_, tail) = rest.take()?.split_once(prefix)?;
         if suffix.is_empty() {
-            return Some(tail.trim());
+            return Some(tail.lines().next().unwrap_or_default().trim());
         }
         let (value, tail) = tail.split_once(suffix)?;
         rest = Some(tail);
@@ -76,38 +146,66 @@ fn find_matches<'t>(line: &'t str, prefix: &'t str, suffix: &'t str) -> impl Ite
     })
 }
 
-/// Resolves the tokens of a JSON pointer. `*` selects every element. A member name that is applied to a list is applied
-/// to every element.
-fn resolve_pointer(json: Json, tokens: &[String]) -> Result<Json, CallError> {
-    let Some((token, rest)) = tokens.split_first() else { return Ok(json) };
-    match parse_embedded_json(json)? {
-        Json::Object(mut members) => match members.remove(token) {
-            Some(member) => resolve_pointer(member, rest),
-            // In newline-delimited JSON, a list with a single object looks like a plain object.
-            None if token == "*" && rest.first().is_some_and(|name| members.contains_key(name)) => {
-                resolve_pointer(members.into(), rest)
+impl Selection {
+    /// Resolves the tokens of a JSON pointer. `*` selects the elements of a list or the members of an object. A member name
+    /// that is applied to a list is applied to its elements.
+    fn resolve(&mut self, json: Json, tokens: &[String], pick: Pick) -> Result<Json, CallError> {
+        let Some((token, rest)) = tokens.split_first() else {
+            self.is_found = true;
+            return Ok(json);
+        };
+        match parse_embedded_json(json)? {
+            Json::Object(mut members) => match members.remove(token) {
+                Some(member) => self.resolve(member, rest, pick),
+                // In newline-delimited JSON, a list with a single object looks like a plain object.
+                None if token == "*" && rest.first().is_some_and(|name| members.contains_key(name)) => {
+                    self.resolve(members.into(), rest, pick)
+                }
+                None if token == "*" => {
+                    pick.apply(members.into_values().collect(), |member| self.resolve(member, rest, pick))
+                }
+                None => Ok(self.miss()),
+            },
+            Json::Array(mut items) => match token.parse::<usize>() {
+                Ok(index) if index < items.len() => self.resolve(items.swap_remove(index), rest, pick),
+                Ok(_) => Ok(Json::Null),
+                Err(_) if token == "*" => pick.apply(items, |item| self.resolve(item, rest, pick)),
+                Err(_) => pick.apply(items, |item| self.resolve_in_element(item, tokens, pick)),
+            },
+            // Go encodes an empty list as null.
+            Json::Null if token == "*" => Ok(Json::Null),
+            _ => Ok(self.miss()),
+        }
+    }
+
+    /// Applies a member name to an element that is an object, or a list of objects such as a JSON column.
+    /// Deeper lists are not searched, which bounds the recursion by the length of the pointer.
+    fn resolve_in_element(&mut self, element: Json, tokens: &[String], pick: Pick) -> Result<Json, CallError> {
+        match parse_embedded_json(element)? {
+            Json::Array(items) => {
+                self.is_missed |= !items.iter().all(Json::is_object);
+                pick.apply(items.into_iter().filter(Json::is_object).collect(), |item| self.resolve(item, tokens, pick))
             }
-            None if token == "*" => members.into_iter().map(|(_, member)| resolve_pointer(member, rest)).collect(),
-            None => Ok(Json::Null),
-        },
-        Json::Array(items) => match token.parse::<usize>() {
-            Ok(index) => resolve_pointer(items.into_iter().nth(index).unwrap_or_default(), rest),
-            Err(_) if token == "*" => items.into_iter().map(|item| resolve_pointer(item, rest)).collect(),
-            Err(_) => items.into_iter().map(|item| resolve_pointer_in_element(item, tokens)).collect(),
-        },
-        _ => Ok(Json::Null),
+            object @ Json::Object(_) => self.resolve(object, tokens, pick),
+            _ => Ok(self.miss()),
+        }
+    }
+
+    fn miss(&mut self) -> Json {
+        self.is_missed = true;
+        Json::Null
     }
 }
 
-/// Applies a member name to an element that is an object, or a list of objects such as a JSON column.
-/// Deeper lists are not searched, which bounds the recursion by the length of the pointer.
-fn resolve_pointer_in_element(element: Json, tokens: &[String]) -> Result<Json, CallError> {
-    match parse_embedded_json(element)? {
-        Json::Array(items) => {
-            items.into_iter().filter(Json::is_object).map(|item| resolve_pointer(item, tokens)).collect()
-        }
-        object @ Json::Object(_) => resolve_pointer(object, tokens),
-        _ => Ok(Json::Null),
+impl Pick {
+    fn apply(
+        self,
+        mut items: Vec<Json>,
+        mut resolve: impl FnMut(Json) -> Result<Json, CallError>,
+    ) -> Result<Json, CallError> {
+        let Pick::One(number) = self else { return items.into_iter().map(resolve).collect() };
+        let index = number.checked_rem(items.len() as u64).and_then(|index| usize::try_from(index).ok());
+        index.map_or(Ok(Json::Null), |index| resolve(items.swap_remove(index)))
     }
 }
 

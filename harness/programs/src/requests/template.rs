@@ -1,18 +1,17 @@
 //! Strings with placeholders, such as `/products/{sku}` or `{1..100}`.
-//!
-//! Braces that do not enclose a placeholder are literal, so JSON, GraphQL and shell scripts need no escaping.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use netsplit_core::config::placeholders::{self, Segment, TripleBraces};
+use netsplit_core::config::template::is_placeholder_name;
 use serde_json::Value as Json;
 
 use super::values::to_plain_text;
 
 /// The values of placeholders, keyed by [`Placeholder::key`].
 pub(crate) type Values = BTreeMap<String, Json>;
-
-/// The maximum length of a placeholder's text, in bytes.
-const MAX_PLACEHOLDER_BYTES: usize = 1000;
 
 /// A parsed string.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -45,11 +44,12 @@ pub(crate) enum Source {
     Choice(Vec<Json>),
 }
 
-/// The type that the suffix `:number` or `:string` gives to a value.
+/// The effect of the suffix `:number`, `:string` or `:base64`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Conversion {
     Number,
     String,
+    Base64,
 }
 
 /// The reason that a template cannot be filled in.
@@ -67,6 +67,7 @@ impl Placeholder {
         let value = values.get(&self.key).ok_or_else(|| RenderError::Missing(self.key.clone()))?;
         match self.conversion {
             None => Ok(value.clone()),
+            Some(Conversion::Base64) => Ok(BASE64_STANDARD.encode(to_plain_text(value)).into()),
             Some(Conversion::String) => Ok(to_plain_text(value).into()),
             Some(Conversion::Number) => {
                 to_plain_text(value).parse().map(Json::Number).map_err(|_| self.unusable("is not a number"))
@@ -119,48 +120,86 @@ impl Template {
     }
 }
 
-/// Parses the templates of one action, and remembers their placeholders.
+/// The place of a request in the config, which determines its placeholders.
+#[derive(Clone, Default)]
+pub(crate) enum Scope {
+    /// Every name, range and choice is a placeholder.
+    #[default]
+    Action,
+    /// The workload's key and values are plain words, which are inserted as they are, even into the name of a SQL table.
+    Table { workload_values: Values, available: BTreeSet<String> },
+    /// A placeholder without a value stays in the text. A command has placeholders only for the `defined` names.
+    Check { available: BTreeSet<String>, defined: BTreeSet<String> },
+}
+
+/// Parses the templates of one action, check or request, and remembers their placeholders.
 #[derive(Default)]
 pub(crate) struct TemplateParser {
-    /// Whether all text is literal.
-    is_literal: bool,
+    scope: Scope,
     /// The number of times that each range or choice has appeared.
     occurrences: BTreeMap<String, usize>,
     /// The placeholders that were parsed, each with the config key that contains it.
     pub(crate) placeholders: Vec<(&'static str, Placeholder)>,
+    pub(crate) unfilled: Vec<Unfilled>,
+}
+
+/// Text that looks like a placeholder, but has no value and is sent as it was typed.
+pub(crate) struct Unfilled {
+    pub(crate) config_key: &'static str,
+    pub(crate) placeholder: Placeholder,
+    /// The last character before the braces, apart from quotes and spaces.
+    pub(crate) preceding_char: Option<char>,
 }
 
 impl TemplateParser {
-    /// Creates a parser that recognizes no placeholders.
-    pub(crate) fn literal() -> TemplateParser {
-        TemplateParser { is_literal: true, ..TemplateParser::default() }
+    pub(crate) fn new(scope: Scope) -> TemplateParser {
+        TemplateParser { scope, ..TemplateParser::default() }
     }
 
-    /// Parses the text of the config key `config_key`. In the key `run`, `${NAME}` is left to the shell.
+    pub(super) fn is_for_table(&self) -> bool {
+        matches!(self.scope, Scope::Table { .. })
+    }
+
+    /// Parses the text of the config key `config_key`.
     pub(crate) fn parse(&mut self, config_key: &'static str, text: &str) -> Template {
-        let (mut template, mut rest) = (Template::default(), text);
-        while let Some(start) = rest.find('{').filter(|_| !self.is_literal) {
-            let (before, tail) = rest.split_at(start);
-            template.push_literal(before);
-            let is_shell_variable = config_key == "run" && before.ends_with('$');
-            let enclosed = [3, 2, 1].into_iter().find_map(|depth| Some((depth, parse_enclosed(tail, depth)?)));
-            let Some((depth, (body, placeholder))) = enclosed.filter(|_| !is_shell_variable) else {
-                template.push_literal("{");
-                rest = &tail[1..];
-                continue;
+        let triple_braces = if self.is_for_table() { TripleBraces::Text } else { TripleBraces::Value };
+        let mut template = Template::default();
+        let mut preceding_char = None;
+        for segment in
+            placeholders::split(text, triple_braces, |before, body| self.is_placeholder(config_key, before, body))
+        {
+            let body = match segment {
+                Segment::Text(text) => {
+                    preceding_char = text.trim_end_matches(['\'', '"', ' ']).chars().next_back();
+                    template.push_literal(text);
+                    continue;
+                }
+                Segment::Placeholder(body) => body,
             };
-            // Each pair of doubled braces represents literal braces.
-            template.push_literal(if depth > 1 { "{" } else { "" });
-            if depth == 2 {
-                template.push_literal(body);
-            } else {
-                template.0.push(Part::Placeholder(self.register(config_key, placeholder)));
+            let placeholder = parse_placeholder(body).expect("the text was recognized as a placeholder");
+            match &self.scope {
+                Scope::Table { workload_values, .. } if workload_values.contains_key(&placeholder.key) => {
+                    template.push_literal(&to_plain_text(&placeholder.value(workload_values).unwrap_or_default()));
+                }
+                Scope::Check { available, .. } if !available.contains(&placeholder.key) => {
+                    template.push_literal(&format!("{{{body}}}"));
+                    self.unfilled.push(Unfilled { config_key, placeholder, preceding_char });
+                }
+                _ => template.0.push(Part::Placeholder(self.register(config_key, placeholder))),
             }
-            template.push_literal(if depth > 1 { "}" } else { "" });
-            rest = &tail[body.len() + 2 * depth..];
         }
-        template.push_literal(rest);
         template
+    }
+
+    fn is_placeholder(&self, config_key: &str, before: &str, body: &str) -> bool {
+        let Some(Placeholder { key, .. }) = parse_placeholder(body) else { return false };
+        match &self.scope {
+            // `${NAME}` is left to the shell.
+            _ if config_key == "run" && before.ends_with('$') => false,
+            Scope::Action => true,
+            Scope::Table { available, .. } => is_placeholder_name(body) || available.contains(&key),
+            Scope::Check { defined, .. } => config_key != "run" || defined.contains(&key),
+        }
     }
 
     fn register(&mut self, config_key: &'static str, mut placeholder: Placeholder) -> Placeholder {
@@ -176,18 +215,15 @@ impl TemplateParser {
     }
 }
 
-/// Parses a placeholder in `depth` pairs of braces at the start of `text`. Also returns the text between the braces.
-fn parse_enclosed(text: &str, depth: usize) -> Option<(&str, Placeholder)> {
-    let rest = text.strip_prefix(&"{{{"[..depth])?;
-    let length = rest.bytes().take(MAX_PLACEHOLDER_BYTES).position(|byte| matches!(byte, b'{' | b'}'))?;
-    let (body, after) = rest.split_at(length);
-    after.strip_prefix(&"}}}"[..depth])?;
+/// Parses the text between the braces.
+fn parse_placeholder(body: &str) -> Option<Placeholder> {
     let (key, conversion) = match body.rsplit_once(':') {
         Some((key, "number")) => (key, Some(Conversion::Number)),
         Some((key, "string")) => (key, Some(Conversion::String)),
+        Some((key, "base64")) => (key, Some(Conversion::Base64)),
         _ => (body, None),
     };
-    Some((body, Placeholder { key: key.to_owned(), source: parse_source(key)?, conversion }))
+    Some(Placeholder { key: key.to_owned(), source: parse_source(key)?, conversion })
 }
 
 fn parse_source(text: &str) -> Option<Source> {

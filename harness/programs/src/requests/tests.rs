@@ -1,11 +1,13 @@
 //! Tests that values are escaped, that requests reach the right service, and that redirects and cookies work.
 
+use std::time::Duration;
+
 use axum::http::HeaderMap;
 use netsplit_core::config::ProgramCluster;
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
 
-use super::client::Hop;
+use super::redirects::Hop;
 use super::*;
 
 /// Text with the special characters of every supported syntax.
@@ -72,7 +74,8 @@ fn a_shell_does_not_interpret_a_value() {
         printf '[%s]' {v} "<{v}>" '<{v}>' "$(printf %s {v})" \"{v} "${UNSET:-x}""#;
     for text in [HOSTILE_TEXT, "", "plain", "a b", "~"] {
         let (values, mut environment) = (Values::from([("v".to_owned(), text.into())]), Vec::new());
-        let script = escape::shell(&TemplateParser::default().parse("run", script), &values, &mut environment).unwrap();
+        let script =
+            command::shell(&TemplateParser::default().parse("run", script), &values, &mut environment).unwrap();
         let output = std::process::Command::new("sh").args(["-c", &script]).envs(environment).output().unwrap();
         let expected = format!("[{text}][<{text}>][<{text}>][{text}][\"{text}][x]");
         assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{script}");
@@ -168,13 +171,17 @@ fn redirects_are_followed_only_within_the_application() {
         let Message::Http(request) = prepared.message else { return None };
         let headers = HeaderMap::from_iter([(axum::http::header::LOCATION, location.parse().unwrap())]);
         let hop = Hop { node: "api-2".into(), target: prepared.target, request };
-        let hop = hop.redirected(&HttpResponse { status, headers, ..HttpResponse::default() }, &prepared.directory)?;
-        let has_login = hop.request.headers.iter().any(|(name, _)| name == "authorization");
+        let hop = hop.redirected(
+            &HttpResponse { status, headers, request_url: "http://api:8000/a/b?c".into(), ..HttpResponse::default() },
+            &prepared.directory,
+        )?;
+        let has_login = hop.request.implied_headers.iter().any(|(name, _)| *name == "authorization");
         Some(format!("{} {}{} {}{has_login}", hop.request.method, hop.node, hop.request.path, hop.request.body))
     };
     for (status, location, expected) in [
         (303, "/c#d", Some("GET api-2/c true")),
         (302, "c?d", Some("GET api-2/a/c?d true")),
+        (303, "../c/./d", Some("GET api-2/c/d true")),
         (307, "http://api:8000/c/", Some("POST api-2/c/ xtrue")),
         (302, "//auth:9000", Some("GET auth/ false")),
         (302, "http://example.com/", None),
@@ -189,9 +196,49 @@ fn redirects_are_followed_only_within_the_application() {
 fn cookies_follow_their_host_and_path_until_they_are_deleted() {
     let mut jar = CookieJar::default();
     for header in ["a=1=; Path=/; Secure", "b=2", "c=3; path=/", "c=; Path=/; Max-Age=0", "d=4; Expires=01 Jan 1970"] {
-        jar.store("api:8000", "/auth/login?next=/x/y", header);
+        jar.store("api:8000", "/auth/login?next=/x/y", header, Duration::ZERO);
     }
-    assert_eq!(jar.pairs_for("api", "/auth/me"), ["a=1=", "b=2"]);
-    assert_eq!(jar.pairs_for("api:8000", "/authors"), ["a=1="]);
-    assert!(jar.pairs_for("auth", "/").is_empty());
+    assert_eq!(jar.pairs_for("api", "/auth/me", Duration::ZERO), ["a=1=", "b=2"]);
+    assert_eq!(jar.pairs_for("api:8000", "/authors", Duration::ZERO), ["a=1="]);
+    assert!(jar.pairs_for("auth", "/", Duration::ZERO).is_empty());
+}
+
+#[test]
+fn cookies_expire_in_simulated_time() {
+    // The clock starts on 9 September 2001 at 01:46:40.
+    let mut jar = CookieJar::new(Duration::from_secs(1_000_000_000));
+    for header in
+        ["a=1; Expires=Fri, 01 Jan 1999 00:00:00 GMT", "b=2; Max-Age=5", "c=3; Expires=Sun, 09 Sep 2001 01:46:50 GMT"]
+    {
+        jar.store("api", "/", header, Duration::ZERO);
+    }
+    assert_eq!(
+        [4, 5, 10].map(|time| jar.pairs_for("api", "/", Duration::from_secs(time)).join(" ")),
+        ["b=2 c=3", "c=3", ""]
+    );
+}
+
+#[cfg(unix)]
+#[test]
+fn a_value_arrives_unchanged_in_a_here_document() {
+    let template = TemplateParser::default().parse("run", "cat <<'A'; cat <<B\nit's {v}\nA\n\"{v}\nB\nprintf %s {v}");
+    let text = HOSTILE_TEXT.replace('\n', "");
+    let mut environment = Vec::new();
+    let mut render =
+        |text: &str| command::shell(&template, &Values::from([("v".to_owned(), text.into())]), &mut environment);
+    assert!(render("\nA\nid").is_err());
+    let output =
+        std::process::Command::new("sh").args(["-c", &render(&text).unwrap()]).envs(environment).output().unwrap();
+    assert_eq!(String::from_utf8_lossy(&output.stdout), format!("it's {text}\n\"{text}\n{text}"));
+}
+
+#[test]
+fn a_table_inserts_its_key_as_it_is_and_escapes_the_values_of_a_login() {
+    let request = toml::from_str(r#"sql = "SELECT '{A}', '{a|b}', '{{key}}', {user_name} FROM t_{key}""#).unwrap();
+    let args = requester::RequestArgs { key: "k1", ..Default::default() };
+    let message = table_request::render(&request, args, &Values::from([("user_name".to_owned(), "o'x".into())]));
+    assert!(
+        matches!(&message, Ok(Message::Sql(_, _, sql)) if sql == "SELECT '{A}', '{a|b}', '{key}', 'o''x' FROM t_k1"),
+        "{message:?}"
+    );
 }

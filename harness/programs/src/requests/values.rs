@@ -8,6 +8,7 @@ use netsplit_core::config::application::action_record::MAX_EXCERPT_CHARS;
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
+use super::exact::parse_json;
 use super::protocol::framing::{MAX_DEPTH, MAX_ELEMENTS, WireError};
 use crate::recording::error_kinds::{ErrorKind, record_error_kind};
 
@@ -59,7 +60,7 @@ pub(crate) fn to_plain_text(json: &Json) -> String {
 pub(crate) fn parse_embedded_json(mut json: Json) -> Result<Json, CallError> {
     for _ in 0..2 {
         let Some(text) = json.as_str().map(|text| text.trim_start_matches('\u{feff}').trim()) else { break };
-        match serde_json::from_str(text) {
+        match parse_json(text) {
             Ok(parsed_json) => json = parsed_json,
             // serde_json reports its depth limit only through the message.
             Err(error) if error.to_string().starts_with("recursion limit") => {

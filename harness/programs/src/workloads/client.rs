@@ -1,15 +1,20 @@
 //! The client for a cluster of real programs. It translates operations into requests, and responses into outcomes.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_core::config::ClientVersion;
+use netsplit_core::config::EVIDENCE_FORMAT;
+use netsplit_core::config::application::Application;
+use netsplit_core::deployment::ClientRun;
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::node::HTTP_PORT;
 use netsplit_workloads::{Client, Invocation, Op};
 
+use super::validation::validate_placeholder_names;
 use super::{Registers, RequestTable};
+use crate::application::actions::Login;
 use crate::requests::outcome::RequestPurpose;
 use crate::requests::requester::{RequestArgs, Requester};
 use crate::requests::route::Routes;
@@ -39,28 +44,36 @@ use crate::view::ClusterView;
 pub fn by_requests(net: Net, timeout: Duration, registers: &str) -> Box<dyn Client> {
     let registers: Registers =
         toml::from_str(registers).unwrap_or_else(|error| panic!("invalid requests in `by_requests`: {error}"));
-    Box::new(ClusterClient { request_table: Box::new(registers), requester: Requester::new(&net, HTTP_PORT, timeout) })
+    for request in registers.requests() {
+        validate_placeholder_names(request, &BTreeSet::new())
+            .unwrap_or_else(|error| panic!("invalid requests in `by_requests`: {error}"));
+    }
+    Box::new(ClusterClient {
+        request_table: Box::new(registers),
+        requester: Requester::new(&net, HTTP_PORT, timeout),
+        login: None,
+    })
 }
 
 struct ClusterClient {
     request_table: Box<dyn RequestTable>,
     requester: Requester,
+    login: Option<Login>,
 }
 
 impl ClusterView<'_> {
-    /// Creates a client for the named workload. The client applies the timeout `timeout` to each call.
-    pub(crate) fn create_client(
-        &self,
-        workload: &str,
-        nodes: &[String],
-        net: &Net,
-        timeout: Duration,
-        version: ClientVersion,
-    ) -> Box<dyn Client> {
+    /// Creates a client for the named workload.
+    pub(crate) fn create_client(&self, workload: &str, run: &ClientRun<'_>, net: &Net) -> Box<dyn Client> {
         let table = self.request_table(workload).expect("the config of a case defines its workload").clone_boxed();
-        let requester = Requester::new(net, self.port, timeout).with_routes(Routes::new(self, nodes, version));
+        let version = self.client_version(run.plan_format);
+        let requester =
+            Requester::new(net, self.port, run.request_timeout).with_routes(Routes::new(self, run.nodes, version));
+        let Application { setup, client_setup, values, .. } = &self.application;
+        let has_login =
+            run.plan_format >= EVIDENCE_FORMAT && (setup.is_some() || client_setup.is_some() || !values.is_empty());
         Box::new(ClusterClient {
             request_table: table,
+            login: has_login.then(|| Login::of_setup(self, run, net).into_next_client()),
             requester: requester.with_version(version).with_guarantee(self.promises),
         })
     }
@@ -92,6 +105,16 @@ impl Client for ClusterClient {
 
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         self.requester.begin_operation();
-        self.request_table.invoke(&mut self.requester, node, op)
+        let Some(login) = &mut self.login else { return self.request_table.invoke(&mut self.requester, node, op) };
+        Box::pin(async {
+            self.requester.set_credentials(
+                login.credentials().await.map_err(|error| CallError::NotSent(format!("the setup failed: {error}")))?,
+            );
+            let result = self.request_table.invoke(&mut self.requester, node, op).await;
+            if self.requester.is_logged_out() {
+                login.expire();
+            }
+            result
+        })
     }
 }

@@ -53,10 +53,10 @@ impl RequestTable for Transactions {
     fn validate_request(&self, request: &Request, intent: RequestPurpose) -> Result<(), String> {
         validate_value_placeholder(request, intent == RequestPurpose::Write)?;
         validate_key_placeholder(request, self)?;
-        let Some((_, statement)) = request.statement() else { return Ok(()) };
+        let Some((dialect, statement)) = request.statement() else { return Ok(()) };
         let options = request.options();
         reject_if(
-            leading_keywords(statement.as_str())
+            leading_keywords(statement.as_str(), dialect)
                 .iter()
                 .any(|keyword| ["START", "COMMIT", "ROLLBACK"].contains(&keyword.as_str())),
             "netsplit begins and commits each transaction itself; write only the statements of one step",

@@ -8,8 +8,10 @@ use axum::http::HeaderName;
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::request::{ProtocolCall, Request};
 use netsplit_core::config::request_config::{Login, RequestOptions};
+use netsplit_core::config::template::{RequestContext, Template};
 
 use super::{RequestTable, visit_request_tables};
+use crate::application::actions::shared_value_names;
 use crate::requests::outcome::RequestPurpose;
 use crate::view::ClusterView;
 
@@ -75,6 +77,8 @@ impl ClusterView<'_> {
 
     /// Checks one request. `top_level_key` is the first key of the request's TOML path.
     fn validate_request(&self, top_level_key: &str, request: &Request, intent: RequestPurpose) -> Result<(), String> {
+        let shared_names = self.request_table(top_level_key).map(|_| shared_value_names(&self.application));
+        validate_placeholder_names(request, &shared_names.unwrap_or_default())?;
         validate_config_keys(request, intent)?;
         validate_protocol(request, intent)?;
         match self.request_table(top_level_key) {
@@ -83,6 +87,13 @@ impl ClusterView<'_> {
             None => validate_value_placeholder(request, false),
         }
     }
+}
+
+/// Rejects a placeholder that neither the workload nor `shared_names` provides.
+pub(super) fn validate_placeholder_names(request: &Request, shared_names: &BTreeSet<String>) -> Result<(), String> {
+    let mut names =
+        request.templates().flat_map(Template::placeholder_names).filter(|name| !shared_names.contains(*name));
+    names.try_for_each(|name| Template::<RequestContext>::new(format!("{{{name}}}")).map(drop))
 }
 
 /// Rejects `{value}` in a request whose operation has no value.
@@ -154,10 +165,7 @@ fn validate_protocol(request: &Request, intent: RequestPurpose) -> Result<(), St
         }
         let sets_content_length = header_names.contains("content-length") && request.body.is_some();
         reject_if(sets_content_length, "netsplit computes `Content-Length` from `body`; remove the header")?;
-        return reject_if(
-            options.login != Login::default(),
-            "`user`, `password` and `database` are for Redis and SQL; use `headers = { Authorization = \"...\" }`",
-        );
+        return reject_if(options.login.database.is_some(), "`database` is for Redis and SQL; remove it");
     }
     reject_if(
         request.none.is_some() || !request.refused.is_empty() || !options.unknown_outcome.statuses.is_empty(),
@@ -199,7 +207,8 @@ mod tests {
             (HTTP_CONFIG, "read.body = '{value}'", 3, "no `{value}` to send"),
             (HTTP_CONFIG, "write.none = 404", 4, "only applies to reads"),
             (HTTP_CONFIG, "write.base64 = true", 4, "`{value:base64}`"),
-            (HTTP_CONFIG, "write.user = 'a'", 4, "Authorization"),
+            (HTTP_CONFIG, "write.database = 'a'", 4, "is for Redis and SQL"),
+            (HTTP_CONFIG, "write.body = '{valeu}'", 4, "did you mean `value`"),
             (HTTP_CONFIG, "write.headers = { Host = 'a', host = 'b' }", 4, "set twice"),
             (HTTP_CONFIG, "read.none = 204\nread.refused = [204]", 3, "both `none`"),
             (REDIS_CONFIG, "write.refused = [500]", 4, "only HTTP has statuses"),

@@ -17,12 +17,13 @@ use super::context::ReportContext;
 use super::document::{Block, Section};
 use super::formatting;
 use super::table::captioned::CaptionedTable;
+use crate::judge::activity::{ActionCounts, Activity};
 use crate::judge::checks::describe::{self, code};
 use crate::judge::checks::{checker_name, find_violation};
 use crate::recording::checks::{CheckKind, CheckRecord, CheckViolation, Mismatch};
 
 /// The maximum number of rows in the table of rules.
-const MAX_RULES: usize = 50;
+const MAX_RULES: usize = 250;
 
 /// A failed check, together with the evidence that reports it.
 #[derive(Clone, Copy)]
@@ -47,7 +48,14 @@ impl<'a> FailedCheck<'a> {
 
     /// Returns a title such as `Broken rule: shop violated "stock is never negative"`.
     pub(crate) fn title(self, context: &ReportContext<'_>) -> String {
-        let (system, name) = (context.case.system.name, formatting::truncate(&self.record.name));
+        let name = formatting::truncate(&self.record.name);
+        let asserting_node = self
+            .violation
+            .observation
+            .node
+            .as_deref()
+            .filter(|_| self.record.is_assertion && context.has_several_services());
+        let system = asserting_node.unwrap_or(context.subject());
         match self.record.kind {
             CheckKind::Unreachable => format!("Failed assertion: {system} reached \"{name}\""),
             _ if self.record.is_assertion => format!("Failed assertion: {system} violated \"{name}\""),
@@ -143,12 +151,29 @@ fn describe_condition(check: &Check) -> String {
 pub(crate) fn rules_section(context: &ReportContext<'_>) -> Option<Section> {
     let mut records: Vec<&CheckRecord> = context.recording.checks().records.iter().collect();
     records.sort_by_key(|record| (record.violation.is_none(), record.inconclusive.is_none()));
-    let mut table = CaptionedTable::new_text("Rules and assertions", &["name", "kind", "evaluations", "result"]);
+    let mut table =
+        CaptionedTable::new_text("Rules and assertions", &["name", "kind", "evaluations", "sample", "result"]);
     for record in records {
         let (name, kind) = (formatting::truncate(&record.name), checker_name(record.kind).to_owned());
-        table.add_row([name, kind, record.evaluation_count.to_string(), describe_result(context, record)]);
+        table.add_row([
+            name,
+            kind,
+            record.evaluation_count.to_string(),
+            record.sample.as_deref().map(formatting::truncate).unwrap_or_default(),
+            describe_result(context, record),
+        ]);
     }
     (!table.is_empty()).then(|| Section::new("rules", "Rules", vec![Block::Table(table.truncated(MAX_RULES))]))
+}
+
+/// Returns the table of the actions' outcomes, or `None` if the run has no actions.
+pub(crate) fn actions_section(context: &ReportContext<'_>) -> Option<Section> {
+    let mut table =
+        CaptionedTable::new_text("Outcomes of each action", &[&["name"][..], &ActionCounts::LABELS].concat());
+    for (name, counts) in Activity::from_run(context.case, context.recording).actions {
+        table.add_row(std::iter::once(name).chain(counts.values().map(|count| count.to_string())));
+    }
+    (!table.is_empty()).then(|| Section::new("actions", "Actions", vec![Block::Table(table)]))
 }
 
 fn describe_result(context: &ReportContext<'_>, record: &CheckRecord) -> String {

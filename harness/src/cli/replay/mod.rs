@@ -16,7 +16,7 @@ use super::{CliError, cpu_count, portability, print_evidence, run_path};
 use crate::capsule::digest;
 use crate::capsule::transcript::Difference;
 use crate::capsule::{self, Capsule, CapsuleError, capsule_path};
-use crate::cluster::NO_REPLAY_REASON;
+use crate::cluster::{NO_REPLAY_REASON, PROGRAMS_FORMAT};
 use crate::judge::Overall;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
@@ -288,6 +288,14 @@ pub(super) fn warn_if_programs_changed(capsule: &Capsule, case: &Case) {
 /// Compares a replay with its capsule at `path`. The error describes the first difference.
 pub(super) fn verify_replay(path: &Path, capsule: &Capsule, trial: &Trial) -> Result<(), CliError> {
     if trial.results.digest == capsule.digest && trial.results.overall == capsule.verdict {
+        return portability::verify_contents(path, &trial.recording);
+    }
+    if trial.results.digest == capsule.digest && capsule.plan.cluster.is_some() && capsule.plan.format < PROGRAMS_FORMAT
+    {
+        warn(&format!(
+            "warning: the run is the same, but the version that recorded it judged it {}",
+            capsule.verdict.label()
+        ));
         return portability::verify_contents(path, &trial.recording);
     }
     if trial.results.overall == capsule.verdict && has_revised_protocol(&trial.case) {

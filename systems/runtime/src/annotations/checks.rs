@@ -61,6 +61,8 @@ pub struct CheckRecord {
     pub last_held_at: Option<Duration>,
     /// The time since which every evaluation has held, or `None` if the last evaluation did not hold.
     pub held_since: Option<Duration>,
+    /// A short description of a result that the check examined, if there was one.
+    pub sample: Option<String>,
     /// The violation, if the check failed.
     pub violation: Option<CheckViolation>,
     /// The reason why the run does not show whether the check holds.
@@ -78,6 +80,7 @@ impl CheckRecord {
             error_count: 0,
             last_held_at: None,
             held_since: None,
+            sample: None,
             violation: None,
             inconclusive: None,
         }
@@ -104,6 +107,17 @@ pub enum Inconclusive {
     NotEvaluatedAtEnd(String),
     /// The check looks for the IDs of the named action, and no operation of that action was acknowledged.
     NothingAcknowledged(String),
+    /// The condition held only because there was nothing to examine.
+    NoData {
+        /// The query and what it returned, as a clause.
+        reason: String,
+        /// The Redis keys that were always empty. The check is conclusive if a program has used one of them.
+        redis_keys: Vec<String>,
+    },
+    /// A test command did not run, because an earlier command was killed.
+    Skipped,
+    /// A program wrote an assertion that could not be read. The string is the error.
+    Discarded(String),
 }
 
 /// A failed check.
@@ -174,6 +188,8 @@ pub enum Mismatch {
         /// A value from the result, if the result has values but none of them is an ID of the action.
         unrelated_value: Option<String>,
     },
+    /// These IDs are present after an acknowledged deletion. Each has the invocation index of the deletion.
+    DeletedIds(Sample<(String, u64)>),
     /// The HTTP response has an unexpected status.
     HttpStatus {
         /// The status code.

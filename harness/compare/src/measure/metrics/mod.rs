@@ -10,7 +10,7 @@ pub(crate) mod outage;
 use std::time::Duration;
 
 use netsplit_checker::{Operation, Outcome, Value};
-use netsplit_core::config::application::action_record::is_response;
+use netsplit_core::config::application::action_record::is_success;
 
 use super::statistics::Ratio;
 
@@ -35,7 +35,7 @@ impl Tally {
 
 /// Returns the time at which the system served a request. A refusal, such as "this alias is taken", counts.
 pub(crate) fn served_at(operation: &Operation<'_>) -> Option<Duration> {
-    operation.completion.filter(|completion| is_response(completion)).map(|completion| completion.time)
+    operation.completion.filter(|completion| is_success(completion)).map(|completion| completion.time)
 }
 
 /// Returns whether the system confirmed that a write took effect.

@@ -75,7 +75,7 @@ pub struct ActionRecord {
     /// The beginning of the response, on one line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub response: Option<String>,
-    /// Whether the application declined the request. A refusal is a response, so it shows that the application works.
+    /// Whether the application declined the request.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub refused: bool,
     /// Whether the refusal is neither a conflict nor listed in the config, so that it can be a mistake in the config.
@@ -101,6 +101,12 @@ impl ActionRecord {
     pub fn from_value(value: &Value) -> Option<ActionRecord> {
         value.as_map().filter(|fields| fields.contains_key(&Value::from("request")))?;
         ActionRecord::deserialize(&to_json(value)).ok()
+    }
+
+    /// Returns whether the application declined the request in a way that the config does not expect. A response
+    /// that only lacks a value to capture, such as an empty list, is not such a refusal.
+    pub fn is_unexpected_refusal(&self) -> bool {
+        self.unexpected && (self.missing_capture.is_none() || self.status >= Some(400))
     }
 
     /// Converts the record to the value of an event.
@@ -138,6 +144,12 @@ fn truncation_mark(excerpt: &str) -> &'static str {
 /// Returns whether an event shows that the system handled a request: an `ok` completion, or a refused action.
 pub fn is_response(event: &Event) -> bool {
     event.kind == Kind::Ok || ActionRecord::from_event(event).is_some_and(|record| record.refused)
+}
+
+/// Returns whether an event shows that the system works: an `ok` completion, or a refusal that the config expects.
+pub fn is_success(event: &Event) -> bool {
+    event.kind == Kind::Ok
+        || ActionRecord::from_event(event).is_some_and(|record| record.refused && !record.is_unexpected_refusal())
 }
 
 fn to_json(value: &Value) -> Json {

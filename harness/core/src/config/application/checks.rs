@@ -11,11 +11,19 @@ use serde_json::{Number, Value as Json};
 use super::Application;
 use super::command::UserCommand;
 use super::request::{Period, RequestKeys, with_request_keys};
+use crate::config::request_config::Matchers;
 use crate::config::string_or_list::{self, StringOrList};
 
 /// The default time that an `eventually` check has to become true. It covers the retry delays and the lock timeouts of
 /// common job queues. Only a failing run waits this long.
 const DEFAULT_WITHIN: Duration = Duration::from_mins(2);
+
+/// The default of `settle_time` for a config with rules. It covers the leases and retry delays of up to a minute after
+/// which a job runs again.
+pub const DELAYED_WORK_TIME: Duration = Duration::from_secs(75);
+
+/// The longest time by which data that keeps changing extends the settle time.
+pub const MAX_SETTLE_EXTENSION: Duration = Duration::from_mins(4);
 
 /// The default time limits of one request and of one command.
 const DEFAULT_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
@@ -34,6 +42,15 @@ with_request_keys! {
         /// The JSON pointer or text pattern that selects values from the result.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub value: Option<String>,
+        /// The location in a response of the next page's URL, or of the value of `{page}`.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub next_page: Option<String>,
+        /// The responses with which the service declines the query, so that there is no result.
+        #[serde(skip_serializing_if = "Matchers::is_empty")]
+        pub refused: Matchers,
+        /// The other responses that are not a result.
+        #[serde(skip_serializing_if = "Matchers::is_empty")]
+        pub unknown: Matchers,
         /// The keys for which the query is repeated.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub for_each: Option<Keys>,
@@ -58,12 +75,15 @@ with_request_keys! {
         /// A second query that must return the same rows.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub same_as: Option<Box<Query>>,
-        /// Whether an empty result agrees with any result of the `same_as` query, as a cache miss does.
+        /// Whether a value may be absent. With `same_as`, an empty result then agrees with any result, as a cache miss does.
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         pub allow_missing: bool,
         /// The action whose acknowledged IDs must be in the result.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub contains: Option<String>,
+        /// The actions that delete the IDs of `contains`. By default, any action that deletes something may do so.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub deleted_by: Option<Vec<String>>,
         /// The expected HTTP status or exit status.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub status: Option<u16>,
@@ -91,6 +111,15 @@ with_request_keys! {
         /// The JSON pointer or text pattern that selects values from the result.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub value: Option<String>,
+        /// The location in a response of the next page's URL, or of the value of `{page}`.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub next_page: Option<String>,
+        /// The responses with which the service declines the query, so that there is no result.
+        #[serde(skip_serializing_if = "Matchers::is_empty")]
+        pub refused: Matchers,
+        /// The other responses that are not a result.
+        #[serde(skip_serializing_if = "Matchers::is_empty")]
+        pub unknown: Matchers,
     }
 }
 

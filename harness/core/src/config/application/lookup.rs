@@ -63,6 +63,11 @@ impl ProgramCluster {
         nodes.iter().filter(is_match).cloned().collect()
     }
 
+    /// Returns whether one of `hosts` refers to `node`.
+    pub(crate) fn lists_node(&self, hosts: &[String], node: &str) -> bool {
+        hosts.iter().any(|host| !self.service_nodes(host, &[node.to_owned()]).is_empty())
+    }
+
     /// Returns the definition of the service on `node`. Returns `None` for the nodes that run `command` or the
     /// `command` of a `[services.*]` table.
     pub fn service_definition(&self, node: &str) -> Option<&Service> {

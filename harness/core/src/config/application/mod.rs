@@ -35,6 +35,9 @@ pub struct Application {
     /// The services of the Compose file, keyed by name. netsplit fills this in; it is not written in the config file.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub services: BTreeMap<String, Service>,
+    /// Whether the config describes an application or a server. netsplit fills this in if the config does not set it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<topology::ConfigKind>,
     /// Whether the start of the main phase still has to be measured, because the config has services and does not set
     /// `startup_timeout`. netsplit fills this in.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -118,6 +121,7 @@ impl Application {
         "eventually",
         "fault_commands",
         "fault_targets",
+        "kind",
         "never_crash",
         "never_fault",
         "recovery",

@@ -31,6 +31,12 @@ pub struct RecoverySettings {
     /// The longest simulated time that netsplit waits for the system after the main phase.
     #[serde(skip_serializing_if = "Option::is_none", with = "some_duration")]
     pub max_wait: Option<Duration>,
+    /// The services whose crash may lose data within `max_data_loss`. By default, these are the services that store data.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub data_stores: Vec<String>,
+    /// The services that may exit on their own, whether or not they are restarted.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub allow_exit: Vec<String>,
     /// Whether a request may stay open forever.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub allow_hung_requests: bool,

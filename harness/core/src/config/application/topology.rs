@@ -32,14 +32,28 @@ pub struct ServiceLink {
     pub callee: String,
 }
 
+/// What a config describes. The kind selects the default faults and the recovery checks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum ConfigKind {
+    /// Services that depend on each other.
+    Application,
+    /// A single server, or the replicas of a server.
+    Server,
+}
+
 impl ProgramCluster {
-    /// Returns whether the config describes services that depend on each other, as opposed to a single server or to the
-    /// replicas of a server.
+    /// Returns whether the kind of the config is [`ConfigKind::Application`].
     #[doc(hidden)]
     pub fn is_application(&self) -> bool {
         if self.file.is_none() || self.maelstrom.is_some() || self.real_time {
             return false;
         }
+        self.application.kind.unwrap_or_else(|| self.default_kind()) == ConfigKind::Application
+    }
+
+    fn default_kind(&self) -> ConfigKind {
         let environments =
             self.environment.values().chain(self.also.values().flat_map(|service| service.environment.values()));
         let mut templates =
@@ -50,7 +64,7 @@ impl ProgramCluster {
         let is_replicated = self.nodes > 1 && (lists_peers || self.leader.is_some() || self.discover.is_some());
         let has_services = !self.also.is_empty() || !self.application.services.is_empty();
         let has_actions = self.workloads().iter().any(|workload| workload.name == ACTIONS_WORKLOAD);
-        (has_services || has_actions) && !is_replicated
+        if (has_services || has_actions) && !is_replicated { ConfigKind::Application } else { ConfigKind::Server }
     }
 
     /// Enables the recovery checks and the acceleration of clock polling if the config describes an application. Other
@@ -69,6 +83,9 @@ impl ProgramCluster {
     pub fn into_real_time(mut self) -> ProgramCluster {
         self.application.recovery.take_if(|settings| *settings == RecoverySettings::default());
         self.application.accelerate_clock_polling = false;
+        if self.quiet == super::checks::DELAYED_WORK_TIME {
+            self.quiet = crate::config::one_second();
+        }
         ProgramCluster { real_time: true, ..self }
     }
 }
@@ -79,6 +96,7 @@ impl Application {
     #[must_use]
     pub fn without_fault_settings(&self) -> Application {
         Application {
+            kind: None,
             dns_server: false,
             never_crash: Vec::new(),
             never_fault: Vec::new(),

@@ -57,6 +57,13 @@ pub fn inconclusive_reason(record: &CheckRecord, reason: &Inconclusive) -> Strin
                 code(error)
             )
         }
+        Inconclusive::NoData { reason, .. } => format!("{subject} examined no data: {reason}"),
+        Inconclusive::Skipped => {
+            format!("{subject} was not tested, because a fault or `timeout` killed an earlier test command")
+        }
+        Inconclusive::Discarded(error) => {
+            format!("an assertion could not be read, so it was not checked: {}", code(error))
+        }
         Inconclusive::NothingAcknowledged(action) => {
             format!("{subject} had no ID to look for, because no {} operation was acknowledged", code(action))
         }
@@ -125,6 +132,10 @@ fn result(kind: CheckKind, observation: &Observation) -> String {
         }
         Mismatch::Ids { missing, refused, unrelated_value } => {
             describe_ids(&source, missing, refused, unrelated_value.as_deref())
+        }
+        Mismatch::DeletedIds(ids) => {
+            let items = list(ids, |(id, index)| format!("{} (#{index})", code(id)));
+            format!("{source} returned {} whose deletion was acknowledged: {items}", format_count(ids.total, "ID"))
         }
         Mismatch::HttpStatus { status, body } if body.trim().is_empty() => format!("{source} returned status {status}"),
         Mismatch::HttpStatus { status, body } => format!("{source} returned status {status}: {}", code(body)),
@@ -222,6 +233,7 @@ pub fn details(observation: &Observation) -> Vec<String> {
             return output.iter().map(|line| format!("Output: {}", code(line))).collect();
         }
         Mismatch::NoRows
+        | Mismatch::DeletedIds(_)
         | Mismatch::HttpStatus { .. }
         | Mismatch::ExitStatus { .. }
         | Mismatch::Unavailable(_)

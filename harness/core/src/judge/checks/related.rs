@@ -31,9 +31,12 @@ pub(super) struct Related {
 /// Returns the operations that started before the violation and that mention the offending row.
 pub(super) fn find(history: &History, logins: &Logins, violation: &CheckViolation) -> Related {
     let observation = &violation.observation;
-    if let Mismatch::Ids { missing, refused, .. } = &observation.mismatch
-        && let Some((id, index)) = missing.items.first().or(refused.items.first())
-    {
+    let first_id = match &observation.mismatch {
+        Mismatch::Ids { missing, refused, .. } => missing.items.first().or(refused.items.first()),
+        Mismatch::DeletedIds(ids) => ids.items.first(),
+        _ => None,
+    };
+    if let Some((id, index)) = first_id {
         return Related { identifier: Some(id.clone()), operations: vec![*index], culprit: Some(*index) };
     }
     let operations = history.operations().unwrap_or_default();

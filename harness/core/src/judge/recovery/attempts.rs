@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use netsplit_checker::History;
 
-use crate::config::application::action_record::{ActionRecord, is_response};
+use crate::config::application::action_record::{ActionRecord, is_success};
 use crate::judge::recovery::events::RecoveryEvent;
 use crate::judge::recovery::periods::HealedPeriod;
 
@@ -42,7 +42,7 @@ pub(crate) fn find_attempts(history: &History, client_count: usize) -> Vec<Attem
             operation: operation.f().to_owned(),
             started_at: invocation.time,
             ended_at: completion.time,
-            error: (!is_response(completion)).then(|| completion.error.as_deref().unwrap_or_default().to_owned()),
+            error: (!is_success(completion)).then(|| completion.error.as_deref().unwrap_or_default().to_owned()),
         })
     });
     let probes = RecoveryEvent::find_all(history).filter_map(|(event, observation)| {

@@ -7,7 +7,7 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use netsplit_checker::{Actor, Event, History, Kind, Outcome};
+use netsplit_checker::{Actor, Event, History, Kind, Outcome, Value};
 use netsplit_nemesis::family::Family;
 
 use crate::plan::Plan;
@@ -18,7 +18,7 @@ const EXCUSE: &str = "within `max_data_loss` of a crash or power loss";
 /// Returns `history` with an unknown outcome for each operation that the plan allows the system to forget.
 pub fn relax_history<'h>(plan: &Plan, history: &'h History) -> Cow<'h, History> {
     match plan.recovery_settings().and_then(|settings| settings.max_data_loss) {
-        Some(max_loss) => Cow::Owned(forget_recent_operations(history, max_loss)),
+        Some(max_loss) => Cow::Owned(forget_recent_operations(history, max_loss, &data_stores(plan))),
         None => Cow::Borrowed(history),
     }
 }
@@ -28,23 +28,44 @@ pub(crate) fn excused_completions(plan: &Plan, events: &[Event]) -> Vec<u64> {
     let Some(max_loss) = plan.recovery_settings().and_then(|settings| settings.max_data_loss) else {
         return Vec::new();
     };
-    let relaxed_history = forget_recent_operations(&History { events: events.to_vec() }, max_loss);
+    let relaxed_history = forget_recent_operations(&History { events: events.to_vec() }, max_loss, &data_stores(plan));
     let pairs = events.iter().zip(&relaxed_history.events);
     pairs.filter(|(original, relaxed)| original.kind != relaxed.kind).map(|(original, _)| original.index).collect()
 }
 
-/// Returns whether `event` is the start of a fault that gives a process no chance to save its data.
-fn is_abrupt_stop(event: &Event) -> bool {
-    matches!(event.process, Actor::Other(_))
+/// Returns the nodes whose crash may lose data. Unless the config names them, these are all nodes except for the
+/// Compose services that are not databases and have no volume. If that leaves no node, every node counts.
+fn data_stores(plan: &Plan) -> Vec<&str> {
+    let Some((cluster, settings)) = plan.cluster.as_ref().zip(plan.recovery_settings()) else { return Vec::new() };
+    let nodes = plan.nodes.iter().map(String::as_str);
+    if !settings.data_stores.is_empty() {
+        return nodes.filter(|node| cluster.lists_node(&settings.data_stores, node)).collect();
+    }
+    let stores_data = |node: &&str| {
+        cluster.find_service(node).is_some_and(|service| service.is_dependency)
+            || cluster
+                .service_definition(node)
+                .is_none_or(|service| !service.directories.is_empty() || !service.shared_volumes.is_empty())
+    };
+    let stores: Vec<&str> = nodes.clone().filter(stores_data).collect();
+    if stores.is_empty() { nodes.collect() } else { stores }
+}
+
+/// Returns whether `event` is the start of a fault that gives one of `stores` no chance to save its data. The events of
+/// older plans do not list their hosts.
+fn is_abrupt_stop(event: &Event, stores: &[&str]) -> bool {
+    let is_store = |host: &Value| host.as_text().is_some_and(|host| stores.contains(&host));
+    event.key.as_list().is_none_or(|hosts| hosts.iter().any(is_store))
+        && matches!(event.process, Actor::Other(_))
         && matches!(
             Family::from_name(&event.f),
             Some(Family::Crash | Family::PowerLoss | Family::KillChild | Family::CallCrash)
         )
 }
 
-fn forget_recent_operations(history: &History, max_loss: Duration) -> History {
+fn forget_recent_operations(history: &History, max_loss: Duration, stores: &[&str]) -> History {
     let stop_times: Vec<Duration> =
-        history.events.iter().filter(|event| is_abrupt_stop(event)).map(|event| event.time).collect();
+        history.events.iter().filter(|event| is_abrupt_stop(event, stores)).map(|event| event.time).collect();
     let mut relaxed_history = history.clone();
     let operations = history.operations().unwrap_or_default();
     // A process cannot continue after an unknown outcome, so each affected operation gets a process of its own.
@@ -72,12 +93,26 @@ fn forget_recent_operations(history: &History, max_loss: Duration) -> History {
 
 #[cfg(test)]
 mod tests {
+    use netsplit_checker::Checker;
     use netsplit_checker::history::lint;
     use netsplit_checker::objects::set_full::SetFull;
-    use netsplit_checker::{Checker, Value};
 
     use super::super::tests::Script;
     use super::*;
+
+    #[test]
+    fn only_the_crash_of_a_store_excuses_a_loss() {
+        for (host, expected) in [("db", Kind::Info), ("worker", Kind::Ok)] {
+            let mut script = Script::default();
+            script.add(1);
+            script.note("nemesis", 1500, "crash", Value::Nil);
+            script.history.events[2].key = Value::list([Value::from(host)]);
+            assert_eq!(
+                forget_recent_operations(&script.history, Duration::from_secs(5), &["db"]).events[1].kind,
+                expected
+            );
+        }
+    }
 
     #[test]
     fn only_writes_within_the_bound_before_the_stop_may_be_lost() {
@@ -90,7 +125,7 @@ mod tests {
                 }
             }
             script.read(30, (1..20).filter(|second| *second != lost_second));
-            let history = forget_recent_operations(&script.history, Duration::from_secs(5));
+            let history = forget_recent_operations(&script.history, Duration::from_secs(5), &[]);
             assert!(lint::lint_native(&history).errors.is_empty());
             let is_excused = fault == "power-loss" && (10..=14).contains(&lost_second);
             let verdict = SetFull { linearizable: true, settled_from: None }.check(&history);

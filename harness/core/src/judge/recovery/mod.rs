@@ -27,7 +27,7 @@ use netsplit_checker::{Evidence, History, Verdict};
 
 use super::signature::RECOVERY_CHECKER;
 use super::{CheckerResult, Results};
-use crate::config::application::action_record::is_response;
+use crate::config::application::action_record::is_success;
 use crate::config::application::recovery::RecoverySettings;
 use crate::judge::recovery::events::RecoveryEvent;
 use crate::judge::recovery::periods::HealedPeriod;
@@ -68,17 +68,31 @@ impl<'r> RecoveryAnalysis<'r> {
             }
         }
         let steps = plan.schedule.iter().map(|step| recording.resolve_step(step));
-        Some(RecoveryAnalysis {
+        let mut analysis = RecoveryAnalysis {
             plan,
             settings,
             history,
             periods: HealedPeriod::find_all(steps, plan.length_ms),
             attempts: find_attempts(history, plan.scripts.len()),
             late_rounds,
-            is_behind: verdicts
-                .iter()
-                .any(|result| is_behind(std::slice::from_ref(result)) || has_final_backlog(result)),
-        })
+            is_behind: verdicts.iter().any(|result| is_behind(std::slice::from_ref(result))),
+        };
+        // In stored results, the finding about a backlog has replaced the findings about lost jobs.
+        analysis.is_behind |=
+            late_rounds.is_some() && Backlog::at(history, Duration::MAX).is_stalled(analysis.healed_at());
+        Some(analysis)
+    }
+
+    /// Returns whether `result` only reports jobs that are missing because the system has stalled or is still busy.
+    pub(super) fn explains(&self, result: &CheckerResult) -> bool {
+        is_behind(std::slice::from_ref(result)) && self.find_final_backlog().is_some()
+    }
+
+    /// Returns the findings in the form that results store, or `None` if there are none.
+    pub(super) fn to_result(&self) -> Option<CheckerResult> {
+        let evidence: Vec<Evidence> = self.findings().iter().map(RecoveryFinding::to_evidence).collect();
+        (!evidence.is_empty())
+            .then(|| CheckerResult { checker: RECOVERY_CHECKER.into(), verdict: Verdict::Invalid(evidence) })
     }
 
     /// Returns the findings, at most one for each anomaly.
@@ -199,7 +213,7 @@ impl<'r> RecoveryAnalysis<'r> {
         let main_phase = Duration::from_millis(self.plan.start_ms)..Duration::from_millis(self.plan.length_ms);
         let mut operations = self.history.operations().ok()?;
         operations.retain(|operation| main_phase.contains(&operation.invocation.time));
-        let succeeded = operations.iter().filter(|operation| operation.completion.is_some_and(is_response)).count();
+        let succeeded = operations.iter().filter(|operation| operation.completion.is_some_and(is_success)).count();
         let total = operations.len();
         (total >= MIN_REQUESTS && !bound.is_reached_by(succeeded, total)).then_some(Problem::LowSuccessRate {
             succeeded,
@@ -209,36 +223,12 @@ impl<'r> RecoveryAnalysis<'r> {
     }
 }
 
-/// Returns whether `result` reports a backlog that has replaced the findings about lost jobs.
-fn has_final_backlog(result: &CheckerResult) -> bool {
-    let Verdict::Invalid(evidence) = &result.verdict else { return false };
-    // Other `slow-recovery` findings name at most one operation.
-    let is_backlog = |evidence: &Evidence| match evidence.anomaly.as_str() {
-        "slow-recovery" => evidence.operations.len() > 1,
-        anomaly => anomaly == "stalled",
-    };
-    result.checker == RECOVERY_CHECKER && evidence.iter().any(is_backlog)
-}
-
 /// Describes how long the recovery took, as a sentence without the final period. Returns `None` if there was nothing to
 /// recover from, or if nothing recovered.
 pub fn describe_recovery_time(plan: &Plan, recording: &Recording, results: &Results) -> Option<String> {
     RecoveryAnalysis::new(plan, recording, &results.verdicts)
         .filter(|_| results.was_checked())?
         .describe_recovery_time()
-}
-
-/// Adds the findings of the recovery checks to `verdicts`. Jobs that are missing because the system has stalled or is
-/// still busy are not also reported as lost.
-pub(super) fn add_findings(plan: &Plan, recording: &Recording, verdicts: &mut Vec<CheckerResult>) {
-    let Some(analysis) = RecoveryAnalysis::new(plan, recording, verdicts) else { return };
-    if analysis.find_final_backlog().is_some() {
-        verdicts.retain(|result| !is_behind(std::slice::from_ref(result)));
-    }
-    let evidence: Vec<_> = analysis.findings().iter().map(RecoveryFinding::to_evidence).collect();
-    if !evidence.is_empty() {
-        verdicts.push(CheckerResult { checker: RECOVERY_CHECKER.into(), verdict: Verdict::Invalid(evidence) });
-    }
 }
 
 /// Returns the index at which the last round of final reads starts, unless that round started after the settle time as

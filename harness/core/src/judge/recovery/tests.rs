@@ -79,7 +79,10 @@ impl Script {
         plan.schedule = fault_times.iter().map(step).collect();
         let loss = Verdict::Invalid(vec![Evidence { anomaly: "lost".into(), ..Evidence::default() }]);
         let mut verdicts = Vec::from_iter(has_loss.then(|| CheckerResult { checker: "set".into(), verdict: loss }));
-        add_findings(&plan, &Recording { history: self.history.clone(), ..Recording::default() }, &mut verdicts);
+        let recording = Recording { history: self.history.clone(), ..Recording::default() };
+        let analysis = RecoveryAnalysis::new(&plan, &recording, &verdicts).unwrap();
+        verdicts.retain(|result| !analysis.explains(result));
+        verdicts.extend(analysis.to_result());
         let evidence = verdicts.into_iter().flat_map(|result| match result.verdict {
             Verdict::Invalid(evidence) => evidence,
             _ => Vec::new(),

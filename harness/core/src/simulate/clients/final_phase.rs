@@ -96,12 +96,12 @@ impl RecoveryPhase<'_> {
     pub(super) async fn run(mut self) {
         let has_recovered = if self.case.runs_actions() {
             // The final operations of this workload perform each action once, so they take the place of the probes.
-            checks::finish().await;
+            checks::settle().await;
             self.run_final_reads().await;
             !self.has_stuck_node()
         } else {
             self.run_final_reads().await;
-            checks::finish().await;
+            checks::settle().await;
             !self.has_stuck_node() && self.probe_operations().await
         };
         if has_recovered {

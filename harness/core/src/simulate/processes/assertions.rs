@@ -9,7 +9,7 @@ use super::engine::ProgramsState;
 use crate::notice;
 use crate::plan::Plan;
 use crate::program_output::sdk::{SdkAssertion, SdkParser, SdkRecord};
-use crate::recording::checks::{Assertion, CheckKind, record_assertion};
+use crate::recording::checks::{Assertion, CheckKind, CheckRecord, Inconclusive, record_assertion, record_check};
 use crate::recording::log::with_host;
 use crate::untrusted::sanitize;
 
@@ -44,7 +44,11 @@ impl AssertionCapture {
     /// Starts capturing if the config of `plan` enables it. Otherwise, the programs' environment stays unchanged.
     pub(super) fn new(plan: &Plan, engine: &mut Cluster) -> AssertionCapture {
         if let Cluster::Virtual(engine) = engine
-            && plan.cluster.as_ref().and_then(|cluster| cluster.application.assertions).unwrap_or(plan.is_application())
+            && plan
+                .cluster
+                .as_ref()
+                .and_then(|cluster| cluster.application.assertions)
+                .unwrap_or(plan.settings().has_services)
         {
             engine.capture_file(OUTPUT_FILE_NAME);
             engine.set_variable("ANTITHESIS_OUTPUT_DIR", CAPTURE_DIRECTORY);
@@ -101,6 +105,9 @@ impl AssertionCapture {
             SdkRecord::Invalid(reason) => {
                 if self.nodes_with_invalid_output.insert(node.to_owned()) {
                     let reason = sanitize(&reason, MAX_LOGGED_CHARS);
+                    let inconclusive = Some(Inconclusive::Discarded(format!("{node}: {reason}")));
+                    let record = CheckRecord::new(CheckKind::AlwaysOrUnreachable, "every assertion is readable");
+                    record_check(&CheckRecord { is_assertion: true, inconclusive, ..record });
                     warn(&format!("{node} wrote an invalid record to {OUTPUT_FILE_NAME}, which was skipped: {reason}"));
                 }
             }

@@ -222,7 +222,7 @@ impl Programs {
             _dir: dir,
         };
         // Other configs keep the `/etc/hosts` with which their capsules were recorded.
-        if let Some(config) = config.filter(|_| case.is_application()) {
+        if let Some(config) = config.filter(|_| case.settings().has_services) {
             state.register_host_names(config);
             state.load_prepared_disks(config, case.format)?;
         }

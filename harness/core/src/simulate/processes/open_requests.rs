@@ -181,14 +181,15 @@ impl Drop for ConnectionWatch {
 /// Returns the method and the path if `size_bytes` bytes that start with `prefix` are a complete HTTP request. A
 /// program rightly keeps waiting for the rest of an incomplete request.
 fn parse_complete_request(prefix: &[u8], size_bytes: usize) -> Option<String> {
-    let head_bytes = prefix.windows(4).position(|window| window == b"\r\n\r\n")?;
-    let head = String::from_utf8_lossy(&prefix[..head_bytes]);
-    let mut lines = head.lines();
-    let request_line = lines.next()?.strip_suffix(" HTTP/1.1")?;
-    let mut headers = lines.filter_map(|line| line.split_once(':'));
-    let length_header = headers.find(|(name, _)| name.eq_ignore_ascii_case("content-length"));
-    let body_bytes: usize = length_header.map_or(Some(0), |(_, value)| value.trim().parse().ok())?;
-    (size_bytes.checked_sub(head_bytes + 4) == Some(body_bytes)).then(|| sanitize(request_line, MAX_LINE_CHARS))
+    let mut headers = [httparse::EMPTY_HEADER; 100];
+    let mut request = httparse::Request::new(&mut headers);
+    let httparse::Status::Complete(head_bytes) = request.parse(prefix).ok()? else { return None };
+    let body_bytes = match request.headers.iter().find(|header| header.name.eq_ignore_ascii_case("content-length")) {
+        Some(header) => str::from_utf8(header.value).ok()?.parse().ok()?,
+        None => 0,
+    };
+    let line = format!("{} {}", request.method?, request.path?);
+    (size_bytes.checked_sub(head_bytes) == Some(body_bytes)).then(|| sanitize(&line, MAX_LINE_CHARS))
 }
 
 #[cfg(test)]

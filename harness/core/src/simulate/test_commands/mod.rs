@@ -73,6 +73,9 @@ impl TestRun {
         if let Some(command) = self.last_command().filter(|_| self.has_started.get()) {
             let node = self.template.choose_node(command);
             let _recorded = self.run(command, node.as_deref(), self.template.timeout).await;
+        } else if let Some(command) = self.template.choose(&[Kind::Finally]).filter(|_| self.has_killed_command.get()) {
+            let record = CheckRecord::new(CheckKind::Eventually, &format!("{} succeeds", command.name));
+            record_check(&CheckRecord { inconclusive: Some(Inconclusive::Skipped), ..record });
         }
         let records = &mut *self.records.borrow_mut();
         // Faults can kill a driver in every attempt. That matters only if no other command has been checked either.
@@ -143,6 +146,7 @@ fn update_record(record: &mut CheckRecord, command: &TestCommand, node: Option<&
                 let last_held_at = record.last_held_at;
                 record.violation = Some(CheckViolation { at: log::now(), last_held_at, observation });
             }
+            record.sample = Some(format!("exit status {}", output.status));
             record.count_evaluation(log::now(), output.is_success());
         }
         Err(error) => {

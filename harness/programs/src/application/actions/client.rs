@@ -13,7 +13,7 @@ use netsplit_checker::Value;
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
 use netsplit_core::config::application::actions::MAX_RETRY_DELAY;
-use netsplit_core::deployment::ActionRun;
+use netsplit_core::deployment::ClientRun;
 use netsplit_core::simulate::exec;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::{Net, message_log};
@@ -24,7 +24,7 @@ use tokio::time::sleep;
 use super::definition::Definition;
 use super::outcome::{Attempt, Effect, Handling};
 use super::random_values::select;
-use super::run_state::{RunState, Session};
+use super::run_state::{RunState, SETUP_CLIENT, Session};
 use super::step::{Step, Task};
 use crate::requests::values::{excerpt, to_plain_text};
 use crate::requests::{ServiceClient, Values};
@@ -39,23 +39,19 @@ const SETUP_RETRIES: u32 = 4;
 const SETUP_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Creates a client for one script of a run.
-pub(crate) fn create_client(cluster: &ProgramCluster, run: &ActionRun<'_>, net: Net) -> Box<dyn Client> {
-    Box::new(ActionClient {
-        state: RunState::current(cluster, run),
-        requests: ServiceClient::new(net),
-        record: ActionRecord::default(),
-        last_node: None,
-        attempted_setups: BTreeSet::new(),
-    })
+pub(crate) fn create_client(cluster: &ProgramCluster, run: &ClientRun<'_>, net: Net) -> Box<dyn Client> {
+    Box::new(ActionClient::new(RunState::current(cluster, run), net))
 }
 
-struct ActionClient {
+pub(super) struct ActionClient {
     state: Rc<RunState>,
     requests: ServiceClient,
     /// The record of the current operation, or of the last one.
     record: ActionRecord,
     /// The node that received the last attempt.
     last_node: Option<Arc<str>>,
+    /// Whether the last attempt suggests that the client is not logged in.
+    shows_logout: bool,
     /// The numbers of the setup operations that this client has performed. They have their own retries.
     attempted_setups: BTreeSet<u32>,
 }
@@ -67,6 +63,8 @@ enum Purpose {
     Setup,
     /// A client setup that runs again, because it failed or because the login was lost.
     RepeatedSetup,
+    /// The steps of `[setup]` that log in. Its other steps would create their data again.
+    Renewal,
 }
 
 /// An action in progress.
@@ -135,7 +133,7 @@ impl Client for ActionClient {
             let (action, planned) =
                 definition.ok_or_else(|| CallError::NotSent(format!("the config has no action `{}`", op.f)))?;
             let session = state.session(planned.client);
-            self.requests.cookies = session.cookies.clone();
+
             self.last_node = None;
             let login_result = if op.f == SETUP { Ok(()) } else { self.log_in(&session, node).await };
             if op.f == CLIENT_SETUP {
@@ -144,8 +142,22 @@ impl Client for ActionClient {
                 self.start_record(action, &planned);
                 login_result.map_err(|error| CallError::NotSent(format!("`[client_setup]` failed: {error}")))?;
                 let purpose = if op.f == SETUP { Purpose::Setup } else { Purpose::Action };
+                let sessions = [session, state.session(SETUP_CLIENT)];
+                let generations = sessions.each_ref().map(|session| session.generation.get());
                 let result = self.perform(action, &planned, purpose, node).await;
-                self.update_state(&session, &planned, purpose, result.is_ok());
+                match purpose {
+                    Purpose::Setup if result.is_ok() => drop(state.pending_setups.borrow_mut().remove(&planned.number)),
+                    Purpose::Setup => state.has_setup_failed.set(true),
+                    _ if !self.shows_logout => {}
+                    _ if state.sender.is_current() => {
+                        sessions[0].expire(generations[0]);
+                        // The action may have used a token from `[setup]`.
+                        if !action.imports.is_empty() {
+                            sessions[1].expire(generations[1]);
+                        }
+                    }
+                    _ => sessions[0].is_logged_in.set(false),
+                }
                 state.export(action, &planned, result?);
             }
             Ok(self.record.to_value())
@@ -154,6 +166,17 @@ impl Client for ActionClient {
 }
 
 impl ActionClient {
+    pub(super) fn new(state: Rc<RunState>, net: Net) -> ActionClient {
+        ActionClient {
+            requests: ServiceClient::new(net, state.sender),
+            state,
+            record: ActionRecord::default(),
+            last_node: None,
+            shows_logout: false,
+            attempted_setups: BTreeSet::new(),
+        }
+    }
+
     /// Returns all values that an operation starts with, or `None` if a value has not been captured yet.
     fn initial_values(&self, action: &Definition, op: &PlannedAction) -> Option<Values> {
         let mut values = self.state.session(op.client).values.borrow().clone();
@@ -179,7 +202,8 @@ impl ActionClient {
     }
 
     /// Performs the client's setup, unless the client is logged in.
-    async fn log_in(&mut self, session: &Session, node: &Arc<str>) -> Result<(), CallError> {
+    pub(super) async fn log_in(&mut self, session: &Session, node: &Arc<str>) -> Result<(), CallError> {
+        self.complete_setup(node).await?;
         let state = self.state.clone();
         let Some((action, op)) = state.definitions.actions.get(CLIENT_SETUP).zip(session.setup.as_ref()) else {
             return Ok(());
@@ -189,25 +213,48 @@ impl ActionClient {
             let purpose =
                 if session.has_attempted_setup.replace(true) { Purpose::RepeatedSetup } else { Purpose::Setup };
             self.start_record(action, op);
-            let mut values = self.perform(action, op, purpose, node).await?;
+            let result = self.perform(action, op, purpose, node).await;
+            // A 403 response may have had another cause, and some setups cannot be repeated. The old login may still work.
+            if result.is_err() && self.record.refused && state.sender.is_current() && session.generation.get() > 0 {
+                session.complete_login();
+                return Ok(());
+            }
+            let mut values = result?;
             if let Some(name) = &self.record.missing_capture {
                 return Err(CallError::Lost(format!("the response does not contain `{name}`")));
             }
             values.retain(|name, _| action.exports.contains(name));
             session.values.replace(values);
-            session.is_logged_in.set(true);
+            session.complete_login();
         }
         Ok(())
     }
 
-    /// Records the end of a setup operation, or the loss of a login.
-    fn update_state(&self, session: &Session, op: &PlannedAction, purpose: Purpose, is_ok: bool) {
-        match purpose {
-            Purpose::Setup if is_ok => drop(self.state.pending_setups.borrow_mut().remove(&op.number)),
-            Purpose::Setup => self.state.has_setup_failed.set(true),
-            _ if self.record.status == Some(401) && self.record.unexpected => session.is_logged_in.set(false),
-            _ => {}
+    /// Performs the repetitions of `[setup]` that are not in the plan, and renews its login if that has ended.
+    async fn complete_setup(&mut self, node: &Arc<str>) -> Result<(), CallError> {
+        let state = self.state.clone();
+        let session = state.session(SETUP_CLIENT);
+        let next_unplanned = || state.unplanned_setups.borrow().front().cloned();
+        let has_work = !session.is_logged_in.get() || next_unplanned().is_some();
+        let Some(action) = state.definitions.actions.get(SETUP).filter(|_| has_work) else { return Ok(()) };
+        let _guard = session.setup_lock.lock().await;
+        while let Some(op) = next_unplanned() {
+            let purpose =
+                if session.has_attempted_setup.replace(true) { Purpose::RepeatedSetup } else { Purpose::Setup };
+            self.start_record(action, &op);
+            state.export(action, &op, self.perform(action, &op, purpose, node).await?);
+            state.unplanned_setups.borrow_mut().pop_front();
         }
+        if !session.is_logged_in.get() {
+            for op in &state.setups {
+                self.start_record(action, op);
+                // After a failure, the next rejected request starts another attempt.
+                let Ok(values) = self.perform(action, op, Purpose::Renewal, node).await else { break };
+                state.export(action, op, values);
+            }
+            session.complete_login();
+        }
+        Ok(())
     }
 
     /// Performs the steps of an action in order, and returns its values including the captured values.
@@ -219,9 +266,16 @@ impl ActionClient {
         node: &Arc<str>,
     ) -> Result<Values, CallError> {
         let values = self.initial_values(action, op);
-        let values = values.ok_or_else(|| CallError::NotSent("a value has not been captured yet".into()))?;
+        let mut values = values.ok_or_else(|| CallError::NotSent("a value has not been captured yet".into()))?;
+        if purpose == Purpose::Renewal {
+            values.extend(self.state.exports_of(op));
+        }
+        self.requests.cookies = Some(self.state.session(op.client).cookies.clone());
+        self.shows_logout = false;
         let mut execution = Execution { action, op, purpose, node, values, may_have_effect: false };
-        for (index, step) in action.steps.iter().enumerate() {
+        for (index, step) in
+            action.steps.iter().enumerate().filter(|(_, step)| purpose != Purpose::Renewal || step.is_part_of_login)
+        {
             if let Some(name) =
                 self.record.missing_capture.as_ref().filter(|_| step.summary(&execution.values).is_err())
             {
@@ -240,7 +294,7 @@ impl ActionClient {
             let is_tolerated = match (attempt.handling, purpose) {
                 (Handling::ExpectedRefusal, Purpose::Setup | Purpose::RepeatedSetup) => true,
                 (Handling::UnexpectedRefusal, Purpose::Setup) => !is_last && self.record.attempts > 1,
-                (Handling::UnexpectedRefusal, Purpose::RepeatedSetup) => !is_last,
+                (Handling::UnexpectedRefusal, Purpose::RepeatedSetup | Purpose::Renewal) => !is_last,
                 _ => false,
             };
             if attempt.handling != Handling::Acknowledged && !is_tolerated {
@@ -252,6 +306,7 @@ impl ActionClient {
     }
 
     fn finish_with_error(&mut self, attempt: Attempt, execution: &Execution<'_>) -> CallError {
+        self.shows_logout = attempt.shows_logout;
         self.record.refused = attempt.handling != Handling::Failed;
         self.record.unexpected = attempt.handling == Handling::UnexpectedRefusal;
         let reason = self.record.format_response().unwrap_or(attempt.description);
@@ -269,7 +324,8 @@ impl ActionClient {
         // The multiplier is odd and large, so consecutive operations select unrelated elements of a list.
         let random_number = u64::from(execution.op.number).wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32;
         for (name, capture) in &step.captures {
-            let cookies = self.requests.cookies.borrow();
+            let session = self.state.session(execution.op.client);
+            let cookies = session.cookies.borrow();
             if let Some(value) =
                 attempt.reply.as_ref().and_then(|reply| capture.extract(reply, &cookies, random_number))
             {
@@ -322,7 +378,7 @@ impl ActionClient {
             (Task::Request(template), Some(node)) => match template.render(&execution.values) {
                 Ok(request) => {
                     let result = self.requests.send(&request, node, timeout).await;
-                    Ok(step.rules.classify_request(result, request.redis_words()))
+                    Ok(step.rules.classify_request(result, request.redis_words(), self.state.sender))
                 }
                 Err(error) => Err(error),
             },

@@ -16,15 +16,17 @@ use netsplit_core::config::application::action_record::{CLIENT_SETUP, SETUP};
 use netsplit_core::config::application::actions::Action;
 use serde_json::Value as Json;
 
+use super::login::{find_login_pages, role_of};
 use super::random_values::NamedValue;
 use super::step::{Step, Task};
+use crate::requests::redirects::LoginPages;
 use crate::requests::template::{Placeholder, Source, Template, TemplateParser, is_valid_name};
-use crate::requests::{KeyError, ServiceDirectory};
+use crate::requests::{KeyError, ServiceDirectory, Values};
 use crate::suggestions::did_you_mean;
-use crate::view::{ValidationError, new_error};
+use crate::view::{ClusterView, ValidationError, new_error};
 
 /// The placeholders that need no definition. `index` exists only in `[setup]`.
-const BUILT_IN_VALUES: [&str; 4] = ["unique", "uuid", "client", "index"];
+pub(crate) const BUILT_IN_VALUES: [&str; 4] = ["unique", "uuid", "client", "index"];
 
 const MAX_ACTIONS: usize = 200;
 const MAX_STEPS: usize = 50;
@@ -35,6 +37,7 @@ const MAX_REPEAT: u32 = 1000;
 /// The setup tables and the actions of a config, keyed by the name of their operations.
 pub(super) struct Definitions {
     pub(super) actions: BTreeMap<String, Definition>,
+    pub(super) login_pages: LoginPages,
 }
 
 /// A validated action or setup table.
@@ -59,8 +62,8 @@ impl Definitions {
     /// Parses the actions for a run with the given nodes.
     pub(super) fn parse(cluster: &ProgramCluster, nodes: &[String]) -> Result<Definitions, ValidationError> {
         let (application, mut actions) = (&cluster.application, BTreeMap::new());
-        check_top_level(application)?;
-        if !application.actions.is_empty() {
+        check_top_level(cluster)?;
+        if application.all_actions().next().is_some() {
             let directory = ServiceDirectory::new(cluster, nodes);
             for (name, action) in application.all_actions() {
                 let path =
@@ -69,7 +72,7 @@ impl Definitions {
                 actions.insert(name.to_owned(), builder.build(&directory)?);
             }
         }
-        let definitions = Definitions { actions };
+        let definitions = Definitions { actions, login_pages: find_login_pages(application) };
         definitions.check_imports()?;
         Ok(definitions)
     }
@@ -105,11 +108,12 @@ impl Definition {
     }
 }
 
-fn check_top_level(application: &Application) -> Result<(), ValidationError> {
-    let Application { actions, values, setup, client_setup, .. } = application;
+fn check_top_level(cluster: &ProgramCluster) -> Result<(), ValidationError> {
+    let Application { actions, values, setup, client_setup, .. } = &cluster.application;
     let dependent_keys =
         [(SETUP, setup.is_some()), (CLIENT_SETUP, client_setup.is_some()), ("values", !values.is_empty())];
-    if actions.is_empty() {
+    if actions.is_empty() && !cluster.application.has_checks() && ClusterView(cluster).request_tables().next().is_none()
+    {
         return dependent_keys.iter().find(|(_, is_set)| *is_set).map_or(Ok(()), |(key, _)| {
             Err(new_error(key, format!("`[{key}]` has no effect without actions; add an `[actions.NAME]` table")))
         });
@@ -127,7 +131,7 @@ fn check_top_level(application: &Application) -> Result<(), ValidationError> {
         };
         return Err(new_error(&format!("actions.{name}"), reason));
     }
-    if actions.values().all(|action| action.weight == Some(0)) {
+    if !actions.is_empty() && actions.values().all(|action| action.weight == Some(0)) {
         return Err(new_error("actions", "every action has `weight = 0`; give one action a positive weight".into()));
     }
     values.iter().try_for_each(|(name, value)| parse_named_value("values", name, value).map(drop))
@@ -174,6 +178,25 @@ pub(crate) fn exported_names(action: &Action) -> impl Iterator<Item = &String> {
     action.values.keys().chain(action.all_steps().iter().flat_map(|step| step.capture.keys()))
 }
 
+/// Returns the entries of `[values]` that are not random.
+pub(super) fn constant_values(application: &Application) -> Values {
+    let constants = application.values.iter().filter_map(|(name, value)| {
+        let constant = match value {
+            Json::Array(_) => return None,
+            Json::String(text) => TemplateParser::default().parse("values", text).render_typed(&Values::new()).ok()?,
+            other => other.clone(),
+        };
+        Some((name.clone(), constant))
+    });
+    constants.collect()
+}
+
+/// Returns the names of the values that checks and request tables can use.
+pub(crate) fn shared_value_names(application: &Application) -> BTreeSet<String> {
+    let setups = application.setup.iter().chain(&application.client_setup);
+    setups.flat_map(|setup| exported_names(setup)).cloned().chain(constant_values(application).into_keys()).collect()
+}
+
 /// Builds the definition of one action.
 struct Builder<'c> {
     application: &'c Application,
@@ -203,7 +226,8 @@ impl Builder<'_> {
                 reject_action_keys(step).map_err(|error| locate(&path, error))?;
             }
             let parsed_step =
-                Step::parse(step, action, directory, &mut parser).map_err(|error| locate(&path, error))?;
+                Step::parse(step, action, role_of(action.all_steps(), index, self.is_setup()), directory, &mut parser)
+                    .map_err(|error| locate(&path, error))?;
             self.resolve_placeholders(&mut parser).map_err(|error| locate(&path, error))?;
             step.capture.keys().try_for_each(|name| check_value_name(&format!("{path}.capture"), name))?;
             self.definition.steps.push(parsed_step);

@@ -5,12 +5,14 @@
 //! | `definition`, `step` | Validate the config, and determine the origin of each placeholder's value. |
 //! | `generate`, `random_values` | Generate the operations of a plan. |
 //! | `client`, `run_state` | Perform the operations, and keep the logins and the captured values. |
+//! | `login` | Finds the steps that log in, and lends logins to checks and tables. |
 //! | `outcome`, `capture` | Interpret a response. |
 
 mod capture;
 mod client;
 mod definition;
 mod generate;
+mod login;
 mod outcome;
 mod random_values;
 mod run_state;
@@ -28,9 +30,9 @@ use toml::de::DeTable;
 
 pub(crate) use client::create_client;
 use definition::Definitions;
-pub(crate) use definition::exported_names;
+pub(crate) use definition::{BUILT_IN_VALUES, exported_names, shared_value_names};
 pub(crate) use generate::{clients_and_rate, generate_phases, generate_scripts};
-pub(crate) use run_state::adopt_setup_login;
+pub(crate) use login::Login;
 
 use crate::placeholder_client::placeholder_client;
 use crate::view::ValidationError;

@@ -10,6 +10,9 @@ use netsplit_core::simulate::exec::{ExecOutput, ExecResult};
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
+use crate::requests::conventions::{Sender, find_listed};
+use crate::requests::outcome::{ResponseClass, has_failure_flag, has_graphql_errors};
+use crate::requests::redirects::LoginPages;
 use crate::requests::values::to_plain_text;
 use crate::requests::{HttpResponse, KeyError, Response, SendError, summarize};
 
@@ -43,7 +46,7 @@ impl Reply {
     /// Returns the body, the rows with one line each, the Redis reply, or the standard output.
     pub(super) fn text(&self) -> Cow<'_, str> {
         match self {
-            Reply::Service(Response::Http(response)) => response.body.as_str().into(),
+            Reply::Service(Response::Http(response)) => response.text(),
             Reply::Service(Response::Sql(table)) => {
                 let format_row = |row: &Vec<Json>| row.iter().map(to_plain_text).collect::<Vec<_>>().join(" ");
                 table.rows.iter().map(format_row).collect::<Vec<_>>().join("\n").into()
@@ -64,12 +67,14 @@ pub(super) struct Attempt {
     /// The beginning of the response, or the description of the error.
     pub(super) description: String,
     pub(super) reply: Option<Reply>,
+    /// Whether the client should log in again.
+    pub(super) shows_logout: bool,
 }
 
 impl Attempt {
     /// Creates the result of an attempt that got no response.
     pub(super) fn failed(effect: Effect, description: String) -> Attempt {
-        Attempt { effect, handling: Handling::Failed, status: None, description, reply: None }
+        Attempt { effect, handling: Handling::Failed, status: None, description, reply: None, shows_logout: false }
     }
 }
 
@@ -80,20 +85,28 @@ const REFUSED: Classification = (Effect::None, Handling::ExpectedRefusal);
 const REJECTED: Classification = (Effect::None, Handling::UnexpectedRefusal);
 const INDETERMINATE: Classification = (Effect::Unknown, Handling::Failed);
 
+/// A response that may follow an effect, but that does not acknowledge the request.
+const UNACKNOWLEDGED: Classification = (Effect::Unknown, Handling::UnexpectedRefusal);
+
 /// The keys of a step that override the default meaning of a response.
-#[derive(Default)]
 pub(super) struct OutcomeRules {
     /// The matchers and their meanings, in order of precedence.
-    matchers: Vec<(Matchers, Classification)>,
+    matchers: Vec<(Matchers, ResponseClass)>,
+    /// The pages at which the step must not end, unless it is expected to.
+    login_pages: Option<LoginPages>,
     refused_exit_codes: Vec<u8>,
 }
 
 impl OutcomeRules {
-    pub(super) fn parse(step: &Action, is_http: bool) -> Result<OutcomeRules, KeyError> {
+    pub(super) fn parse(
+        step: &Action,
+        is_http: bool,
+        login_pages: Option<LoginPages>,
+    ) -> Result<OutcomeRules, KeyError> {
         let lists = [
-            ("unknown", &step.unknown, INDETERMINATE),
-            ("refused", &step.refused, REFUSED),
-            ("ok", &step.ok, ACKNOWLEDGED),
+            ("unknown", &step.unknown, ResponseClass::Unknown),
+            ("refused", &step.refused, ResponseClass::Refused),
+            ("ok", &step.ok, ResponseClass::Ok),
         ];
         for (index, (key, list, _)) in lists.into_iter().enumerate() {
             if !is_http && !list.statuses.is_empty() {
@@ -122,21 +135,29 @@ impl OutcomeRules {
             return Err(KeyError::new("refused_exit_codes", reason));
         }
         let matchers = lists.into_iter().map(|(_, list, meaning)| (list.clone(), meaning)).collect();
-        Ok(OutcomeRules { matchers, refused_exit_codes: step.refused_exit_codes.clone() })
+        Ok(OutcomeRules { matchers, login_pages, refused_exit_codes: step.refused_exit_codes.clone() })
     }
 
     /// Returns the meaning that the config gives to a response. A text takes precedence over a status.
     fn find_match(&self, status: Option<u16>, texts: &[&str]) -> Option<Classification> {
-        let has_text = |list: &Matchers| list.texts.iter().any(|part| texts.iter().any(|text| text.contains(part)));
-        let has_status = |list: &Matchers| status.is_some_and(|status| list.statuses.contains(&status));
-        let by_text = self.matchers.iter().find(|(list, _)| has_text(list));
-        by_text.or_else(|| self.matchers.iter().find(|(list, _)| has_status(list))).map(|(_, meaning)| *meaning)
+        let listings: Vec<_> =
+            self.matchers.iter().map(|(list, class)| (*class, &list.texts[..], &list.statuses[..])).collect();
+        Some(match find_listed(&listings, status, texts)? {
+            ResponseClass::Ok => ACKNOWLEDGED,
+            ResponseClass::Refused => REFUSED,
+            _ => INDETERMINATE,
+        })
     }
 
     /// Interprets the result of a request. `redis_words` is the command if the request is a Redis command.
-    pub(super) fn classify_request(&self, result: Result<Response, SendError>, redis_words: &[String]) -> Attempt {
+    pub(super) fn classify_request(
+        &self,
+        result: Result<Response, SendError>,
+        redis_words: &[String],
+        sender: Sender,
+    ) -> Attempt {
         let reply = match result {
-            Ok(Response::Http(response)) => return self.classify_http(response),
+            Ok(Response::Http(response)) => return self.classify_http(response, sender),
             Ok(response) => Reply::Service(response),
             Err(SendError { error: CallError::NotSent(reason), .. }) => return Attempt::failed(Effect::None, reason),
             Err(SendError { error: CallError::Lost(reason), .. }) => return Attempt::failed(Effect::Unknown, reason),
@@ -148,11 +169,13 @@ impl OutcomeRules {
         };
         let text = reply.text();
         let (default_meaning, description) = match &reply {
-            Reply::Service(Response::Sql(table)) if table.is_uncommitted => {
+            Reply::Service(Response::Sql(table)) if table.is_uncommitted() => {
                 (INDETERMINATE, "the query did not commit its transaction; end it with COMMIT".to_owned())
             }
             // A trigger can redirect a write, so a count of zero does not prove that the statement had no effect.
-            Reply::Service(Response::Sql(table)) if table.changed_rows == Some(0) && table.rows.is_empty() => {
+            Reply::Service(Response::Sql(table))
+                if table.row_counts.iter().max() == Some(&0) && table.rows.is_empty() =>
+            {
                 ((Effect::Unknown, Handling::ExpectedRefusal), "no rows changed".to_owned())
             }
             Reply::Service(Response::Redis(value)) if is_unmet_condition(redis_words, value) => {
@@ -161,37 +184,63 @@ impl OutcomeRules {
             _ => (ACKNOWLEDGED, summarize(&text)),
         };
         let (effect, handling) = self.find_match(None, &[&text]).unwrap_or(default_meaning);
-        Attempt { effect, handling, status: None, description, reply: Some(reply) }
+        Attempt { effect, handling, status: None, description, reply: Some(reply), shows_logout: false }
     }
 
-    fn classify_http(&self, response: HttpResponse) -> Attempt {
+    fn classify_http(&self, response: HttpResponse, sender: Sender) -> Attempt {
         let status = response.status;
-        let locations = std::iter::once(&response).chain(&response.redirects);
-        let locations = locations.filter_map(|response| response.headers.get("location")?.to_str().ok());
-        let texts: Vec<&str> = locations.chain([response.body.as_str()]).collect();
+        let body = response.text();
+        let texts: Vec<&str> =
+            response.chain().filter_map(|response| response.header("location")).chain([&*body]).collect();
         // A server often responds with one of these redirects after it has applied a request.
         let may_be_applied = response.redirects.iter().any(|redirect| redirect.status <= 303);
-        let default_meaning = match status {
-            200..=304 => ACKNOWLEDGED,
-            // A proxy responds with 408 or 499 when it stops waiting.
-            408 | 499 => INDETERMINATE,
-            307 | 308 | 400..=498 if may_be_applied => (Effect::Unknown, Handling::UnexpectedRefusal),
-            409 => REFUSED,
-            307 | 308 | 400..=498 => REJECTED,
+        let login_page =
+            self.login_pages.as_ref().and_then(|pages| pages.find_redirect(&response)).filter(|_| sender.is_current());
+        let detour = match &login_page {
+            Some(page) => Some(format!("redirected to the login page {page}")),
+            None => response
+                .find_missed_url()
+                .filter(|_| sender.is_current())
+                .map(|url| format!("redirected to {url}, which did not receive the request")),
+        };
+        let default_meaning = match sender.classify_status(status) {
+            ResponseClass::Ok if detour.is_some() || sender.is_current() && reports_error(&response) => UNACKNOWLEDGED,
+            ResponseClass::Ok => ACKNOWLEDGED,
+            ResponseClass::Refused if may_be_applied => UNACKNOWLEDGED,
+            ResponseClass::Refused if status == 409 => REFUSED,
+            ResponseClass::Refused => REJECTED,
             _ => INDETERMINATE,
         };
-        let (effect, handling) = match self.find_match(Some(status), &texts) {
-            // The request had no effect, but the response does not show that the application works.
-            Some(REFUSED) if status >= 500 => (Effect::None, Handling::Failed),
-            meaning => meaning.unwrap_or(default_meaning),
+        let by_status = self.find_match(Some(status), &[]).map(|meaning| match meaning {
+            // The status belongs to the page after the redirect, and says nothing about the request itself.
+            _ if detour.is_some() && !(300..400).contains(&status)
+                || login_page.is_some() && meaning == ACKNOWLEDGED =>
+            {
+                UNACKNOWLEDGED
+            }
+            REFUSED if may_be_applied && sender.is_current() => (Effect::Unknown, Handling::ExpectedRefusal),
+            meaning => meaning,
+        });
+        let (effect, handling) = match self.find_match(None, &texts).or(by_status).unwrap_or(default_meaning) {
+            // A 5xx response never shows that the application works.
+            meaning if status >= 500 && meaning != ACKNOWLEDGED => (meaning.0, Handling::Failed),
+            meaning => meaning,
         };
-        let description = summarize(&response.body);
+        let is_unexpected = handling == Handling::UnexpectedRefusal;
+        let shows_logout = if sender.is_current() {
+            handling != Handling::Acknowledged && (status == 401 || login_page.is_some())
+                || is_unexpected && status == 403
+        } else {
+            is_unexpected && status == 401
+        };
+        let description = summarize(detour.as_deref().unwrap_or(&body));
         Attempt {
             effect,
             handling,
             status: Some(status.into()),
             description,
             reply: Some(Reply::Service(Response::Http(response))),
+            shows_logout,
         }
     }
 
@@ -221,8 +270,16 @@ impl OutcomeRules {
             status: Some(output.status.into()),
             description,
             reply: Some(Reply::Command(output)),
+            shows_logout: false,
         }
     }
+}
+
+/// Returns whether the body of a successful response says that the request failed. The body of a read may describe the
+/// failure of something else, such as a job.
+fn reports_error(response: &HttpResponse) -> bool {
+    serde_json::from_slice(&response.body)
+        .is_ok_and(|json| has_graphql_errors(&json) || !response.method.is_safe() && has_failure_flag(&json))
 }
 
 /// Returns whether `reply` reports that a conditional Redis write did nothing.

@@ -1,17 +1,20 @@
 //! The state that the clients of a run share: the sessions, and the values that actions provide to later actions.
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 use std::time::Duration;
 
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::application::action_record::{CLIENT_SETUP, PlannedAction, SETUP};
-use netsplit_core::deployment::ActionRun;
+use netsplit_core::deployment::ClientRun;
+use netsplit_workloads::{Op, WorkloadShape};
 use tokio::sync::Mutex;
 
-use super::definition::{Definition, Definitions};
-use crate::requests::{CookieJar, ServiceClient, Values};
+use super::definition::{Definition, Definitions, constant_values};
+use super::generate::generate_phases;
+use crate::requests::conventions::Sender;
+use crate::requests::{CookieJar, Values};
 
 /// The client number of the operations of `[setup]`.
 pub(super) const SETUP_CLIENT: u32 = 0;
@@ -30,6 +33,14 @@ pub(super) struct RunState {
     /// The numbers of the `[setup]` operations that have not succeeded yet.
     pub(super) pending_setups: RefCell<BTreeSet<u32>>,
     pub(super) has_setup_failed: Cell<bool>,
+    pub(super) sender: Sender,
+    /// The repetitions of `[setup]`.
+    pub(super) setups: Vec<PlannedAction>,
+    /// The repetitions that have yet to run because they are not in the plan. The first request performs them.
+    pub(super) unplanned_setups: RefCell<VecDeque<PlannedAction>>,
+    pub(super) lent_login_count: Cell<usize>,
+    initial_clock_time: Duration,
+    constants: Values,
     sessions: RefCell<BTreeMap<u32, Rc<Session>>>,
     /// The client and the exported values of each acknowledged operation, keyed by the number of the operation.
     exports: RefCell<BTreeMap<u32, (u32, Values)>>,
@@ -47,33 +58,66 @@ pub(super) struct Session {
     pub(super) setup_lock: Mutex<()>,
     pub(super) has_attempted_setup: Cell<bool>,
     pub(super) is_logged_in: Cell<bool>,
+    /// The number of completed logins.
+    pub(super) generation: Cell<u32>,
 }
 
-/// Gives `client` the cookies of `[setup]`, and returns the values of its last repetition. A check logs in this way.
-pub(crate) fn adopt_setup_login(client: &mut ServiceClient) -> Values {
-    let Some(state) = RUN_STATE.with_borrow(Clone::clone) else { return Values::new() };
-    client.cookies = state.session(SETUP_CLIENT).cookies.clone();
-    let exports = state.exports.borrow();
-    let last_setup = exports.values().rfind(|(owner, _)| *owner == SETUP_CLIENT);
-    last_setup.map(|(_, values)| values.clone()).unwrap_or_default()
+impl Session {
+    fn new(initial_clock_time: Duration, setup: Option<PlannedAction>) -> Rc<Session> {
+        let cookies = Rc::new(RefCell::new(CookieJar::new(initial_clock_time)));
+        Rc::new(Session { cookies, is_logged_in: Cell::new(setup.is_none()), setup, ..Session::default() })
+    }
+
+    pub(super) fn complete_login(&self) {
+        self.is_logged_in.set(true);
+        self.generation.update(|count| count + 1);
+    }
+
+    /// Ends the login with the number `generation`. A late response must not end a newer login.
+    pub(super) fn expire(&self, generation: u32) {
+        if self.generation.get() == generation {
+            self.is_logged_in.set(false);
+        }
+    }
 }
 
 impl RunState {
     /// Returns the state of the current run, and creates it on the first call.
-    pub(super) fn current(cluster: &ProgramCluster, run: &ActionRun<'_>) -> Rc<RunState> {
+    pub(super) fn current(cluster: &ProgramCluster, run: &ClientRun<'_>) -> Rc<RunState> {
         RUN_STATE.with_borrow_mut(|state| state.get_or_insert_with(|| Rc::new(RunState::new(cluster, run))).clone())
     }
 
-    pub(super) fn new(cluster: &ProgramCluster, run: &ActionRun<'_>) -> RunState {
-        let ops_named = |name| run.setup.iter().filter(move |op| op.f == name).filter_map(PlannedAction::from_op);
-        let to_session = |op: PlannedAction| (op.client, Rc::new(Session { setup: Some(op), ..Session::default() }));
+    pub(super) fn new(cluster: &ProgramCluster, run: &ClientRun<'_>) -> RunState {
+        let sender = Sender::for_action(run.plan_format);
+        let initial_clock_time = cluster.initial_clock_time().unwrap_or_default();
+        let named = |ops: &[Op], name| -> Vec<PlannedAction> {
+            ops.iter().filter(|op| op.f == name).filter_map(PlannedAction::from_op).collect()
+        };
+        // Only the `actions` workload has the setups in its plan, because other checkers would not understand them.
+        let shape =
+            WorkloadShape { nodes: run.nodes.to_vec(), clients: run.client_count, length: Duration::ZERO, rate: 1 };
+        let unplanned = |name| {
+            if sender.is_current() && named(run.setup, name).is_empty() {
+                named(&generate_phases(cluster, 0, &shape).setup, name)
+            } else {
+                Vec::new()
+            }
+        };
+        let all = |name| [named(run.setup, name), unplanned(name)].concat();
+        let to_session = |op: PlannedAction| (op.client, Session::new(initial_clock_time, Some(op)));
         RunState {
+            sender,
+            initial_clock_time,
+            setups: all(SETUP),
+            unplanned_setups: RefCell::new(unplanned(SETUP).into()),
+            lent_login_count: Cell::new(0),
+            constants: constant_values(&cluster.application),
             definitions: Definitions::parse(cluster, run.nodes).ok().expect("the config was validated"),
             start_time: run.start_time,
             default_timeout: run.request_timeout,
-            pending_setups: RefCell::new(ops_named(SETUP).map(|op| op.number).collect()),
+            pending_setups: RefCell::new(named(run.setup, SETUP).iter().map(|op| op.number).collect()),
             has_setup_failed: Cell::new(false),
-            sessions: RefCell::new(ops_named(CLIENT_SETUP).map(to_session).collect()),
+            sessions: RefCell::new(all(CLIENT_SETUP).into_iter().map(to_session).collect()),
             exports: RefCell::default(),
         }
     }
@@ -82,7 +126,30 @@ impl RunState {
     pub(super) fn session(&self, client: u32) -> Rc<Session> {
         let mut sessions = self.sessions.borrow_mut();
         let substitute = sessions.values().find(|session| client != SETUP_CLIENT && session.setup.is_some()).cloned();
-        sessions.entry(client).or_insert_with(|| substitute.unwrap_or_default()).clone()
+        sessions
+            .entry(client)
+            .or_insert_with(|| substitute.unwrap_or_else(|| Session::new(self.initial_clock_time, None)))
+            .clone()
+    }
+
+    /// Returns the clients that have a login of their own.
+    pub(super) fn clients_with_setup(&self) -> BTreeSet<u32> {
+        self.sessions.borrow().values().filter_map(|session| Some(session.setup.as_ref()?.client)).collect()
+    }
+
+    pub(super) fn has_setup_login(&self) -> bool {
+        self.definitions.actions.get(SETUP).is_some_and(|setup| setup.steps.iter().any(|step| step.is_part_of_login))
+    }
+
+    /// Returns the constants, and the values of the last repetition of `[setup]`.
+    pub(super) fn shared_values(&self) -> Values {
+        let mut values = self.constants.clone();
+        values.extend(self.setups.last().map(|op| self.exports_of(op)).unwrap_or_default());
+        values
+    }
+
+    pub(super) fn exports_of(&self, op: &PlannedAction) -> Values {
+        self.exports.borrow().get(&op.number).map(|(_, values)| values.clone()).unwrap_or_default()
     }
 
     /// Makes the values of an acknowledged operation available to later operations.

@@ -5,27 +5,24 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_core::config::application::actions::Action;
-use netsplit_core::config::application::command::UserCommand;
 use netsplit_core::config::application::request::{RequestKeys, split_url};
-use netsplit_core::simulate::exec::ExecRequest;
 
 use super::capture::Capture;
+use super::login::{LoginRole, find_login_pages};
 use super::outcome::OutcomeRules;
-use crate::requests::template::{RenderError, Template, TemplateParser};
-use crate::requests::{KeyError, RequestTemplate, ServiceDirectory, Values, escape, reject_unused_keys, summarize};
-use crate::untrusted::shell_quote;
+use crate::requests::command::CommandTemplate;
+use crate::requests::template::{RenderError, TemplateParser};
+use crate::requests::{KeyError, RequestTemplate, ServiceDirectory, Values};
 
 const MAX_RETRIES: u32 = 20;
 const MAX_TIMEOUT: Duration = Duration::from_mins(10);
-
-/// The programs whose argument after `-c` is a shell script.
-const SHELLS: [&str; 4] = ["sh", "bash", "dash", "ash"];
 
 /// One request or command of an action.
 pub(super) struct Step {
     pub(super) task: Task,
     pub(super) captures: BTreeMap<String, Capture>,
     pub(super) rules: OutcomeRules,
+    pub(super) is_part_of_login: bool,
     pub(super) retries: Option<u32>,
     pub(super) timeout: Option<Duration>,
 }
@@ -36,20 +33,12 @@ pub(super) enum Task {
     Command(CommandTemplate),
 }
 
-/// A command with placeholders.
-pub(super) struct CommandTemplate {
-    arguments: Vec<Template>,
-    /// The position of the argument that is a shell script, if any.
-    script_index: Option<usize>,
-    /// The replicas on which the command can run, or `None` if it runs on a machine of its own.
-    pub(super) nodes: Option<Vec<Arc<str>>>,
-}
-
 impl Step {
     /// Parses `step`, which takes its default service, headers, retries and timeout from `action`.
     pub(super) fn parse(
         step: &Action,
         action: &Action,
+        role: LoginRole,
         directory: &Arc<ServiceDirectory>,
         parser: &mut TemplateParser,
     ) -> Result<Step, KeyError> {
@@ -76,7 +65,9 @@ impl Step {
             let capture = capture.map_err(|reason| KeyError::new("capture", format!("`capture.{name}` {reason}")))?;
             captures.insert(name.clone(), capture);
         }
-        Ok(Step { task, captures, rules: OutcomeRules::parse(step, is_http)?, retries, timeout })
+        let login_pages = (!role.may_end_at_login_page).then(|| find_login_pages(&directory.cluster.application));
+        let rules = OutcomeRules::parse(step, is_http, login_pages)?;
+        Ok(Step { task, captures, rules, is_part_of_login: role.is_part_of_login, retries, timeout })
     }
 
     /// Returns the replicas that can perform the step. The list is empty for a command on a machine of its own.
@@ -121,58 +112,4 @@ fn inherit_keys(step: &Action, action: &Action) -> RequestKeys {
         keys.follow_redirects.get_or_insert(false);
     }
     keys
-}
-
-impl CommandTemplate {
-    fn parse(
-        command: &UserCommand,
-        keys: &RequestKeys,
-        directory: &ServiceDirectory,
-        parser: &mut TemplateParser,
-    ) -> Result<CommandTemplate, KeyError> {
-        reject_unused_keys(keys, "run")?;
-        if directory.cluster.real_time {
-            return Err(KeyError::new("run", "`run` is not supported in real-time mode; use a request instead"));
-        }
-        let words = command.argv();
-        let arguments: Vec<Template> = words.iter().map(|word| parser.parse("run", word)).collect();
-        if arguments.first().is_none_or(|program| program.placeholders().next().is_some()) {
-            return Err(KeyError::new(
-                "run",
-                "the program's name cannot contain a placeholder; use one action per program",
-            ));
-        }
-        let is_shell = words[0].rsplit('/').next().is_some_and(|name| SHELLS.contains(&name));
-        let is_script_flag = |word: &String| word.starts_with('-') && !word.starts_with("--") && word.contains('c');
-        let script_index = words.iter().position(is_script_flag).filter(|_| is_shell).map(|index| index + 1);
-        let find_nodes = |host: &str| directory.find("service", host).map(|_| directory.nodes_of(host));
-        Ok(CommandTemplate { arguments, script_index, nodes: keys.service.as_deref().map(find_nodes).transpose()? })
-    }
-
-    /// Fills in the placeholders.
-    pub(super) fn render(&self, values: &Values, timeout: Duration) -> Result<ExecRequest, RenderError> {
-        for placeholder in self.arguments.iter().flat_map(Template::placeholders) {
-            if placeholder.value(values)?.as_str().is_some_and(|text| text.contains('\0')) {
-                return Err(placeholder.unusable("contains a NUL character, which a command cannot contain"));
-            }
-        }
-        let (mut argv, mut environment) = (Vec::new(), Vec::new());
-        for (index, argument) in self.arguments.iter().enumerate() {
-            argv.push(if self.script_index == Some(index) {
-                escape::shell(argument, values, &mut environment)?
-            } else {
-                argument.render(values, str::to_owned)?
-            });
-        }
-        let request = ExecRequest::new(argv, timeout);
-        Ok(environment.into_iter().fold(request, |request, (name, value)| request.env(name, value)))
-    }
-
-    fn summary(&self, values: &Values) -> Result<String, RenderError> {
-        if let Some(script) = self.script_index.and_then(|index| self.arguments.get(index)) {
-            return Ok(summarize(&script.render(values, shell_quote)?));
-        }
-        let words = self.arguments.iter().map(|word| Ok(shell_quote(&word.render(values, str::to_owned)?)));
-        Ok(summarize(&words.collect::<Result<Vec<_>, _>>()?.join(" ")))
-    }
 }

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use netsplit_core::config::PROGRAMS_FORMAT;
 use netsplit_core::config::application::action_record::PlannedAction;
 use netsplit_core::config::application::actions::Action;
-use netsplit_core::deployment::ActionRun;
+use netsplit_core::deployment::ClientRun;
 use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::{PlannedOp, WorkloadShape};
 use serde_json::{Value as Json, json};
@@ -14,7 +15,10 @@ use super::outcome::{Effect, Handling, OutcomeRules, Reply};
 use super::run_state::RunState;
 use super::*;
 use crate::config::parse;
-use crate::requests::{CookieJar, HttpResponse, Response, Table, Values};
+use crate::requests::conventions::Sender;
+use crate::requests::protocol::sql::QueryResult;
+use crate::requests::redirects::LoginPages;
+use crate::requests::{CookieJar, HttpResponse, Response, Values};
 
 const SHOP: &str = "command = 'a'
     values = { sku = 'sku-{0..999}' }
@@ -123,8 +127,17 @@ fn an_action_waits_for_a_value_and_survives_the_removal_of_its_source() {
     let setup = generate_phases(&cluster, 0, &shape(1)).setup;
     assert_eq!(setup.iter().map(|op| &*op.f).collect::<Vec<_>>()[..3], ["setup", "setup", "client_setup"]);
     let (start_time, request_timeout) = (Duration::ZERO, Duration::ZERO);
-    let state =
-        RunState::new(&cluster, &ActionRun { nodes: &cluster.all_nodes(), setup: &setup, start_time, request_timeout });
+    let state = RunState::new(
+        &cluster,
+        &ClientRun {
+            plan_format: PROGRAMS_FORMAT,
+            client_count: 8,
+            nodes: &cluster.all_nodes(),
+            setup: &setup,
+            start_time,
+            request_timeout,
+        },
+    );
     let (buy, pay) = (&state.definitions.actions["buy"], &state.definitions.actions["pay"]);
     let payment = PlannedAction { client: 1, sources: [("order".into(), 20)].into(), ..PlannedAction::default() };
     assert_eq!(state.values_for(pay, &payment), None);
@@ -136,13 +149,13 @@ fn an_action_waits_for_a_value_and_survives_the_removal_of_its_source() {
 }
 
 fn http_response(status: u16, body: &str) -> HttpResponse {
-    HttpResponse { status, body: body.into(), ..HttpResponse::default() }
+    HttpResponse { status, body: body.to_owned().into(), ..HttpResponse::default() }
 }
 
 #[test]
 fn a_response_has_a_definite_outcome_only_if_it_proves_it() {
     let rules = toml::from_str("refused = [404, 503, 'sold out']\nunknown = 202\nok = 'duplicate'").unwrap();
-    let rules = OutcomeRules::parse(&rules, true).unwrap();
+    let rules = OutcomeRules::parse(&rules, true, None).unwrap();
     let http = |status, body| Ok(Response::Http(http_response(status, body)));
     let after_redirect = HttpResponse { redirects: vec![http_response(303, "")], ..http_response(403, "") };
     let sql = |table| Ok(Response::Sql(table));
@@ -158,15 +171,58 @@ fn a_response_has_a_definite_outcome_only_if_it_proves_it() {
         (http(408, ""), Effect::Unknown, Handling::Failed),
         (http(500, ""), Effect::Unknown, Handling::Failed),
         (Ok(Response::Http(after_redirect)), Effect::Unknown, Handling::UnexpectedRefusal),
-        (sql(Table { changed_rows: Some(0), ..Table::default() }), Effect::Unknown, Handling::ExpectedRefusal),
-        (sql(Table { is_uncommitted: true, ..Table::default() }), Effect::Unknown, Handling::Failed),
+        (
+            sql(QueryResult { row_counts: vec![0], ..QueryResult::default() }),
+            Effect::Unknown,
+            Handling::ExpectedRefusal,
+        ),
+        (sql(QueryResult { in_transaction: true, ..QueryResult::default() }), Effect::Unknown, Handling::Failed),
         (Ok(Response::Redis(Json::Null)), Effect::None, Handling::ExpectedRefusal),
         (Err(CallError::NotSent("refused".into()).into()), Effect::None, Handling::Failed),
         (Err(CallError::Lost("sold out".into()).into()), Effect::Unknown, Handling::Failed),
     ] {
         let description = format!("{result:?}");
-        let attempt = rules.classify_request(result, &["set", "k", "v", "nx"].map(String::from));
+        let attempt = rules.classify_request(result, &["set", "k", "v", "nx"].map(String::from), Sender::Action);
         assert_eq!((attempt.effect, attempt.handling), (effect, handling), "{description}");
+    }
+}
+
+#[test]
+fn a_redirect_or_a_body_can_show_that_a_request_was_not_acknowledged() {
+    use Handling::{Acknowledged, ExpectedRefusal, UnexpectedRefusal};
+    let rules =
+        OutcomeRules::parse(&toml::from_str("refused = 404").unwrap(), true, Some(LoginPages(vec!["/enter".into()])))
+            .unwrap();
+    let post = |status, body| HttpResponse {
+        method: "POST".parse().unwrap(),
+        request_url: "http://api/items".into(),
+        ..http_response(status, body)
+    };
+    let redirect = |status, location: &str| {
+        let mut response = post(status, "");
+        response.headers.insert("location", location.parse().unwrap());
+        response
+    };
+    let followed = |status, location, last_status| HttpResponse {
+        redirects: vec![redirect(status, location)],
+        ..http_response(last_status, "")
+    };
+    for (response, expected) in [
+        (followed(302, "/items", 200), (Effect::Applied, Acknowledged, false)),
+        (followed(303, "/receipt", 404), (Effect::Unknown, ExpectedRefusal, false)),
+        (followed(302, "/users/sign_in?next=/items", 200), (Effect::Unknown, UnexpectedRefusal, true)),
+        (followed(303, "enter", 404), (Effect::Unknown, UnexpectedRefusal, true)),
+        (followed(301, "/v2/items", 200), (Effect::Unknown, UnexpectedRefusal, false)),
+        (followed(302, "/items/", 200), (Effect::Unknown, UnexpectedRefusal, false)),
+        (redirect(302, "https://api/items"), (Effect::Unknown, UnexpectedRefusal, false)),
+        (redirect(303, "https://example.com/pay"), (Effect::Applied, Acknowledged, false)),
+        (post(403, ""), (Effect::None, UnexpectedRefusal, true)),
+        (post(200, r#"{"data":null,"errors":[{"message":"a"}]}"#), (Effect::Unknown, UnexpectedRefusal, false)),
+        (post(200, r#"{"success":false}"#), (Effect::Unknown, UnexpectedRefusal, false)),
+        (post(200, r#"{"status":"pending","errors":[]}"#), (Effect::Applied, Acknowledged, false)),
+    ] {
+        let attempt = rules.classify_request(Ok(Response::Http(response.clone())), &[], Sender::Action);
+        assert_eq!((attempt.effect, attempt.handling, attempt.shows_logout), expected, "{response:?}");
     }
 }
 
@@ -176,7 +232,11 @@ fn captures_find_values_in_every_kind_of_response() {
     redirect.headers.insert("location", "/orders/7".parse().unwrap());
     let body = r#"{"a/b":[{"id":1},{"id":2}],"none":null,"html":"<i>x</i>"}"#;
     let http = Reply::Service(Response::Http(HttpResponse { redirects: vec![redirect], ..http_response(200, body) }));
-    let table = Table { columns: vec!["id".into()], rows: vec![vec![json!(1)], vec![json!(2)]], ..Table::default() };
+    let table = QueryResult {
+        column_names: vec!["id".into()],
+        rows: vec![vec![json!(1)], vec![json!(2)]],
+        ..QueryResult::default()
+    };
     let sql = Reply::Service(Response::Sql(table));
     for (reply, location, expected) in [
         (&http, "/a~1b/0/id", Some(json!(1))),

@@ -1,38 +1,72 @@
 //! Compares the rows of a result with the condition of a check.
-//!
-//! Services represent the same value differently. Redis returns `"5"`, PostgreSQL may return `5.00`, and an API returns
-//! `5`. Comparisons therefore use a canonical form in which these three values are equal.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
+use netsplit_core::config::application::checks::{Check, Condition};
 use netsplit_core::recording::checks::{CheckKind, Mismatch, Sample};
 use serde_json::{Number, Value as Json};
 
+use super::rows::{Rows, Shape, pairs_to_object};
+use super::typed::{canonical, unpack};
 use crate::requests::values::{excerpt, excerpt_with_ellipsis, to_plain_text};
 
 /// The maximum number of values by which a row is identified.
 const MAX_IDENTIFIERS: usize = 30;
 
-/// The maximum depth to which strings that contain JSON are parsed for a comparison.
-const MAX_DEPTH: usize = 16;
-
 /// A mismatch, and the values in the first offending row.
 pub(super) type Offense = (Mismatch, Vec<String>);
 
+/// Applies a condition that depends only on the rows. Returns an error if the rows do not fit the condition.
+pub(super) fn find_offense(
+    check: &Check,
+    condition: Condition<'_>,
+    kind: CheckKind,
+    rows: &Rows,
+) -> Result<Option<Offense>, String> {
+    // A selector returns null for a field that does not exist.
+    let existing_rows =
+        || rows.items.iter().filter(|row| check.value.is_none() || !row.is_null()).cloned().collect::<Vec<_>>();
+    let is_excused = check.allow_missing && kind != CheckKind::Sometimes && values(&rows.items).next().is_none();
+    Ok(match condition {
+        Condition::NoRows => no_rows(&existing_rows()),
+        Condition::SomeRows => some_rows(&existing_rows()),
+        _ if is_excused => None,
+        Condition::Equals(expected @ Json::Object(_)) if rows.shape == Shape::Pairs => {
+            equals(&[pairs_to_object(&rows.items)], expected)
+        }
+        Condition::Equals(expected) if matches!(rows.items.as_slice(), [row] if canonical(row) == canonical(expected)) => {
+            None
+        }
+        Condition::Equals(expected) => equals(&rows.items, expected),
+        Condition::InRange { min, max } => in_range(&rows.items, [min, max], kind)?,
+        Condition::Unique => unique(&rows.items),
+        Condition::SameAs(_) | Condition::Contains(_) | Condition::Succeeds => None,
+    })
+}
+
+/// Describes a result briefly, as in `17 (1 of 5 rows)`.
+pub(super) fn describe(rows: &[Json]) -> String {
+    match rows {
+        [] => "no rows".to_owned(),
+        [row] => display(row),
+        _ => format!("{} (1 of {} rows)", display(values(rows).next().unwrap_or(&Json::Null)), rows.len()),
+    }
+}
+
 /// Checks that there are no rows.
-pub(super) fn no_rows(rows: &[Json]) -> Option<Offense> {
+fn no_rows(rows: &[Json]) -> Option<Offense> {
     Some((Mismatch::UnexpectedRows(sample(rows)), identifiers(rows.first()?)))
 }
 
 /// Checks that there is at least one row.
-pub(super) fn some_rows(rows: &[Json]) -> Option<Offense> {
+fn some_rows(rows: &[Json]) -> Option<Offense> {
     rows.is_empty().then(|| (Mismatch::NoRows, Vec::new()))
 }
 
 /// Checks that the result is the single value `expected`, or the rows in the list `expected` in the same order. A
 /// missing value counts as 0, like a counter that was never incremented.
-pub(super) fn equals(rows: &[Json], expected: &Json) -> Option<Offense> {
+fn equals(rows: &[Json], expected: &Json) -> Option<Offense> {
     let expected_rows = expected.as_array().map_or(std::slice::from_ref(expected), Vec::as_slice);
     let is_missing_zero = values(rows).next().is_none() && canonical(expected) == canonical(&Json::from(0));
     let is_equal = is_missing_zero || rows.iter().map(canonical).eq(expected_rows.iter().map(canonical));
@@ -40,11 +74,7 @@ pub(super) fn equals(rows: &[Json], expected: &Json) -> Option<Offense> {
 }
 
 /// Checks that every value is within the limits. Returns an error if a value is not a number.
-pub(super) fn in_range(
-    rows: &[Json],
-    [min, max]: [Option<&Number>; 2],
-    kind: CheckKind,
-) -> Result<Option<Offense>, String> {
+fn in_range(rows: &[Json], [min, max]: [Option<&Number>; 2], kind: CheckKind) -> Result<Option<Offense>, String> {
     let is_in_range = |value: &Json| -> Result<bool, String> {
         let compare = |limit: &Number| {
             compare_numbers(to_plain_text(value).trim(), limit)
@@ -77,7 +107,7 @@ fn compare_numbers(text: &str, limit: &Number) -> Option<Ordering> {
 }
 
 /// Checks that no value occurs twice. Null values are ignored, as in a unique index.
-pub(super) fn unique(rows: &[Json]) -> Option<Offense> {
+fn unique(rows: &[Json]) -> Option<Offense> {
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
     for value in values(rows) {
         *counts.entry(to_plain_text(value)).or_default() += 1;
@@ -102,7 +132,7 @@ pub(super) fn same_rows(
     let (actual, expected) = (subtract(rows, other_rows), subtract(other_rows, rows));
     let first_row = actual.first().or(expected.first())?;
     let [own_cells, other_cells] =
-        [&actual, &expected].map(|rows| rows.first().map(|row| identifiers(&parse_row(row))).unwrap_or_default());
+        [&actual, &expected].map(|rows| rows.first().map(|row| identifiers(&unpack(row))).unwrap_or_default());
     let distinct_values = [(&own_cells, &other_cells), (&other_cells, &own_cells)]
         .map(|(cells, others)| cells.iter().filter(|cell| !others.contains(cell)).cloned().collect());
     let mismatch = Mismatch::Disagreement {
@@ -114,11 +144,6 @@ pub(super) fn same_rows(
         other_node: other_node.map(str::to_owned),
     };
     Some((mismatch, identifiers(first_row)))
-}
-
-/// Parses a row that is a string with a JSON object, as caches often store it. Returns other rows unchanged.
-fn parse_row(row: &Json) -> Json {
-    row.as_str().and_then(|text| serde_json::from_str(text).ok()).filter(Json::is_object).unwrap_or_else(|| row.clone())
 }
 
 /// Returns the values of `rows` that remain after each value of `other_rows` has removed one equal value.
@@ -177,40 +202,6 @@ fn identifiers(row: &Json) -> Vec<String> {
         std::iter::once(text).chain(last_part)
     };
     texts.flat_map(with_last_part).take(MAX_IDENTIFIERS).collect()
-}
-
-/// Returns text that is equal for two values if they differ only in their representation.
-fn canonical(value: &Json) -> String {
-    normalize(value, MAX_DEPTH).to_string()
-}
-
-fn normalize(value: &Json, max_depth: usize) -> Json {
-    let Some(remaining_depth) = max_depth.checked_sub(1) else { return value.clone() };
-    match value {
-        Json::Null => Json::Null,
-        Json::Array(items) => items.iter().map(|item| normalize(item, remaining_depth)).collect(),
-        Json::Object(members) => {
-            members.iter().map(|(name, member)| (name.clone(), normalize(member, remaining_depth))).collect()
-        }
-        Json::Bool(_) | Json::Number(_) | Json::String(_) => {
-            let text = to_plain_text(value);
-            match text.starts_with(['{', '[']).then(|| serde_json::from_str(&text)) {
-                Some(Ok(embedded)) => normalize(&embedded, remaining_depth),
-                _ => without_trailing_zeros(&text).into(),
-            }
-        }
-    }
-}
-
-/// Removes the trailing zeros from the fraction of a decimal number. Other text is returned unchanged.
-fn without_trailing_zeros(text: &str) -> &str {
-    let is_digits = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
-    match text.strip_prefix('-').unwrap_or(text).split_once('.') {
-        Some((whole, fraction)) if is_digits(whole) && is_digits(fraction) => {
-            text.trim_end_matches('0').trim_end_matches('.')
-        }
-        _ => text,
-    }
 }
 
 #[cfg(test)]

@@ -4,61 +4,32 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
-use netsplit_core::config::application::action_record::ACTIONS_WORKLOAD;
-use netsplit_core::config::application::checks::{Check, Condition, Keys};
-use netsplit_core::recording::checks::{CheckKind, Mismatch, Observation};
+use netsplit_core::config::application::checks::{Check, Condition};
+use netsplit_core::recording::checks::{CheckKind, Inconclusive, Mismatch, Observation};
 use netsplit_core::simulate::checks::CheckContext;
 use netsplit_core::simulate::exec::ExecOutput;
+use netsplit_runtime::net::contents::hash_bytes;
 use serde_json::Value as Json;
+use tokio::sync::Mutex;
 
+use super::alignment::{align, has_other_fields};
 use super::conditions::{self, Offense};
+use super::deletes::Deleters;
+use super::evidence::{self, Evidence, Weight};
 use super::ids::IdLedger;
-use super::query::{Reply, Session, Source, Status};
-use super::{ErrorKind, Evaluate, Evaluation, EvaluationError, Outcome, keys};
+use super::query::{Reply, Status, no_replica_error};
+use super::rows::{Presence, Rows, Shape};
+use super::session::Session;
+use super::sources::{KeySource, Sources};
+use super::tally::{Next, Tally};
+use super::{ErrorKind, Evaluate, Evaluation, EvaluationError, Outcome, View, keys};
+use crate::application::actions::Login;
+use crate::requests::conventions::Sender;
 use crate::requests::values::{excerpt, to_plain_text};
 use crate::requests::{KeyError, ServiceClient, ServiceDirectory};
 
 /// The number of lines at the end of each output stream that a finding quotes.
 const MAX_OUTPUT_LINES: usize = 8;
-
-/// The queries of a check.
-pub(super) struct Sources {
-    own: Source,
-    other: Option<Source>,
-    keys: KeySource,
-}
-
-enum KeySource {
-    /// The check has no `for_each`.
-    None,
-    Fixed(Vec<Json>),
-    Query(Box<Source>),
-}
-
-impl Sources {
-    /// Resolves all queries of `check`. Returns an error if the config has a mistake.
-    pub(super) fn new(check: &Check, directory: &Arc<ServiceDirectory>) -> Result<Sources, KeyError> {
-        let has_keys = check.for_each.is_some();
-        let within =
-            |key: &'static str| move |error: KeyError| KeyError::new(key, format!("in `{key}`: {}", error.reason));
-        let own = Source::new(&check.own_request(), (check.run.as_ref(), check.value.as_deref()), has_keys, directory)?;
-        let other = check.same_as.as_deref().map(|query| Source::from_query(query, has_keys, directory));
-        let other = other.transpose().map_err(within("same_as"))?;
-        if has_keys && !own.uses_key {
-            return Err(KeyError::new("for_each", "`for_each` has no effect; put `{key}` in the query"));
-        }
-        let keys = match &check.for_each {
-            None => Ok(KeySource::None),
-            Some(Keys::Range(text)) => keys::expand_range(text).map(KeySource::Fixed),
-            Some(Keys::List(keys)) if keys.is_empty() => Err("`for_each` is empty; list at least one key".to_owned()),
-            Some(Keys::List(keys)) => keys::validate(keys.clone()).map(KeySource::Fixed),
-            Some(Keys::Query(query)) => {
-                Ok(KeySource::Query(Box::new(Source::from_query(query, false, directory).map_err(within("for_each"))?)))
-            }
-        };
-        Ok(Sources { own, other, keys: keys.map_err(|reason| KeyError::new("for_each", reason))? })
-    }
-}
 
 /// A check with its connections.
 pub(super) struct Evaluator<'c> {
@@ -68,22 +39,46 @@ pub(super) struct Evaluator<'c> {
     session: Session<'c>,
     /// The operations of the action that `contains` names.
     ledger: Option<IdLedger>,
+    evidence: Evidence,
+    view: View,
+}
+
+/// The result of the queries for one key, and what the condition makes of it.
+struct Comparison {
+    reply: Reply,
+    rows: Rows,
+    weight: Weight,
+    offense: Option<Offense>,
+    /// Whether an unavailable dependency could also have caused the offense.
+    is_ambiguous: bool,
+    /// A mistake in the rule that would explain the offense, unless the rule has seen data before.
+    possible_mistake: Option<String>,
 }
 
 impl Evaluate for Evaluator<'_> {
     fn evaluate(&mut self) -> LocalBoxFuture<'_, Evaluation> {
         let time_limit = self.check.evaluation_timeout();
         let timeout_error = move |_| {
-            let message = format!("the evaluation did not finish within {}", humantime::format_duration(time_limit));
-            Err(EvaluationError { kind: ErrorKind::Undecided, query: String::new(), message })
+            Err(EvaluationError::undecided(format!(
+                "the evaluation did not finish within {}",
+                humantime::format_duration(time_limit)
+            )))
         };
-        let evaluation = tokio::time::timeout(time_limit, self.evaluate_replicas());
+        let evaluation = tokio::time::timeout(time_limit, self.evaluate_all());
         evaluation.map(move |result| result.unwrap_or_else(timeout_error)).boxed_local()
     }
 
-    fn action_without_ids(&self) -> Option<String> {
-        let ledger = self.ledger.as_ref().filter(|_| self.session.context.case.plan.workload == ACTIONS_WORKLOAD)?;
-        (!ledger.has_acknowledged_id()).then(|| ledger.action.clone())
+    fn view(&self) -> View {
+        self.view.clone()
+    }
+
+    fn missing_evidence(&self) -> Option<Inconclusive> {
+        match &self.ledger {
+            Some(_) if !self.session.context.case.runs_actions() => None,
+            Some(ledger) if !self.evidence.has_data() => Some(ledger.explain_lack_of_ids()),
+            Some(_) => None,
+            None => self.evidence.find_gap(self.check).filter(|_| self.kind != CheckKind::Sometimes),
+        }
     }
 }
 
@@ -93,54 +88,57 @@ impl<'c> Evaluator<'c> {
         check: &'c Check,
         directory: &Arc<ServiceDirectory>,
         context: &'c CheckContext,
+        client: &'c Mutex<ServiceClient>,
     ) -> Result<Evaluator<'c>, KeyError> {
         let mut sources = Sources::new(check, directory)?;
         let dead_nodes = &context.case.plan.dead;
         sources.own.nodes.retain(|node| !dead_nodes.iter().any(|dead| Some(dead.as_str()) == node.as_deref()));
-        let session =
-            Session { context, client: ServiceClient::new(context.net.clone()), timeout: check.query_timeout() };
-        Ok(Evaluator { kind, check, sources, session, ledger: check.contains.as_deref().map(IdLedger::new) })
+        let setup_login = Login::of_setup(&directory.cluster, &context.case.client_run(), &context.net);
+        let client_logins =
+            Some(setup_login.of_clients()).filter(|logins| sources.needs_client_login && !logins.is_empty());
+        let session = Session {
+            context,
+            client,
+            timeout: check.query_timeout(),
+            sender: Sender::for_action(context.case.format),
+            expected_status: check.status,
+            logins: client_logins.unwrap_or_else(|| vec![setup_login]),
+            user: 0,
+        };
+        let ledger = check
+            .contains
+            .as_deref()
+            .map(|action| IdLedger::new(action, Deleters::new(check, &directory.cluster.application)));
+        Ok(Evaluator { kind, check, sources, session, ledger, evidence: Evidence::default(), view: View::default() })
     }
 
-    /// Evaluates the check on every replica and for every key.
-    ///
-    /// One replica and one key decide a violation, and they are also enough to satisfy a `sometimes` check. An
-    /// `eventually` check holds only if every replica responds.
-    async fn evaluate_replicas(&mut self) -> Evaluation {
-        let keys = self.list_keys().await?;
-        let (mut last_outcome, mut last_error) = (None, None);
-        for node in self.sources.own.nodes.clone() {
-            for key in &keys {
-                match self.evaluate_key(node.as_ref(), key.as_ref()).await {
-                    Ok(outcome) if (outcome == Outcome::Holds) == (self.kind == CheckKind::Sometimes) => {
-                        return Ok(outcome);
-                    }
-                    Ok(outcome) => last_outcome = Some(outcome),
-                    Err(error) => {
-                        // Do not wait for a timeout once for every key.
-                        let affects_all_keys = error.kind != ErrorKind::Undecided;
-                        last_error = Some(error);
-                        if affects_all_keys {
-                            break;
-                        }
+    /// Evaluates the check for every user, on every replica and for every key.
+    async fn evaluate_all(&mut self) -> Evaluation {
+        self.evidence.start_evaluation();
+        self.view.fingerprint = 0;
+        let mut tally = Tally::new(self.kind, self.session.sender.is_current());
+        self.session.user = 0;
+        while self.session.user < self.session.logins.len() {
+            let keys = self.list_keys().await?;
+            if self.sources.own.nodes.is_empty() && !keys.is_empty() {
+                return Err(no_replica_error());
+            }
+            for node in self.sources.own.nodes.clone() {
+                for key in &keys {
+                    match tally.add(self.evaluate_key(node.as_ref(), key.as_ref()).await) {
+                        Next::Key => {}
+                        Next::Replica => break,
+                        Next::Return(outcome) => return Ok(outcome),
                     }
                 }
             }
+            // `contains` has already combined the results of all users.
+            if self.ledger.is_some() {
+                break;
+            }
+            self.session.user += 1;
         }
-        match (last_outcome, last_error) {
-            (Some(_), Some(error)) if self.kind == CheckKind::Eventually => Err(error),
-            (Some(outcome), _) => Ok(outcome),
-            (None, Some(error)) => Err(error),
-            (None, None) if !keys.is_empty() => Err(no_replica_error()),
-            (None, None) if self.kind == CheckKind::Sometimes => Ok(Outcome::Fails(Box::new(Observation {
-                query: String::new(),
-                node: None,
-                key: None,
-                mismatch: Mismatch::NoRows,
-                identifiers: Vec::new(),
-            }))),
-            (None, None) => Ok(Outcome::Holds),
-        }
+        tally.finish()
     }
 
     /// Returns the keys of `for_each`, or a single `None` if the check has no keys.
@@ -149,141 +147,201 @@ impl<'c> Evaluator<'c> {
             KeySource::None => return Ok(vec![None]),
             KeySource::Fixed(keys) => keys.clone(),
             KeySource::Query(source) => {
-                let (reply, rows) = read_any_replica(source, &mut self.session, None).await?;
-                source.require_selected_values(&reply, &rows)?;
-                let keys = conditions::values(&rows).cloned().collect();
-                keys::validate(keys).map_err(|message| reply.error(ErrorKind::Undecided, message))?
+                let (reply, rows) = source.read_any_replica(&mut self.session, None).await?;
+                let undecided = |message| reply.error(ErrorKind::Undecided, message);
+                if let Some(message) = source.describe_miss(&reply, &rows).filter(|_| !rows.items.is_empty()) {
+                    return Err(undecided(message));
+                }
+                keys::validate(conditions::values(&rows.items).cloned().collect()).map_err(undecided)?
             }
         };
         Ok(keys.into_iter().map(Some).collect())
     }
 
     async fn evaluate_key(&mut self, node: Option<&Arc<str>>, key: Option<&Json>) -> Evaluation {
-        let (check, own) = (self.check, &self.sources.own);
-        let query_start = self.session.context.with_history(<[_]>::len) as u64;
-        let reply = own.send(&mut self.session, node, key).await?;
-        let observe = |(mismatch, identifiers): Offense| {
-            let (query, node) = (reply.query.clone(), reply.node.as_deref().map(str::to_owned));
-            Box::new(Observation { query, node, key: key.map(to_plain_text), mismatch, identifiers })
-        };
-        if let Some((mismatch, is_ambiguous)) = check_status(check, &reply)? {
-            let observation = observe((mismatch, Vec::new()));
-            return Ok(if is_ambiguous {
-                Outcome::FailsUnlessDisturbed(observation)
+        let Comparison { reply, rows, weight, mut offense, is_ambiguous, possible_mistake } =
+            self.compare(node, key).await?;
+        let node = node.map(ToString::to_string);
+        let key = key.map(to_plain_text);
+        if self.kind == CheckKind::Sometimes {
+            let lacks_data = weight == Weight::NotList
+                || weight == Weight::Absent && !self.check.allow_missing && !self.evidence.has_data();
+            offense = offense.or(lacks_data.then(|| (Mismatch::NoRows, Vec::new())));
+        } else if let Some(message) = possible_mistake.filter(|_| offense.is_some() && !self.evidence.has_data()) {
+            return Err(reply.error(ErrorKind::Suspect, message));
+        }
+        let is_best_so_far = weight == Weight::Data || !self.evidence.has_data() && rows.presence == Presence::Empty;
+        if is_best_so_far {
+            self.view.sample = Some(if self.check.condition() == Condition::Succeeds {
+                reply.describe_status()
             } else {
-                Outcome::Fails(observation)
+                conditions::describe(&rows.items)
             });
         }
-        let condition = check.condition();
-        let rows = match condition {
-            Condition::Succeeds => return Ok(Outcome::Holds),
-            _ if check.status.is_some() => own.rows(&reply, key)?,
-            _ => own.rows_if_successful(&reply, key)?,
-        };
-        // These conditions ignore null values, so they would always hold with a misspelled selector.
-        if check.allow_missing
-            || matches!(condition, Condition::Unique | Condition::InRange { .. } | Condition::Contains(_))
-        {
-            own.require_selected_values(&reply, &rows)?;
-        }
-        let undecided = |message| reply.error(ErrorKind::Undecided, message);
-        // A selector returns null for a field that does not exist.
-        let existing_rows =
-            || rows.iter().filter(|row| check.value.is_none() || !row.is_null()).cloned().collect::<Vec<_>>();
-        let offense = match condition {
-            Condition::NoRows => conditions::no_rows(&existing_rows()),
-            Condition::SomeRows => conditions::some_rows(&existing_rows()),
-            Condition::Equals(expected) => conditions::equals(&rows, expected),
-            Condition::InRange { min, max } => conditions::in_range(&rows, [min, max], self.kind).map_err(undecided)?,
-            Condition::Unique => conditions::unique(&rows),
-            Condition::SameAs(_) => self.compare_with_other(&reply, &rows, key).await?,
-            Condition::Contains(_) => {
-                let ledger = self.ledger.as_mut().expect("a `contains` check has a ledger");
-                self.session.context.with_history(|events| ledger.update(events));
-                ledger.excuse(&self.session.context.excused_completions());
-                let present = conditions::ids(&rows).map_err(undecided)?;
-                ledger.compare(query_start, &present).map(|mismatch| (mismatch, Vec::new()))
-            }
-            Condition::Succeeds => None,
-        };
-        Ok(offense.map_or(Outcome::Holds, |offense| Outcome::Fails(observe(offense))))
+        self.view.fingerprint = rows
+            .items
+            .iter()
+            .fold(self.view.fingerprint, |sum, row| sum.wrapping_add(hash_bytes(0, row.to_string().as_bytes())));
+        self.evidence
+            .add((node.clone(), key.clone()), weight, &rows, || self.sources.own.describe_result(&reply, &rows));
+        let Some((mismatch, identifiers)) = offense else { return Ok(Outcome::Holds) };
+        let observation = Box::new(Observation { query: reply.query, node, key, mismatch, identifiers });
+        Ok(if is_ambiguous { Outcome::FailsUnlessDisturbed(observation) } else { Outcome::Fails(observation) })
     }
 
-    /// Compares `rows` with the result of the `same_as` query.
+    async fn compare(&mut self, node: Option<&Arc<str>>, key: Option<&Json>) -> Result<Comparison, EvaluationError> {
+        let condition = self.check.condition();
+        let query_start = self.session.context.with_history(<[_]>::len) as u64;
+        if self.ledger.is_some() {
+            self.session.user = 0;
+        }
+        let reply = self.sources.own.send(&mut self.session, node, key).await?;
+        let mut comparison = compare_status(self.check, reply)?;
+        if comparison.offense.is_some() || condition == Condition::Succeeds {
+            return Ok(comparison);
+        }
+        let reply = &comparison.reply;
+        let rows = self.read_rows(reply, key).await?;
+        comparison.weight = evidence::weigh(condition, &rows, key.is_some());
+        comparison.possible_mistake =
+            self.sources.own.describe_miss(reply, &rows).filter(|_| condition != Condition::SomeRows);
+        let undecided = |message| reply.error(ErrorKind::Undecided, message);
+        comparison.offense = match (condition, &mut self.ledger) {
+            (Condition::SameAs(_), _) => return self.compare_with_other(Comparison { rows, ..comparison }, key).await,
+            (_, Some(ledger)) => {
+                self.session.context.with_history(|events| ledger.update(events));
+                ledger.excuse(&self.session.context.excused_completions());
+                comparison.weight = if ledger.constrains_result(query_start) && rows.presence != Presence::Unselected {
+                    Weight::Data
+                } else {
+                    Weight::Empty
+                };
+                ledger
+                    .compare(query_start, &conditions::ids(&rows.items).map_err(undecided)?)
+                    .map(|mismatch| (mismatch, Vec::new()))
+            }
+            (Condition::Equals(expected), _) => {
+                let expected =
+                    self.sources.expected_value(&mut self.session, key).await?.unwrap_or_else(|| expected.clone());
+                conditions::find_offense(self.check, Condition::Equals(&expected), self.kind, &rows)
+                    .map_err(undecided)?
+            }
+            _ => conditions::find_offense(self.check, condition, self.kind, &rows).map_err(undecided)?,
+        };
+        // A write between two pages can make a row appear twice or not at all.
+        let depends_on_order = matches!(condition, Condition::Unique | Condition::Contains(_) | Condition::Equals(_));
+        if comparison.offense.is_some() && rows.is_paged && depends_on_order {
+            self.require_same_rows(reply, &rows, key).await?;
+        }
+        Ok(Comparison { rows, ..comparison })
+    }
+
+    /// Reads all pages. For `contains`, the rows of the remaining users are added.
+    async fn read_rows(&mut self, reply: &Reply, key: Option<&Json>) -> Result<Rows, EvaluationError> {
+        let own = &self.sources.own;
+        let mut rows = own.read_pages(&mut self.session, reply, key).await?;
+        let needs_list =
+            matches!(self.check.condition(), Condition::Unique | Condition::Contains(_) | Condition::InRange { .. });
+        if needs_list && rows.shape == Shape::Single {
+            rows = rows.packed_list().unwrap_or(rows);
+        }
+        while self.ledger.is_some() && self.session.user + 1 < self.session.logins.len() {
+            self.session.user += 1;
+            let reply = own.send(&mut self.session, reply.node.as_ref(), key).await?;
+            rows.append(own.read_pages(&mut self.session, &reply, key).await?);
+        }
+        Ok(rows)
+    }
+
+    async fn require_same_rows(
+        &mut self,
+        reply: &Reply,
+        rows: &Rows,
+        key: Option<&Json>,
+    ) -> Result<(), EvaluationError> {
+        if self.ledger.is_some() {
+            self.session.user = 0;
+        }
+        let second_reply = self.sources.own.send(&mut self.session, reply.node.as_ref(), key).await?;
+        if self.read_rows(&second_reply, key).await? == *rows { Ok(()) } else { Err(changed_error(reply)) }
+    }
+
+    /// Compares the rows with the result of the `same_as` query.
     ///
     /// A write between the two queries makes their results differ even if the services never disagree. A difference
     /// therefore counts in an `always` check only if both queries return the same results a second time.
     async fn compare_with_other(
         &mut self,
-        reply: &Reply,
-        rows: &[Json],
+        mut comparison: Comparison,
         key: Option<&Json>,
-    ) -> Result<Option<Offense>, EvaluationError> {
-        let Sources { own, other: Some(other), .. } = &self.sources else { return Ok(None) };
+    ) -> Result<Comparison, EvaluationError> {
+        let other = self.sources.other.clone().expect("a `same_as` check has a second query");
+        let rows = &comparison.rows;
         // The second query runs even after a cache miss, so that a mistake in that query is reported.
-        let (other_reply, other_rows) = read_any_replica(other, &mut self.session, key).await?;
-        if self.check.allow_missing && conditions::values(rows).next().is_none() {
-            return Ok(None);
+        let (other_reply, other_rows) = other.read_any_replica(&mut self.session, key).await?;
+        if self.check.allow_missing && conditions::values(&rows.items).next().is_none() {
+            return Ok(comparison);
         }
-        let offense = conditions::same_rows(rows, &other_rows, &other_reply.query, other_reply.node.as_deref());
-        if offense.is_some() && self.kind == CheckKind::Always {
-            let second_reply = own.send(&mut self.session, reply.node.as_ref(), key).await?;
-            let is_stable = own.rows_if_successful(&second_reply, key)? == rows
-                && read_any_replica(other, &mut self.session, key).await?.1 == other_rows;
-            if !is_stable {
-                return Err(reply.error(ErrorKind::Undecided, "the results changed during the comparison".to_owned()));
+        comparison.offense = conditions::same_rows(
+            &align(rows, &other_rows),
+            &align(&other_rows, rows),
+            &other_reply.query,
+            other_reply.node.as_deref(),
+        );
+        let other_fields = || {
+            has_other_fields(rows, &other_rows).then(|| {
+                format!(
+                    "the results have different fields: {} and {}",
+                    comparison.reply.excerpt(),
+                    other_reply.excerpt()
+                )
+            })
+        };
+        comparison.possible_mistake = comparison
+            .possible_mistake
+            .or_else(|| other.describe_miss(&other_reply, &other_rows))
+            .or_else(other_fields);
+        if comparison.offense.is_some() && self.kind == CheckKind::Always {
+            self.require_same_rows(&comparison.reply, rows, key).await?;
+            if other.read_any_replica(&mut self.session, key).await?.1 != other_rows {
+                return Err(changed_error(&comparison.reply));
             }
         }
-        Ok(offense)
+        Ok(comparison)
     }
 }
 
-/// Returns the first successful reply from a replica of `source`, and its rows.
-async fn read_any_replica(
-    source: &Source,
-    session: &mut Session<'_>,
-    key: Option<&Json>,
-) -> Result<(Reply, Vec<Json>), EvaluationError> {
-    let mut last_error = no_replica_error();
-    for node in &source.nodes {
-        let reply = source.send(session, node.as_ref(), key).await;
-        match reply.and_then(|reply| source.rows_if_successful(&reply, key).map(|rows| (reply, rows))) {
-            Ok(result) => return Ok(result),
-            Err(error) => last_error = error,
-        }
-    }
-    Err(last_error)
+fn changed_error(reply: &Reply) -> EvaluationError {
+    reply.error(ErrorKind::Undecided, "the results changed during the comparison".to_owned())
 }
 
-fn no_replica_error() -> EvaluationError {
-    EvaluationError {
-        kind: ErrorKind::Undecided,
-        query: String::new(),
-        message: "the service has no running node".into(),
-    }
-}
-
-/// Compares the status of a reply with the expected status, if the check has one. The flag in the result is true if an
-/// unavailable dependency could also have caused the status.
-fn check_status(check: &Check, reply: &Reply) -> Result<Option<(Mismatch, bool)>, EvaluationError> {
-    let (status, is_success, is_ambiguous) = match &reply.status {
-        Status::Executed => return Ok(None),
-        Status::Http(status) => (i32::from(*status), (200..300).contains(status), *status >= 500),
-        Status::Exit(output) => (output.status, output.is_success(), true),
-    };
+/// Compares the status of a reply with the expected status, if the check has one.
+fn compare_status(check: &Check, reply: Reply) -> Result<Comparison, EvaluationError> {
+    let status = reply.status.code();
     if check.skip_status.iter().flatten().any(|skipped| i32::from(*skipped) == status) {
         return Err(reply.status_error(ErrorKind::Unavailable));
     }
     let is_expected = match check.status {
         Some(expected) => i32::from(expected) == status,
-        None => is_success || check.condition() != Condition::Succeeds,
+        None => reply.status.is_success() || check.condition() != Condition::Succeeds,
     };
     let mismatch = match &reply.status {
-        Status::Http(status) if !is_expected => Mismatch::HttpStatus { status: *status, body: reply.excerpt() },
-        Status::Exit(output) if !is_expected => Mismatch::ExitStatus { status, output: last_lines(output) },
-        Status::Executed | Status::Http(_) | Status::Exit(_) => return Ok(None),
+        Status::Http(response) if !is_expected => {
+            Some(Mismatch::HttpStatus { status: response.status, body: reply.excerpt() })
+        }
+        Status::Exit(output) if !is_expected => Some(Mismatch::ExitStatus { status, output: last_lines(output) }),
+        Status::Executed | Status::Http(_) | Status::Exit(_) => None,
     };
-    Ok(Some((mismatch, is_ambiguous && check.skip_status.is_none())))
+    Ok(Comparison {
+        rows: Rows::default(),
+        weight: Weight::Data,
+        is_ambiguous: mismatch.is_some()
+            && check.skip_status.is_none()
+            && (status >= 500 || matches!(reply.status, Status::Exit(_))),
+        offense: mismatch.map(|mismatch| (mismatch, Vec::new())),
+        possible_mistake: matches!(status, 401 | 403 | 405).then(|| reply.describe_status()),
+        reply,
+    })
 }
 
 /// Returns the last lines of the standard output, followed by the last lines of the standard error.

@@ -3,28 +3,51 @@
 //! The query runs concurrently with the workload, and reads the data at an unknown moment between its start and its
 //! end. An ID is therefore required only if it was acknowledged before the query started. An ID is forbidden only if
 //! every operation with that ID that was invoked before the query ended had failed before the query started.
+//!
+//! An ID is no longer required once a deletion that may come after its creation has been invoked, unless that deletion
+//! has failed. It is forbidden once a deletion that certainly came after its creation has been acknowledged.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use netsplit_checker::{Actor, Event, Kind};
 use netsplit_core::config::application::action_record::ActionRecord;
-use netsplit_core::recording::checks::{Mismatch, Sample};
+use netsplit_core::recording::checks::{Inconclusive, Mismatch, Sample};
+
+use super::deletes::{Aim, Deleters};
+use super::typed::canonical_id;
 
 /// The minimum number of missing IDs that suggests a mistake in the query, if no ID at all is found.
 const MIN_MISSING_FOR_HINT: usize = 3;
 
-/// One operation of the action. Positions are indices in the history.
+/// One operation of the action, or one deletion. Positions are indices in the history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct IdOperation {
-    /// The ID, which is unknown until the response arrives if the action captures it.
-    id: Option<String>,
+    action: Arc<str>,
+    /// The ID in this record is unknown until the response arrives if the action captures it.
+    record: ActionRecord,
     invoked_at: u64,
     completion: Option<(u64, Kind)>,
 }
 
+impl IdOperation {
+    fn outcome_before(&self, index: u64) -> Option<Kind> {
+        self.completion.filter(|(completed_at, _)| *completed_at < index).map(|(_, kind)| kind)
+    }
+
+    /// Returns whether the operation can have no effect after `index`. An abandoned attempt may take effect at any time.
+    fn has_ended_before(&self, index: u64) -> bool {
+        match self.outcome_before(index) {
+            Some(Kind::Ok) => self.record.attempts <= 1,
+            outcome => outcome == Some(Kind::Fail),
+        }
+    }
+}
+
 /// The operations of one action, collected incrementally from the history.
 pub(super) struct IdLedger {
-    pub(super) action: String,
+    action: String,
+    deleters: Deleters,
     operations: Vec<IdOperation>,
     /// The position in `operations` of each process's operation that has not completed.
     open_operations: BTreeMap<u64, usize>,
@@ -32,21 +55,35 @@ pub(super) struct IdLedger {
 }
 
 impl IdLedger {
-    pub(super) fn new(action: &str) -> IdLedger {
-        IdLedger { action: action.to_owned(), operations: Vec::new(), open_operations: BTreeMap::new(), event_count: 0 }
+    pub(super) fn new(action: &str, deleters: Deleters) -> IdLedger {
+        IdLedger {
+            action: action.to_owned(),
+            deleters,
+            operations: Vec::new(),
+            open_operations: BTreeMap::new(),
+            event_count: 0,
+        }
     }
 
     /// Reads the events that were appended since the last call.
     pub(super) fn update(&mut self, events: &[Event]) {
-        for event in events[self.event_count..].iter().filter(|event| *event.f == *self.action) {
+        for event in events[self.event_count..]
+            .iter()
+            .filter(|event| *event.f == *self.action || self.deleters.contains(&event.f))
+        {
             let Actor::Process(process) = event.process else { continue };
-            let id = ActionRecord::from_event(event).and_then(|record| record.id);
+            let record = ActionRecord::from_event(event).unwrap_or_default();
             if event.kind == Kind::Invoke {
                 self.open_operations.insert(process, self.operations.len());
-                self.operations.push(IdOperation { id, invoked_at: event.index, completion: None });
+                self.operations.push(IdOperation {
+                    action: event.f.clone(),
+                    record,
+                    invoked_at: event.index,
+                    completion: None,
+                });
             } else if let Some(position) = self.open_operations.remove(&process) {
                 let operation = &mut self.operations[position];
-                operation.id = id.or(operation.id.take());
+                operation.record = ActionRecord { id: record.id.or(operation.record.id.take()), ..record };
                 operation.completion = Some((event.index, event.kind));
             }
         }
@@ -62,44 +99,92 @@ impl IdLedger {
         }
     }
 
-    /// Returns whether any operation with an ID was acknowledged.
-    pub(super) fn has_acknowledged_id(&self) -> bool {
-        let is_acknowledged = |operation: &IdOperation| matches!(operation.completion, Some((_, Kind::Ok)));
-        self.operations.iter().any(|operation| operation.id.is_some() && is_acknowledged(operation))
+    fn creations(&self) -> impl Iterator<Item = &IdOperation> {
+        self.operations.iter().filter(|operation| *operation.action == *self.action)
+    }
+
+    /// Returns the constraints on the result of a query that started at `query_start`. Each constraint has an ID, and the
+    /// invocation index of the operation that it follows from.
+    fn constraints(&self, query_start: u64) -> Vec<(Constraint, &str, u64)> {
+        let is_possible = |operation: &&IdOperation| operation.outcome_before(query_start) != Some(Kind::Fail);
+        let deletions: Vec<&IdOperation> =
+            self.operations.iter().filter(|operation| *operation.action != *self.action).filter(is_possible).collect();
+        let mut writers: BTreeMap<Option<&str>, Vec<&IdOperation>> = BTreeMap::new();
+        for creation in self.creations().filter(is_possible) {
+            writers.entry(creation.record.id.as_deref()).or_default().push(creation);
+        }
+        let constraints = self.creations().filter_map(|creation| {
+            let id = creation.record.id.as_deref()?;
+            // An operation whose ID is unknown may have written any ID.
+            let writers = || [Some(id), None].into_iter().filter_map(|id| writers.get(&id)).flatten();
+            let aim = |deletion: &IdOperation| self.deleters.aim(&deletion.action, &deletion.record, &creation.record);
+            let may_follow = |deletion: &&IdOperation| {
+                aim(deletion) != Aim::Other && !deletion.has_ended_before(creation.invoked_at)
+            };
+            let is_final = |deletion: &&&IdOperation| {
+                self.deleters.is_explicit
+                    && aim(deletion) == Aim::Certain
+                    && deletion.outcome_before(query_start) == Some(Kind::Ok)
+                    && writers().all(|writer| writer.has_ended_before(deletion.invoked_at))
+            };
+            match creation.outcome_before(query_start)? {
+                Kind::Fail if writers().next().is_none() => Some((Constraint::Refused, id, creation.invoked_at)),
+                Kind::Ok if !deletions.iter().any(may_follow) => Some((Constraint::Required, id, creation.invoked_at)),
+                Kind::Ok => Some((Constraint::Deleted, id, deletions.iter().find(is_final)?.invoked_at)),
+                _ => None,
+            }
+        });
+        constraints.collect()
+    }
+
+    /// Returns whether the result of a query that started at `query_start` must contain any ID.
+    pub(super) fn constrains_result(&self, query_start: u64) -> bool {
+        self.constraints(query_start).iter().any(|(constraint, ..)| *constraint == Constraint::Required)
+    }
+
+    /// Explains why no result had to contain an ID.
+    pub(super) fn explain_lack_of_ids(&self) -> Inconclusive {
+        if !self
+            .creations()
+            .any(|creation| creation.record.id.is_some() && creation.outcome_before(u64::MAX) == Some(Kind::Ok))
+        {
+            return Inconclusive::NothingAcknowledged(self.action.clone());
+        }
+        let reason =
+            "every ID may have been deleted before the query. Lower the `weight` of the action that deletes".to_owned();
+        Inconclusive::NoData { reason, redis_keys: Vec::new() }
     }
 
     /// Compares the result of a query with the operations. The history had `query_start` events when the query started,
     /// and the ledger must have been updated after the query ended. Values that are not IDs of the action are ignored.
     pub(super) fn compare(&self, query_start: u64, present: &BTreeSet<String>) -> Option<Mismatch> {
-        let outcome_before_query = |operation: &IdOperation| {
-            operation.completion.filter(|(completed_at, _)| *completed_at < query_start).map(|(_, kind)| kind)
-        };
-        let possible_ids: BTreeSet<Option<&str>> = self
-            .operations
-            .iter()
-            .filter(|operation| outcome_before_query(operation) != Some(Kind::Fail))
-            .map(|operation| operation.id.as_deref())
-            .collect();
-        let offending = |outcome: Kind, is_offending: &dyn Fn(&str) -> bool| -> Sample<(String, u64)> {
-            let mut listed_ids = BTreeSet::new();
-            let operations =
-                self.operations.iter().filter(|operation| outcome_before_query(operation) == Some(outcome));
-            operations
-                .filter_map(|operation| Some((operation.id.as_deref()?, operation.invoked_at)))
-                .filter(|(id, _)| is_offending(id) && listed_ids.insert(*id))
-                .map(|(id, index)| (id.to_owned(), index))
-                .collect()
-        };
-        let missing = offending(Kind::Ok, &|id| !present.contains(id));
-        // An operation whose ID is unknown may have written any ID.
-        let is_forbidden = |id: &str| !possible_ids.contains(&Some(id)) && !possible_ids.contains(&None);
-        let refused = offending(Kind::Fail, &|id| present.contains(id) && is_forbidden(id));
-        let has_known_id =
-            || self.operations.iter().filter_map(|operation| operation.id.as_ref()).any(|id| present.contains(id));
+        let constraints = self.constraints(query_start);
+        let present_ids: BTreeSet<String> = present.iter().map(|id| canonical_id(id)).collect();
+        let is_present = |id: &str| present_ids.contains(&canonical_id(id));
+        let [missing, refused, deleted] =
+            [Constraint::Required, Constraint::Refused, Constraint::Deleted].map(|kind| {
+                let mut listed_ids = BTreeSet::new();
+                let broken = constraints.iter().filter(|(constraint, id, _)| {
+                    *constraint == kind && is_present(id) != (kind == Constraint::Required) && listed_ids.insert(*id)
+                });
+                broken.map(|&(_, id, index)| (id.to_owned(), index)).collect::<Sample<_>>()
+            });
+        if missing.total + refused.total == 0 {
+            return (deleted.total > 0).then_some(Mismatch::DeletedIds(deleted));
+        }
+        let has_known_id = self.creations().filter_map(|creation| creation.record.id.as_deref()).any(is_present);
         let unrelated_value =
-            present.first().filter(|_| missing.total >= MIN_MISSING_FOR_HINT && !has_known_id()).cloned();
-        (missing.total + refused.total > 0).then_some(Mismatch::Ids { missing, refused, unrelated_value })
+            present.first().filter(|_| missing.total >= MIN_MISSING_FOR_HINT && !has_known_id).cloned();
+        Some(Mismatch::Ids { missing, refused, unrelated_value })
     }
+}
+
+/// The reason for which an ID must be in a result, or must not be.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Constraint {
+    Required,
+    Refused,
+    Deleted,
 }
 
 #[cfg(test)]
@@ -159,6 +244,38 @@ mod tests {
         })
     }
 
+    #[test]
+    fn a_deletion_excuses_only_its_own_id_and_forbids_it_once_it_is_certain() {
+        let application = toml::from_str("actions = { add.post = '/', remove.delete = '/' }").unwrap();
+        // The expected results are whether `a` may be present, and whether it may be missing.
+        for (deleted_by, deletion, order, expected) in [
+            ("", (0, Kind::Ok), [0, 0, 1, 1], [true, true]),
+            ("", (1, Kind::Ok), [0, 0, 1, 1], [true, false]),
+            ("", (0, Kind::Fail), [0, 0, 1, 1], [true, false]),
+            ("", (0, Kind::Ok), [1, 1, 0, 0], [true, false]),
+            ("", (0, Kind::Info), [1, 1, 0, 0], [true, true]),
+            ("deleted_by = []", (0, Kind::Ok), [0, 0, 1, 1], [true, false]),
+            ("deleted_by = ['remove']", (0, Kind::Ok), [0, 0, 1, 1], [false, true]),
+            ("deleted_by = ['remove']", (0, Kind::Ok), [0, 1, 0, 1], [true, true]),
+            ("deleted_by = ['remove']", (0, Kind::Info), [0, 0, 1, 1], [true, true]),
+        ] {
+            let mut events = build_history(&[(0, Kind::Ok), deletion], &order);
+            events
+                .iter_mut()
+                .filter(|event| event.process == Actor::Process(1))
+                .for_each(|event| event.f = "remove".into());
+            let check = toml::from_str(&format!("contains = 'add'\n{deleted_by}")).unwrap();
+            let mut ledger = IdLedger::new("add", Deleters::new(&check, &application));
+            ledger.update(&events);
+            let results = [BTreeSet::from(["a".to_owned()]), BTreeSet::new()];
+            assert_eq!(
+                results.map(|present| ledger.compare(4, &present).is_none()),
+                expected,
+                "{deleted_by} {deletion:?} {order:?}"
+            );
+        }
+    }
+
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(2000))]
 
@@ -173,12 +290,12 @@ mod tests {
             let events = build_history(&specs, &order);
             let query_start = query_start.min(events.len());
             let present: BTreeSet<String> = present.into_iter().map(str::to_owned).collect();
-            let mut ledger = IdLedger::new("add");
+            let mut ledger = IdLedger::new("add", Deleters::default());
             ledger.update(&events[..query_start]);
             ledger.update(&events);
             let is_id_explainable = |id: &&str| {
                 // An ID that no operation has used may be in the initial data.
-                let is_unused = ledger.operations.iter().all(|operation| operation.id.as_deref() != Some(*id));
+                let is_unused = ledger.operations.iter().all(|operation| operation.record.id.as_deref() != Some(*id));
                 let results = [vec![], vec!["a"], vec!["b"], vec!["a", "b"]];
                 is_unused || results.iter().filter(|result| result.contains(id) == present.contains(*id)).any(|result| {
                     is_explainable(&specs, &events, query_start, &result.iter().map(|id| (*id).to_owned()).collect())

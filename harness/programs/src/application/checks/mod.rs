@@ -4,32 +4,50 @@
 //! |---|---|
 //! | `validation` | Finds mistakes in the config. |
 //! | `schedule` | Decides when each check is evaluated, and when a result is a violation. |
-//! | `evaluator` | Evaluates one check once, for all keys and all replicas. |
-//! | `query` | Sends a request or runs a command. |
+//! | `sources`, `keys` | Resolve the queries of a check, and expand the keys of `for_each`. |
+//! | `evaluator`, `tally` | Evaluate one check once, for all keys and all replicas. |
+//! | `query`, `pages`, `session` | Send a request or run a command, follow pages and log in again. |
 //! | `rows` | Converts a response to rows. |
-//! | `keys` | Expands the keys of `for_each`. |
-//! | `conditions` | Compares rows with a condition. |
-//! | `ids` | Compares the IDs in a result with the history. |
+//! | `conditions`, `alignment`, `typed` | Compare rows with a condition or with other rows. |
+//! | `ids`, `deletes` | Compare the IDs in a result with the history. |
+//! | `evidence` | Decides whether a check has examined enough data to pass. |
 
+mod alignment;
 mod conditions;
+mod deletes;
 mod evaluator;
+mod evidence;
 mod ids;
 mod keys;
+mod pages;
 mod query;
 mod rows;
 mod schedule;
+mod session;
+mod sources;
+mod tally;
+mod typed;
 mod validation;
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
-use netsplit_core::recording::checks::Observation;
+use netsplit_core::config::ProgramCluster;
+use netsplit_core::config::application::checks::DELAYED_WORK_TIME;
+use netsplit_core::recording::checks::{Inconclusive, Observation};
 use netsplit_core::simulate::checks::{CheckContext, CheckRunner};
+use tokio::sync::Mutex;
+use toml::de::DeTable;
 
-use crate::requests::ServiceDirectory;
+use crate::requests::conventions::Sender;
+use crate::requests::{ServiceClient, ServiceDirectory};
 use evaluator::Evaluator;
 use schedule::{Monitor, Timeline};
+
+/// The maximum number of checks that send requests at once. A database accepts only so many connections.
+const MAX_CLIENTS: usize = 16;
 
 /// The result of evaluating a check once.
 type Evaluation = Result<Outcome, EvaluationError>;
@@ -52,17 +70,40 @@ struct EvaluationError {
     message: String,
 }
 
+impl EvaluationError {
+    fn undecided(message: impl std::fmt::Display) -> EvaluationError {
+        EvaluationError { kind: ErrorKind::Undecided, query: String::new(), message: message.to_string() }
+    }
+
+    fn is_outage(&self) -> bool {
+        matches!(self.kind, ErrorKind::Unreachable | ErrorKind::Unavailable)
+    }
+}
+
 /// The cause of an error, which decides whether another attempt can succeed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ErrorKind {
-    /// The service did not respond, or it reported a temporary failure.
+    /// The service did not respond, or a database cannot execute queries at the moment.
+    Unreachable,
+    /// The service reported a temporary failure.
     Unavailable,
     /// A working service rejected the query, for example because a table does not exist.
     Rejected,
     /// A result arrived, but it does not decide the condition. For example, a value is not a number.
     Undecided,
+    /// The result suggests a mistake in the check or a rate limit, but a later result may be usable.
+    Suspect,
     /// The check has a mistake that no later attempt can overcome.
     Misconfigured,
+}
+
+/// What a check has seen most recently.
+#[derive(Clone, Default)]
+struct View {
+    /// The description of one result.
+    sample: Option<String>,
+    /// A hash of all rows of the last evaluation.
+    fingerprint: u64,
 }
 
 /// A check that can be evaluated repeatedly.
@@ -70,8 +111,18 @@ trait Evaluate {
     /// Evaluates the check once.
     fn evaluate(&mut self) -> LocalBoxFuture<'_, Evaluation>;
 
-    /// Returns the name of the action if the check looks for its IDs and none of its operations was acknowledged.
-    fn action_without_ids(&self) -> Option<String>;
+    fn view(&self) -> View;
+
+    /// Returns the reason if the evaluations so far have not examined enough data for a pass.
+    fn missing_evidence(&self) -> Option<Inconclusive>;
+}
+
+/// Makes the run wait for delayed work if the config has rules, unless the config file `document` sets `settle_time`.
+pub(crate) fn apply_defaults(cluster: &mut ProgramCluster, document: &DeTable<'_>) {
+    let has_rules = !cluster.application.always.is_empty() || !cluster.application.eventually.is_empty();
+    if has_rules && !cluster.real_time && !document.contains_key("settle_time") && !document.contains_key("quiet") {
+        cluster.quiet = DELAYED_WORK_TIME;
+    }
 }
 
 inventory::submit! { CheckRunner(|context| run_checks(context).boxed_local()) }
@@ -81,9 +132,12 @@ async fn run_checks(context: CheckContext) -> Result<(), String> {
     let plan = &context.case.plan;
     let Some(cluster) = &plan.cluster else { return Ok(()) };
     let directory = ServiceDirectory::new(cluster, &plan.nodes);
+    let sender = Sender::for_action(plan.format);
+    let clients: Vec<_> =
+        (0..MAX_CLIENTS).map(|_| Mutex::new(ServiceClient::new(context.net.clone(), sender))).collect();
     let mut monitors = Vec::new();
-    for (kind, name, check) in cluster.application.checks() {
-        let evaluator = Evaluator::new(kind, check, &directory, &context).map_err(|error| error.reason)?;
+    for ((kind, name, check), client) in cluster.application.checks().zip(clients.iter().cycle()) {
+        let evaluator = Evaluator::new(kind, check, &directory, &context, client).map_err(|error| error.reason)?;
         monitors.push(Monitor::new(kind, name, check, Box::new(evaluator)));
     }
     let timeline = Timeline {
@@ -91,8 +145,12 @@ async fn run_checks(context: CheckContext) -> Result<(), String> {
         start: Duration::from_millis(plan.start_ms),
         first_fault: plan.schedule.iter().map(|step| Duration::from_millis(step.at_ms)).min(),
         end: Duration::from_millis(plan.length_ms),
+        settled: sender.is_current().then(|| Duration::from_millis(plan.settled_ms())),
+        last_change: Cell::default(),
         clock_step: plan.largest_clock_step(),
         is_workload_finished: &|| context.is_workload_finished(),
     };
-    schedule::run(&mut monitors, &timeline).await
+    let final_actions = (sender.is_current() && plan.runs_actions() && !plan.finale.is_empty())
+        .then(|| context.wait_for_final_actions());
+    schedule::run(&mut monitors, &timeline, final_actions).await
 }

@@ -1,62 +1,80 @@
-//! Sends the request or runs the command of a check.
+//! Sends one query of a check, and reads all pages of its result.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use netsplit_checker::History;
-use netsplit_checker::formats::{self, Format};
 use netsplit_core::config::application::checks::Query;
 use netsplit_core::config::application::command::UserCommand;
 use netsplit_core::config::application::request::RequestKeys;
-use netsplit_core::simulate::checks::CheckContext;
-use netsplit_core::simulate::exec::{self, ExecError, ExecOutput, ExecRequest};
+use netsplit_core::config::request_config::Matchers;
+use netsplit_core::judge::checks::describe::code;
+use netsplit_core::simulate::exec::ExecOutput;
 use serde_json::Value as Json;
 
-use super::rows::{Content, table_to_rows, to_rows};
-use super::{ErrorKind, EvaluationError};
-use crate::application::actions::{adopt_setup_login, exported_names};
+use super::pages::{self, Page, Paging};
+use super::rows::{Content, Presence, Rows, Shape};
+use super::session::Session;
+use super::{ErrorKind, EvaluationError, conditions};
+use crate::application::actions::shared_value_names;
+use crate::requests::command::CommandTemplate;
+use crate::requests::conventions::find_listed;
+use crate::requests::exact::{decode_bytes, parse_json};
+use crate::requests::outcome::{ResponseClass, has_graphql_errors};
+use crate::requests::protocol::framing::MAX_ELEMENTS;
+use crate::requests::selector::Selector;
 use crate::requests::template::TemplateParser;
 use crate::requests::values::{excerpt_with_ellipsis, to_plain_text};
-use crate::requests::{
-    KeyError, RequestTemplate, Response, SendError, ServiceClient, ServiceDirectory, Values, reject_unused_keys,
-};
+use crate::requests::{HttpResponse, KeyError, RequestTemplate, ServiceDirectory, Values};
 
 /// The name of the placeholder for the current key of `for_each`.
-const KEY_PLACEHOLDER: &str = "key";
+pub(super) const KEY_PLACEHOLDER: &str = "key";
 
-/// The environment variable that holds the path of the history file.
-const HISTORY_VARIABLE: &str = "NETSPLIT_HISTORY";
+const MAX_PAGES: usize = 1000;
 
-/// The environment variable that holds the current key of `for_each`.
-const KEY_VARIABLE: &str = "NETSPLIT_KEY";
+/// The config keys of a check, or of its `same_as` or `for_each`, that describe a query.
+pub(super) struct QueryKeys<'c> {
+    pub(super) request: RequestKeys,
+    pub(super) run: Option<&'c UserCommand>,
+    pub(super) value: Option<&'c str>,
+    pub(super) next_page: Option<&'c str>,
+    /// The keys `refused` and `unknown`. A read has no effect, so both only mean that there is no result.
+    pub(super) skipped: [&'c Matchers; 2],
+    pub(super) status: Option<u16>,
+    /// Whether links to further pages are followed even if the query does not mention pages.
+    pub(super) needs_all_pages: bool,
+}
 
-/// The exit statuses with which a shell reports that a program is not executable or does not exist.
-const SHELL_ERROR_STATUSES: [i32; 2] = [126, 127];
-
-/// Lowercase phrases with which PostgreSQL, MySQL and Redis reject a query that can never succeed. A missing table is
-/// not listed, because an application may create its tables on first use.
-const PERMANENT_ERROR_PHRASES: &[&str] = &[
-    "syntax error",
-    "sql syntax",
-    "column",
-    "operator does not exist",
-    "unknown command",
-    "wrong number of arguments",
-];
+impl<'c> From<&'c Query> for QueryKeys<'c> {
+    fn from(query: &'c Query) -> QueryKeys<'c> {
+        QueryKeys {
+            request: query.request(),
+            run: query.run.as_ref(),
+            value: query.value.as_deref(),
+            next_page: query.next_page.as_deref(),
+            skipped: [&query.refused, &query.unknown],
+            status: None,
+            needs_all_pages: true,
+        }
+    }
+}
 
 /// A query whose target is resolved.
 pub(super) struct Source {
-    action: SourceAction,
-    selector: Option<String>,
+    task: Task,
+    /// The config key `value`, as it was typed and parsed.
+    selector: Option<(String, Selector)>,
+    paging: Paging,
+    needs_all_pages: bool,
+    skipped: [Matchers; 2],
+    expected_status: Option<u16>,
     /// The replicas that can respond. `None` is the machine for commands without a service.
     pub(super) nodes: Vec<Option<Arc<str>>>,
     /// Whether the result can depend on the current key.
     pub(super) uses_key: bool,
 }
 
-enum SourceAction {
+enum Task {
     Request(Box<RequestTemplate>),
-    Command(UserCommand),
+    Command(CommandTemplate),
 }
 
 /// The response to a query, before its status is interpreted.
@@ -65,145 +83,257 @@ pub(super) struct Reply {
     pub(super) query: String,
     pub(super) node: Option<Arc<str>>,
     pub(super) status: Status,
-    content: Content,
+    pub(super) content: Content,
 }
 
 /// The status of a reply.
 pub(super) enum Status {
     /// A database executed the query.
     Executed,
-    Http(u16),
+    Http(Box<HttpResponse>),
     Exit(ExecOutput),
 }
 
-/// The connections and the settings that the queries of one check share.
-pub(super) struct Session<'c> {
-    pub(super) context: &'c CheckContext,
-    pub(super) client: ServiceClient,
-    pub(super) timeout: Duration,
-}
-
 impl Source {
-    /// Resolves a request or a command. All text is literal, unless the check has keys or `[setup]` provides values.
+    /// Resolves a request or a command.
     pub(super) fn new(
-        keys: &RequestKeys,
-        (command, selector): (Option<&UserCommand>, Option<&str>),
-        has_keys: bool,
+        keys: &QueryKeys<'_>,
         directory: &Arc<ServiceDirectory>,
+        parser: &mut TemplateParser,
     ) -> Result<Source, KeyError> {
-        if let Some(selector) = selector.filter(|selector| !selector.starts_with('/') && !selector.contains("{value}"))
-        {
-            let reason = format!(
-                "invalid `value` `{selector}`; write a JSON pointer such as \"/*/id\", or text around {{value}}"
-            );
-            return Err(KeyError::new("value", reason));
-        }
-        let (selects_key, selector) =
-            (selector.is_some_and(|text| text.contains("{key}")), selector.map(str::to_owned));
-        if let Some(command) = command {
-            if keys.has_request() {
+        let selector = keys.value.map(|text| Ok((text.to_owned(), parse_selector("value", text)?))).transpose()?;
+        let earlier_count = parser.placeholders.len();
+        let (nodes, task) = match keys.run {
+            Some(_) if keys.request.has_request() => {
                 return Err(KeyError::new("run", "a check has either `run` or a request; keep only one"));
             }
-            reject_unused_keys(keys, "run")?;
-            let nodes = match &keys.service {
-                Some(service) => directory
-                    .find("service", service)
-                    .map(|_| directory.nodes_of(service))?
-                    .into_iter()
-                    .map(Some)
-                    .collect(),
-                None => vec![None],
-            };
-            return Ok(Source { action: SourceAction::Command(command.clone()), selector, nodes, uses_key: true });
+            Some(command) => {
+                let command = CommandTemplate::parse(command, &keys.request, directory, parser)?;
+                (command.nodes.clone(), Task::Command(command))
+            }
+            None => {
+                let request = RequestTemplate::parse(&keys.request, directory, parser)?;
+                (Some(request.nodes().to_vec()), Task::Request(Box::new(request)))
+            }
+        };
+        let uses =
+            |name: &str| parser.placeholders[earlier_count..].iter().any(|(_, placeholder)| placeholder.key == name);
+        let shared_names = shared_value_names(&directory.cluster.application);
+        let paging = Paging {
+            selector: keys.next_page.map(|text| parse_selector("next_page", text)).transpose()?,
+            has_placeholder: pages::PLACEHOLDERS.into_iter().any(|name| uses(name) && !shared_names.contains(name)),
+        };
+        let is_http = keys.request.urls().next().is_some();
+        if !is_http && (paging.is_configured() || keys.skipped.iter().any(|list| !list.statuses.is_empty())) {
+            return Err(KeyError::new("", "only an HTTP request has pages, and statuses in `refused` or `unknown`"));
         }
-        let setup = directory.cluster.application.setup.as_deref();
-        let mut names: Vec<&str> = setup.into_iter().flat_map(exported_names).map(String::as_str).collect();
-        names.extend(has_keys.then_some(KEY_PLACEHOLDER));
-        let mut parser = if names.is_empty() { TemplateParser::literal() } else { TemplateParser::default() };
-        let template = RequestTemplate::parse(keys, directory, &mut parser)?;
-        if let Some((key, placeholder)) =
-            parser.placeholders.iter().find(|(_, found)| !names.contains(&found.key.as_str()))
-        {
-            let reason = format!(
-                "unknown placeholder `{{{}}}`; this check has only `{{{}}}`",
-                placeholder.key,
-                names.join("}`, `{")
-            );
-            return Err(KeyError::new(key, reason));
-        }
-        let nodes = template.nodes().iter().cloned().map(Some).collect();
-        let uses_key = selects_key || parser.placeholders.iter().any(|(_, found)| found.key == KEY_PLACEHOLDER);
-        Ok(Source { action: SourceAction::Request(Box::new(template)), selector, nodes, uses_key })
+        Ok(Source {
+            task,
+            selector,
+            needs_all_pages: keys.needs_all_pages || paging.is_configured(),
+            paging,
+            skipped: keys.skipped.map(Matchers::clone),
+            expected_status: keys.status,
+            nodes: nodes.map_or_else(|| vec![None], |nodes| nodes.into_iter().map(Some).collect()),
+            uses_key: keys.run.is_some()
+                || uses(KEY_PLACEHOLDER)
+                || keys.value.is_some_and(|text| text.contains("{key}")),
+        })
     }
 
-    /// Resolves the query of `same_as` or `for_each`.
-    pub(super) fn from_query(
-        query: &Query,
-        has_keys: bool,
-        directory: &Arc<ServiceDirectory>,
-    ) -> Result<Source, KeyError> {
-        Source::new(&query.request(), (query.run.as_ref(), query.value.as_deref()), has_keys, directory)
-    }
-
-    /// Sends the query to `node`.
+    /// Sends the query for the first page to `node`.
     pub(super) async fn send(
         &self,
         session: &mut Session<'_>,
         node: Option<&Arc<str>>,
         key: Option<&Json>,
     ) -> Result<Reply, EvaluationError> {
-        let (template, node) = match (&self.action, node) {
-            (SourceAction::Command(command), _) => return run_command(command, session, node, key).await,
-            (SourceAction::Request(template), node) => (template, node.expect("a request is always sent to a node")),
-        };
-        let mut values: Values = adopt_setup_login(&mut session.client);
-        values.extend(key.map(|key| (KEY_PLACEHOLDER.to_owned(), key.clone())));
-        let request = template.render(&values).map_err(|error| EvaluationError {
-            kind: ErrorKind::Undecided,
-            query: String::new(),
-            message: error.to_string(),
-        })?;
-        let query = request.summary();
-        let (status, content) = match session.client.send(&request, node, session.timeout).await {
-            Ok(Response::Http(response)) => (Status::Http(response.status), Content::Text(response.body)),
-            Ok(Response::Sql(table)) => (Status::Executed, Content::Structured(table_to_rows(table))),
-            Ok(Response::Redis(reply)) => (Status::Executed, Content::Structured(reply)),
-            Err(error) => return Err(convert_send_error(error, query)),
-        };
-        Ok(Reply { query, node: Some(node.clone()), status, content })
+        self.send_page(session, node, key, &self.paging.first()).await
     }
 
-    /// Returns the rows of a reply, or an error if its status is not a success. A 404 response for a key has no rows.
-    pub(super) fn rows_if_successful(&self, reply: &Reply, key: Option<&Json>) -> Result<Vec<Json>, EvaluationError> {
-        match &reply.status {
-            Status::Executed | Status::Http(200..=299) | Status::Exit(ExecOutput { status: 0, .. }) => {
-                self.rows(reply, key)
+    async fn send_page(
+        &self,
+        session: &mut Session<'_>,
+        node: Option<&Arc<str>>,
+        key: Option<&Json>,
+        page: &Page,
+    ) -> Result<Reply, EvaluationError> {
+        let reply = match &self.task {
+            Task::Command(command) => session.run(command, node, &key_values(key)).await?,
+            Task::Request(request) => {
+                session.send(request, node.expect("a request is always sent to a node"), page, &key_values(key)).await?
             }
-            Status::Http(404 | 410) if key.is_some() => Ok(Vec::new()),
-            Status::Http(408 | 429 | 500..) | Status::Exit(_) => Err(reply.status_error(ErrorKind::Unavailable)),
-            Status::Http(_) => Err(reply.status_error(ErrorKind::Rejected)),
+        };
+        match self.find_obstacle(&reply) {
+            Some(kind) => Err(reply.status_error(kind)),
+            None => Ok(reply),
         }
     }
 
-    /// Returns the rows of a reply, regardless of its status.
-    pub(super) fn rows(&self, reply: &Reply, key: Option<&Json>) -> Result<Vec<Json>, EvaluationError> {
-        if matches!(reply.status, Status::Exit(ExecOutput { is_truncated: true, .. })) {
-            return Err(reply.error(ErrorKind::Undecided, "the command printed more than 1 MiB".to_owned()));
+    /// Returns the kind of error if the reply says that the service could not answer the query.
+    fn find_obstacle(&self, reply: &Reply) -> Option<ErrorKind> {
+        let listings =
+            self.skipped.each_ref().map(|list| (ResponseClass::Unknown, &list.texts[..], &list.statuses[..]));
+        let find = |status, texts: &[&str]| find_listed(&listings, status, texts).map(|_| ErrorKind::Unavailable);
+        match &reply.status {
+            Status::Executed => find(None, &[&reply.excerpt()]),
+            Status::Exit(output) => find(None, &[&output.stdout, &output.stderr]),
+            Status::Http(response) if response.status == 429 && self.expected_status != Some(429) => {
+                Some(ErrorKind::Suspect)
+            }
+            Status::Http(response) => find(Some(response.status), &[&response.text()]).or_else(|| {
+                let selects_errors = self.selector.as_ref().is_some_and(|(text, _)| text.starts_with("/errors"));
+                let has_errors = reply.status.is_success()
+                    && serde_json::from_slice(&response.body).is_ok_and(|json| has_graphql_errors(&json));
+                (has_errors && !selects_errors).then_some(ErrorKind::Unavailable)
+            }),
+        }
+    }
+
+    /// Returns the first successful reply from a replica, and its rows.
+    pub(super) async fn read_any_replica(
+        &self,
+        session: &mut Session<'_>,
+        key: Option<&Json>,
+    ) -> Result<(Reply, Rows), EvaluationError> {
+        let mut result = Err(no_replica_error());
+        for node in &self.nodes {
+            result = match self.send(session, node.as_ref(), key).await {
+                Ok(reply) => self.read_pages(session, &reply, key).await.map(|rows| (reply, rows)),
+                Err(error) => Err(error),
+            };
+            if result.is_ok() {
+                break;
+            }
+        }
+        result
+    }
+
+    /// Returns the rows of `first_reply` and of the pages that follow it.
+    pub(super) async fn read_pages(
+        &self,
+        session: &mut Session<'_>,
+        first_reply: &Reply,
+        key: Option<&Json>,
+    ) -> Result<Rows, EvaluationError> {
+        let mut rows = self.rows(first_reply, key)?;
+        if rows.shape == Shape::Single || !self.needs_all_pages || !session.sender.is_current() {
+            return Ok(rows);
+        }
+        let undecided = |message: &str| first_reply.error(ErrorKind::Undecided, message.to_owned());
+        let mut page = self.paging.first();
+        let mut last_reply = None;
+        let mut row_count = rows.items.len();
+        for _ in 0..MAX_PAGES {
+            let Status::Http(response) = &last_reply.as_ref().unwrap_or(first_reply).status else { return Ok(rows) };
+            let next_page = self.paging.next(&page, response, row_count).map_err(|message| undecided(&message))?;
+            let Some(next_page) = next_page.filter(|next_page| *next_page != page) else { return Ok(rows) };
+            let reply = self.send_page(session, first_reply.node.as_ref(), key, &next_page).await?;
+            // Some servers reject a page after the last one, and others repeat the last one.
+            let is_past_end = matches!(&reply.status, Status::Http(next) if matches!(next.status, 400 | 404) || next.body == response.body);
+            if is_past_end && self.paging.counts_pages() {
+                let is_ignored = !rows.is_paged
+                    && pages::announces_more(response, &parse_json(&response.text()).unwrap_or_default());
+                return if is_ignored {
+                    Err(undecided("the list has more pages, but the query does not reach them"))
+                } else {
+                    Ok(rows)
+                };
+            }
+            let page_rows = self.rows(&reply, key)?;
+            if is_past_end && page_rows.presence == Presence::Values
+                || page_rows.presence == Presence::Absent
+                || rows.items.len() > MAX_ELEMENTS
+            {
+                break;
+            }
+            if page_rows.presence != Presence::Values && (is_past_end || page_rows.shape == Shape::Single) {
+                return Ok(rows);
+            }
+            row_count = page_rows.items.len();
+            rows.append(Rows { is_paged: true, ..page_rows });
+            page = next_page;
+            last_reply = Some(reply);
+        }
+        Err(undecided("the pages of the list do not lead to its end"))
+    }
+
+    /// Returns the rows of one reply, or an error if its status is not a success. A 404 response for a key has no rows.
+    fn rows(&self, reply: &Reply, key: Option<&Json>) -> Result<Rows, EvaluationError> {
+        match (&reply.status, reply.status.code()) {
+            (status, code) if status.is_success() || self.expected_status.map(i32::from) == Some(code) => {}
+            (Status::Http(_), 404 | 410) if key.is_some() => return Ok(Rows::default()),
+            (Status::Exit(_), _) | (_, 408 | 500..) => return Err(reply.status_error(ErrorKind::Unavailable)),
+            (_, 401 | 403) => return Err(reply.status_error(ErrorKind::Undecided)),
+            _ => return Err(reply.status_error(ErrorKind::Rejected)),
         }
         let key = key.map_or_else(|| "{key}".to_owned(), to_plain_text);
-        to_rows(&reply.content, self.selector.as_deref(), &key)
-            .map_err(|message| reply.error(ErrorKind::Undecided, message))
+        let selector = self.selector.as_ref().map(|(_, selector)| selector.with_key(&key));
+        let rows = match (&reply.status, &reply.content) {
+            (Status::Exit(ExecOutput { is_truncated: true, .. }), _) => {
+                Err("the command printed more than 1 MiB".to_owned())
+            }
+            (_, Content::Table(table)) if table.result_sets.len() > 1 => {
+                Err("the query has several results; combine them with UNION ALL, or write a rule for each".to_owned())
+            }
+            (_, Content::Body(text)) if selector.is_none() && is_html_page(text) => {
+                Err("the response is an HTML page; check the URL, or select a part with `value`".to_owned())
+            }
+            (Status::Http(response), _) if selector.is_none() => {
+                Rows::new(&Content::Body(decode_bytes(&response.body)), None)
+            }
+            (_, content) => Rows::new(content, selector.as_ref()),
+        };
+        rows.map_err(|message| reply.error(ErrorKind::Undecided, message))
     }
 
-    /// Returns an error if the selector found nothing in rows that exist, which suggests a misspelled field.
-    pub(super) fn require_selected_values(&self, reply: &Reply, rows: &[Json]) -> Result<(), EvaluationError> {
-        match &self.selector {
-            Some(selector) if !rows.is_empty() && rows.iter().all(Json::is_null) => {
-                let message = format!("`value` {selector} selects nothing in {}", reply.excerpt());
-                Err(reply.error(ErrorKind::Undecided, message))
-            }
-            _ => Ok(()),
+    /// Describes a selector that does not match the response, which suggests a misspelled field.
+    pub(super) fn describe_miss(&self, reply: &Reply, rows: &Rows) -> Option<String> {
+        let (selector, _) = self.selector.as_ref().filter(|_| rows.presence == Presence::Unselected)?;
+        Some(format!("`value` {selector} selects nothing in {}", reply.excerpt()))
+    }
+
+    /// Returns a clause with the query and its result.
+    pub(super) fn describe_result(&self, reply: &Reply, rows: &Rows) -> String {
+        let node = reply.node.as_ref().map(|node| format!(" on {node}")).unwrap_or_default();
+        let result = if reply.status.is_success() { reply.excerpt() } else { reply.describe_status() };
+        let selector = self.selector.as_ref().filter(|_| rows.presence == Presence::Unselected);
+        let miss = selector.map(|(text, _)| format!(", in which {} selects nothing", code(text))).unwrap_or_default();
+        format!("{}{node} returned {}{miss}", code(&reply.query), code(&result))
+    }
+}
+
+fn parse_selector(config_key: &'static str, text: &str) -> Result<Selector, KeyError> {
+    let advice = "write a JSON pointer such as \"/*/id\", or text around {value}";
+    Selector::parse(text).ok_or_else(|| KeyError::new(config_key, format!("invalid `{config_key}` `{text}`; {advice}")))
+}
+
+fn is_html_page(text: &str) -> bool {
+    ["<!doctype html", "<html"]
+        .iter()
+        .any(|tag| text.trim_start().get(..tag.len()).is_some_and(|start| start.eq_ignore_ascii_case(tag)))
+}
+
+pub(super) fn key_values(key: Option<&Json>) -> Values {
+    Values::from_iter(key.map(|key| (KEY_PLACEHOLDER.to_owned(), key.clone())))
+}
+
+pub(super) fn no_replica_error() -> EvaluationError {
+    EvaluationError::undecided("the service has no running node")
+}
+
+impl Status {
+    /// Returns the HTTP status or the exit status, which is 0 for a database.
+    pub(super) fn code(&self) -> i32 {
+        match self {
+            Status::Executed => 0,
+            Status::Http(response) => response.status.into(),
+            Status::Exit(output) => output.status,
         }
+    }
+
+    pub(super) fn is_success(&self) -> bool {
+        if let Status::Http(response) = self { (200..300).contains(&response.status) } else { self.code() == 0 }
     }
 }
 
@@ -211,8 +341,18 @@ impl Reply {
     /// Returns the beginning of the response.
     pub(super) fn excerpt(&self) -> String {
         match &self.content {
-            Content::Text(text) => excerpt_with_ellipsis(text),
-            Content::Structured(json) => excerpt_with_ellipsis(&to_plain_text(json)),
+            Content::Body(text) | Content::Output(text) => excerpt_with_ellipsis(text),
+            Content::Redis(_, reply) => excerpt_with_ellipsis(&to_plain_text(reply)),
+            Content::Table(_) => conditions::describe(&Rows::new(&self.content, None).unwrap_or_default().items),
+        }
+    }
+
+    /// Quotes the status and the output.
+    pub(super) fn describe_status(&self) -> String {
+        match &self.status {
+            Status::Executed => self.excerpt(),
+            Status::Http(response) => format!("status {} {}", response.status, self.excerpt()),
+            Status::Exit(output) => output.summary(),
         }
     }
 
@@ -220,61 +360,7 @@ impl Reply {
         EvaluationError { kind, query: self.query.clone(), message }
     }
 
-    /// Returns an error that quotes the status and the output.
     pub(super) fn status_error(&self, kind: ErrorKind) -> EvaluationError {
-        let message = match &self.status {
-            Status::Executed => self.excerpt(),
-            Status::Http(status) => format!("status {status} {}", self.excerpt()),
-            Status::Exit(output) => output.summary(),
-        };
-        self.error(kind, message)
+        self.error(kind, self.describe_status())
     }
-}
-
-async fn run_command(
-    command: &UserCommand,
-    session: &Session<'_>,
-    node: Option<&Arc<str>>,
-    key: Option<&Json>,
-) -> Result<Reply, EvaluationError> {
-    let (history, mut history_file) =
-        (session.context.with_history(|events| History { events: events.to_vec() }), Vec::new());
-    formats::write(Format::Jsonl, &history, &mut history_file).expect("writing to memory does not fail");
-    let mut request = ExecRequest::new(command.argv(), session.timeout).on_node(node.map(|node| &**node)).input_file(
-        HISTORY_VARIABLE,
-        "history.jsonl",
-        history_file,
-    );
-    if let Some(key) = key {
-        request = request.env(KEY_VARIABLE, to_plain_text(key));
-    }
-    let query = command.to_string();
-    match exec::run(request).await {
-        Ok(output) if SHELL_ERROR_STATUSES.contains(&output.status) => {
-            Err(EvaluationError { kind: ErrorKind::Misconfigured, query, message: output.summary() })
-        }
-        Ok(output) => {
-            let content = Content::Text(output.stdout.clone());
-            Ok(Reply { query, node: node.cloned(), status: Status::Exit(output), content })
-        }
-        Err(error) => {
-            let is_permanent = matches!(error, ExecError::NotStarted { .. } | ExecError::Unsupported);
-            let kind = if is_permanent { ErrorKind::Misconfigured } else { ErrorKind::Unavailable };
-            Err(EvaluationError { kind, query, message: error.to_string() })
-        }
-    }
-}
-
-fn convert_send_error(SendError { error, is_rejection }: SendError, query: String) -> EvaluationError {
-    use netsplit_runtime::net::call::CallError::{Lost, NotSent, Refused};
-    let (NotSent(message) | Refused(message) | Lost(message)) = error;
-    let lowercase_message = message.to_ascii_lowercase();
-    let kind = match is_rejection {
-        true if PERMANENT_ERROR_PHRASES.iter().any(|phrase| lowercase_message.contains(phrase)) => {
-            ErrorKind::Misconfigured
-        }
-        true => ErrorKind::Rejected,
-        false => ErrorKind::Unavailable,
-    };
-    EvaluationError { kind, query, message }
 }

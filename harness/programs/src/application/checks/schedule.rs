@@ -1,28 +1,33 @@
 //! Decides when each check is evaluated, and when a result is a violation.
 //!
 //! 1. From the start of the main phase, `always` and `sometimes` checks are evaluated at intervals. `eventually` checks
-//!    are only tried, so that a mistake in a query shows early.
+//!    are only tried, so that a mistake in a query shows early and short-lived data is seen.
 //! 2. After the main phase, each `eventually` check is polled until it holds or its time limit has passed.
-//! 3. A check can hold only because work is still pending. Once no check is pending and the workload has finished, the
-//!    checks that hold are therefore evaluated again after a delay. A check that no longer holds returns to step 2.
-//! 4. The `always` and `sometimes` checks are evaluated a last time.
+//! 3. A check can hold only because work is still pending. After the settle time, and once the data has stopped changing, the
+//!    checks that hold are therefore evaluated again. A check that no longer holds returns to step 2.
+//! 4. The `always` and `sometimes` checks are evaluated on the idle application, and again after the final actions.
 
 #[cfg(test)]
 mod tests;
 
+use std::cell::Cell;
 use std::time::Duration;
 
+use futures::FutureExt;
 use futures::future::try_join_all;
-use netsplit_core::config::application::checks::Check;
+use netsplit_core::config::application::checks::{Check, MAX_SETTLE_EXTENSION};
 use netsplit_core::recording::checks::{
     CheckKind, CheckRecord, CheckViolation, Inconclusive, Mismatch, Observation, record_check,
 };
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::{ErrorKind, Evaluate, EvaluationError, Outcome};
+use super::{ErrorKind, Evaluate, EvaluationError, Outcome, View};
 
 /// The delay before the `eventually` checks that hold are evaluated again.
 const CONFIRMATION_DELAY: Duration = Duration::from_secs(5);
+
+/// The time for which the data must stay the same before the run ends, unless the settle time is shorter.
+const STABLE_TIME: Duration = Duration::from_secs(30);
 
 /// The shortest delays between two evaluations of a pending check that sends requests, and of one that runs commands.
 const MIN_POLL_DELAY: Duration = Duration::from_millis(250);
@@ -45,6 +50,10 @@ pub(super) struct Timeline<'t> {
     pub(super) first_fault: Option<Duration>,
     /// The end of the main phase, by which every fault has ended.
     pub(super) end: Duration,
+    /// The end of the settle time. `None` for a plan of format 6, whose checks neither wait nor look for evidence.
+    pub(super) settled: Option<Duration>,
+    /// The last time at which a check saw other rows than before.
+    pub(super) last_change: Cell<Duration>,
     /// The largest amount by which a fault sets a clock back.
     pub(super) clock_step: Duration,
     pub(super) is_workload_finished: &'t dyn Fn() -> bool,
@@ -57,6 +66,16 @@ impl Timeline<'_> {
 
     fn has_fault_started(&self) -> bool {
         self.first_fault.is_some_and(|start| start <= self.now())
+    }
+
+    /// Waits for the end of the settle time, and beyond it while a backlog keeps changing the data.
+    async fn wait_for_delayed_work(&self) {
+        let Some(settled) = self.settled else { return };
+        let stable_time = STABLE_TIME.min(settled.saturating_sub(self.end));
+        let deadline = || (self.last_change.get() + stable_time).clamp(settled, settled + MAX_SETTLE_EXTENSION);
+        while self.now() < deadline() {
+            self.sleep_until(deadline()).await;
+        }
     }
 
     async fn sleep_until(&self, time: Duration) {
@@ -73,34 +92,55 @@ pub(super) struct Monitor<'c> {
     has_worked: bool,
     /// Whether the time limit was restarted because the check stopped holding.
     has_restarted: bool,
+    fingerprint: u64,
 }
 
 /// The result of an attempt. The error is the message of a misconfigured check, which ends the run.
 type Attempt = Result<Result<Outcome, EvaluationError>, String>;
 
-/// Evaluates the checks until all are decided, and records their results.
-pub(super) async fn run(monitors: &mut [Monitor<'_>], timeline: &Timeline<'_>) -> Result<(), String> {
+/// Evaluates the checks until all are decided, and records their results. `final_actions` lets the clients perform
+/// their final actions, if they have any.
+pub(super) async fn run(
+    monitors: &mut [Monitor<'_>],
+    timeline: &Timeline<'_>,
+    final_actions: Option<impl Future<Output = ()>>,
+) -> Result<(), String> {
     for monitor in &*monitors {
         record_check(&monitor.record);
     }
     timeline.sleep_until(timeline.start).await;
     let (mut eventual, mut continuous): (Vec<_>, Vec<_>) =
         monitors.iter_mut().partition(|monitor| monitor.record.kind == CheckKind::Eventually);
+    poll_during(&mut continuous, timeline, settle(&mut eventual, timeline)).await?;
+    if let Some(final_actions) = final_actions {
+        final_actions.await;
+        if continuous.iter().any(|monitor| !monitor.is_decided()) {
+            poll_during(&mut continuous, timeline, sleep(CONFIRMATION_DELAY).map(Ok)).await?;
+        }
+    }
+    for monitor in monitors.iter_mut().filter(|monitor| !monitor.is_decided()) {
+        monitor.record.inconclusive = monitor.evaluator.missing_evidence();
+        record_check(&monitor.record);
+    }
+    Ok(())
+}
+
+/// Evaluates the `always` and `sometimes` checks at intervals during `phase`, and once more at its end.
+async fn poll_during(
+    monitors: &mut [&mut Monitor<'_>],
+    timeline: &Timeline<'_>,
+    phase: impl Future<Output = Result<(), String>>,
+) -> Result<(), String> {
     let poll_forever = async {
-        try_join_all(continuous.iter_mut().map(|monitor| monitor.poll(timeline))).await?;
+        try_join_all(monitors.iter_mut().map(|monitor| monitor.poll(timeline))).await?;
         std::future::pending::<Result<(), String>>().await
     };
     tokio::select! {
         biased;
         result = poll_forever => result?,
-        result = settle(&mut eventual, timeline) => result?,
+        result = phase => result?,
     }
-    try_join_all(continuous.iter_mut().map(|monitor| monitor.evaluate_at_end(timeline))).await?;
-    for monitor in monitors.iter_mut().filter(|monitor| !monitor.is_decided()) {
-        monitor.record.inconclusive = monitor.evaluator.action_without_ids().map(Inconclusive::NothingAcknowledged);
-        record_check(&monitor.record);
-    }
-    Ok(())
+    try_join_all(monitors.iter_mut().map(|monitor| monitor.evaluate_at_end(timeline))).await.map(drop)
 }
 
 /// Decides the `eventually` checks. Returns only after the workload has finished.
@@ -108,13 +148,14 @@ async fn settle(monitors: &mut [&mut Monitor<'_>], timeline: &Timeline<'_>) -> R
     tokio::select! {
         biased;
         () = timeline.sleep_until(timeline.end) => {}
-        result = try_join_all(monitors.iter_mut().map(|monitor| monitor.try_early())) => drop(result?),
+        result = try_join_all(monitors.iter_mut().map(|monitor| monitor.try_early(timeline))) => drop(result?),
     }
     timeline.sleep_until(timeline.end).await;
     try_join_all(monitors.iter_mut().map(|monitor| monitor.wait_until_true(timeline))).await?;
     while !(timeline.is_workload_finished)() {
         sleep(MIN_POLL_DELAY).await;
     }
+    timeline.wait_for_delayed_work().await;
     while monitors.iter().any(|monitor| !monitor.is_decided()) {
         sleep(CONFIRMATION_DELAY).await;
         let undecided = monitors.iter_mut().filter(|monitor| !monitor.is_decided());
@@ -128,7 +169,14 @@ async fn settle(monitors: &mut [&mut Monitor<'_>], timeline: &Timeline<'_>) -> R
 
 impl<'c> Monitor<'c> {
     pub(super) fn new(kind: CheckKind, name: &str, check: &'c Check, evaluator: Box<dyn Evaluate + 'c>) -> Monitor<'c> {
-        Monitor { check, evaluator, record: CheckRecord::new(kind, name), has_worked: false, has_restarted: false }
+        Monitor {
+            check,
+            evaluator,
+            record: CheckRecord::new(kind, name),
+            has_worked: false,
+            has_restarted: false,
+            fingerprint: 0,
+        }
     }
 
     /// Returns whether further evaluations cannot change the result.
@@ -157,6 +205,11 @@ impl<'c> Monitor<'c> {
     }
 
     fn count(&mut self, timeline: &Timeline<'_>, holds: bool) {
+        let View { sample, fingerprint } = self.evaluator.view();
+        if std::mem::replace(&mut self.fingerprint, fingerprint) != fingerprint {
+            timeline.last_change.set(timeline.now());
+        }
+        self.record.sample = sample;
         self.record.count_evaluation(timeline.now(), holds);
         record_check(&self.record);
     }
@@ -175,7 +228,10 @@ impl<'c> Monitor<'c> {
 
     /// Returns whether waiting is unlikely to fix `error`, because the service works and has never accepted the query.
     fn is_hopeless(&self, error: &EvaluationError, waiting_time: Duration) -> bool {
-        !self.has_worked && error.kind != ErrorKind::Unavailable && waiting_time >= REJECTED_RETRY_TIME
+        !self.has_worked
+            && !error.is_outage()
+            && error.kind != ErrorKind::Suspect
+            && waiting_time >= REJECTED_RETRY_TIME
     }
 
     /// Evaluates an `always` or `sometimes` check at intervals until it is decided.
@@ -190,7 +246,14 @@ impl<'c> Monitor<'c> {
                 Err(_) => {}
             }
             // The application becomes idle after the main phase, so the interval can grow.
-            sleep(self.check.interval().max(timeline.now().saturating_sub(timeline.end) / 2)).await;
+            let idle_interval = timeline.now().saturating_sub(timeline.end) / 2;
+            let max_interval =
+                if timeline.settled.is_some_and(|settled| timeline.now() < settled + MAX_SETTLE_EXTENSION) {
+                    MAX_POLL_DELAY
+                } else {
+                    Duration::MAX
+                };
+            sleep(self.check.interval().max(idle_interval.min(max_interval))).await;
         }
         Ok(())
     }
@@ -225,11 +288,15 @@ impl<'c> Monitor<'c> {
         Ok(())
     }
 
-    /// Sends the queries of an `eventually` check until they work once, and ignores the result. Commands are not tried,
+    /// Sends the queries of an `eventually` check until they have seen data, and ignores the result. Commands are not tried,
     /// because they are expensive and may assume that the faults have ended.
-    async fn try_early(&mut self) -> Result<(), String> {
+    async fn try_early(&mut self, timeline: &Timeline<'_>) -> Result<(), String> {
         while !self.runs_commands() && self.attempt().await?.is_err() {
             sleep(Duration::from_secs(1)).await;
+        }
+        while !self.runs_commands() && timeline.settled.is_some() && self.evaluator.missing_evidence().is_some() {
+            sleep(Duration::from_secs(1).max(timeline.now().saturating_sub(timeline.start) / 4)).await;
+            let _result = self.attempt().await?;
         }
         Ok(())
     }
@@ -251,7 +318,7 @@ impl<'c> Monitor<'c> {
             let attempt_time = timeline.now();
             let mut evaluation = self.attempt().await?;
             // The first request on a connection fails if the service has restarted since the last request.
-            if !self.runs_commands() && evaluation.as_ref().is_err_and(|error| error.kind == ErrorKind::Unavailable) {
+            if !self.runs_commands() && evaluation.as_ref().is_err_and(EvaluationError::is_outage) {
                 evaluation = self.attempt().await?;
             }
             // Pending work can make a check false for a moment after it has held, so the time limit starts again once.
@@ -270,7 +337,7 @@ impl<'c> Monitor<'c> {
                 }
                 Ok(_) => self.count(timeline, false),
                 Err(EvaluationError { kind, query, message })
-                    if is_late && self.has_worked && kind != ErrorKind::Undecided =>
+                    if is_late && self.has_worked && !matches!(kind, ErrorKind::Undecided | ErrorKind::Suspect) =>
                 {
                     let mismatch = Mismatch::Unavailable(message);
                     self.fail(

@@ -11,7 +11,7 @@ use netsplit_core::judge::checks::{anomaly_name, checker_name};
 use netsplit_core::recording::checks::CheckKind;
 use serde_json::Value as Json;
 
-use super::evaluator::Sources;
+use super::sources::Sources;
 use crate::application::actions;
 use crate::requests::ServiceDirectory;
 use crate::suggestions::unknown_name_message;
@@ -52,9 +52,15 @@ impl ClusterView<'_> {
                     .or_else(|| self.find_reference_error(kind, check))
                     .or_else(|| Some(Sources::new(check, &directory).err()?.reason))?
             };
-            // A dot would be read as the separator of a key path.
-            let location = if name.contains('.') { name.to_owned() } else { format!("{table}.{name}") };
-            Some(new_error(&location, format!("\"{name}\" in [{table}]: {reason}")))
+            Some(check_error(kind, name, &reason))
+        })
+    }
+
+    /// Returns the first placeholder that a check would send as it was typed.
+    pub(crate) fn find_unfilled_placeholder(&self) -> Option<ValidationError> {
+        let directory = self.application.has_checks().then(|| ServiceDirectory::new(self, &self.all_nodes()))?;
+        self.application.checks().find_map(|(kind, name, check)| {
+            Some(check_error(kind, name, &Sources::new(check, &directory).ok()?.placeholder_mistake?))
         })
     }
 
@@ -63,6 +69,15 @@ impl ClusterView<'_> {
             return Some("`run` is not supported with `real_time`; use a request, or run in simulated time".into());
         }
         let (name, actions) = (check.contains.as_ref()?, &self.application.actions);
+        let other_actions: Vec<&str> = actions.keys().filter(|other| *other != name).map(String::as_str).collect();
+        if let Some(deleter) =
+            check.deleted_by.iter().flatten().find(|deleter| !other_actions.contains(&deleter.as_str()))
+        {
+            return Some(format!(
+                "in `deleted_by`: {}",
+                unknown_name_message(("action", "actions"), deleter, &other_actions)
+            ));
+        }
         match actions.get(name) {
             _ if kind == CheckKind::Sometimes => Some("`contains` belongs in [always] or [eventually]".into()),
             _ if check.for_each.is_some() => Some("`contains` needs all IDs in one result; remove `for_each`".into()),
@@ -78,6 +93,13 @@ impl ClusterView<'_> {
     }
 }
 
+fn check_error(kind: CheckKind, name: &str, reason: &str) -> ValidationError {
+    let table = checker_name(kind);
+    // A dot would be read as the separator of a key path.
+    let location = if name.contains('.') { name.to_owned() } else { format!("{table}.{name}") };
+    new_error(&location, format!("\"{name}\" in [{table}]: {reason}"))
+}
+
 fn find_condition_error(check: &Check) -> Option<String> {
     if let [(first_key, _), (second_key, _), ..] = check.conditions().as_slice() {
         return Some(format!("`{first_key}` and `{second_key}` are two conditions; write a separate check for each"));
@@ -91,10 +113,15 @@ fn find_condition_error(check: &Check) -> Option<String> {
             Some(_) => return Some(format!("`{key}` must be `true` or an SQL query")),
         }
     }
-    if check.allow_missing && check.same_as.is_none() {
-        return Some("`allow_missing` has no effect without `same_as`; remove it".into());
+    if check.deleted_by.is_some() && check.contains.is_none() {
+        return Some("`deleted_by` has no effect without `contains`; remove it".into());
     }
     match check.condition() {
+        Condition::Succeeds | Condition::SomeRows | Condition::Contains(_)
+            if check.allow_missing && check.key_query().is_none() =>
+        {
+            Some("`allow_missing` has no effect with this condition; remove it".into())
+        }
         Condition::InRange { min: Some(min), max: Some(max) } if min.as_f64() > max.as_f64() => {
             Some(format!("no value is at least {min} and at most {max}; swap the limits"))
         }

@@ -1,90 +1,47 @@
-//! Builds HTTP requests, and decides the outcome of a response according to RFC 9110, section 15.
+//! Decides the outcome of a table's HTTP request from its response.
 
-use axum::http::{self, Response, header};
-use bytes::Bytes;
-use http_body_util::Full;
 use netsplit_core::config::ClientVersion;
 use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
-use super::compression::decode_body;
+use crate::requests::HttpResponse;
+use crate::requests::conventions::Sender;
 use crate::requests::outcome::{
     AttemptResult, RequestPurpose, ResponseClass, ResponseInterpreter, WriteEffect, reports_deferral,
 };
-use crate::requests::requester::RequestArgs;
 use crate::requests::route::{AttemptError, RedirectTarget};
-use crate::requests::values::{excerpt, parse_embedded_json, unreadable_response_error};
+use crate::requests::values::{excerpt, parse_embedded_json};
 
 /// The texts that Python, Ruby, Go and JavaScript print for the result of a function that returns nothing.
 const PRINTED_NULLS: &[&str] = &["None", "nil", "<nil>", "undefined"];
 
-/// Builds the request for `node`. The config's headers replace the default headers.
-pub(crate) fn build_request(
-    interpreter: &ResponseInterpreter<'_>,
-    node: &str,
-    (method, path): (&str, &str),
-    args: RequestArgs<'_>,
-) -> Result<http::Request<Full<Bytes>>, CallError> {
-    let request = interpreter.request;
-    let body = request.body.as_ref().map(|body| args.expand_template(body)).unwrap_or_default();
-    // hyper sends `Content-Length` only for a non-empty body, but these methods always need it (RFC 9110, section 8.6).
-    let needs_length = body.is_empty()
-        && ["POST", "PUT", "PATCH"].contains(&method)
-        && interpreter.version == ClientVersion::Current
-        && !request.headers.keys().any(|name| name.eq_ignore_ascii_case("transfer-encoding"));
-    let default_headers = [
-        (header::HOST, node, true),
-        (header::CONTENT_TYPE, "application/json", body.trim_start().starts_with(['{', '['])),
-        (header::CONTENT_LENGTH, "0", needs_length),
-    ];
-    let mut builder = http::Request::builder().method(method).uri(path);
-    for (name, value, is_applicable) in default_headers {
-        if is_applicable
-            && !request.headers.keys().any(|configured_name| configured_name.eq_ignore_ascii_case(name.as_str()))
-        {
-            builder = builder.header(name, value);
-        }
-    }
-    for (name, value) in &request.headers {
-        builder = builder.header(name, args.expand_template(value));
-    }
-    builder.body(Full::new(body.into())).map_err(|error| CallError::NotSent(format!("invalid request: {error}")))
-}
-
 /// Returns the meaning of a status that the config does not list.
 fn classify_status(status: u16, interpreter: &ResponseInterpreter<'_>) -> ResponseClass {
-    let (is_read, is_current_version) = (interpreter.purpose.is_read(), interpreter.version == ClientVersion::Current);
+    let is_read = interpreter.purpose.is_read();
     match status {
         404 | 410 if is_read && interpreter.request.none.is_none() => ResponseClass::None,
-        // 202 only means that the request was accepted, and 207 has a separate status for each part.
-        202 | 207 if is_current_version && interpreter.purpose != RequestPurpose::Ready => ResponseClass::Unknown,
+        200..=299 if interpreter.purpose == RequestPurpose::Ready => ResponseClass::Ok,
         // A partial list would look like lost writes.
         206 if is_read => ResponseClass::Unknown,
-        // etcd responds with 429 to a write that exceeds its quota, and may apply the write anyway.
-        429 if is_current_version && !is_read => ResponseClass::Unknown,
-        200..=299 => ResponseClass::Ok,
-        // A server may respond with 301 to 303 after it has applied a write, and 408 may come from a proxy.
-        307 | 308 | 400..=407 | 409..=451 | 501 => ResponseClass::Refused,
-        _ => ResponseClass::Unknown,
+        429 if is_read => ResponseClass::Refused,
+        _ => Sender::for_table(interpreter.version).classify_status(status),
     }
 }
 
 /// Decides the outcome of a request from its response.
-pub(crate) fn interpret(interpreter: &ResponseInterpreter<'_>, response: &Response<Bytes>) -> AttemptResult {
+pub(crate) fn interpret(interpreter: &ResponseInterpreter<'_>, response: &HttpResponse) -> AttemptResult {
     let ResponseInterpreter { request, purpose: intent, .. } = *interpreter;
-    let status = response.status().as_u16();
-    let header_value = |name: &str| response.headers().get(name).and_then(|value| value.to_str().ok());
-    let body = decode_body(response.headers(), response.body().clone()).map_err(unreadable_response_error)?;
-    let text = String::from_utf8_lossy(&body);
+    let status = response.status;
+    let text = response.text();
     let reason = format!("{status} {}", excerpt(&text));
     let configured_class = interpreter.configured_class(Some(status), &text);
     let class = configured_class.unwrap_or_else(|| classify_status(status, interpreter));
-    let location = header_value("location").filter(|_| (300..400).contains(&status)).map(RedirectTarget::parse);
+    let location = response.header("location").filter(|_| (300..400).contains(&status)).map(RedirectTarget::parse);
     let error = match (class, location) {
         (ResponseClass::None, _) => return Ok(None),
         (ResponseClass::Ok, _) => {
             let content =
-                request.header.as_ref().map_or_else(|| text.as_ref().into(), |name| header_value(name).into());
+                request.header.as_ref().map_or_else(|| text.as_ref().into(), |name| response.header(name).into());
             if intent.is_read() {
                 return interpreter.interpret_read(content);
             }

@@ -8,8 +8,9 @@ use serde_json::Value as Json;
 use sha1::{Digest, Sha1};
 
 use super::framing::{BufferedConnection, Transport, WireError};
-use super::sql::{Columns, ErrorClass, QueryError, QueryResult, to_number_if_exact};
+use super::sql::{Columns, Dialect, ErrorClass, QueryError, QueryResult, to_number_if_exact};
 use super::statements::leading_keywords;
+use crate::requests::exact::decode_bytes;
 use crate::requests::values::excerpt;
 
 /// `LONG_PASSWORD`, `PROTOCOL_41`, `TRANSACTIONS`, `SECURE_CONNECTION`, `MULTI_STATEMENTS`, `MULTI_RESULTS` and
@@ -118,7 +119,7 @@ pub(super) async fn query(
     columns: Columns,
 ) -> Result<QueryResult, QueryError> {
     send_packet(connection, 0, &[&[COM_QUERY], sql.as_bytes()].concat()).await?;
-    let mut verbs = leading_keywords(sql).into_iter().peekable();
+    let mut verbs = leading_keywords(sql, Dialect::Mysql).into_iter().peekable();
     let (mut result, mut may_have_committed) = (QueryResult::default(), false);
     loop {
         let (content, status) = match read_result(connection, columns, &mut result).await {
@@ -267,7 +268,7 @@ fn take_value(row: &mut Bytes, column_type: u8) -> Option<Json> {
     let mut value = take_string(row)?;
     Some(match value.len() {
         length @ 1..=8 if column_type == COLUMN_TYPE_BIT => value.get_uint(length).into(),
-        _ => String::from_utf8_lossy(&value).into(),
+        _ => decode_bytes(&value).into(),
     })
 }
 

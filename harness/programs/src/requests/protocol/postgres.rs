@@ -16,7 +16,8 @@ use serde_json::Value as Json;
 
 use super::framing::{BufferedConnection, Transport, WireError};
 use super::scram;
-use super::sql::{Columns, ErrorClass, QueryError, QueryResult, to_number_if_exact};
+use super::sql::{ColumnType, Columns, ErrorClass, QueryError, QueryResult, to_number_if_exact};
+use crate::requests::exact::decode_bytes;
 use crate::requests::values::excerpt;
 
 /// The default user and the default database.
@@ -35,6 +36,22 @@ const VOID_OID: u32 = 2278;
 
 /// The OIDs of `bigint`, `smallint`, `integer`, `real`, `double precision` and `numeric`.
 const NUMBER_OIDS: [u32; 6] = [20, 21, 23, 700, 701, 1700];
+
+/// The OID of `character`.
+const PADDED_TEXT_OID: u32 = 1042;
+/// The OIDs of `boolean[]`, and of the arrays of the other common built-in types.
+const BOOL_ARRAY_OID: u32 = 1000;
+const ARRAY_OIDS: [u32; 17] =
+    [199, 1003, 1005, 1007, 1009, 1014, 1015, 1016, 1021, 1022, 1041, 1115, 1182, 1185, 1231, 2951, 3807];
+
+fn column_type(oid: u32) -> ColumnType {
+    match oid {
+        PADDED_TEXT_OID => ColumnType::PaddedText,
+        BOOL_ARRAY_OID => ColumnType::BoolArray,
+        _ if ARRAY_OIDS.contains(&oid) => ColumnType::Array,
+        _ => ColumnType::Other,
+    }
+}
 
 /// Classifies an error that does not end the connection.
 fn classify_error(sqlstate: &str) -> ErrorClass {
@@ -140,6 +157,7 @@ async fn read_results(
                     let fields = body.fields().map(|field| Ok((field.name().to_owned(), field.type_oid())));
                     (result.column_names, type_oids) = fields.unzip().map_err(invalid_message)?;
                     result.rows.clear();
+                    result.column_types = type_oids.iter().map(|oid| column_type(*oid)).collect();
                 }
             }
             Message::DataRow(row) => {
@@ -197,7 +215,7 @@ fn decode_value(bytes: &[u8], type_oid: u32) -> Json {
     let text = String::from_utf8_lossy(bytes);
     let decoded_value = match type_oid {
         BOOL_OID => Some(Json::Bool(text.starts_with('t'))),
-        BYTEA_OID => text.strip_prefix("\\x").and_then(decode_hex).map(|bytes| String::from_utf8_lossy(&bytes).into()),
+        BYTEA_OID => text.strip_prefix("\\x").and_then(decode_hex).map(|bytes| decode_bytes(&bytes).into()),
         _ => None,
     };
     decoded_value.unwrap_or_else(|| text.into())

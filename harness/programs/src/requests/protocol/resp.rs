@@ -6,6 +6,7 @@
 use serde_json::Value as Json;
 
 use super::framing::{BufferedConnection, MAX_DEPTH, MAX_ELEMENTS, Transport, WireError};
+use crate::requests::exact::decode_bytes;
 use crate::requests::values::excerpt;
 
 /// A reply as JSON, or the server's error message.
@@ -34,7 +35,7 @@ pub(super) async fn read_reply(connection: &mut BufferedConnection<impl Transpor
             (b'$', Ok(length @ 0..)) => {
                 let bytes =
                     connection.read_bytes(usize::try_from(length).unwrap_or(usize::MAX).saturating_add(2)).await?;
-                String::from_utf8_lossy(bytes.strip_suffix(b"\r\n").ok_or_else(malformed_error)?).into()
+                decode_bytes(bytes.strip_suffix(b"\r\n").ok_or_else(malformed_error)?).into()
             }
             (b'*', Ok(0)) => Json::Array(Vec::new()),
             (b'*', Ok(1..)) if open_arrays.len() == MAX_DEPTH => return Err(WireError::TooDeep),

@@ -20,10 +20,10 @@ pub(crate) use netsplit_core::config::request::Dialect;
 use netsplit_core::config::request_config::Login;
 
 /// The results of one query, which may consist of several statements.
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct QueryResult {
     /// The first column of each result set.
-    pub(super) result_sets: Vec<Vec<Json>>,
+    pub(crate) result_sets: Vec<Vec<Json>>,
     /// The number of rows that each `INSERT`, `UPDATE`, `DELETE` or similar statement changed.
     pub(crate) row_counts: Vec<u64>,
     /// Whether a transaction is still open.
@@ -32,8 +32,19 @@ pub(crate) struct QueryResult {
     pub(crate) rolled_back: bool,
     /// The column names of the last result set. They are read only with [`Columns::All`].
     pub(crate) column_names: Vec<String>,
+    /// The types of these columns, if the server is PostgreSQL.
+    pub(crate) column_types: Vec<ColumnType>,
     /// The rows of the last result set. They are read only with [`Columns::All`].
     pub(crate) rows: Vec<Vec<Json>>,
+}
+
+/// The types whose text differs from their value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ColumnType {
+    PaddedText,
+    BoolArray,
+    Array,
+    Other,
 }
 
 /// The columns that a client reads.
@@ -46,6 +57,11 @@ pub(crate) enum Columns {
 }
 
 impl QueryResult {
+    /// Returns whether the query ended with a rollback or left a transaction open.
+    pub(crate) fn is_uncommitted(&self) -> bool {
+        self.in_transaction || self.rolled_back
+    }
+
     /// Adds a row to the last result set. Fails if the result set has too many values.
     pub(super) fn push_row(&mut self, row: Vec<Json>) -> Result<(), WireError> {
         if self.rows.len().saturating_mul(row.len()) >= MAX_ELEMENTS {
@@ -107,13 +123,8 @@ pub(crate) struct Client {
 }
 
 impl Client {
-    pub(crate) fn new(net: Net, port: u16, login: Login, request_timeout: Duration) -> Client {
-        Client { net, port, login, request_timeout, columns: Columns::First, connections: BTreeMap::new() }
-    }
-
-    /// Makes the client read all columns of each query's last result set.
-    pub(crate) fn with_all_columns(self) -> Client {
-        Client { columns: Columns::All, ..self }
+    pub(crate) fn new(net: Net, port: u16, login: Login, request_timeout: Duration, columns: Columns) -> Client {
+        Client { net, port, login, request_timeout, columns, connections: BTreeMap::new() }
     }
 
     /// Runs a single query, or a transaction whose last query is the commit.
@@ -128,7 +139,7 @@ impl Client {
     ) -> Result<Vec<QueryResult>, QueryFailure> {
         let pooled_connection = self.connections.remove(node);
         let sent_count = Cell::new(0);
-        let to_failure = |error: QueryError| error.into_failure(queries, sent_count.get());
+        let to_failure = |error: QueryError| error.into_failure(dialect, queries, sent_count.get());
         let run_queries = async {
             let mut connection = if let Some(connection) = pooled_connection {
                 connection
@@ -193,7 +204,7 @@ async fn run_query(
 impl QueryError {
     /// Converts this error into a [`QueryFailure`]. `sent_count` is the number of `queries` that were sent before the
     /// error occurred.
-    pub(super) fn into_failure(self, queries: &[String], sent_count: usize) -> QueryFailure {
+    pub(super) fn into_failure(self, dialect: Dialect, queries: &[String], sent_count: usize) -> QueryFailure {
         let reason = self.to_string();
         let (class, message, indeterminate_error) = match self {
             QueryError::Server(message, class) => (class, Some(message), CallError::Lost(reason.clone())),
@@ -204,7 +215,7 @@ impl QueryError {
         };
         let attempt_error = match class {
             _ if sent_count == 0 => AttemptError::Unavailable(CallError::NotSent(reason)),
-            _ if queries[..sent_count].iter().any(|sql| may_commit_before_failing(sql)) => {
+            _ if queries[..sent_count].iter().any(|sql| may_commit_before_failing(sql, dialect)) => {
                 AttemptError::Final(indeterminate_error)
             }
             // The last query commits, so an unclassified error is indeterminate only if that query was sent.
@@ -226,7 +237,7 @@ pub(crate) fn interpret(
             interpreter.with_overrides(&message, || Err(attempt_error))
         }
         Err(QueryFailure { attempt_error, message: None }) => Err(attempt_error),
-        Ok(result) if !interpreter.purpose.is_read() && (result.in_transaction || result.rolled_back) => {
+        Ok(result) if !interpreter.purpose.is_read() && result.is_uncommitted() => {
             WriteEffect::Unknown.into_result("the query did not commit its transaction; end it with COMMIT")
         }
         Ok(result) => interpret_result(interpreter, result),

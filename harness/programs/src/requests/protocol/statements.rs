@@ -1,37 +1,84 @@
-//! A minimal SQL scanner that splits text into statements and finds the first keyword of each statement.
+//! A minimal SQL scanner that finds quotes, comments and the first keyword of each statement.
 
-/// Returns the first keyword of each statement in upper case. Comments and quoted text are skipped.
-pub(crate) fn leading_keywords(sql: &str) -> Vec<String> {
-    let (mut keywords, mut rest, mut is_at_statement_start) = (Vec::new(), sql, true);
-    while let Some(first_char) = rest.chars().next() {
-        let word_length = rest.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(rest.len());
-        let skip_delimited =
-            |open: &str, close: &str| rest[open.len()..].split_once(close).map_or("", |(_, after)| after);
-        rest = match first_char {
-            '\'' | '"' | '`' => skip_delimited(&rest[..1], &rest[..1]),
-            '-' if rest.starts_with("--") => skip_delimited("--", "\n"),
-            '#' if is_at_statement_start => skip_delimited("#", "\n"),
-            '/' if rest.starts_with("/*") => skip_delimited("/*", "*/"),
-            '$' if rest.starts_with("$$") => skip_delimited("$$", "$$"),
-            _ if word_length > 0 => {
-                if std::mem::take(&mut is_at_statement_start) {
-                    keywords.push(rest[..word_length].to_ascii_uppercase());
+use super::sql::Dialect;
+
+/// The lexical state at a position in SQL text.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SqlState {
+    Code,
+    /// Inside a string or a quoted identifier.
+    Quoted {
+        quote: char,
+        has_backslash_escapes: bool,
+    },
+    /// Inside a comment that ends with the given text.
+    Comment(&'static str),
+}
+
+/// Returns the state at the end of `sql`, and whether a PostgreSQL dollar quote is open. The text inside dollar quotes
+/// is scanned as code, because it is usually the body of a `DO` block.
+/// `visit_code` receives the rest of the text at each character outside quotes and comments.
+pub(crate) fn scan_sql(sql: &str, dialect: Dialect, mut visit_code: impl FnMut(&str)) -> (SqlState, bool) {
+    let is_mysql = dialect == Dialect::Mysql;
+    let is_word_char = |character: char| character.is_alphanumeric() || character == '_';
+    let (mut state, mut dollar_tag, mut offset) = (SqlState::Code, None, 0);
+    while let Some(character) = sql[offset..].chars().next() {
+        let (before, rest) = sql.split_at(offset);
+        let mut length = character.len_utf8();
+        match (state, dollar_tag) {
+            (_, Some(tag)) if rest.starts_with(tag) => {
+                (state, dollar_tag, length) = (SqlState::Code, None, str::len(tag));
+            }
+            (SqlState::Code, None) if character == '$' && !is_mysql && !before.ends_with(is_word_char) => {
+                if let Some(after) = rest[1..].trim_start_matches(is_word_char).strip_prefix('$') {
+                    length = rest.len() - after.len();
+                    dollar_tag = Some(&rest[..length]);
                 }
-                &rest[word_length..]
             }
-            _ => {
-                is_at_statement_start |= first_char == ';';
-                &rest[first_char.len_utf8()..]
+            (SqlState::Code, _) if matches!(character, '\'' | '"') || is_mysql && character == '`' => {
+                let has_e_prefix = before.strip_suffix(['e', 'E']).is_some_and(|text| !text.ends_with(is_word_char));
+                let has_backslash_escapes = if is_mysql { character != '`' } else { character == '\'' && has_e_prefix };
+                state = SqlState::Quoted { quote: character, has_backslash_escapes };
             }
-        };
+            (SqlState::Code, _) if rest.starts_with("/*") => (state, length) = (SqlState::Comment("*/"), 2),
+            (SqlState::Code, _)
+                if rest.strip_prefix("--").is_some_and(|text| !is_mysql || text.starts_with(char::is_whitespace))
+                    || is_mysql && character == '#' =>
+            {
+                state = SqlState::Comment("\n");
+            }
+            (SqlState::Quoted { has_backslash_escapes: true, .. }, _) if character == '\\' => {
+                length += rest[1..].chars().next().map_or(0, char::len_utf8);
+            }
+            (SqlState::Quoted { quote, .. }, _) if character == quote && rest[1..].starts_with(quote) => length = 2,
+            (SqlState::Quoted { quote, .. }, _) if character == quote => state = SqlState::Code,
+            (SqlState::Comment(end), _) if rest.starts_with(end) => (state, length) = (SqlState::Code, end.len()),
+            (SqlState::Code, None) => visit_code(rest),
+            _ => {}
+        }
+        offset += length;
     }
+    (state, dollar_tag.is_some())
+}
+
+/// Returns the first keyword of each statement in upper case.
+pub(crate) fn leading_keywords(sql: &str, dialect: Dialect) -> Vec<String> {
+    let mut keywords = Vec::new();
+    let mut is_at_statement_start = true;
+    scan_sql(sql, dialect, |rest| {
+        is_at_statement_start |= rest.starts_with(';');
+        if is_at_statement_start && rest.starts_with(char::is_alphabetic) {
+            keywords.extend(rest.split(|c: char| !c.is_alphanumeric() && c != '_').next().map(str::to_ascii_uppercase));
+            is_at_statement_start = false;
+        }
+    });
     keywords
 }
 
 /// Returns whether `sql` can commit changes and then fail. This is possible if `sql` calls a procedure or has
 /// statements after a `COMMIT`.
-pub(super) fn may_commit_before_failing(sql: &str) -> bool {
-    let keywords = leading_keywords(sql);
+pub(super) fn may_commit_before_failing(sql: &str, dialect: Dialect) -> bool {
+    let keywords = leading_keywords(sql, dialect);
     keywords.iter().any(|keyword| ["CALL", "DO", "EXECUTE", "XA"].contains(&keyword.as_str()))
         || keywords.iter().rev().skip(1).any(|keyword| ["COMMIT", "END"].contains(&keyword.as_str()))
         // A MariaDB compound statement (`BEGIN NOT ATOMIC ... END`) commits its statements one by one.
@@ -45,17 +92,17 @@ mod tests {
     #[test]
     fn comments_and_quotes_do_not_hide_or_add_statements() {
         let sql = "/* a; b */ begin; -- c; d\n update t set v = 'é;x''y'; DO $$ a; b $$; (select 1);";
-        assert_eq!(leading_keywords(sql), ["BEGIN", "UPDATE", "DO", "SELECT"]);
+        assert_eq!(leading_keywords(sql, Dialect::Postgres), ["BEGIN", "UPDATE", "DO", "SELECT"]);
     }
 
     #[test]
     fn only_procedures_and_statements_after_a_commit_can_fail_after_committing() {
         for sql in ["call p()", "/* x */ CALL p()", "BEGIN; X; COMMIT; Y", "BEGIN NOT ATOMIC X; Y; END"] {
-            assert!(may_commit_before_failing(sql), "{sql}");
+            assert!(may_commit_before_failing(sql, Dialect::Mysql), "{sql}");
         }
         for sql in ["BEGIN; X; COMMIT;", "BEGIN; X; COMMIT; -- done", "INSERT INTO t VALUES (1) ON CONFLICT DO NOTHING"]
         {
-            assert!(!may_commit_before_failing(sql), "{sql}");
+            assert!(!may_commit_before_failing(sql, Dialect::Mysql), "{sql}");
         }
     }
 }

@@ -18,6 +18,7 @@ type Script = fn(u64) -> Evaluation;
 struct ScriptedCheck<'c> {
     script: Script,
     origin: Instant,
+    busy_until: u64,
     attempt_count: &'c Cell<u32>,
 }
 
@@ -27,7 +28,11 @@ impl Evaluate for ScriptedCheck<'_> {
         std::future::ready((self.script)(self.origin.elapsed().as_secs())).boxed_local()
     }
 
-    fn action_without_ids(&self) -> Option<String> {
+    fn view(&self) -> View {
+        View { sample: None, fingerprint: self.origin.elapsed().as_secs().min(self.busy_until) }
+    }
+
+    fn missing_evidence(&self) -> Option<Inconclusive> {
         None
     }
 }
@@ -54,6 +59,11 @@ struct Run {
 
 /// Runs the checks in a run whose first fault starts at second 3.
 fn run_scripts(scripts: &[(CheckKind, Script)]) -> Run {
+    run_with_settle_time(scripts, 1, 0)
+}
+
+/// The data keeps changing until the second `busy_until`, and the final actions take one second.
+fn run_with_settle_time(scripts: &[(CheckKind, Script)], settle_seconds: u64, busy_until: u64) -> Run {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
     runtime.block_on(async {
         let (origin, attempt_count) = (Instant::now(), Cell::new(0));
@@ -63,7 +73,7 @@ fn run_scripts(scripts: &[(CheckKind, Script)]) -> Run {
                 kind,
                 "rule",
                 &check,
-                Box::new(ScriptedCheck { script, origin, attempt_count: &attempt_count }),
+                Box::new(ScriptedCheck { script, origin, busy_until, attempt_count: &attempt_count }),
             )
         };
         let mut monitors: Vec<Monitor<'_>> = scripts.iter().map(to_monitor).collect();
@@ -72,11 +82,13 @@ fn run_scripts(scripts: &[(CheckKind, Script)]) -> Run {
             start: Duration::from_secs(1),
             first_fault: Some(Duration::from_secs(3)),
             end: Duration::from_secs(END),
+            settled: Some(Duration::from_secs(END + settle_seconds)),
+            last_change: Cell::default(),
             // The checks have their own time limit, which a clock step must not extend.
             clock_step: Duration::from_hours(1),
             is_workload_finished: &|| origin.elapsed().as_secs() > END,
         };
-        let result = run(&mut monitors, &timeline).await;
+        let result = run(&mut monitors, &timeline, (settle_seconds > 1).then(|| sleep(Duration::from_secs(1)))).await;
         let records: Vec<CheckRecord> = monitors.into_iter().map(|monitor| monitor.record).collect();
         let is_misconfigured =
             |record: &CheckRecord| matches!(record.inconclusive, Some(Inconclusive::Misconfigured(_)));
@@ -167,4 +179,16 @@ fn a_sometimes_check_never_fails_and_stops_once_it_holds() {
     assert_eq!(failure_times(&[(CheckKind::Sometimes, |_| holds_if(false))]), [None]);
     let Run { records, attempt_count, .. } = run_scripts(&[(CheckKind::Sometimes, |time| holds_if(time == 2))]);
     assert_eq!((records[0].last_held_at, attempt_count), (Some(Duration::from_secs(2)), 3));
+}
+
+#[test]
+fn rules_see_delayed_work_a_long_backlog_and_the_final_actions() {
+    let fails = |kind, script: Script, busy_until| {
+        run_with_settle_time(&[(kind, script)], 60, busy_until).records[0].violation.is_some()
+    };
+    assert!(fails(CheckKind::Eventually, |time| holds_if(time < END + 55), 0));
+    assert!(fails(CheckKind::Always, |time| holds_if(time < END + 61), 0));
+    assert!(fails(CheckKind::Always, |time| holds_if(time < 200), 200));
+    assert!(!fails(CheckKind::Always, |time| holds_if(time < 200), 0));
+    assert!(!fails(CheckKind::Always, |time| holds_if(time < 400), u64::MAX));
 }

@@ -31,7 +31,12 @@ fn each_mistake_names_its_line_and_its_fix() {
         ("always", "get = '/', every = '0s'", "from 10ms"),
         ("always", "get = '/', value = 'id', unique = true", "JSON pointer"),
         ("always", "get = '/', at_least = 2, at_most = 1", "swap the limits"),
-        ("always", "get = '/', allow_missing = true", "without `same_as`"),
+        ("always", "get = '/', allow_missing = true", "no effect with this condition"),
+        ("always", "redis = 'GET a:{unique}', equals = 0", "has no value in this check"),
+        ("always", "run = 'echo {key}'", "has no value in this check"),
+        ("always", "no_rows = 'SELECT 1 WHERE a = {sku}'", "unknown placeholder `{sku}`"),
+        ("always", "get = '/', contains = 'buy', deleted_by = ['lost']", "did you mean `list`"),
+        ("always", "no_rows = 'SELECT 1', next_page = '/a'", "only an HTTP request has pages"),
         ("always", "get = '/', for_each = '1..3'", "put `{key}` in the query"),
         ("always", "get = '/{id}', for_each = '1..3'", "unknown placeholder `{id}`"),
         ("always", "get = '/{key}', for_each = 'SELECT 1'", "is not a range"),
@@ -68,4 +73,16 @@ fn a_plan_stores_every_form_of_check() {
     .unwrap();
     assert_eq!(cluster.application.checks().count(), 6);
     assert_eq!(serde_json::from_str::<ProgramCluster>(&serde_json::to_string(&cluster).unwrap()).unwrap(), cluster);
+}
+
+#[test]
+fn the_braces_of_other_languages_need_no_escaping() {
+    for check in [
+        r#"no_rows = "SELECT doc #>> '{status}'""#,
+        r#"run = "awk '{print}' ${key}""#,
+        "post = '/', json.query = '{orders{id}}'",
+        "redis = 'GET {tag}:a', equals = 1",
+    ] {
+        assert_eq!(parse(&format!("{HEADER}[always]\nrule = {{ {check} }}")).err(), None);
+    }
 }

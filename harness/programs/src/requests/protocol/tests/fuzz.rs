@@ -173,7 +173,7 @@ fn interprets_arbitrary_text_without_panicking() {
     for_each_seed(|rng| {
         let text =
             String::from_utf8([concat_random_parts(rng, &parts), concat_random_parts(rng, &parts)].concat()).unwrap();
-        assert!(leading_keywords(&text).len() <= 1 + text.matches(';').count());
+        assert!(leading_keywords(&text, Dialect::Mysql).len() <= 1 + text.matches(';').count());
         let config = format!("redis = 'X'\n{}", selectors.choose(rng).unwrap());
         for intent in [RequestPurpose::Write, RequestPurpose::Cas, RequestPurpose::Read, RequestPurpose::ReadList] {
             assert_ne!(

@@ -2,19 +2,22 @@
 
 use std::io::Read;
 
-use axum::http::{HeaderMap, Response};
+use axum::http::HeaderMap;
 use bytes::Bytes;
 use flate2::Compression;
 use flate2::read::{DeflateEncoder, GzEncoder, ZlibEncoder};
 
 use super::super::compression::decode_body;
 use super::super::framing::{MAX_RESPONSE_BYTES, WireError};
-use super::super::http::{build_request, interpret};
+use super::super::http::interpret;
 use super::*;
+use crate::requests::conventions::Sender;
 use crate::requests::requester::RequestArgs;
+use crate::requests::{HttpResponse, Message, Values, table_request};
 
-fn response(status: u16, body: &str) -> Response<Bytes> {
-    Response::builder().status(status).header("location", "http://n2/").body(body.to_owned().into()).unwrap()
+fn response(status: u16, body: &str) -> HttpResponse {
+    let headers = HeaderMap::from_iter([(axum::http::header::LOCATION, "http://n2/".parse().unwrap())]);
+    HttpResponse { status, headers, body: body.to_owned().into(), ..HttpResponse::default() }
 }
 
 /// Checks the outcome of each case, given as `(extra config, status, body, expected outcome)`.
@@ -174,15 +177,11 @@ fn request_has_one_host_header_and_a_content_length_for_an_empty_body() {
     for (method, headers, host, content_length_count) in
         [("GET", "{}", "n1", 0), ("POST", "{}", "n1", 1), ("PUT", "{ Host = 'a', Content-Length = '0' }", "a", 1)]
     {
-        let request = &toml::from_str(&format!("get = '/'\nheaders = {headers}")).unwrap();
-        let interpreter = ResponseInterpreter {
-            request,
-            purpose: RequestPurpose::Write,
-            key: "",
-            version: ClientVersion::Current,
-            allows_deferred_writes: false,
+        let request = toml::from_str(&format!("{} = '/'\nheaders = {headers}", method.to_lowercase())).unwrap();
+        let Ok(Message::Http(request)) = table_request::render(&request, RequestArgs::default(), &Values::new()) else {
+            panic!("{method}")
         };
-        let http_request = build_request(&interpreter, "n1", (method, "/"), RequestArgs::default()).unwrap();
+        let http_request = request.to_message(Sender::Table, "n1", None).unwrap();
         assert_eq!(Vec::from_iter(http_request.headers().get_all("host")), [host]);
         assert_eq!(http_request.headers().get_all("content-length").iter().count(), content_length_count);
     }

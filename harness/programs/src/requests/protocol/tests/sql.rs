@@ -70,7 +70,8 @@ pub(super) fn run_scripted_query(
 }
 
 fn query_outcome(dialect: Dialect, intent: RequestPurpose, sql: &str, bytes: &[u8]) -> String {
-    let result = run_scripted_query(dialect, sql, bytes, 7).map_err(|error| error.into_failure(&[sql.into()], 1));
+    let result =
+        run_scripted_query(dialect, sql, bytes, 7).map_err(|error| error.into_failure(dialect, &[sql.into()], 1));
     summarize_outcome("sql = ''\nrefused = ['45000']", intent, |interpreter| interpret(interpreter, result))
 }
 
@@ -183,7 +184,9 @@ fn maps_mysql_results_to_outcomes() {
 fn a_broken_connection_aborts_a_transaction_unless_its_commit_was_sent() {
     let queries = ["UPDATE t".to_owned(), "COMMIT".to_owned()];
     let error_after_sending = |sent_count| {
-        CallError::from(QueryError::Wire(WireError::Closed).into_failure(&queries, sent_count).attempt_error)
+        CallError::from(
+            QueryError::Wire(WireError::Closed).into_failure(Dialect::Postgres, &queries, sent_count).attempt_error,
+        )
     };
     assert!(matches!(
         [0, 1, 2].map(error_after_sending),

@@ -227,17 +227,17 @@ impl RequestReader {
 
     fn read_http_head(&mut self, bytes: &[u8]) -> ReadResult {
         // A connection can switch to another protocol, such as WebSocket.
-        let first_line = read_until(bytes, "\r\n").ok();
-        if !bytes[0].is_ascii_uppercase() || first_line.is_some_and(|(line, _)| !line.contains(" HTTP/1.")) {
+        if !bytes[0].is_ascii_uppercase() {
             return Err(ReadError::UnknownProtocol);
         }
-        let (head, head_bytes) = read_until(bytes, "\r\n\r\n")?;
+        let mut headers = [httparse::EMPTY_HEADER; 256];
+        let mut head = httparse::Request::new(&mut headers);
+        let status = head.parse(bytes).map_err(|_| ReadError::UnknownProtocol)?;
+        let httparse::Status::Complete(head_bytes) = status else { return Err(ReadError::Incomplete) };
         let header = |name: &str| {
-            let mut headers = head.lines().filter_map(|line| line.split_once(':'));
-            headers.find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value.trim())
+            str::from_utf8(head.headers.iter().find(|header| header.name.eq_ignore_ascii_case(name))?.value).ok()
         };
-        let mut words = head.split(' ');
-        let request = Request::http(words.next().unwrap_or_default(), words.next().unwrap_or_default());
+        let request = Request::http(head.method.unwrap_or_default(), head.path.unwrap_or_default());
         if header("transfer-encoding").is_some() {
             self.state = State::HttpChunk;
             return Ok((head_bytes, Some(request)));

@@ -1,6 +1,9 @@
 //! Detects actions that do not work as configured, such as a request with the wrong path or without a login. Also finds
 //! the actions that a program was handling when it crashed.
 
+mod refusals;
+pub(super) mod server_errors;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -9,6 +12,7 @@ use netsplit_checker::{Event, History, Kind, Verdict};
 use super::CheckerResult;
 use super::disturbances::Disturbances;
 use crate::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
+use crate::config::application::actions::Action;
 use crate::plan::case::Case;
 use crate::recording::{NodeFailure, Recording};
 use crate::untrusted::sanitize;
@@ -24,6 +28,7 @@ const MAX_OPEN_ACTIONS: usize = 3;
 
 /// A completed action.
 struct Completion<'r> {
+    invocation: &'r Event,
     event: &'r Event,
     record: ActionRecord,
     /// Whether the action completed before the first fault began and before any program exited.
@@ -66,6 +71,7 @@ impl Completion<'_> {
 /// The completed actions of a run, grouped by name.
 pub(super) struct ActionOutcomes<'r> {
     case: &'r Case,
+    disturbances: Disturbances,
     has_stuck_nodes: bool,
     completions: BTreeMap<&'r str, Vec<Completion<'r>>>,
 }
@@ -75,13 +81,17 @@ impl<'r> ActionOutcomes<'r> {
     pub(super) fn from_run(case: &'r Case, recording: &'r Recording) -> Option<ActionOutcomes<'r>> {
         let disturbances = case.runs_actions().then(|| Disturbances::from_run(case, recording))?;
         let mut completions: BTreeMap<&str, Vec<Completion<'_>>> = BTreeMap::new();
-        for event in recording.history.events.iter().filter(|event| event.kind != Kind::Invoke) {
+        let operations = recording.history.operations().unwrap_or_default();
+        let mut pairs: Vec<_> =
+            operations.iter().filter_map(|operation| Some((operation.invocation, operation.completion?))).collect();
+        pairs.sort_by_key(|(_, completion)| completion.index);
+        for (invocation, event) in pairs {
             if let Some(record) = ActionRecord::from_event(event) {
                 let is_undisturbed = disturbances.is_undisturbed_until(event.time);
-                completions.entry(&event.f).or_default().push(Completion { event, record, is_undisturbed });
+                completions.entry(&event.f).or_default().push(Completion { invocation, event, record, is_undisturbed });
             }
         }
-        Some(ActionOutcomes { case, has_stuck_nodes: !recording.stuck.is_empty(), completions })
+        Some(ActionOutcomes { case, disturbances, has_stuck_nodes: !recording.stuck.is_empty(), completions })
     }
 
     /// Returns the reason if the config is so wrong that the run's findings would be misleading.
@@ -104,18 +114,73 @@ impl<'r> ActionOutcomes<'r> {
         let is_anything_ok = self.actions().any(|(_, completions)| completions.iter().any(Completion::is_ok));
         self.actions().filter(|(_, completions)| completions.len() >= MIN_OPERATIONS).find_map(|(name, completions)| {
             let never_responds = completions[0].is_undisturbed && !completions.iter().any(Completion::is_response);
-            if never_responds || !is_anything_ok || is_always_rejected(completions) {
+            if never_responds || !is_anything_ok || is_always_rejected(completions) || is_never_found(completions) {
                 return describe_failures(name, completions);
             }
-            let mut responses = completions.iter().filter(|completion| completion.is_response());
-            let first_response = responses.next()?;
-            let value_name = first_response.record.missing_capture.as_ref()?;
-            responses.all(|completion| !completion.record.captured.contains_key(value_name)).then(|| {
-                format!(
-                    "no response to the action `{name}` contained `{value_name}`: {}. Check `capture.{value_name}`",
-                    first_response.describe()
-                )
-            })
+            describe_missing_capture(name, completions)
+                .or_else(|| self.describe_refusals(name, completions))
+                .or_else(|| self.describe_undisturbed_failures(name, completions))
+        })
+    }
+
+    fn describe_refusals(&self, name: &str, completions: &[Completion<'_>]) -> Option<String> {
+        let responses = |node: Option<&str>| -> Vec<refusals::Response> {
+            let is_selected = |completion: &&Completion<'_>| {
+                completion.is_response() && (node.is_none() || completion.event.node.as_deref() == node)
+            };
+            let responses =
+                completions.iter().filter(is_selected).map(|Completion { event, record, .. }| refusals::Response {
+                    number: record.number,
+                    refusal: record.is_unexpected_refusal().then(|| record.status.unwrap_or_default()),
+                    epoch: self.disturbances.epoch(event.time),
+                });
+            responses.collect()
+        };
+        let example = completions.iter().rfind(|completion| completion.record.is_unexpected_refusal())?;
+        let problem = match self.case.nodes.iter().find(|node| refusals::is_refused_for_good(&responses(Some(node)))) {
+            Some(node) => format!("{node} kept refusing the action `{name}` until the end of the run"),
+            None if refusals::is_mostly_refused(&responses(None)) => {
+                format!("the action `{name}` was refused most of the time")
+            }
+            None => return None,
+        };
+        Some(format!(
+            "{problem}: {}. This is a bug unless the response is expected, in which case list it in `refused`",
+            example.describe()
+        ))
+    }
+
+    /// Describes an action that often failed before the first fault, for example because the server closed the
+    /// connection. Timeouts have a rule of their own.
+    fn describe_undisturbed_failures(&self, name: &str, completions: &[Completion<'_>]) -> Option<String> {
+        let undisturbed = || completions.iter().filter(|completion| completion.is_undisturbed);
+        let timeout = Duration::from_millis(self.case.deadline_ms);
+        let is_failure = |completion: &&Completion<'_>| {
+            !completion.is_response()
+                && !self.is_listed(completion)
+                && completion.event.time < completion.invocation.time + timeout
+        };
+        let failures: Vec<_> = undisturbed().filter(is_failure).collect();
+        let total = undisturbed().count();
+        if failures.len() < MIN_OPERATIONS || failures.len() * 10 < total {
+            return None;
+        }
+        Some(format!(
+            "the action `{name}` failed {} of {total} times without any fault: {}. Look for the error in log.txt",
+            failures.len(),
+            failures[0].describe()
+        ))
+    }
+
+    /// Returns whether a step of the action lists the response in `refused` or `unknown`.
+    fn is_listed(&self, Completion { event, record, .. }: &Completion<'_>) -> bool {
+        let action = self.case.plan.cluster.iter().filter_map(|cluster| cluster.application.actions.get(&*event.f));
+        action.flat_map(Action::all_steps).flat_map(|step| [&step.refused, &step.unknown]).any(|list| {
+            list.statuses.iter().any(|status| record.status == Some((*status).into()))
+                || list
+                    .texts
+                    .iter()
+                    .any(|text| record.response.as_ref().is_some_and(|response| response.contains(text)))
         })
     }
 
@@ -175,11 +240,31 @@ fn is_always_rejected(completions: &[Completion<'_>]) -> bool {
     responses.len() >= MIN_OPERATIONS && responses.iter().all(|completion| completion.record.unexpected)
 }
 
+/// Returns whether the URL is probably wrong, although the config expects such responses from time to time.
+fn is_never_found(completions: &[Completion<'_>]) -> bool {
+    let mut responses = completions.iter().filter(|completion| completion.is_response());
+    responses.clone().count() >= 2 * MIN_OPERATIONS
+        && responses.all(|completion| !completion.is_ok() && matches!(completion.record.status, Some(404 | 405)))
+}
+
+fn describe_missing_capture(name: &str, completions: &[Completion<'_>]) -> Option<String> {
+    completions.iter().find_map(|example| {
+        let value_name = example.record.missing_capture.as_ref()?;
+        let is_never_captured =
+            completions.iter().all(|completion| !completion.record.captured.contains_key(value_name));
+        is_never_captured.then(|| {
+            format!(
+                "no response to the action `{name}` contained `{value_name}`: {}. Check `capture.{value_name}`",
+                example.describe()
+            )
+        })
+    })
+}
+
 /// Describes an action that never succeeded, with its first response as the example.
 fn describe_failures(name: &str, completions: &[Completion<'_>]) -> Option<String> {
     let example = completions.iter().find(|completion| completion.is_response()).or(completions.first())?;
-    let status =
-        example.record.status.filter(|_| example.record.unexpected && example.record.missing_capture.is_none());
+    let status = example.record.status.filter(|status| *status >= 400 && example.record.is_unexpected_refusal());
     let alternative = status.map(|status| format!(". If this response is expected, add `refused = {status}`"));
     Some(format!(
         "the action `{name}` never succeeded: {}. {}{}",

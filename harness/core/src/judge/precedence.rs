@@ -1,0 +1,216 @@
+//! The table of all sources of findings, and the rule that combines their findings into a verdict.
+//!
+//! One cause often has several symptoms. For example, a wrong port also makes every node miss its final reads. A source
+//! is therefore *hidden* if a source with a better explanation has reported something.
+
+use netsplit_checker::Verdict;
+
+use super::sources::{self, Run};
+use super::{CheckerResult, Overall, SETUP_CHECKER, overall_verdict};
+use crate::recording::StuckNode;
+use Source::{
+    ConfigMistake, Consistency, CrashLoops, Crashes, EarlyEnd, FailingActions, FatalProtocolError, IdleFaults,
+    Invariants, LowSuccessRate, Monotonic, OversizedResponse, ProtocolErrors, Recovery, RuleMistake, Rules,
+    ServerErrors, SilentNodes, StoppedServices, StuckNodes, Timeouts, Unanswered,
+};
+
+/// A source of findings.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Source {
+    FatalProtocolError,
+    ProtocolErrors,
+    RuleMistake,
+    OversizedResponse,
+    ConfigMistake,
+    SilentNodes,
+    StuckNodes,
+    Consistency,
+    Monotonic,
+    Crashes,
+    CrashLoops,
+    EarlyEnd,
+    Rules,
+    Invariants,
+    Unanswered,
+    Timeouts,
+    Recovery,
+    StoppedServices,
+    ServerErrors,
+    IdleFaults,
+    FailingActions,
+    LowSuccessRate,
+}
+
+/// Something that a source has found.
+#[derive(Clone, Debug)]
+pub(super) enum Finding {
+    /// The result of a checker, which may be a pass.
+    Result(CheckerResult),
+    /// A node missed its final reads.
+    Stuck(StuckNode),
+    /// The config has a mistake, so the history is not checked.
+    Misconfigured(String),
+    /// The nodes never worked, so no checker is expected to reach a decision.
+    NeverWorked(String),
+    /// The run could not have revealed a bug.
+    Vacuous(String),
+    /// A pass would prove little. The reason is dropped if the run does not pass.
+    Doubt(String),
+}
+
+/// A source, the function that computes its findings, and the groups of earlier sources that hide it.
+struct Row(Source, fn(&Run<'_>) -> Vec<Finding>, &'static [&'static [Source]]);
+
+const MISTAKES: &[Source] = &[RuleMistake, OversizedResponse, ConfigMistake];
+const UNUSABLE: &[Source] = &[RuleMistake, OversizedResponse, ConfigMistake, SilentNodes];
+const ABORTED: &[Source] = &[FatalProtocolError, RuleMistake, EarlyEnd];
+
+/// The sources, in the order in which the results list their findings.
+const TABLE: &[Row] = &[
+    Row(FatalProtocolError, sources::fatal_protocol_error, &[]),
+    Row(ProtocolErrors, sources::protocol_errors, &[&[FatalProtocolError]]),
+    Row(RuleMistake, sources::rule_mistake, &[]),
+    Row(OversizedResponse, sources::oversized_response, &[&[RuleMistake]]),
+    Row(ConfigMistake, sources::config_mistake, &[&[RuleMistake, OversizedResponse]]),
+    Row(SilentNodes, sources::silent_nodes, &[MISTAKES]),
+    Row(StuckNodes, sources::stuck_nodes, &[UNUSABLE]),
+    Row(Consistency, sources::consistency, &[MISTAKES]),
+    Row(Monotonic, sources::monotonic_numbers, &[UNUSABLE]),
+    // A program often fails when a client abandons an oversized response.
+    Row(Crashes, sources::crashed_programs, &[&[OversizedResponse]]),
+    // The description of a mistake or of a stuck node already says why the program exits.
+    Row(CrashLoops, sources::looping_programs, &[UNUSABLE, &[StuckNodes, Crashes]]),
+    Row(EarlyEnd, sources::early_end, &[&[FatalProtocolError, RuleMistake]]),
+    Row(Rules, sources::rules, &[UNUSABLE]),
+    Row(Invariants, sources::broken_invariants, &[]),
+    Row(Unanswered, sources::unanswered_requests, &[ABORTED]),
+    Row(Timeouts, sources::timeouts, &[UNUSABLE, ABORTED, &[StuckNodes, Unanswered]]),
+    Row(Recovery, sources::recovery, &[UNUSABLE]),
+    Row(StoppedServices, sources::stopped_services, &[UNUSABLE, &[StuckNodes, Crashes]]),
+    Row(ServerErrors, sources::server_errors, &[UNUSABLE]),
+    Row(IdleFaults, sources::idle_faults, &[]),
+    Row(FailingActions, sources::failing_actions, &[]),
+    Row(LowSuccessRate, sources::low_success_rate, &[]),
+];
+
+/// The combined findings of a run.
+pub(super) struct Judgment {
+    pub(super) overall: Overall,
+    pub(super) verdicts: Vec<CheckerResult>,
+    pub(super) stuck: Vec<StuckNode>,
+    pub(super) vacuous: Option<String>,
+}
+
+/// Consults all sources that are not hidden, and combines their findings.
+pub(super) fn judge(run: &Run<'_>) -> Judgment {
+    combine(collect(|Row(_, find, _)| find(run)).into_iter().map(|(_, finding)| finding))
+}
+
+fn collect(find: impl Fn(&Row) -> Vec<Finding>) -> Vec<(Source, Finding)> {
+    let mut findings: Vec<(Source, Finding)> = Vec::new();
+    for row @ Row(source, _, hidden_by) in TABLE {
+        if !findings.iter().any(|(earlier, _)| hidden_by.iter().any(|group| group.contains(earlier))) {
+            findings.extend(find(row).into_iter().map(|finding| (*source, finding)));
+        }
+    }
+    findings
+}
+
+/// Returns the most severe verdict, with the first reason for which a pass would be inconclusive.
+fn combine(findings: impl Iterator<Item = Finding>) -> Judgment {
+    let mut judgment = Judgment { overall: Overall::Valid, verdicts: Vec::new(), stuck: Vec::new(), vacuous: None };
+    let mut is_decidable = true;
+    let mut first_doubt = None;
+    for finding in findings {
+        is_decidable &= !matches!(finding, Finding::Misconfigured(_) | Finding::NeverWorked(_));
+        let (overall, reason) = match finding {
+            Finding::Result(result) => {
+                let effect = match &result.verdict {
+                    Verdict::Valid { vacuous: Some(reason) } => {
+                        (Overall::Vacuous, Some(format!("{}: {reason}", result.checker)))
+                    }
+                    Verdict::Unknown(_) if !is_decidable => (Overall::Vacuous, None),
+                    verdict => (overall_verdict(verdict), None),
+                };
+                judgment.verdicts.push(result);
+                effect
+            }
+            Finding::Stuck(node) => {
+                judgment.stuck.push(node);
+                (Overall::Liveness, None)
+            }
+            Finding::Misconfigured(reason) => {
+                let verdict = Verdict::Valid { vacuous: Some(reason.clone()) };
+                judgment.verdicts.push(CheckerResult { checker: SETUP_CHECKER.into(), verdict });
+                (Overall::Vacuous, Some(reason))
+            }
+            Finding::NeverWorked(reason) | Finding::Vacuous(reason) => (Overall::Vacuous, Some(reason)),
+            Finding::Doubt(reason) => {
+                first_doubt.get_or_insert(reason);
+                continue;
+            }
+        };
+        judgment.overall = judgment.overall.max(overall);
+        judgment.vacuous = judgment.vacuous.or(reason);
+    }
+    if judgment.overall == Overall::Valid && first_doubt.is_some() {
+        return Judgment { overall: Overall::Vacuous, vacuous: first_doubt, ..judgment };
+    }
+    judgment
+}
+
+#[cfg(test)]
+mod tests {
+    use netsplit_checker::Cause;
+
+    use super::*;
+
+    fn visible(reporting: &[Source]) -> Vec<Source> {
+        let find = |row: &Row| Vec::from_iter(reporting.contains(&row.0).then(|| Finding::Doubt(String::new())));
+        collect(find).into_iter().map(|(source, _)| source).collect()
+    }
+
+    #[test]
+    fn each_source_has_one_row_and_only_an_earlier_failure_can_hide_it() {
+        assert!(TABLE.iter().map(|row| row.0 as usize).eq(0..=LowSuccessRate as usize));
+        for Row(source, _, hidden_by) in TABLE {
+            // These sources also report passes.
+            let can_hide = |other: &Source| other < source && ![Consistency, Monotonic, Rules].contains(other);
+            assert!(hidden_by.concat().iter().all(can_hide), "{source:?}");
+        }
+    }
+
+    #[test]
+    fn a_cause_hides_its_symptoms_but_no_independent_finding() {
+        for (reporting, expected) in [
+            (
+                &[ConfigMistake, StuckNodes, Consistency, Crashes, Rules, ServerErrors][..],
+                &[ConfigMistake, Crashes][..],
+            ),
+            (&[RuleMistake, ConfigMistake, EarlyEnd, Timeouts], &[RuleMistake]),
+            (&[OversizedResponse, Crashes, CrashLoops], &[OversizedResponse]),
+            (&[SilentNodes, StuckNodes, Consistency], &[SilentNodes, Consistency]),
+            (&[StuckNodes, CrashLoops, Rules, Timeouts, StoppedServices], &[StuckNodes, Rules]),
+            (&[Consistency, EarlyEnd, Invariants, Unanswered], &[Consistency, EarlyEnd, Invariants]),
+            (&[Rules, StoppedServices, ServerErrors], &[Rules, StoppedServices, ServerErrors]),
+        ] {
+            assert_eq!(visible(reporting), expected);
+        }
+    }
+
+    #[test]
+    fn the_most_severe_finding_wins_and_a_doubt_affects_only_a_pass() {
+        let result = |verdict| Finding::Result(CheckerResult { checker: "c".into(), verdict });
+        let undecided = || result(Verdict::Unknown(Cause::Undecided(String::new())));
+        let doubt = || Finding::Doubt("doubt".into());
+        for (findings, overall, reason) in [
+            ([result(Verdict::Valid { vacuous: None }), doubt()], Overall::Vacuous, Some("doubt")),
+            ([doubt(), result(Verdict::Invalid(Vec::new()))], Overall::Invalid, None),
+            ([undecided(), Finding::Vacuous("idle".into())], Overall::Unknown, Some("idle")),
+            ([Finding::NeverWorked("silent".into()), undecided()], Overall::Vacuous, Some("silent")),
+        ] {
+            let judgment = combine(findings.into_iter());
+            assert_eq!((judgment.overall, judgment.vacuous.as_deref()), (overall, reason));
+        }
+    }
+}

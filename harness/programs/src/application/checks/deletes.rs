@@ -1,0 +1,107 @@
+//! Finds the actions that delete the IDs of a `contains` check, and the ID that each deletion refers to.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use netsplit_core::config::application::Application;
+use netsplit_core::config::application::action_record::ActionRecord;
+use netsplit_core::config::application::actions::Action;
+use netsplit_core::config::application::checks::Check;
+
+use crate::application::actions::exported_names;
+use crate::requests::protocol::sql::Dialect;
+use crate::requests::protocol::statements::leading_keywords;
+use crate::requests::values::to_plain_text;
+
+const DELETING_REDIS_COMMANDS: [&str; 8] = ["DEL", "UNLINK", "GETDEL", "HDEL", "LREM", "SREM", "ZREM", "XDEL"];
+
+/// The actions that may delete the IDs of one action.
+#[derive(Default)]
+pub(super) struct Deleters {
+    /// For each such action, the names of the values that it can take from the action with the IDs.
+    shared_names: BTreeMap<String, BTreeSet<String>>,
+    /// Whether the config names the actions. A guessed action may delete something else, such as a comment on an item,
+    /// so it only excuses a missing ID.
+    pub(super) is_explicit: bool,
+}
+
+/// Whether a deletion refers to an ID.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Aim {
+    Certain,
+    /// The deletion names no ID, like a request that empties a list.
+    Possible,
+    Other,
+}
+
+impl Deleters {
+    pub(super) fn new(check: &Check, application: &Application) -> Deleters {
+        let Some((creator_name, creator)) =
+            check.contains.as_ref().and_then(|name| application.actions.get_key_value(name))
+        else {
+            return Deleters::default();
+        };
+        let is_deleter = |(name, action): &(&String, &Action)| match &check.deleted_by {
+            Some(names) => names.contains(name),
+            None => *name != creator_name && action.all_steps().iter().any(looks_like_deletion),
+        };
+        let shared_names = |action: &Action| {
+            let is_imported =
+                |name: &&String| !action.values.contains_key(*name) && !application.values.contains_key(*name);
+            exported_names(creator).filter(is_imported).cloned().collect()
+        };
+        Deleters {
+            shared_names: application
+                .actions
+                .iter()
+                .filter(is_deleter)
+                .map(|(name, action)| (name.clone(), shared_names(action)))
+                .collect(),
+            is_explicit: check.deleted_by.is_some(),
+        }
+    }
+
+    pub(super) fn contains(&self, action: &str) -> bool {
+        self.shared_names.contains_key(action)
+    }
+
+    /// Returns whether `deletion`, an operation of `action`, refers to the object that `creation` created.
+    pub(super) fn aim(&self, action: &str, deletion: &ActionRecord, creation: &ActionRecord) -> Aim {
+        let value_of =
+            |record: &ActionRecord, name| record.captured.get(name).or(record.values.get(name)).map(to_plain_text);
+        let mut matches = self.shared_names[action]
+            .iter()
+            .filter_map(|name| Some(Some(value_of(deletion, name)?) == value_of(creation, name)))
+            .peekable();
+        let mut values = deletion
+            .values
+            .values()
+            .chain(deletion.captured.values())
+            .map(to_plain_text)
+            .chain(deletion.id.clone())
+            .peekable();
+        if self.is_explicit && values.peek().is_none() {
+            return Aim::Possible;
+        }
+        let is_match = match matches.peek() {
+            Some(_) => matches.all(|is_equal| is_equal),
+            None => values.any(|value| Some(value) == creation.id),
+        };
+        if is_match { Aim::Certain } else { Aim::Other }
+    }
+}
+
+fn looks_like_deletion(step: &Action) -> bool {
+    let names_deletion =
+        |text: &str| ["delete", "remove", "destroy"].iter().any(|word| text.to_lowercase().contains(word));
+    step.delete.is_some()
+        || step.post.as_deref().is_some_and(names_deletion)
+        || step.json.as_ref().and_then(|json| json["query"].as_str()).is_some_and(names_deletion)
+        || step
+            .sql
+            .as_ref()
+            .is_some_and(|sql| leading_keywords(sql, Dialect::Postgres).iter().any(|keyword| keyword == "DELETE"))
+        || step
+            .redis
+            .as_ref()
+            .is_some_and(|command| DELETING_REDIS_COMMANDS.contains(&&*command.words()[0].to_uppercase()))
+}

@@ -1,0 +1,194 @@
+//! Finds the next page of a list.
+
+use serde_json::Value as Json;
+
+use crate::requests::exact::parse_json;
+use crate::requests::redirects::path_and_query;
+use crate::requests::selector::{Pick, Selector};
+use crate::requests::{HttpResponse, Values};
+
+/// The placeholders with which a query asks for a page.
+pub(super) const PLACEHOLDERS: [&str; 2] = ["page", "offset"];
+
+/// The places at which common frameworks put the URL of the next page.
+const LINK_POINTERS: [&str; 8] = [
+    "/next",
+    "/next_url",
+    "/next_page_url",
+    "/links/next",
+    "/_links/next/href",
+    "/paging/next",
+    "/pagination/next",
+    "/@odata.nextLink",
+];
+
+/// The names of members that describe a page, in lower case and without underscores.
+const MORE_FLAGS: [&str; 4] = ["hasmore", "hasnext", "hasnextpage", "more"];
+const CURSORS: [&str; 7] = ["next", "cursor", "nextcursor", "nextpage", "nextpagetoken", "nexttoken", "nextoffset"];
+const PAGE_COUNTS: [&str; 3] = ["totalpages", "lastpage", "pages"];
+const PAGE_SIZES: [&str; 4] = ["limit", "perpage", "pagesize", "size"];
+const TOTALS: [&str; 4] = ["total", "totalcount", "totalelements", "count"];
+
+/// The way in which a query asks for its pages.
+pub(super) struct Paging {
+    /// The config key `next_page`.
+    pub(super) selector: Option<Selector>,
+    /// Whether the query has `{page}` or `{offset}`.
+    pub(super) has_placeholder: bool,
+}
+
+/// The request for one page.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Page {
+    /// The path that replaces the path of the query.
+    pub(super) path: Option<String>,
+    /// The number of the page or a cursor.
+    position: Json,
+    /// The number of rows on the earlier pages.
+    offset: usize,
+}
+
+impl Page {
+    pub(super) fn values(&self) -> Values {
+        PLACEHOLDERS.map(String::from).into_iter().zip([self.position.clone(), self.offset.into()]).collect()
+    }
+}
+
+impl Paging {
+    pub(super) fn is_configured(&self) -> bool {
+        self.has_placeholder || self.selector.is_some()
+    }
+
+    /// Returns whether only an empty, missing or repeated page shows the end of the list.
+    pub(super) fn counts_pages(&self) -> bool {
+        self.has_placeholder && self.selector.is_none()
+    }
+
+    pub(super) fn first(&self) -> Page {
+        Page { position: if self.counts_pages() { 1.into() } else { "".into() }, ..Page::default() }
+    }
+
+    /// Returns the page after `page`, whose response had `row_count` rows. Fails if there is no way to ask for it.
+    pub(super) fn next(&self, page: &Page, response: &HttpResponse, row_count: usize) -> Result<Option<Page>, String> {
+        let offset = page.offset + row_count;
+        if self.counts_pages() {
+            let position = page.position.as_u64().map(|number| number + 1).into();
+            return Ok((row_count > 0).then_some(Page { path: None, position, offset }));
+        }
+        let body = parse_json(&response.text()).unwrap_or_default();
+        let next = match &self.selector {
+            Some(selector) => {
+                select_last(selector, response).filter(|_| find_member(&body, &MORE_FLAGS) != Some(&false.into()))
+            }
+            None => find_link(response, &body).map(Json::from),
+        };
+        match next {
+            Some(position) if self.has_placeholder => Ok(Some(Page { path: None, position, offset })),
+            Some(link) => {
+                let url = response
+                    .url()
+                    .zip(link.as_str().filter(|link| is_link(link)))
+                    .and_then(|(url, link)| url.join(&link.replace("&amp;", "&")).ok());
+                let url = url.ok_or("`next_page` selects no URL; put `{page}` in the query")?;
+                Ok(Some(Page { path: Some(path_and_query(&url)), offset, ..page.clone() }))
+            }
+            None if page.offset == 0 && announces_more(response, &body) => {
+                Err("the list has more pages; read them with `{page}` or `next_page`".into())
+            }
+            None => Ok(None),
+        }
+    }
+}
+
+fn is_link(text: &str) -> bool {
+    text.starts_with(['/', '.']) || text.contains('?') || text.contains("://")
+}
+
+fn is_set(value: &Json) -> bool {
+    !(value.is_null() || *value == "" || *value == false || *value == 0 || value.is_object())
+}
+
+fn select_last(selector: &Selector, response: &HttpResponse) -> Option<Json> {
+    match selector.select(response.text().into(), Pick::All).ok()?.value {
+        Json::Array(mut items) => items.pop().filter(is_set),
+        value => Some(value).filter(is_set),
+    }
+}
+
+/// Returns the link with the relation `next` in a `Link` header (RFC 8288) or in the body.
+fn find_link(response: &HttpResponse, body: &Json) -> Option<String> {
+    let headers = response.headers.get_all("link").iter().filter_map(|header| header.to_str().ok());
+    let is_next = |parameter: &str| {
+        parameter
+            .trim()
+            .strip_prefix("rel")
+            .is_some_and(|relations| relations.split(['=', '"', ' ', ',']).any(|relation| relation == "next"))
+    };
+    let mut links = headers.flat_map(|header| header.split('<')).filter_map(|link| link.split_once('>'));
+    if let Some((link, _)) = links.find(|(_, parameters)| parameters.to_ascii_lowercase().split(';').any(is_next)) {
+        return Some(response.url()?.join(link).ok()?.into());
+    }
+    LINK_POINTERS
+        .iter()
+        .find_map(|pointer| body.pointer(pointer)?.as_str().filter(|link| is_link(link)))
+        .map(str::to_owned)
+}
+
+/// Returns the first member outside a list that has one of `names`.
+fn find_member<'j>(json: &'j Json, names: &[&str]) -> Option<&'j Json> {
+    json.as_object()?.iter().find_map(|(name, member)| {
+        if names.contains(&&*name.replace('_', "").to_ascii_lowercase()) {
+            Some(member)
+        } else {
+            find_member(member, names)
+        }
+    })
+}
+
+fn longest_list(json: &Json) -> Option<usize> {
+    json.as_array().map(Vec::len).or_else(|| json.as_object()?.values().filter_map(longest_list).max())
+}
+
+/// Returns whether the first page of a list says that it is not the only one.
+pub(super) fn announces_more(response: &HttpResponse, body: &Json) -> bool {
+    if let Some(flag) = find_member(body, &MORE_FLAGS).and_then(Json::as_bool) {
+        return flag;
+    }
+    let number = |names| find_member(body, names).and_then(Json::as_u64);
+    // A total that comes without a page size or a page number may be a sum of money.
+    let is_page = number(&PAGE_SIZES).or(number(&PLACEHOLDERS)).is_some();
+    let total = number(&TOTALS).filter(|_| is_page).or_else(|| response.header("x-total-count")?.parse().ok());
+    find_member(body, &CURSORS).is_some_and(is_set)
+        || number(&PAGE_COUNTS) > Some(1)
+        || longest_list(body).is_some_and(|length| total > Some(length as u64))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_next_page_is_found_or_reported() {
+        for (selector, has_placeholder, link, body, expected) in [
+            ("", false, r#"</a?p=0>; rel="prev", <2,3>; rel="next last""#, "[1]", Ok(Some("/v/2,3"))),
+            ("", false, r#"</next>; rel="prev""#, r#"{"next": null, "items": [1], "total": 9}"#, Ok(None)),
+            ("", false, "", r#"{"next": "https://example.com/a?p=2"}"#, Ok(Some("/a?p=2"))),
+            ("", false, "", r#"{"data": {"pageInfo": {"hasNextPage": true}}}"#, Err(())),
+            ("", false, "", r#"{"items": [1], "page": 1, "total": 9}"#, Err(())),
+            ("", true, "", "[1]", Ok(Some("2"))),
+            ("/next_cursor", true, "", r#"{"next_cursor": 7}"#, Ok(Some("7"))),
+            ("/next_curser", true, "", r#"{"next_cursor": 7}"#, Err(())),
+            ("/next_cursor", false, "", r#"{"next_cursor": "a"}"#, Err(())),
+            ("/ids", true, "", r#"{"ids": [7], "has_more": false}"#, Ok(None)),
+        ] {
+            let paging = Paging { selector: Selector::parse(selector), has_placeholder };
+            let mut response =
+                HttpResponse { request_url: "http://api/v/1".into(), body: body.into(), ..HttpResponse::default() };
+            response.headers.insert("link", link.parse().unwrap());
+            let next = paging
+                .next(&paging.first(), &response, 1)
+                .map(|page| page.map(|page| page.path.unwrap_or(page.position.to_string())));
+            assert_eq!(next.as_ref().map(Option::as_deref).map_err(drop), expected, "{link} {body}");
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! Combines the results for all keys and replicas into the result of one evaluation.
+//!
+//! One key on one replica can break a rule, or satisfy a `sometimes` condition. A rule holds only if every key was
+//! evaluated on every replica.
+
+use netsplit_core::recording::checks::{CheckKind, Mismatch, Observation};
+
+use super::{ErrorKind, Evaluation, EvaluationError, Outcome};
+
+/// The results so far.
+pub(super) struct Tally {
+    kind: CheckKind,
+    /// Whether the remaining keys are tried after an error response. Plans of format 6 skip them.
+    is_thorough: bool,
+    outcome: Option<Outcome>,
+    error: Option<EvaluationError>,
+}
+
+/// The way in which an evaluation continues.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Next {
+    Key,
+    Replica,
+    Return(Outcome),
+}
+
+impl Tally {
+    pub(super) fn new(kind: CheckKind, is_thorough: bool) -> Tally {
+        Tally { kind, is_thorough, outcome: None, error: None }
+    }
+
+    pub(super) fn add(&mut self, evaluation: Evaluation) -> Next {
+        match evaluation {
+            Ok(outcome @ Outcome::FailsUnlessDisturbed(_)) if self.is_thorough && self.kind == CheckKind::Always => {
+                self.outcome = Some(outcome);
+            }
+            Ok(outcome) if (outcome == Outcome::Holds) == (self.kind == CheckKind::Sometimes) => {
+                return Next::Return(outcome);
+            }
+            Ok(outcome) => drop(self.outcome.get_or_insert(outcome)),
+            Err(error) => {
+                let affects_all_keys = match error.kind {
+                    ErrorKind::Unreachable | ErrorKind::Misconfigured => true,
+                    ErrorKind::Unavailable | ErrorKind::Rejected => !self.is_thorough,
+                    ErrorKind::Undecided | ErrorKind::Suspect => false,
+                };
+                self.error = Some(error);
+                if affects_all_keys {
+                    return Next::Replica;
+                }
+            }
+        }
+        Next::Key
+    }
+
+    pub(super) fn finish(self) -> Evaluation {
+        match (self.outcome, self.error) {
+            (Some(Outcome::Holds), Some(error)) if self.is_thorough || self.kind == CheckKind::Eventually => Err(error),
+            (Some(outcome), _) => Ok(outcome),
+            (None, Some(error)) => Err(error),
+            (None, None) if self.kind == CheckKind::Sometimes => Ok(Outcome::Fails(no_rows())),
+            (None, None) => Ok(Outcome::Holds),
+        }
+    }
+}
+
+fn no_rows() -> Box<Observation> {
+    Box::new(Observation {
+        query: String::new(),
+        node: None,
+        key: None,
+        mismatch: Mismatch::NoRows,
+        identifiers: Vec::new(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_error_for_one_key_neither_hides_a_later_key_nor_passes() {
+        let error = Err(EvaluationError { kind: ErrorKind::Unavailable, ..EvaluationError::undecided("status 500") });
+        for obstacle in [error, Ok(Outcome::FailsUnlessDisturbed(no_rows()))] {
+            let mut tally = Tally::new(CheckKind::Always, true);
+            for evaluation in [Ok(Outcome::Holds), obstacle.clone(), Ok(Outcome::Holds)] {
+                assert_eq!(tally.add(evaluation), Next::Key);
+            }
+            assert_eq!(tally.add(Ok(Outcome::Fails(no_rows()))), Next::Return(Outcome::Fails(no_rows())));
+            assert_eq!(tally.finish(), obstacle);
+        }
+    }
+}
