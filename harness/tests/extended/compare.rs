@@ -111,6 +111,13 @@ fn assert_matches_oracle(arguments: &str) {
         }
         for (column, number) in expected.numbers {
             let cell = &row[&column];
+            let label = [("writes_lost", "Lost writes"), ("reads_stale", "Stale reads")]
+                .into_iter()
+                .find_map(|(name, label)| (name == column).then_some(label));
+            if label.is_some_and(|label| cells[&(system.clone(), label.into())] == "seen") {
+                assert_eq!(cell, "", "{system}: {column} contradicts a checker");
+                continue;
+            }
             assert!(
                 cell.parse().is_ok_and(|cell: f64| (cell - number).abs() < 1e-4),
                 "{system}: {column} is {cell}, not {number}"
@@ -167,6 +174,11 @@ fn lost_writes_are_counted_and_their_reports_show_a_loss() {
 fn the_majority_of_etcd_is_fully_available_if_it_has_the_leader() {
     let (_, cells) = compare("etcd --nemeses none --duration 4s");
     assert!(cells[&("etcd".into(), "Majority availability".into())].ends_with("100%"), "{cells:?}");
+}
+
+#[test]
+fn an_anomaly_that_only_a_stress_run_shows_is_not_counted_as_zero() {
+    assert_matches_oracle("quorum-no-write-back --nemeses loss --seeds 6");
 }
 
 #[test]

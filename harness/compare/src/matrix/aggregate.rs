@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use netsplit_runtime::system::Level;
 
-use super::COMMON_WORKLOAD;
 use super::counterexamples::{self, GALLERY_DIR};
 use super::measure::{Measurement, Ratio, ServiceStats};
 use super::model_results::ModelResults;
@@ -49,14 +48,10 @@ impl Aggregate {
         Aggregate { system: system.into(), nemesis: nemesis.into(), ..Aggregate::default() }
     }
 
-    /// Adds the measurements of one run. Availability and latency come from the `retarget` workload if it was run, and
-    /// from the first workload otherwise.
+    /// Adds the measurements of one run. Only runs of the first workload count toward availability and latency.
     pub fn add(&mut self, workload: &str, seed: u64, measurement: Measurement) {
         if !self.workloads.iter().any(|existing| existing == workload) {
             self.workloads.push(workload.to_owned());
-            if workload == COMMON_WORKLOAD {
-                self.service = ServiceStats::default();
-            }
         }
         self.claim = measurement.claim;
         self.broken.record(!measurement.signatures.is_empty());
@@ -74,8 +69,8 @@ impl Aggregate {
         let (converged_runs, max_convergence_time) = &mut self.converged;
         converged_runs.record(measurement.converged.is_some());
         *max_convergence_time = (*max_convergence_time).max(measurement.converged.unwrap_or_default());
-        if self.workloads.iter().find(|name| *name == COMMON_WORKLOAD).unwrap_or(&self.workloads[0]) == workload {
-            self.merge_service(measurement.service);
+        if self.workloads[0] == workload {
+            self.service.merge(measurement.service);
         }
     }
 
@@ -91,16 +86,6 @@ impl Aggregate {
         self.claim?;
         let (_, _, signature) = self.first.as_ref()?;
         Some(format!("{GALLERY_DIR}/{}", counterexamples::dir_name(&signature.system, &signature.anomaly)))
-    }
-
-    fn merge_service(&mut self, other: ServiceStats) {
-        let service = &mut self.service;
-        service.answered.add(other.answered);
-        service.majority.add(other.majority);
-        service.minority.add(other.minority);
-        service.messages += other.messages;
-        service.latencies.extend(other.latencies);
-        service.latencies.sort_unstable();
     }
 
     /// Returns the given percentile of the response latencies, using the nearest-rank method.

@@ -86,10 +86,8 @@ fn render_chart_pair(aggregates: &[&Aggregate]) -> Markup {
         @if !latency_rows.is_empty() {
             (render_chart(LATENCY_CHART_TITLE, &["1 ms", "10 ms", "100 ms", "1 s"], &latency_rows, &html! {
                 "Median latency (filled dot) and p99 latency (hollow dot), on a logarithmic scale. A system that waits "
-                "for other nodes is slower on every request, even without faults. The figures mix reads and writes, and "
-                "some systems also run compare-and-sets and count clicks, so use the table above to compare close results. "
-                "Systems without a register workload "
-                "appear only in the detailed results."
+                "for other nodes is slower on every request, even without faults. The figures mix plain reads and writes, "
+                "which the table above separates. Systems without a register workload appear only in the detailed results."
             }))
         }
     }

@@ -31,8 +31,9 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     },
     Column {
         name: "Workloads",
-        about: "The first workload measures availability, latency and messages. Compare these only between rows with the \
-                same workload.",
+        about: "The workloads that give the verdicts and the lost writes. The availability, latency and messages of a link \
+                shortener come from additional runs, in which all shorteners get the requests, link latencies and faults of \
+                `netsplit compare`. For any other system, they come from its first workload.",
         text: |aggregate| aggregate.workloads.join(", "),
         key: None,
     },
@@ -81,8 +82,7 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     },
     Column {
         name: "Availability",
-        about: "The share of requests that succeeded, not counting the final reads. For every link shortener, availability, \
-                latency and messages come from the `retarget` workload.",
+        about: "The share of requests that succeeded after the first fifth of each run. Clients do not avoid a faulty node.",
         text: |aggregate| format_percent(fraction(aggregate.service.answered)),
         key: Some(|aggregate| fraction(aggregate.service.answered)),
     },
@@ -100,13 +100,14 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     },
     Column {
         name: "p50",
-        about: "The median latency of successful requests, in simulated time.",
+        about: "The median latency of the successful requests among them, in simulated time. Requests that open a \
+                connection, count a click or claim an alias do not count.",
         text: |aggregate| format_duration(aggregate.latency_percentile(50)),
         key: Some(|aggregate| aggregate.latency_percentile(50).map(to_ms)),
     },
     Column {
         name: "p99",
-        about: "The 99th percentile of the latency of successful requests.",
+        about: "The 99th percentile of the same latencies.",
         text: |aggregate| format_duration(aggregate.latency_percentile(99)),
         key: Some(|aggregate| aggregate.latency_percentile(99).map(to_ms)),
     },

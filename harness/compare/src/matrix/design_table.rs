@@ -60,7 +60,7 @@ const DESIGNS: [Design; 6] = [
         name: "CRDT",
         system: "crdt",
         unimplemented_features: &[],
-        choose_if: "Every node must respond at all times, and stale reads and duplicate aliases are acceptable.",
+        choose_if: "Every node must respond at all times, and you accept stale reads, duplicate aliases and overwritten updates.",
     },
     Design {
         name: "Mnesia",
@@ -207,8 +207,7 @@ impl Designs {
             let design = DESIGNS.iter().find(|design| design.system == system.name);
             let label =
                 design.map_or_else(|| system.name.to_owned(), |design| format!("{} ({})", design.name, system.name));
-            let registry = scope.registry.with_optional_cluster(scope.cluster_for(system.name));
-            let compared_system = ComparedSystem { label, system, registry };
+            let compared_system = ComparedSystem { label, ..scope.compared_system(system) };
             // Rendering a page must not start real programs.
             let is_simulated = !compared_system.is_real();
             let measure = |settings: &Settings, is_wanted: fn(&Scenario) -> bool| {

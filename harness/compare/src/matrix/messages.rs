@@ -6,13 +6,15 @@ use maud::{Markup, html};
 
 use super::chart::{PLOT_LEFT, PLOT_RIGHT, PLOT_WIDTH, ROW_HEIGHT, render_frame};
 use super::measure::Measurement;
-use super::{Scope, service_workload};
+use super::{Scope, workloads};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_messages::*;
+use crate::measure::requests::is_shortener;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::{Cell, RunParams, RunSize};
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_report::table::Table;
+use netsplit_workloads::retarget::RETARGET;
 
 /// The file name of the table, in the comparison's directory.
 pub const CSV_FILE: &str = "messages.csv";
@@ -30,7 +32,9 @@ const COLUMNS: [&str; 4] = ["system", "nodes", "operations", "messages"];
 fn plan_runs(scope: &Scope, node_counts: &[usize]) -> Vec<RunParams> {
     let correct_systems = scope.systems.iter().filter(|system| system.claims.iter().any(|claim| !claim.weakened));
     let cells = correct_systems.filter_map(|system| {
-        let workload = service_workload(system, &scope.registry)?;
+        // All link shorteners support this workload, so they get the same requests.
+        let is_shortener = is_shortener(&scope.compared_system(system));
+        let workload = if is_shortener { RETARGET.name } else { *workloads(system, &scope.registry).first()? };
         Some(Cell::new(system.name, workload, "none"))
     });
     let runs_for_cell = |cell: Cell| {

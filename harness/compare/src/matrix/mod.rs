@@ -3,6 +3,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`measure`] | Applies the metrics of [`crate::measure`] to one run. |
+//! | [`service`] | Measures availability, latency and messages, with the same requests for all link shorteners. |
 //! | [`model_results`] | Finds the strongest consistency model that held in all runs. |
 //! | [`aggregate`] | Combines the runs of one system under one nemesis. |
 //! | [`counterexamples`], [`gallery`] | Produce a shrunk run for every anomaly. |
@@ -11,8 +12,8 @@
 //! | [`messages`] | Measures messages per operation in larger clusters. |
 //! | [`design_table`], [`page`], [`chart`] | Render the HTML page, which starts with a comparison of six designs. |
 //!
-//! A link shortener runs its strictest register workload, a set workload and `retarget`, which all shorteners support.
-//! The output is deterministic: it is the same for any number of jobs and on any machine.
+//! A link shortener runs its strictest register workload and a set workload, which give the verdicts and the lost
+//! writes. The output is deterministic: it is the same for any number of jobs and on any machine.
 
 pub mod aggregate;
 mod chart;
@@ -25,6 +26,7 @@ pub mod measure;
 pub mod messages;
 pub mod model_results;
 pub mod page;
+mod service;
 pub mod stored;
 
 #[cfg(test)]
@@ -40,6 +42,7 @@ use netsplit_runtime::system::System;
 
 #[doc(hidden)]
 pub use crate::compat::in_comparison::*;
+use crate::measure::ComparedSystem;
 pub use crate::measure::requests::{REGISTER_WORKLOADS, SET_WORKLOAD, workloads};
 use crate::pipeline::Trial;
 use crate::registry::Registry;
@@ -49,17 +52,6 @@ use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::{Cell, RunParams, RunSize};
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_core::config::ProgramCluster;
-
-/// The workload that measures availability, latency and messages in every system that supports it, so that the rows of
-/// different designs are comparable.
-const COMMON_WORKLOAD: &str = "retarget";
-
-/// Returns the workload that measures a system's availability, latency and messages.
-fn service_workload(system: &System, registry: &Registry) -> Option<&'static str> {
-    let is_supported =
-        registry.workload(COMMON_WORKLOAD).is_ok_and(|workload| registry.check_supported(workload, system).is_ok());
-    if is_supported { Some(COMMON_WORKLOAD) } else { workloads(system, registry).first().copied() }
-}
 
 /// The systems, nemeses and seeds that a comparison covers.
 #[derive(Clone)]
@@ -83,9 +75,7 @@ impl Scope {
     pub fn cells(&self) -> Vec<Cell> {
         let mut cells = Vec::new();
         for system in &self.systems {
-            let registry = self.registry.with_optional_cluster(self.cluster_for(system.name));
-            let mut workloads = workloads(system, &registry);
-            workloads.extend(service_workload(system, &registry).filter(|name| !workloads.contains(name)));
+            let workloads = workloads(system, &self.registry.with_optional_cluster(self.cluster_for(system.name)));
             for nemesis in &self.nemeses {
                 cells.extend(workloads.iter().map(|workload| Cell::new(system.name, workload, nemesis)));
             }
@@ -101,6 +91,12 @@ impl Scope {
     /// Returns the cluster configuration of the named system, if that system consists of real programs.
     fn cluster_for(&self, system: &str) -> Option<&ProgramCluster> {
         self.cluster.as_ref().filter(|cluster| cluster.system().name == system)
+    }
+
+    /// Returns a system together with the registry that can run it.
+    fn compared_system(&self, system: &'static System) -> ComparedSystem {
+        let registry = self.registry.with_optional_cluster(self.cluster_for(system.name));
+        ComparedSystem { label: system.name.to_owned(), system, registry }
     }
 
     /// Runs each cell with each seed and applies `extract` to every run. The results are ordered by cell, then by seed.
@@ -126,6 +122,7 @@ impl Scope {
             }
             aggregates.last_mut().expect("the list is not empty after the push").add(&cell.workload, seed, measurement);
         }
+        service::measure_shorteners(self, &mut aggregates, jobs)?;
         Ok(aggregates)
     }
 }

@@ -8,6 +8,8 @@ use super::aggregate::Aggregate;
 use super::measure::Ratio;
 use super::model_results::{ModelResults, ModelStatus};
 use super::*;
+use crate::measure::scenario::Scenario;
+use crate::measure::{Experiment, Settings};
 use netsplit_report::table::Table;
 
 fn measure_system(system: &str, nemesis: &str, seeds: u64) -> Aggregate {
@@ -39,7 +41,22 @@ fn single_redis_is_linearizable_and_durable_but_not_always_available() {
 fn shorteners_with_different_register_workloads_are_timed_with_the_same_requests() {
     let [redis, quorum] = ["redis", "quorum"].map(|system| measure_system(system, "none", 1));
     assert_ne!(redis.workloads[0], quorum.workloads[0]);
-    assert_eq!(redis.service.answered, quorum.service.answered);
+    assert_eq!(redis.service.latencies.len(), quorum.service.latencies.len());
+}
+
+#[test]
+fn a_row_has_the_availability_and_the_latency_that_compare_shows() {
+    let row = measure_system("redis", "crash", 2);
+    let registry = Registry::builtin();
+    let system = ComparedSystem { label: "redis".into(), system: registry.system("redis").unwrap(), registry };
+    let (nemeses, duration) = (vec!["crash".into()], Duration::from_secs(5));
+    let settings = Settings { nemeses, seeds: 2, duration, nodes: None, latency: RunSize::default().latency };
+    let experiment = Experiment::plan(system, &settings).unwrap();
+    let experiment = experiment.filter(|scenario| matches!(scenario, Scenario::RandomFaults { .. }));
+    let profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();
+    assert_eq!(row.service.answered, profile.served_under_random_faults().total);
+    assert_eq!(row.service.latencies.len(), profile.latency_under_random_faults().request_count());
+    assert_eq!(row.latency_percentile(99), profile.latency_under_random_faults().percentile(99));
 }
 
 #[test]

@@ -23,10 +23,19 @@ use crate::plan::default_mix::choose_workload_and_nemeses;
 use crate::simulate::SimulationError;
 
 /// The number of runs without faults for each seed. Latency depends mostly on the links, which differ from run to run.
-const LATENCY_RUNS: usize = 4;
+const LATENCY_RUNS: u64 = 4;
 
 /// The distance between the plan seeds of two repetitions.
 const PLAN_SEED_STRIDE: u64 = 1000;
+
+impl Run {
+    /// Returns the run that an experiment performs under the first of its nemeses.
+    pub(crate) fn under_first_nemesis(nemesis: &str, workload: &str, seed: u64) -> Run {
+        // The runs without faults, the partitions and the host failures have the earlier plan seeds.
+        let plan_seed = seed * PLAN_SEED_STRIDE + LATENCY_RUNS + 2;
+        Run { scenario: Scenario::RandomFaults { nemesis: nemesis.into() }, workload: workload.into(), seed, plan_seed }
+    }
+}
 
 /// The reason why a run could not be measured.
 #[derive(Debug, thiserror::Error)]

@@ -93,7 +93,9 @@ impl Observation {
             if let Scenario::Partition { .. } = run.scenario {
                 observation.availability = availability::by_side(case, recording, &operations);
                 let mut writes = operations.clone();
-                writes.retain(|request| requests::kind_of(case, request) == RequestKind::Write);
+                writes.retain(|request| {
+                    matches!(requests::kind_of(case, request), RequestKind::Write | RequestKind::Claim)
+                });
                 // A refusal, such as "this alias is taken", needs only a read.
                 writes.retain(|write| write.completion.is_none_or(|response| response.value.as_refused().is_none()));
                 observation.write_availability = availability::by_side(case, recording, &writes);

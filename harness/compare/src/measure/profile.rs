@@ -221,12 +221,9 @@ impl Profile {
         self.downtimes().pop()
     }
 
-    /// Returns the latencies of one kind of request, or of all requests, without faults.
+    /// Returns the latencies without faults. See [`Latencies::of_kind`] for `kind`.
     pub(crate) fn latency(&self, kind: Option<RequestKind>) -> Distribution {
-        Distribution::from_runs(self.runs_without_faults().map(|observation| {
-            let samples = observation.latencies.samples.iter();
-            samples.filter(|sample| kind.is_none_or(|kind| kind == sample.0)).map(|(_, latency)| *latency).collect()
-        }))
+        Distribution::from_runs(self.runs_without_faults().map(|observation| observation.latencies.of_kind(kind)))
     }
 
     pub(crate) fn runs_without_faults(&self) -> impl Iterator<Item = &Observation> {
@@ -238,10 +235,7 @@ impl Profile {
     }
 
     pub(crate) fn latency_under_random_faults(&self) -> Distribution {
-        Distribution::from_runs(
-            self.requests_under_random_faults()
-                .map(|requests| requests.samples.iter().map(|(_, latency)| *latency).collect()),
-        )
+        Distribution::from_runs(self.requests_under_random_faults().map(|requests| requests.of_kind(None)))
     }
 
     fn requests_under_random_faults(&self) -> impl Iterator<Item = &Latencies> {

@@ -138,12 +138,12 @@ pub(super) fn assign_clients(plan: &mut Plan, spacing_ms: u64) {
 }
 
 /// Classifies a request of a run of `case`.
-pub(super) fn kind_of(case: &Case, request: &Operation<'_>) -> RequestKind {
-    let counts_clicks = case.workload.name == RETARGET.name && case.system.offers.contains(&Offer::Count);
+pub(crate) fn kind_of(case: &Case, request: &Operation<'_>) -> RequestKind {
     match request.f() {
         _ if ObjectKind::from_workload(case.workload.name).is_none() => RequestKind::Other,
-        "read" if counts_clicks && request.invocation.value.is_nil() => RequestKind::Click,
+        "read" if case.workload.name == RETARGET.name && request.invocation.value.is_nil() => RequestKind::Click,
         "read" => RequestKind::Read,
+        "claim" => RequestKind::Claim,
         _ => RequestKind::Write,
     }
 }

@@ -3,11 +3,13 @@
 use std::time::Duration;
 
 use netsplit_report::table::Table;
+use netsplit_runtime::system::Offer;
 
 use super::cell::{format_number, to_ms};
-use super::rows::service;
+use super::rows::{is_only_seen, lacks, service};
 use crate::judge::Overall;
 use crate::measure::Profile;
+use crate::measure::anomaly::{LOST_WRITE, STALE_READ};
 use crate::measure::metrics::latency::RequestKind;
 use crate::measure::metrics::outage::Downtime;
 use crate::measure::observation::Observation;
@@ -80,8 +82,15 @@ fn headline_columns(profile: &Profile) -> Record {
     record.put("runs", valid_runs.all);
     record.put("runs_valid", valid_runs.hits);
     record.put("runs_failed", profile.failed_runs());
-    record.put_counts("writes_acknowledged", "writes_lost", profile.lost_writes());
-    record.put_counts("reads", "reads_stale", profile.stale_reads());
+    for (total_column, hits_column, share, anomaly_name) in [
+        ("writes_acknowledged", "writes_lost", profile.lost_writes(), LOST_WRITE),
+        ("reads", "reads_stale", profile.stale_reads(), STALE_READ),
+    ] {
+        record.put_optional(total_column, (share.runs > 0).then_some(share.total.all));
+        // A script would take a count of zero for the absence of the anomaly.
+        let has_count = share.runs > 0 && !is_only_seen(profile, share, anomaly_name);
+        record.put_optional(hits_column, has_count.then_some(share.total.hits));
+    }
     record.put("available_majority", format_number(fraction(profile.majority_availability().worst.total)));
     record.put("available_minority", format_number(fraction(profile.minority_availability().worst.total)));
     record.put_optional("downtime_ms", profile.downtime().map(|downtime| downtime_ms(profile, downtime)));
@@ -131,7 +140,8 @@ fn add_details(record: &mut Record, profile: &Profile) {
         ("write", RequestKind::Write),
         ("other", RequestKind::Other),
     ] {
-        record.put_latency(prefix, &profile.latency(Some(kind)));
+        let is_unsupported = kind == RequestKind::Click && lacks(profile, Offer::Count);
+        record.put_latency(prefix, &if is_unsupported { Distribution::default() } else { profile.latency(Some(kind)) });
     }
 }
 

@@ -198,7 +198,8 @@ const UNDER_RANDOM_FAULTS: [Row; 2] = [
     },
     Metric {
         name: "Latency under faults",
-        method: "The p50 and p99 of the requests that succeeded in those runs, except for requests that opened a connection.",
+        method: "The p50 and p99 of the requests that succeeded in those runs, except for requests that opened a connection. \
+                 Only plain reads, updates and new links count for a link shortener, because every design supports them.",
         compute_cell: |profile| TableCell::latency(&profile.latency_under_random_faults()),
     },
 ];
@@ -243,9 +244,14 @@ pub(super) fn lacks(profile: &Profile, feature: Offer) -> bool {
     is_shortener(&profile.compared_system) && !profile.compared_system.system.offers.contains(&feature)
 }
 
-/// Formats a count. A checker can find an anomaly that the count misses, and the cell must not contradict the checker.
+/// Returns whether a checker found an anomaly that its count, `share`, misses.
+pub(super) fn is_only_seen(profile: &Profile, share: Share, anomaly_name: &str) -> bool {
+    share.total.hits == 0 && profile.all_anomalies().any(|anomaly| anomaly.name == anomaly_name)
+}
+
+/// Formats a count so that the cell does not contradict a checker.
 fn count_cell(profile: &Profile, share: Share, anomaly_name: &str) -> TableCell {
-    if share.total.hits == 0 && profile.all_anomalies().any(|anomaly| anomaly.name == anomaly_name) {
+    if is_only_seen(profile, share, anomaly_name) {
         TableCell::new(SEEN, true)
     } else {
         TableCell::anomaly_share(share)

@@ -360,13 +360,15 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
     let (served, total) =
         expected.add_share("random_faults", columns, &faulty.iter().map(outcomes).collect::<Vec<_>>());
     expected.cells.insert("Served, random faults", format!("{}%", 100 * served / total));
-    expected.add_latency("Latency under faults", "under_faults_", &faulty, &|_| true);
+    let is_get =
+        |request: &Request| runs[0].row["workload"] == "retarget" && request.f == "read" && request.argument.is_null();
+    let is_common = |request: &Request| !is_get(request) && request.f != "claim";
+    expected.add_latency("Latency under faults", "under_faults_", &faulty, &is_common);
 
     let calm = select(&["no-faults"]);
-    let is_click = |request: &Request| counts_clicks && request.f == "read" && request.argument.is_null();
-    expected.add_latency("Read latency", "read_", &calm, &|request| request.f == "read" && !is_click(request));
-    expected.add_latency("Read + click latency", "click_", &calm, &is_click);
+    expected.add_latency("Read latency", "read_", &calm, &|request| request.f == "read" && !is_get(request));
+    expected.add_latency("Read + click latency", "click_", &calm, &|request| counts_clicks && is_get(request));
     expected.add_latency("Write latency", "write_", &calm, &|request| request.f != "read");
-    expected.add_latency("Latency", "", &calm, &|_| true);
+    expected.add_latency("Latency", "", &calm, &is_common);
     expected
 }

@@ -19,9 +19,11 @@ pub const DEFINITION: &str = "The median and the 99th percentile (p50 / p99) of 
 pub(crate) enum RequestKind {
     /// A read that changes nothing.
     Read,
-    /// A read of a link that also counts a click.
+    /// A read of a link that also counts a click, if the design has click counters.
     Click,
     Write,
+    /// A claim of an alias, which only some designs support.
+    Claim,
     /// A request that may both read and write, such as a transaction or an application's action.
     Other,
 }
@@ -31,7 +33,24 @@ pub(crate) enum RequestKind {
 pub(crate) struct Latencies {
     /// The successful requests, out of all measured requests.
     pub(crate) served: Ratio,
-    pub(crate) samples: Vec<(RequestKind, Duration)>,
+    samples: Vec<(RequestKind, Duration)>,
+}
+
+impl Latencies {
+    /// Returns the latencies of one kind of request. `None` selects the requests that are the same work for every
+    /// design, so that a design is not slower only because it has more features.
+    pub(crate) fn of_kind(&self, kind: Option<RequestKind>) -> Vec<Duration> {
+        let is_selected = |sample_kind| match kind {
+            Some(kind) => sample_kind == kind,
+            None => !matches!(sample_kind, RequestKind::Click | RequestKind::Claim),
+        };
+        self.samples.iter().filter(|(kind, _)| is_selected(*kind)).map(|(_, latency)| *latency).collect()
+    }
+}
+
+/// Returns the part of the main phase whose requests count.
+pub(crate) fn after_warm_up(main_phase: &Range<Duration>) -> Range<Duration> {
+    main_phase.start + main_phase.end.saturating_sub(main_phase.start) / 5..main_phase.end
 }
 
 /// Measures the requests of `main_phase`.
@@ -40,13 +59,13 @@ pub(crate) fn measure(
     main_phase: &Range<Duration>,
     kind_of: impl Fn(&Operation<'_>) -> RequestKind,
 ) -> Latencies {
-    let warm_up = main_phase.end.saturating_sub(main_phase.start) / 5;
+    let period = after_warm_up(main_phase);
     let mut connections = BTreeSet::new();
     let mut latencies = Latencies::default();
     for operation in operations {
         let sent_at = operation.invocation.time;
         let opens_connection = connections.insert((operation.process(), &operation.invocation.node));
-        if !(main_phase.start + warm_up..main_phase.end).contains(&sent_at) {
+        if !period.contains(&sent_at) {
             continue;
         }
         let response_time = served_at(operation);
