@@ -134,6 +134,8 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
         let title = finding.title(&finding_context(context));
         let predicate = if found_no_value_after_a_read(context, evidence) && title.name == "Stale read" {
             "found no value after an earlier read had returned a value"
+        } else if title.name == "Double claim" && has_unknown_outcome(context, evidence) {
+            "let two claims of one name take effect, although it did not acknowledge both"
         } else if evidence.anomaly == "lost" && super::value_trace::is_value_held_elsewhere(context, evidence) {
             "did not return a write that a node still has"
         } else {
@@ -155,8 +157,13 @@ pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String 
     }
 }
 
+fn has_unknown_outcome(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let mut operations = evidence.operations.iter().filter_map(|&index| context.operation(index));
+    operations.any(|operation| operation.outcome() == netsplit_checker::Outcome::Info)
+}
+
 /// Returns whether a stale read is a final read, and the final reads at all other nodes returned the same value.
-fn is_stale_at_every_node(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
+pub(super) fn is_stale_at_every_node(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
     let is_final = |read: &&netsplit_checker::Operation<'_>| {
         formatting::is_ok(read) && read.invocation.time.as_millis() >= context.case.settled_ms().into()
     };

@@ -189,8 +189,8 @@ impl CheckedGuarantee {
 pub(super) fn expected_line(context: &ReportContext<'_>) -> String {
     if context.shows_allowed_anomaly {
         return format!(
-            "In a linearizable system, each operation sees every write that completed before it started. {} does not \
-             guarantee this, so the anomaly is a trade-off of its design and not a bug.",
+            "In a linearizable system, each operation sees every write that completed before it started. {} makes a \
+             weaker guarantee, which allows this anomaly.",
             context.case.system.name
         );
     }

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::system::description::FailureMode;
 
+use super::anomaly::is_stale_at_every_node;
 use super::attribution::Attribution;
 use super::context::ReportContext;
 use super::document::{Block, Section};
@@ -94,16 +95,18 @@ fn candidate_failures(context: &ReportContext<'_>) -> Vec<&'static FailureMode> 
         // No guarantee was violated, but nodes may still have failed to recover.
         return if context.results.overall == Overall::Liveness { generic_failures } else { Vec::new() };
     };
+    // A write that no node returns in the end is lost, so a replication delay does not explain it.
+    let anomaly = if is_stale_at_every_node(context, evidence) { "lost" } else { &evidence.anomaly };
     let duplication_failures = unclaimed_faults::duplication_failure(context).into_iter();
     let system = match context.attribution() {
         None => context.case.system,
-        Some(Attribution::Confirmed(system, _)) => return system.story.explanations(&evidence.anomaly).collect(),
+        Some(Attribution::Confirmed(system, _)) => return system.story.explanations(anomaly).collect(),
         Some(Attribution::ControlFails(control)) => control,
         Some(Attribution::NoFailover | Attribution::NeedsFaults(_) | Attribution::Untested) => {
             return duplication_failures.chain(generic_failures).collect();
         }
     };
-    let system_failures = system.story.explanations(&evidence.anomaly);
+    let system_failures = system.story.explanations(anomaly);
     // For a system with a known weakness but no control, the weakness is more likely than a generic failure mode.
     if system.claims.iter().any(|claim| claim.weakened) {
         duplication_failures.chain(system_failures).chain(generic_failures).collect()

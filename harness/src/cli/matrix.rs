@@ -350,7 +350,7 @@ fn print_summary(aggregates: &[Aggregate], out_dir: &Path) {
         .iter()
         .filter(|published_result| !published_result.is_met())
     {
-        print_info(&format!("Differs from published results: {}", published_result.describe()));
+        print_info(&format!("Unconfirmed published result: {}", published_result.describe()));
     }
     print_info(&format!("Charts  {}", out_dir.join("matrix.html").display()));
     print_info(&format!("Tables  {}, {}", out_dir.join("matrix.md").display(), out_dir.join("matrix.csv").display()));

@@ -182,6 +182,41 @@ fn an_anomaly_that_only_a_stress_run_shows_is_not_counted_as_zero() {
 }
 
 #[test]
+fn each_report_describes_its_own_anomaly_and_a_cause_that_fits_it() {
+    let (dir, _) = compare("crdt raft-no-fsync tables --nemeses clock-step --seeds 1 --nodes 3");
+    let line = |name: &str, start: &str| {
+        let report = std::fs::read_to_string(dir.path().join(name).join("report.md")).unwrap();
+        report.lines().find(|line| line.starts_with(start)).unwrap().to_owned()
+    };
+    for (name, start, expected) in [
+        ("crdt-lost", "- **Cause**", "highest timestamp wins"),
+        ("tables-lost", "- **Cause**", "An operator chooses the side to keep"),
+        ("tables-double-claim", "- **Cause**", "both sides accept a write"),
+        ("raft-no-fsync-committed-entry-removed", "# ", "removed a committed entry"),
+        ("raft-no-fsync-two-entries-at-one-index", "# ", "two different entries"),
+    ] {
+        assert!(line(name, start).contains(expected), "{name}: {}", line(name, start));
+    }
+}
+
+#[test]
+fn the_sentence_about_a_design_omits_no_cost() {
+    let dir = tempfile::tempdir().unwrap();
+    let arguments = "compare redis redis-ring registry --nemeses none --seeds 1".split(' ');
+    let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout.replace("\n  ", " ");
+    let sentence = |system: &str| output.lines().find(|line| line.starts_with(&format!("{system} gives up"))).unwrap();
+    for cost in ["some at other nodes", "some while any other host"] {
+        assert_eq!(["redis", "redis-ring"].map(|system| sentence(system).contains(cost)), [false, true], "{output}");
+    }
+    assert!(sentence("registry").contains("strong consistency"), "{output}");
+}
+
+#[test]
+fn requests_on_slow_links_are_timed_throughout_the_faults() {
+    assert_matches_oracle("redis --latency 100ms --nodes 3 --seeds 1");
+}
+
+#[test]
 fn a_cache_that_serves_reads_does_not_hide_a_write_outage() {
     let (_, cells) = compare("redis-cache --nemeses none --seeds 1");
     assert_eq!(cells[&("redis-cache".into(), "Majority, writes only".into())], "0–100%");

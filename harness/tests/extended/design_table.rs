@@ -4,6 +4,7 @@ use netsplit::registry::Registry;
 use netsplit_compare::matrix::aggregate::Aggregate;
 use netsplit_compare::matrix::design_table;
 use netsplit_compare::matrix::measure::Ratio;
+use netsplit_report::table::Table;
 use netsplit_runtime::system::System;
 
 const DESIGNS: [&str; 6] = ["redis", "redis-failover", "quorum", "raft", "crdt", "tables"];
@@ -17,11 +18,25 @@ fn every_design_has_a_row_and_lost_writes_are_never_rounded_away() {
     aggregates[5].lost = Ratio { hits: 7, all: 10 };
     let table = design_table::table(&aggregates, &registry);
     assert_eq!(table.rows.len(), DESIGNS.len());
-    let lost_write_cells: Vec<&str> = table.rows().map(|row| row.text("Lost writes")).collect();
+    let count_losses = |table: &Table| -> Vec<u64> {
+        let count = |cell: &str| cell.split(' ').next()?.parse().ok();
+        table.rows().map(|row| count(row.text("Lost writes")).expect("the cell has a count")).collect()
+    };
+    let own_losses =
+        count_losses(&design_table::table(&DESIGNS.map(|system| Aggregate::new(system, "none")), &registry));
     assert_eq!(
-        lost_write_cells,
-        ["–", "2 of 7,295", "–", "–", "–", "7 of 10"],
+        own_losses.iter().map(|count| *count > 0).collect::<Vec<_>>(),
+        [false, true, false, false, false, true],
+        "the long partitions of the table count too"
+    );
+    assert_eq!(
+        count_losses(&table).iter().zip(own_losses).map(|(all, own)| all - own).collect::<Vec<_>>(),
+        [0, 2, 0, 0, 0, 7],
         "writes lost in a partition count even if the system guarantees nothing there"
+    );
+    assert_eq!(
+        table.rows().map(|row| row.text("Stale reads")).collect::<Vec<_>>(),
+        ["none", "under faults", "none", "none", "even without faults", "under faults"]
     );
     aggregates.push(Aggregate::new("mine", "partition"));
     let custom_system = System { name: "mine", ..netsplit_systems::shortener::redis::REDIS };

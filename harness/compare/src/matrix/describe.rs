@@ -8,6 +8,7 @@ use super::aggregate::Aggregate;
 use super::design_table::Designs;
 use super::literature::check_expectations;
 use super::measure::Ratio;
+use super::stored::sample_size;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_describe::*;
 use crate::measure::metrics::{availability, freshness};
@@ -83,25 +84,25 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     Column {
         name: "Availability",
         about: "The share of requests that succeeded after the first fifth of each run. Clients do not avoid a faulty node.",
-        text: |aggregate| format_percent(fraction(aggregate.service.answered)),
+        text: |aggregate| format_share(aggregate.service.answered),
         key: Some(|aggregate| fraction(aggregate.service.answered)),
     },
     Column {
         name: "Majority side",
         about: availability::MAJORITY_DEFINITION,
-        text: |aggregate| format_percent(fraction(aggregate.service.majority)),
+        text: |aggregate| format_share(aggregate.service.majority),
         key: Some(|aggregate| fraction(aggregate.service.majority)),
     },
     Column {
         name: "Minority side",
         about: availability::MINORITY_DEFINITION,
-        text: |aggregate| format_percent(fraction(aggregate.service.minority)),
+        text: |aggregate| format_share(aggregate.service.minority),
         key: Some(|aggregate| fraction(aggregate.service.minority)),
     },
     Column {
         name: "p50",
-        about: "The median latency of the successful requests among them, in simulated time. Requests that open a \
-                connection, count a click or claim an alias do not count.",
+        about: "The median latency of the successful requests among them, in simulated time. Requests that count \
+                a click or claim an alias do not count. Without faults, neither do those that open a connection.",
         text: |aggregate| format_duration(aggregate.latency_percentile(50)),
         key: Some(|aggregate| aggregate.latency_percentile(50).map(to_ms)),
     },
@@ -144,6 +145,16 @@ fn format_claim(claim: Option<(Level, bool)>) -> String {
 
 fn format_percent(share: Option<f64>) -> String {
     share.map_or_else(placeholder, |share| format!("{:.1}%", 100.0 * share))
+}
+
+/// Formats a share with its sample size, as in `62.5% of 8`.
+fn format_share(ratio: Ratio) -> String {
+    let size = sample_size(ratio).map(|size| format!(" of {size}"));
+    format_percent(fraction(ratio)) + &size.unwrap_or_default()
+}
+
+fn format_sample_size(ratio: Ratio) -> String {
+    sample_size(ratio).map(|size| size.to_string()).unwrap_or_default()
 }
 
 fn format_ratio(Ratio { hits, all }: Ratio) -> String {
@@ -231,6 +242,9 @@ const CSV_COLUMNS: &[CsvColumn] = &[
     }),
     ("seed", |aggregate| aggregate.first.as_ref().map(|(_, seed, _)| seed.to_string()).unwrap_or_default()),
     ("counterexample", |aggregate| aggregate.counterexample_dir().unwrap_or_default()),
+    ("requests", |aggregate| format_sample_size(aggregate.service.answered)),
+    ("requests_majority", |aggregate| format_sample_size(aggregate.service.majority)),
+    ("requests_minority", |aggregate| format_sample_size(aggregate.service.minority)),
 ];
 
 /// Returns the machine-readable table. Fractions range from 0 to 1, times are in milliseconds, and an empty cell means

@@ -88,18 +88,18 @@ const METRICS: [Metric<SystemResults>; 17] = [
     Metric { name: "Click counters", method: "", compute_cell: |measured| measured.feature_entry(Offer::Count) },
     Metric {
         name: "Stale reads",
-        method: "Whether any run was not linearizable. Random partitions last up to 5 seconds.",
+        method: "Whether any run had a stale read or was not linearizable for another reason.",
         compute_cell: SystemResults::stale_reads,
     },
     Metric {
         name: "Lost writes",
         method: freshness::LOST_DEFINITION,
-        compute_cell: |measured| lost_writes(measured.rows_for_expected_faults()),
+        compute_cell: |measured| lost_writes(measured.profile.lost_writes(), measured.rows_for_expected_faults()),
     },
     Metric {
         name: "Lost writes after disk loss",
         method: "The same count in runs that replace hosts with empty ones (the amnesia nemesis).",
-        compute_cell: |measured| lost_writes(measured.aggregate_for("amnesia").into_iter()),
+        compute_cell: |measured| lost_writes(Share::default(), measured.aggregate_for("amnesia").into_iter()),
     },
     shared_row!(rows::MAJORITY),
     shared_row!(rows::MINORITY),
@@ -150,10 +150,15 @@ impl SystemResults {
 
     fn stale_reads(&self) -> TableCell {
         let is_stale = |row: &Aggregate| row.rungs.strongest_rank().is_some_and(|rank| rank < 4);
-        match (self.aggregate_for("none").is_some_and(is_stale), self.rows_for_expected_faults().any(is_stale)) {
+        let without_faults = self.aggregate_for("none").is_some_and(is_stale)
+            || self.profile.runs_without_faults().any(|run| run.freshness.stale_reads.ratio.hits > 0);
+        let stale_reads = self.profile.stale_reads();
+        match (without_faults, stale_reads.total.hits > 0 || self.rows_for_expected_faults().any(is_stale)) {
             (true, _) => TableCell::new("even without faults", true),
             (false, true) => TableCell::new("under faults", true),
-            (false, false) if self.aggregates.iter().all(|row| row.rungs.strongest_rank().is_none()) => {
+            (false, false)
+                if stale_reads.runs == 0 && self.aggregates.iter().all(|row| row.rungs.strongest_rank().is_none()) =>
+            {
                 TableCell::not_measured()
             }
             (false, false) => TableCell::plain("none"),
@@ -161,8 +166,8 @@ impl SystemResults {
     }
 }
 
-fn lost_writes<'a>(aggregates: impl Iterator<Item = &'a Aggregate>) -> TableCell {
-    let mut share = Share::default();
+/// Adds the lost writes of `aggregates` to `share`.
+fn lost_writes<'a>(mut share: Share, aggregates: impl Iterator<Item = &'a Aggregate>) -> TableCell {
     for aggregate in aggregates {
         share.total.add(aggregate.lost);
         share.runs += aggregate.broken.all;
@@ -227,10 +232,9 @@ impl Designs {
         }
         let footnote = format!(
             "The figures come from netsplit's own implementations of these designs. “No” means that the design cannot provide \
-             the feature. “Not implemented” means that it could. Stale reads and lost writes cover partitions, slow and lossy \
-             links, clock skew, pauses, crashes, power loss, and any other fault that the system claims to tolerate. For the \
-             other rows, all designs get the same requests, and each fault lasts {} seconds. {PLACEMENT_DEFINITION} Aliases \
-             are counted in the same runs.",
+             the feature. “Not implemented” means that it could. All designs get the same requests, and each fault \
+             lasts {} seconds. {PLACEMENT_DEFINITION} Stale reads and lost writes also include the system's rows of this \
+             matrix, except for unusual faults that it does not claim to tolerate, such as a lost disk.",
             settings.fault_length().as_secs_f64()
         );
         Ok(Designs {

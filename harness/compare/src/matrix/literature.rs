@@ -189,6 +189,9 @@ impl ExpectationResult {
             (_, true, _) => {
                 format!("Confirmed for `{system}` under {confirming_rows} of {row_count} relevant fault families")
             }
+            (_, false, true) if matches!(self.expectation.condition, Condition::AnyRow(_)) => {
+                format!("Not observed under {}, which may need more seeds", self.differs.join(", "))
+            }
             (_, false, true) => format!("NOT confirmed under {}", self.differs.join(", ")),
             (_, false, false) => format!("The results differ under {}: {note}", self.differs.join(", ")),
         };

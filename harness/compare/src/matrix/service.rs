@@ -31,7 +31,7 @@ pub struct ServiceStats {
     pub majority: Ratio,
     /// The success ratio of requests sent during a partition to a node that could not reach a majority.
     pub minority: Ratio,
-    /// The latencies of the successful requests, except for those that open a connection, count a click or claim an alias.
+    /// The latencies of the successful requests, except for those that count a click or claim an alias.
     pub latencies: Vec<Duration>,
     /// The number of messages that were sent.
     pub messages: u64,
@@ -40,10 +40,9 @@ pub struct ServiceStats {
 impl ServiceStats {
     pub(super) fn from_run(case: &Case, recording: &Recording) -> ServiceStats {
         let operations = recording.history.operations().unwrap_or_default();
-        let main_phase = Duration::from_millis(case.start_ms)..Duration::from_millis(case.length_ms);
-        let latencies = latency::measure(&operations, &main_phase, |request| requests::kind_of(case, request));
+        let latencies = latency::measure(case, &operations);
         let Availability { majority, minority } = availability::by_side(case, recording, &operations);
-        let period = latency::after_warm_up(&main_phase);
+        let period = latency::after_warm_up(case);
         let sent_messages = recording.record.messages.iter().filter(|message| message.what == MessageEvent::Send);
         let messages = sent_messages.filter(|message| period.contains(&Duration::from_nanos(message.time_ns))).count();
         ServiceStats {

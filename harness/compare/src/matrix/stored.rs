@@ -23,8 +23,14 @@ const LEVELS: [Level; 7] = [
     Level::Fifo,
 ];
 
-/// The denominator for reconstructed ratios. The table stores fractions with four decimal places.
-const RATIO_SCALE: f64 = 10_000.0;
+/// The denominator of a ratio in a table of an earlier release, which has fractions with four decimal places and no
+/// sample sizes.
+const UNKNOWN_SAMPLE_SIZE: u32 = 1_000_000_000;
+
+/// Returns the denominator of a ratio, unless it is zero or the table did not store it.
+pub(super) fn sample_size(ratio: Ratio) -> Option<u64> {
+    Some(ratio.all).filter(|size| ![0, UNKNOWN_SAMPLE_SIZE.into()].contains(size))
+}
 
 /// Parses a table produced by [`data_table`](super::describe::data_table). Individual latencies cannot be recovered.
 pub fn parse_aggregates(table: &Table) -> Vec<Aggregate> {
@@ -58,21 +64,22 @@ fn parse_aggregate(row: &Row<'_>) -> Aggregate {
 }
 
 fn parse_service(row: &Row<'_>) -> ServiceStats {
-    let parse_ratio = |column: &str| {
-        let ratio = row
-            .number(column)
-            .map(|fraction| Ratio { hits: round_to_u64(fraction * RATIO_SCALE), all: round_to_u64(RATIO_SCALE) });
+    let parse_size = |column: &str| row.number(column).unwrap_or(UNKNOWN_SAMPLE_SIZE.into());
+    let parse_ratio = |column: &str, size_column: &str| {
+        let size = parse_size(size_column);
+        let ratio =
+            row.number(column).map(|fraction| Ratio { hits: round_to_u64(fraction * size), all: round_to_u64(size) });
         ratio.unwrap_or_default()
     };
     let (p50, p99) = (parse_duration(row, "p50_ms"), parse_duration(row, "p99_ms"));
     // Construct 100 latencies whose 50th and 99th values match the percentiles in the table.
     let latencies = p50.zip(p99).map(|(p50, p99)| [vec![p50; 50], vec![p99; 50]].concat());
     ServiceStats {
-        answered: parse_ratio("available"),
-        majority: parse_ratio("available_majority"),
-        minority: parse_ratio("available_minority"),
+        answered: parse_ratio("available", "requests"),
+        majority: parse_ratio("available_majority", "requests_majority"),
+        minority: parse_ratio("available_minority", "requests_minority"),
         latencies: latencies.unwrap_or_default(),
-        messages: round_to_u64(row.number("messages_per_operation").unwrap_or_default() * RATIO_SCALE),
+        messages: round_to_u64(row.number("messages_per_operation").unwrap_or_default() * parse_size("requests")),
     }
 }
 

@@ -39,7 +39,7 @@ fn single_redis_is_linearizable_and_durable_but_not_always_available() {
 
 #[test]
 fn shorteners_with_different_register_workloads_are_timed_with_the_same_requests() {
-    let [redis, quorum] = ["redis", "quorum"].map(|system| measure_system(system, "none", 1));
+    let [redis, quorum] = ["redis", "quorum"].map(|system| measure_system(system, "skew", 1));
     assert_ne!(redis.workloads[0], quorum.workloads[0]);
     assert_eq!(redis.service.latencies.len(), quorum.service.latencies.len());
 }

@@ -5,12 +5,12 @@
 use std::time::Duration;
 
 use netsplit_checker::objects::counter::Counter;
-use netsplit_checker::{Value, Verdict};
+use netsplit_checker::{Evidence, Value, Verdict};
 use netsplit_runtime::system::description::SystemDescription;
 use netsplit_runtime::system::{Claim, Level, System};
 use netsplit_workloads::{Op, Workload};
 
-use super::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE};
+use super::anomaly::{Anomaly, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use super::claim::tests_safety;
 use super::experiment::MeasureError;
 use super::metrics::aliases::count_duplicates;
@@ -63,7 +63,7 @@ impl Example {
             }
             _ => (Trial::run(case)?, WORK_LIMIT),
         };
-        put_key_first(&mut trial, anomaly);
+        put_evidence_first(&mut trial, anomaly);
         let Some(signature) = find_signature(&trial, anomaly).filter(|_| !trial.case.is_nondeterministic()) else {
             return Ok(Example { trial, strict_model });
         };
@@ -74,7 +74,19 @@ impl Example {
         if anomaly.name == LOST_WRITE && anomaly.key.is_some() {
             shrunk = shrunk.and_then(with_all_final_reads);
         }
-        Ok(Example { trial: shrunk.filter(|shrunk| shows(shrunk, anomaly)).unwrap_or(trial), strict_model })
+        let mut trial = shrunk.filter(|shrunk| shows(shrunk, anomaly)).unwrap_or(trial);
+        put_evidence_first(&mut trial, anomaly);
+        Ok(Example { trial, strict_model })
+    }
+
+    /// Returns whether the report starts with a stale read from before the final reads. The linearizability checker
+    /// reports only the first anomaly of each key.
+    pub(crate) fn starts_with_early_stale_read(&self) -> bool {
+        let Trial { case, recording, results } = &self.trial;
+        results.evidence().next().is_some_and(|(_, evidence)| {
+            let read = recording.history.events.iter().find(|event| Some(event.index) == evidence.culprit);
+            evidence.anomaly == STALE_READ && read.is_some_and(|read| read.time.as_millis() < case.settled_ms().into())
+        })
     }
 }
 
@@ -98,14 +110,19 @@ fn shows(trial: &Trial, anomaly: &Anomaly) -> bool {
     find_signature(trial, anomaly).is_some() && (anomaly.key.is_none() || count > 0)
 }
 
-/// Moves the evidence about the anomaly's key to the front, where the report and the shrinker look first.
-fn put_key_first(trial: &mut Trial, anomaly: &Anomaly) {
+/// Moves the evidence about the anomaly to the front, where the report and the shrinker look first.
+fn put_evidence_first(trial: &mut Trial, anomaly: &Anomaly) {
     let key = anomaly.key.as_ref().map(Value::to_string);
+    let rank = |evidence: &Evidence| (Some(&evidence.key) != key.as_ref(), evidence.anomaly != anomaly.name);
     for result in &mut trial.results.verdicts {
         if let Verdict::Invalid(evidence) = &mut result.verdict {
-            evidence.sort_by_key(|evidence| (Some(&evidence.key) != key.as_ref(), evidence.anomaly != anomaly.name));
+            evidence.sort_by_key(rank);
         }
     }
+    trial.results.verdicts.sort_by_key(|result| match &result.verdict {
+        Verdict::Invalid(evidence) => evidence.first().map(rank),
+        _ => None,
+    });
 }
 
 /// Returns the finding of `trial` that corresponds to `anomaly`. The checkers have their own names for the anomalies

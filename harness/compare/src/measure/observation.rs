@@ -101,9 +101,7 @@ impl Observation {
                 observation.write_availability = availability::by_side(case, recording, &writes);
             }
             if matches!(run.scenario, Scenario::NoFaults | Scenario::RandomFaults { .. }) {
-                let main_phase = &observation.timeline.main_phase;
-                observation.latencies =
-                    latency::measure(&operations, main_phase, |request| requests::kind_of(case, request));
+                observation.latencies = latency::measure(case, &operations);
             }
         }
         observation.anomalies = anomaly::find_all(run, trial, &observation.freshness, &observation.duplicate_aliases);

@@ -48,11 +48,16 @@ impl Profile {
         let mut anomalies: Vec<&Anomaly> = Vec::new();
         let mut occurrences: Vec<&Anomaly> = self.all_anomalies().collect();
         // Without a fault, an allowed anomaly depends on exact timing, which makes its run hard to shrink.
-        occurrences.sort_by_key(|anomaly| anomaly.signature.is_none() && anomaly.run.scenario == Scenario::NoFaults);
-        // A checker can miss a loss that has the same cause as a loss that it reported.
-        if occurrences.iter().any(|anomaly| anomaly.name == LOST_WRITE && anomaly.refutes_claim()) {
-            occurrences.retain(|anomaly| anomaly.name != LOST_WRITE || anomaly.signature.is_some());
-        }
+        // So does the size of a stress run.
+        occurrences.sort_by_key(|anomaly| match anomaly.run.scenario {
+            Scenario::NoFaults => anomaly.signature.is_none(),
+            Scenario::Stress { .. } => true,
+            _ => false,
+        });
+        // An occurrence that the checkers accept can have the same cause as one that they reject.
+        let violations = self.all_anomalies().filter(|anomaly| anomaly.refutes_claim());
+        let rejected_names: BTreeSet<&String> = violations.map(|anomaly| &anomaly.name).collect();
+        occurrences.retain(|anomaly| anomaly.signature.is_some() || !rejected_names.contains(&anomaly.name));
         for anomaly in occurrences {
             if !anomalies.iter().any(|earlier| earlier.name == anomaly.name && earlier.status == anomaly.status) {
                 anomalies.push(anomaly);

@@ -71,6 +71,13 @@ impl TableCell {
         }
     }
 
+    /// Formats a success rate that varies much between runs, as in `64% (23–92%)`.
+    pub(crate) fn estimate(share: Share) -> TableCell {
+        let Some((low, high)) = share.interval() else { return TableCell::not_measured() };
+        let cell = TableCell::availability(PlacementRange { worst: share, best: share });
+        TableCell { text: format!("{} ({})", cell.text, format_interval(low, high)), is_weakness: false, ..cell }
+    }
+
     /// Formats the median and the 99th percentile.
     pub(crate) fn latency(latencies: &Distribution) -> TableCell {
         let Some((p50, p99)) = latencies.percentile(50).zip(latencies.percentile(99)) else {
@@ -96,7 +103,11 @@ impl TableCell {
 fn describe_interval(share: Share) -> Option<String> {
     let (low, high) = share.interval()?;
     let runs = format_count(usize::try_from(share.runs).ok()?, "run");
-    Some(format!("{runs}, CI {}–{}%", (100.0 * low).floor(), (100.0 * high).ceil()))
+    Some(format!("{runs}, CI {}", format_interval(low, high)))
+}
+
+fn format_interval(low: f64, high: f64) -> String {
+    format!("{}–{}%", (100.0 * low).floor(), (100.0 * high).ceil())
 }
 
 /// Returns a whole percentage, rounded down. It is 0 only if nothing matched, and 100 only if everything did.

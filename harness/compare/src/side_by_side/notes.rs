@@ -46,7 +46,8 @@ pub(super) fn describe_nemesis(nemesis: &str) -> String {
 pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
     let mut notes = vec![format!(
         "Latencies are p50 / p99, without faults unless stated. Partitions and host failures last {} s, and a range spans the worst \
-         and the best placement of the fault. Under random faults, clients also use crashed nodes.",
+         and the best placement of the fault. Under random faults, clients do not avoid faulty nodes, and the 95% \
+         confidence interval follows the share.",
         settings.fault_length().as_secs_f64()
     )];
     notes.extend(profiles.iter().filter_map(|profile| describe_other_requests(profile, profiles)));
@@ -54,6 +55,9 @@ pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
         notes.push(
             "Availability in a partition is not measured for applications or for fewer than three nodes.".to_owned(),
         );
+    }
+    if profiles.iter().any(|profile| profile.nodes > 2 && profile.nodes.is_multiple_of(2)) {
+        notes.push("An even split of the nodes, in which neither side has a majority, is not measured.".to_owned());
     }
     if profiles.iter().any(|profile| profile.failed_runs() > 0 && profile.lost_writes().runs > 0) {
         notes.push(
@@ -193,6 +197,9 @@ pub fn describe_example(profile: &Profile, anomaly: &Anomaly, example: &Example)
             return describe_anomaly(profile, &anomaly) + "; it also occurs without faults";
         }
         anomaly.run.scenario = Scenario::NoFaults;
+    }
+    if anomaly.name == LOST_WRITE && example.starts_with_early_stale_read() {
+        return describe_anomaly(profile, &anomaly) + "; the report starts with an earlier stale read";
     }
     describe_anomaly(profile, &anomaly)
 }

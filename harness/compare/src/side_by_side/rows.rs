@@ -11,7 +11,6 @@ use crate::measure::claim::Observed;
 use crate::measure::metrics::latency::RequestKind;
 use crate::measure::metrics::outage::{Downtime, RESOLUTION};
 use crate::measure::metrics::{aliases, availability, freshness, latency, outage};
-use crate::measure::profile::PlacementRange;
 use crate::measure::requests::is_shortener;
 use crate::measure::statistics::Share;
 use crate::report::format_count;
@@ -190,15 +189,13 @@ const UNDER_RANDOM_FAULTS: [Row; 2] = [
     Metric {
         name: "Served, random faults",
         method: "The share of all requests that succeeded in the runs with random faults, after the first fifth of each \
-                 run. Clients do not avoid a faulty node in these runs.",
-        compute_cell: |profile| {
-            let share = profile.served_under_random_faults();
-            TableCell { is_weakness: false, ..TableCell::availability(PlacementRange { worst: share, best: share }) }
-        },
+                 run. Clients do not avoid a faulty node in these runs. The share depends on which hosts the faults happen to \
+                 hit, so its confidence interval follows in parentheses.",
+        compute_cell: |profile| TableCell::estimate(profile.served_under_random_faults()),
     },
     Metric {
         name: "Latency under faults",
-        method: "The p50 and p99 of the requests that succeeded in those runs, except for requests that opened a connection. \
+        method: "The p50 and p99 of the requests that succeeded in those runs, including the time to open a connection. \
                  Only plain reads, updates and new links count for a link shortener, because every design supports them.",
         compute_cell: |profile| TableCell::latency(&profile.latency_under_random_faults()),
     },

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_runtime::system::Offer;
+use netsplit_runtime::system::{Level, Offer};
 
 use super::cell::TableCell;
 use super::notes::are_comparable;
@@ -13,6 +13,7 @@ use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::measure::claim::Observed;
 use crate::measure::metrics::latency::RequestKind;
 use crate::measure::metrics::outage::{Downtime, RESOLUTION};
+use crate::measure::profile::PlacementRange;
 use crate::measure::scenario::Scenario;
 use crate::measure::statistics::{Share, fraction};
 use crate::report::formatting::format_list;
@@ -41,6 +42,7 @@ fn describe(profile: &Profile, profiles: &[Profile]) -> String {
         (lacks(profile, Offer::Count), "click counts".to_owned()),
     ];
     let mut costs: Vec<String> = candidates.into_iter().filter_map(|(applies, cost)| applies.then_some(cost)).collect();
+    costs.extend(describe_unmeasured_consistency(profile));
     costs.extend(describe_partitions(profile));
     costs.extend(describe_downtime(profile));
     costs.extend(describe_slowness(profile, profiles));
@@ -57,6 +59,13 @@ fn describe(profile: &Profile, profiles: &[Profile]) -> String {
     } else {
         format!("{label} gives up {}{caveat}.", format_list(&costs))
     }
+}
+
+/// Describes a weak guarantee whose cost no row shows, because the service has no registers or counters.
+fn describe_unmeasured_consistency(profile: &Profile) -> Option<String> {
+    let claim = profile.claim().filter(|_| profile.stale_reads().runs == 0 && !profile.compared_system.is_real())?;
+    let is_weak = !matches!(claim.level, Level::Linearizable | Level::Serializable);
+    is_weak.then(|| format!("strong consistency (no row shows the cost of its claim, {})", claim.name))
 }
 
 /// Adds to `cost` that its anomaly occurred without faults, or only under faults that the claim excludes.
@@ -86,7 +95,11 @@ fn describe_downtime(profile: &Profile) -> Option<String> {
     } else {
         "one host".to_owned()
     };
+    let best = profile.writes_during_failure().best;
     match downtime {
+        Downtime::UntilRestart if is_weakness(best) && best.total.hits > 0 => {
+            Some(format!("all writes while {host} is down (and some while any other host is)"))
+        }
         Downtime::UntilRestart => Some(format!("all writes while {host} is down")),
         Downtime::PartlyUntilRestart => Some("some writes while one host is down".to_owned()),
         Downtime::Recovered(length) if length >= RESOLUTION => {
@@ -94,6 +107,10 @@ fn describe_downtime(profile: &Profile) -> Option<String> {
         }
         Downtime::Recovered(_) => None,
     }
+}
+
+fn is_weakness(share: Share) -> bool {
+    TableCell::availability(PlacementRange { worst: share, best: share }).is_weakness
 }
 
 /// Describes the requests that failed on each side of a partition.
@@ -107,7 +124,8 @@ fn describe_partitions(profile: &Profile) -> Option<String> {
     if ranges.iter().all(|range| is_down(range.worst) && !is_down(range.best))
         && profile.compared_system.system.redis.is_some()
     {
-        return Some(format!("{noun} at nodes that cannot reach Redis"));
+        let others = if ranges.iter().any(|range| is_weakness(range.best)) { " (and some at other nodes)" } else { "" };
+        return Some(format!("{noun} at nodes that cannot reach Redis{others}"));
     }
     let weak_sides = ["minority", "majority"]
         .into_iter()

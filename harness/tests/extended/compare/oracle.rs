@@ -58,6 +58,7 @@ impl Request {
 struct Run {
     row: Row,
     requests: Vec<Request>,
+    has_faults: bool,
 }
 
 impl Run {
@@ -85,7 +86,7 @@ impl Run {
                 done: time(&events[end]),
             });
         }
-        Run { row, requests }
+        Run { row, requests, has_faults: events.iter().any(|event| event["process"] == "nemesis") }
     }
 
     fn time(&self, column: &str) -> u64 {
@@ -184,14 +185,15 @@ impl Run {
     }
 
     fn latencies(&self, is_selected: &dyn Fn(&Request) -> bool) -> Vec<u64> {
-        let has_connection = |request: &Request| {
-            self.requests
-                .iter()
-                .any(|other| other.precedes(request) && other.process == request.process && other.node == request.node)
+        let is_timed = |request: &Request| {
+            self.has_faults
+                || self.requests.iter().any(|other| {
+                    other.precedes(request) && other.process == request.process && other.node == request.node
+                })
         };
         let requests = self.requests.iter().filter(|request| request.is_ok() && self.is_after_warm_up(request));
         requests
-            .filter(|request| is_selected(request) && has_connection(request))
+            .filter(|request| is_selected(request) && is_timed(request))
             .map(|request| (request.done - request.sent) / MS)
             .collect()
     }
@@ -359,7 +361,10 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
     let columns = ["random_faults_served", "random_faults_requests"];
     let (served, total) =
         expected.add_share("random_faults", columns, &faulty.iter().map(outcomes).collect::<Vec<_>>());
-    expected.cells.insert("Served, random faults", format!("{}%", 100 * served / total));
+    let [low, high] = ["low", "high"].map(|end| 100.0 * expected.numbers[&format!("random_faults_{end}")]);
+    expected
+        .cells
+        .insert("Served, random faults", format!("{}% ({}–{}%)", 100 * served / total, low.floor(), high.ceil()));
     let is_get =
         |request: &Request| runs[0].row["workload"] == "retarget" && request.f == "read" && request.argument.is_null();
     let is_common = |request: &Request| !is_get(request) && request.f != "claim";

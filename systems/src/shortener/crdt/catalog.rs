@@ -19,17 +19,30 @@ pub const CRDT: System = System {
                     to disk before acknowledging it, and pulls missing changes from its peers (anti-entropy). Merging \
                     gives the same result in any order. Among concurrent updates, the highest hybrid logical clock \
                     timestamp wins, and the other updates are kept as siblings.",
-        failures: &[FailureMode {
-            anomalies: &["stale-read", "non-linearizable"],
-            steps: &[
-                "One node applies a write to its local replica and acknowledges it.",
-                "[if partition] Another node has not yet pulled the write, or is partitioned. It returns the old URL. \
+        failures: &[
+            FailureMode {
+                anomalies: &["stale-read", "non-linearizable"],
+                steps: &[
+                    "One node applies a write to its local replica and acknowledges it.",
+                    "[if partition] Another node has not yet pulled the write, or is partitioned. It returns the old URL. \
                  [else] Another node has not yet pulled the write. It returns the old URL.",
-            ],
-            remedy: "Use a majority quorum for every read and write.",
-            variant: Some("quorum"),
-            cost: "At least one round trip per request, and no service on the minority side of a partition.",
-        }],
+                ],
+                remedy: "Use a majority quorum for every read and write.",
+                variant: Some("quorum"),
+                cost: "At least one round trip per request, and no service on the minority side of a partition.",
+            },
+            FailureMode {
+                anomalies: &["lost"],
+                steps: &[
+                    "Two nodes write the same link before either has pulled the other's write.",
+                    "When the replicas merge, the write with the highest timestamp wins on every node. If a clock is wrong, \
+                 this can be the earlier write. The other write remains only as a sibling.",
+                ],
+                remedy: "Order the writes with version numbers from a majority quorum, instead of with clocks.",
+                variant: Some("quorum"),
+                cost: "Two round trips per write, and no service on the minority side of a partition.",
+            },
+        ],
     },
     start: |node| start(node, CORRECT_CONFIG),
 };

@@ -129,6 +129,18 @@ pub const TABLES: System = System {
                 cost: "One round trip to a majority per read, and no service on the minority side of a partition.",
             },
             FailureMode {
+                anomalies: &["lost-update"],
+                steps: &[
+                    "[if partition] The network is partitioned. Each side marks the other side's nodes as down and \
+                     continues without them.",
+                    "[if partition] Each side locks only its own replicas, so both sides accept a write that depends \
+                     on the same old value (split brain).",
+                ],
+                remedy: "Reject writes unless a majority of the replicas is active (the `majority` table option).",
+                variant: Some("tables-majority"),
+                cost: "No writes on the minority side of a partition, and no writes at all if no side has a majority.",
+            },
+            FailureMode {
                 anomalies: LOST_WRITE_ANOMALIES,
                 steps: &[
                     "[if partition] The network is partitioned. Each side marks the other side's nodes as down and \

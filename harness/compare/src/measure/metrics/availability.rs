@@ -14,7 +14,7 @@ use crate::recording::Recording;
 
 pub(crate) const MAJORITY_DEFINITION: &str = "The share of requests that succeeded before the partition healed, at nodes \
     that could reach a majority of the nodes. Only requests from the middle half of a partition count, which leaves time \
-    for a failover and for the last responses. Partitions that are shorter than 100 link latencies do not count.";
+    for the last responses. A failover that outlasts the first quarter lowers the share. Partitions that are shorter than 100 link latencies do not count.";
 
 pub(crate) const MINORITY_DEFINITION: &str = "The same share at nodes that could not reach a majority.";
 

@@ -14,7 +14,7 @@ use crate::measure::statistics::Ratio;
 
 pub(crate) const LOST_DEFINITION: &str = "The acknowledged writes that no node's final read reflected after all faults had \
     ended. An update is lost if the final value comes from a write that was acknowledged or read before the update began. \
-    The count is a lower bound, because a later update hides the loss of an earlier one.";
+    The count is a lower bound, because a later update hides the loss of an earlier one. Claims of an alias do not count.";
 
 pub(crate) const UNREPLICATED_DEFINITION: &str =
     "The acknowledged writes that the final reads found at some nodes, but not at all of them.";

@@ -7,7 +7,9 @@ use std::time::Duration;
 use netsplit_checker::Operation;
 
 use super::served_at;
+use crate::measure::requests;
 use crate::measure::statistics::Ratio;
+use crate::plan::case::Case;
 
 /// The conditions under which latency is measured.
 pub const DEFINITION: &str = "The median and the 99th percentile (p50 / p99) of the successful requests in the runs without \
@@ -49,17 +51,17 @@ impl Latencies {
 }
 
 /// Returns the part of the main phase whose requests count.
-pub(crate) fn after_warm_up(main_phase: &Range<Duration>) -> Range<Duration> {
-    main_phase.start + main_phase.end.saturating_sub(main_phase.start) / 5..main_phase.end
+pub(crate) fn after_warm_up(case: &Case) -> Range<Duration> {
+    let [start, end] = [case.start_ms, case.length_ms].map(Duration::from_millis);
+    start + end.saturating_sub(start) / 5..end
 }
 
-/// Measures the requests of `main_phase`.
-pub(crate) fn measure(
-    operations: &[Operation<'_>],
-    main_phase: &Range<Duration>,
-    kind_of: impl Fn(&Operation<'_>) -> RequestKind,
-) -> Latencies {
-    let period = after_warm_up(main_phase);
+/// Measures the requests of a run of `case`.
+pub(crate) fn measure(case: &Case, operations: &[Operation<'_>]) -> Latencies {
+    let period = after_warm_up(case);
+    // Under faults, a client is idle for a whole timeout after each request. On slow links, most requests are therefore
+    // the first of their client, and leaving them out would leave only the end of the run.
+    let counts_new_connections = !case.schedule.is_empty();
     let mut connections = BTreeSet::new();
     let mut latencies = Latencies::default();
     for operation in operations {
@@ -70,8 +72,8 @@ pub(crate) fn measure(
         }
         let response_time = served_at(operation);
         latencies.served.record(response_time.is_some());
-        if let Some(time) = response_time.filter(|_| !opens_connection) {
-            latencies.samples.push((kind_of(operation), time.saturating_sub(sent_at)));
+        if let Some(time) = response_time.filter(|_| counts_new_connections || !opens_connection) {
+            latencies.samples.push((requests::kind_of(case, operation), time.saturating_sub(sent_at)));
         }
     }
     latencies
