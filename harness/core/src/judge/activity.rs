@@ -77,6 +77,8 @@ impl Activity {
             match event.kind {
                 Kind::Ok => counts.ok += 1,
                 _ if record.is_unexpected_refusal() => counts.unexpected += 1,
+                // An earlier attempt may have caused the conflict.
+                Kind::Info if record.attempts > 1 => counts.unknown += 1,
                 _ if record.refused => counts.refused += 1,
                 Kind::Fail => counts.failed += 1,
                 _ => counts.unknown += 1,

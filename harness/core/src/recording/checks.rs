@@ -1,12 +1,10 @@
 //! Collects the results of an application's checks, and of the assertions inside its programs.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 pub use netsplit_runtime::annotations::checks::*;
-use netsplit_runtime::net::contents::MessageContents;
-use netsplit_runtime::net::message_log::MessageLog;
 
 use super::Recording;
 use crate::untrusted::sanitize;
@@ -86,22 +84,9 @@ pub fn record_check(record: &CheckRecord) {
 }
 
 /// Removes and returns the records of the current run.
-pub(crate) fn take(faults_ended_at: Duration, log: &MessageLog, contents: &MessageContents) -> CheckLog {
-    let mut records: Vec<CheckRecord> = RECORDS.take().into_values().collect();
-    for record in &mut records {
-        record.inconclusive.take_if(|reason| matches!(reason, Inconclusive::NoData { redis_keys, .. } if is_any_key_used(redis_keys, log, contents)));
-    }
+pub(crate) fn take(faults_ended_at: Duration) -> CheckLog {
+    let records: Vec<CheckRecord> = RECORDS.take().into_values().collect();
     if records.is_empty() { CheckLog::default() } else { CheckLog { records, faults_ended_at } }
-}
-
-/// Returns whether a message has one of `keys` on a line of its own, as a Redis command does. Redis does not store an
-/// empty list, so only the traffic distinguishes a queue that is drained at once from a misspelled key.
-fn is_any_key_used(keys: &[String], log: &MessageLog, contents: &MessageContents) -> bool {
-    let keys: BTreeSet<&[u8]> = keys.iter().map(String::as_bytes).collect();
-    let messages = contents.pair_with_prefixes(&log.messages).enumerate();
-    let payloads = messages.map(|(index, (_, prefix))| contents.full_payload(index).unwrap_or(prefix));
-    !keys.is_empty()
-        && payloads.flat_map(|payload| payload.split(|byte| b"\r\n".contains(byte))).any(|line| keys.contains(line))
 }
 
 impl Recording {

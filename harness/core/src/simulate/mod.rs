@@ -31,6 +31,7 @@ pub mod direct;
 pub mod exec;
 pub mod observed_calls;
 pub mod processes;
+mod redis_keys;
 pub mod redis_kind;
 pub mod redis_server;
 
@@ -181,8 +182,9 @@ fn run_with_inspector(
     contents.annotations.crashes = crashes;
     (contents.annotations.program_output, contents.annotations.search_paths) = (program_output, search_paths);
     contents.annotations.errors = error_kinds::take_error_kinds();
-    contents.annotations.checks =
-        crate::recording::checks::take(Duration::from_millis(case.length_ms), &message_log, &contents);
+    let mut check_log = crate::recording::checks::take(Duration::from_millis(case.length_ms));
+    redis_keys::accept_used_keys(&mut check_log, case, &message_log, &contents);
+    contents.annotations.checks = check_log;
     contents.annotations.stopped_services.clone_from(&stopped_services);
     let mut recording = Recording {
         history: history_writer.take(),

@@ -55,6 +55,11 @@ impl CookieJar {
         cookies.map(|((_, name, _), (value, _))| format!("{name}={value}")).collect()
     }
 
+    /// Returns whether any cookie belongs to the host of `authority`.
+    pub(crate) fn has_host(&self, authority: &str) -> bool {
+        self.cookies.keys().any(|(host, ..)| host == host_of(authority))
+    }
+
     /// Returns the value of the cookie `name`.
     pub(crate) fn value(&self, name: &str) -> Option<&str> {
         self.cookies.iter().find(|((_, cookie_name, _), _)| cookie_name == name).map(|(_, (value, _))| value.as_str())

@@ -216,6 +216,11 @@ pub(crate) fn reject_unused_keys(keys: &RequestKeys, request_key: &str) -> Resul
 }
 
 impl PreparedRequest {
+    /// Returns the host and the port of an HTTP request.
+    pub(crate) fn http_authority(&self) -> Option<&str> {
+        matches!(self.message, Message::Http(_)).then_some(&self.target.authority)
+    }
+
     /// Replaces the path and the query of an HTTP request.
     pub(crate) fn set_path(&mut self, path: &str) {
         if let Message::Http(request) = &mut self.message {

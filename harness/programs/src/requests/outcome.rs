@@ -296,7 +296,18 @@ pub(crate) fn has_graphql_errors(response: &Json) -> bool {
 pub(crate) fn has_failure_flag(response: &Json) -> bool {
     let has_error =
         ERROR_FIELD_NAMES.iter().any(|name| response.get(name).is_some_and(|error| !is_absent_value(error)));
-    has_error || response["ok"] == false || response["success"] == false || response["status"] == "error"
+    let has_failed_status = ["error", "fail", "failed", "failure"].iter().any(|status| response["status"] == *status);
+    has_error || has_failed_status || response["ok"] == false || response["success"] == false
+}
+
+/// Returns whether a JSON object reports a failure and describes nothing else, such as a job that has failed.
+pub(crate) fn is_error_envelope(response: &Json) -> bool {
+    let is_envelope_field = |name: &String| {
+        [ERROR_FIELD_NAMES, SUCCESS_FIELD_NAMES, STATUS_FIELD_NAMES, &["code", "message", "msg", "detail", "data"]]
+            .iter()
+            .any(|names| names.contains(&name.as_str()))
+    };
+    has_failure_flag(response) && response.as_object().is_some_and(|members| members.keys().all(is_envelope_field))
 }
 
 /// Returns whether the result of a write suggests that the write failed.

@@ -67,13 +67,21 @@ impl LoginPages {
     /// Returns the path of the login page if the redirects of `response` end there.
     pub(crate) fn find_redirect(&self, response: &HttpResponse) -> Option<String> {
         let destination = response.chain().rev().find_map(HttpResponse::location)?;
-        self.contains(destination.path()).then(|| destination.path().to_owned())
+        (self.contains(destination.path()) || leads_back(&destination, response)).then(|| destination.path().to_owned())
     }
 
     /// Returns whether the response suggests that the client is not logged in.
     pub(crate) fn shows_logout(&self, response: &HttpResponse) -> bool {
         matches!(response.status, 401 | 403) || self.find_redirect(response).is_some()
     }
+}
+
+/// Returns whether `destination` is told to send the user back to the requested URL, as a login page is.
+fn leads_back(destination: &Url, response: &HttpResponse) -> bool {
+    let Some(requested_url) = response.chain().next().and_then(HttpResponse::url) else { return false };
+    let is_requested_url = |text: &str| requested_url.join(text).is_ok_and(|url| url.path() == requested_url.path());
+    destination.path() != requested_url.path()
+        && destination.query_pairs().any(|(_, value)| value.contains('/') && is_requested_url(&value))
 }
 
 impl HttpResponse {

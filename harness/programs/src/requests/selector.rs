@@ -97,6 +97,7 @@ impl Selector {
                     _ if response.is_null() => Json::Null,
                     Pick::All => text
                         .lines()
+                        .filter(|line| !is_metric_description(line))
                         .flat_map(|line| find_matches(line, prefix, suffix))
                         .take(MAX_ELEMENTS + 1)
                         .collect(),
@@ -123,6 +124,11 @@ pub(super) fn apply_selector(selector_text: &str, key: &str, response: Json, is_
         None if selector_text.contains("{key}") || is_absent_value(&text.trim().into()) => Ok(Json::Null),
         None => Err(unreadable_response_error(format!("it does not match `{selector_text}`: {}", excerpt(&text)))),
     }
+}
+
+/// Returns whether a line is a comment of the Prometheus text format, which repeats the name of a metric.
+fn is_metric_description(line: &str) -> bool {
+    ["# HELP ", "# TYPE ", "# UNIT "].iter().any(|start| line.starts_with(start))
 }
 
 /// Parses newline-delimited JSON objects as a list.

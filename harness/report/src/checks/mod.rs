@@ -136,7 +136,12 @@ fn describe_condition(check: &Check) -> String {
         }
         Condition::SameAs(_) => "returns the same result as a second query".to_owned(),
         Condition::Contains(action) => {
-            format!("returns the ID of every acknowledged {} operation, and no ID of a refused operation", code(action))
+            let deletions =
+                if check.deleted_by.iter().flatten().next().is_some() { " or of a deleted object" } else { "" };
+            format!(
+                "returns the ID of every acknowledged {} operation, and no ID of a refused operation{deletions}",
+                code(action)
+            )
         }
         Condition::Succeeds if check.run.is_some() => format!("exits with status {}", check.status.unwrap_or(0)),
         Condition::Succeeds => {

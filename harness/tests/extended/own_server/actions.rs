@@ -62,7 +62,8 @@ fn a_hostile_value_passes_unchanged_through_every_protocol() {
         json = ["{a}", "{b}", "{c}", "{d}", "{e}", "{f}", "{g}", "{h}"]
         "#,
     );
-    let run = run(&project.replace_in_config("startup_timeout = '2s'", "startup_timeout = '8s'"), 0, SHORT_RUN);
+    // MariaDB needs more than a minute of simulated time to start.
+    let run = run(&project.replace_in_config("startup_timeout = '2s'", "startup_timeout = '90s'"), 0, SHORT_RUN);
     let captured = &run.events("ok", "echo").next().expect("the action succeeds")["value"]["captured"];
     assert_eq!((&captured["n"], &captured["m"]), (&Json::from(1), &Json::from(2)));
 }
@@ -82,7 +83,8 @@ fn retries_and_steps_have_sound_outcomes() {
     ];
     let actions = cases.iter().enumerate().map(|(index, (_, keys))| {
         let body = if keys.starts_with("post") { "body = '{unique}'" } else { "" };
-        format!("[actions.a{index}]\n{keys}\n{body}\nretries = 2\ntimeout = '200ms'\n")
+        let unknown = if keys.contains("500") { "unknown = 500" } else { "" };
+        format!("[actions.a{index}]\n{keys}\n{body}\nretries = 2\n{unknown}\ntimeout = '200ms'\n")
     });
     let run = run(&project(&actions.collect::<String>()), 0, SHORT_RUN);
     for (index, (outcome, keys)) in cases.into_iter().enumerate() {
@@ -90,6 +92,14 @@ fn retries_and_steps_have_sound_outcomes() {
         let count = run.count_events("invoke", &name);
         assert!(count > 0 && run.count_events(outcome, &name) == count, "{keys}");
     }
+}
+
+#[test]
+fn a_successful_retry_hides_only_a_request_to_try_again() {
+    let config =
+        |status| format!("actions.a = {{ post = '/statuses/{status}/201', body = '{{unique}}', retries = 1 }}");
+    run(&project(&config(500)), 1, SHORT_RUN).assert_output_contains("Server error");
+    run(&project(&config(503)), 0, SHORT_RUN);
 }
 
 #[test]

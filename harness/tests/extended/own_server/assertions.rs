@@ -119,7 +119,8 @@ fn an_eventually_command_kills_the_drivers_and_its_exit_status_is_checked() {
 fn a_command_that_dies_with_its_node_is_not_a_failure_and_prevents_a_finally_command() {
     let project = with_template(&[("parallel_driver_a", "sleep 0.7"), ("finally_b", "false")], "service = 'n'")
         .with_fault("at = '4200ms'\nfor = '800ms'\ncrash = 'n1'");
-    let run = project.run(0);
+    let run = project.run(2);
+    run.assert_output_contains("\"finally_b succeeds\" was not tested");
     for kind in ["ok", "info", "fail"] {
         assert!(run.count_events(kind, "parallel_driver_a") > 0, "{kind}");
     }

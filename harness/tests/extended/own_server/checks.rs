@@ -113,7 +113,8 @@ fn a_missed_sometimes_check_makes_only_a_batch_inconclusive() {
     let rules = "[sometimes]\nsold = { get = '/orders', some_rows = true }
         oversold = { get = '/stock', value = '/left', at_most = -1 }";
     let project = project("none", rules);
-    let is_only_miss = |output: &str| output.contains("\"oversold\" must be true") && !output.contains("\"sold\"");
+    let is_only_miss =
+        |output: &str| output.contains("\"oversold\" must be true") && !output.contains("\"sold\" must be true");
     assert!(is_only_miss(&run(&project, 0, "--nemesis none")));
     assert!(is_only_miss(&run(&project, 2, "--nemesis none --seed 0..2")));
     let arguments = "--nemeses none --seeds 0..1 --duration 2s --clients 2 --rate 6 --canary-runs 1 --out campaign";

@@ -8,6 +8,7 @@ import time
 import urllib.request
 
 MODE = sys.argv[1]
+STARTED_AT = time.time()
 orders, sessions, registers = [], {}, {}
 
 
@@ -16,13 +17,15 @@ def log_in(body):
         return 303, {}, {"Location": "/login"}
     token = f"t{len(sessions)}"
     sessions[token] = time.time() + (1 if MODE.startswith("expire") else 999)
-    return 200, {"token": token}, {}
+    return 200, {"token": token}, {"Set-Cookie": f"session={token}"} if MODE == "cookies" else {}
 
 
 def buy(order):
     if MODE.isdigit() and len(orders) > 2:
         print("PoolError: no connection is left", flush=True)
         return int(MODE), {}, {}
+    if MODE == "loses-late" and time.time() > STARTED_AT + 8:
+        return 201, {"id": order}, {}
     orders.extend([order] * (2 if MODE == "twice" else 1))
     if MODE == "late":
         threading.Timer(40, orders.append, [order]).start()
@@ -32,6 +35,8 @@ def buy(order):
 def respond(method, path, token, body):
     if path == "/login":
         return log_in(body) if method == "POST" else (200, {}, {})
+    if path == "/mine":
+        return 200, orders if token in sessions else [], {}
     if sessions.get(token, 0) < time.time():
         return int(MODE.partition("-")[2] or 401), {}, {"Location": "/login"}
     extra = len(orders) - len(set(orders))
@@ -41,6 +46,8 @@ def respond(method, path, token, body):
         case "DELETE", "orders", order if order in orders:
             orders.remove(order)
             return 200, {}, {}
+        case "GET", "pages", _ if MODE == "broken-list" and 2 < time.time() - STARTED_AT < 3:
+            return 200, {"success": False}, {}
         case "GET", "pages", number if number.isdigit():
             rest = [{"id": order} for order in orders[3 * int(number) :]]
             link = {"Link": f'<{int(number) + 1}>; rel="next"'} if rest[3:] else {}
@@ -60,7 +67,8 @@ def respond(method, path, token, body):
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
-        status, result, headers = respond(self.command, self.path, self.headers.get("Token"), body)
+        token = self.headers.get("Token") or self.headers.get("Cookie", "").removeprefix("session=")
+        status, result, headers = respond(self.command, self.path, token, body)
         self.send_response_only(status)
         for header in headers.items():
             self.send_header(*header)
@@ -70,6 +78,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     do_POST = do_PUT = do_DELETE = do_GET
 
 
+time.sleep(2 if MODE == "worker" else 0)
 while MODE == "worker":
     time.sleep(0.5)
     urllib.request.urlopen("http://api/login").close()

@@ -47,7 +47,8 @@ fn with_worker(project: Project, restart: &str) -> Project {
         "  worker: {{ image: python, command: /usr/bin/python3 -I -S /app/evidence.py worker, volumes: ['.:/app'], restart: '{restart}' }}"
     );
     let compose = project.read("compose.yaml") + &worker;
-    project.with_file("compose.yaml", &compose)
+    let project = project.replace_in_config("startup_timeout = '1s'", "startup_timeout = '3s'");
+    project.with_file("compose.yaml", &compose).with_fault("at = '4s'\nfor = '1s'\ncrash = 'api'")
 }
 
 #[test]
@@ -95,6 +96,29 @@ registers.write = { put = '/kv/{key}', body = '{\"value\": {value}}', headers.to
     assert!((1..output.count_events("ok", "read") / 3).contains(&output.count_events("fail", "read")));
 }
 
+/// Each case is a mode of the shop, a rule and the exit code.
+#[test]
+fn a_rule_sees_what_a_user_would_see() {
+    let actions = "setup = { post = '/login', json.password = 'secret', capture.admin = '/token' }
+actions.buy = { post = '/orders', json.id = '{unique}', headers.token = '{admin}' }";
+    let contains = "get = '/pages/0', value = '/orders/*/id', contains = 'buy', headers.token = '{admin}'";
+    for (mode, rule, exit_code) in [
+        ("broken-list", format!("always.rule = {{ {contains} }}"), 2),
+        ("loses-late", format!("eventually.rule = {{ {contains}, within = '2s' }}"), 1),
+        ("none", "always.rule = { run = 'sort missing.log | uniq -d', no_rows = true }".to_owned(), 2),
+    ] {
+        project(mode, &format!("{actions}\n{rule}")).run(exit_code);
+    }
+}
+
+#[test]
+fn a_rule_uses_the_cookies_of_the_clients_even_if_a_guest_gets_an_answer() {
+    let config = "client_setup = { post = '/login', json.password = 'secret' }
+actions.buy = { post = '/orders', json.id = '{unique}' }
+always.rule = { get = '/mine', contains = 'buy' }";
+    project("cookies", config).run(0);
+}
+
 #[test]
 fn the_run_waits_for_delayed_work() {
     project("late", &with_rule("always", RULES[1])).replace_in_config("settle_time = '1s'", "").run(1);
@@ -117,8 +141,8 @@ fn errors_without_a_fault_do_not_pass_unless_they_are_listed() {
 
 #[test]
 fn a_worker_may_exit_only_if_it_comes_back() {
-    with_worker(project("none", ACTIONS), "always").with_fault(CRASH).run(0);
-    let project = with_worker(project("none", ACTIONS), "no").with_fault(CRASH);
+    with_worker(project("none", ACTIONS), "always").run(0);
+    let project = with_worker(project("none", ACTIONS), "no");
     project.run(1).assert_output_contains("Crash: worker exited");
     let quiet_worker =
         project.read("evidence.py").replace("MODE = sys", "sys.excepthook = lambda *_: None\nMODE = sys");

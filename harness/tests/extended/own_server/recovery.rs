@@ -19,7 +19,9 @@ fn job_service(defect: &str, recovery: &str) -> Project {
 #[test]
 fn late_stalled_and_lost_jobs_have_different_results() {
     job_service("late", "").run(0).assert_output_contains("late work was done within");
-    job_service("late", "within = '5s'").run(1).assert_output_contains("Slow recovery: jobs needed more than 5 s");
+    job_service("late", "within = '5s'")
+        .run(1)
+        .assert_output_contains("Slow recovery: the application needed more than 5 s");
     job_service("stall", "").run(1).assert_output_contains("jobs never ran");
     job_service("lose", "").run(1).assert_output_contains("Lost write").assert_output_contains("still missing 60 s");
 }
@@ -38,7 +40,7 @@ fn the_recovery_time_excludes_the_wait_for_late_work() {
 #[test]
 fn requests_must_work_again_and_complete() {
     job_service("refuse", "").run(1).assert_output_contains("No recovery: `add` kept failing");
-    job_service("hang", "").run(1).assert_output_contains("jobs never completed");
+    job_service("hang", "").run(1).assert_output_contains("the application never completed");
     job_service("hang", "allow_hung_requests = true").run(0).assert_output_contains("requests succeeded again within");
 }
 

@@ -84,6 +84,9 @@ pub struct ActionRecord {
     /// The number of times that the last step was sent.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub attempts: u32,
+    /// The status and the beginning of the first internal server error that was followed by a retry.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retried_error: Option<(i64, String)>,
 }
 
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference to the field")]

@@ -252,9 +252,9 @@ impl Application {
 
     /// Returns an upper bound on the time by which the checks extend a run.
     pub fn max_check_time(&self, clock_step: Duration) -> Duration {
-        // A time limit is extended at most once, and only a few evaluations follow it.
+        // A time limit restarts at most twice, and only a few evaluations follow it.
         let bound = |check: &Check| {
-            check.time_limit(clock_step).saturating_mul(2).saturating_add(check.evaluation_timeout().saturating_mul(30))
+            check.time_limit(clock_step).saturating_mul(3).saturating_add(check.evaluation_timeout().saturating_mul(30))
         };
         self.checks().map(|(_, _, check)| bound(check)).fold(Duration::ZERO, Duration::saturating_add)
     }

@@ -1,10 +1,12 @@
 //! Reports the 5xx responses that an application sent before anything disturbed it.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Verdict};
 
 use super::{ActionOutcomes, Completion, MAX_DESCRIPTION_CHARS};
+use crate::config::application::action_record::ActionRecord;
 use crate::judge::stack_trace::{LOG_DELAY, StackTrace, looks_like_error};
 use crate::judge::{CheckerResult, unanswered};
 use crate::recording::log;
@@ -18,8 +20,10 @@ pub(in crate::judge) fn check(outcomes: &ActionOutcomes<'_>, run_log: &str) -> O
     let completions = || outcomes.actions().flat_map(|(_, completions)| completions);
     let first_success =
         completions().filter(|completion| completion.is_ok()).map(|completion| completion.event.time).min();
+    let retried_attempts: Vec<Completion<'_>> = completions().filter_map(retried_attempt).collect();
+    let failures = || retried_attempts.iter().chain(completions().filter(|completion| !completion.is_ok()));
     let is_unexplained = |completion: &&Completion<'_>| match completion.record.status {
-        _ if completion.is_ok() || outcomes.is_listed(completion) => false,
+        _ if outcomes.is_listed(completion) => false,
         // A proxy sends these statuses until the server behind it has started.
         Some(502..=504) => {
             completion.is_undisturbed && first_success.is_some_and(|time| time < completion.invocation.time)
@@ -27,9 +31,10 @@ pub(in crate::judge) fn check(outcomes: &ActionOutcomes<'_>, run_log: &str) -> O
         Some(500..) => outcomes.disturbances.is_healthy_until(completion.event.time),
         _ => false,
     };
-    let first = completions().filter(is_unexplained).min_by_key(|completion| completion.event.index)?;
+    let first = failures().filter(is_unexplained).min_by_key(|completion| completion.event.index)?;
     let logged_error = find_logged_error(&outcomes.case.nodes, run_log, first.invocation.time, first.event.time);
-    let others = match completions().filter(is_unexplained).count() - 1 {
+    let actions: BTreeSet<u64> = failures().filter(is_unexplained).map(|failure| failure.invocation.index).collect();
+    let others = match actions.len() - 1 {
         0 => String::new(),
         count => format!(" and {count} more"),
     };
@@ -50,6 +55,13 @@ pub(in crate::judge) fn check(outcomes: &ActionOutcomes<'_>, run_log: &str) -> O
         ..Evidence::default()
     };
     Some(CheckerResult { checker: unanswered::CHECKER_NAME.into(), verdict: Verdict::Invalid(vec![evidence]) })
+}
+
+/// Returns the completion that an action would have had without its retries, if that is a server error.
+fn retried_attempt<'r>(completion: &Completion<'r>) -> Option<Completion<'r>> {
+    let (status, response) = completion.record.retried_error.clone()?;
+    let record = ActionRecord { status: Some(status), response: Some(response), ..completion.record.clone() };
+    Some(Completion { record, ..*completion })
 }
 
 /// Returns a sentence, preceded by a period, with an error that a node logged during the request.

@@ -57,7 +57,7 @@ pub fn inconclusive_reason(record: &CheckRecord, reason: &Inconclusive) -> Strin
                 code(error)
             )
         }
-        Inconclusive::NoData { reason, .. } => format!("{subject} examined no data: {reason}"),
+        Inconclusive::NoData { reason, .. } => format!("{subject} did not examine enough data: {reason}"),
         Inconclusive::Skipped => {
             format!("{subject} was not tested, because a fault or `timeout` killed an earlier test command")
         }

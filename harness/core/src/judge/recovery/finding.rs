@@ -76,7 +76,7 @@ impl RecoveryFinding {
             Problem::NotRecovered { failure, .. } => {
                 format!("No recovery: `{}` kept failing in {system} after a fault", quote(&failure.operation))
             }
-            Problem::HungRequests { count: 1, .. } => format!("Hung request: {system} never completed a request"),
+            Problem::HungRequests { count: 1, .. } => format!("Hung request: {system} never completed 1 request"),
             Problem::HungRequests { count, .. } => format!("Hung requests: {system} never completed {count} requests"),
             Problem::SlowRequests { bound, .. }
             | Problem::LateWork { bound, .. }

@@ -364,6 +364,13 @@ impl ActionClient {
             if !is_retryable || self.record.attempts > step.retries.unwrap_or(default_retries) {
                 return attempt;
             }
+            // The statuses 502 to 504 invite a retry, but any other server error is a failure even if the retry works.
+            if let Some(status @ (500 | 501 | 505..)) = attempt.status
+                && is_request
+                && self.state.sender.is_current()
+            {
+                self.record.retried_error.get_or_insert((status, attempt.description));
+            }
             sleep(MAX_RETRY_DELAY.min(FIRST_RETRY_DELAY * (1 << (self.record.attempts - 1)))).await;
         }
     }

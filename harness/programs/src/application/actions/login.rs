@@ -12,8 +12,8 @@ use netsplit_runtime::net::call::CallError;
 
 use super::client::ActionClient;
 use super::run_state::{RunState, SETUP_CLIENT};
-use crate::requests::Credentials;
 use crate::requests::redirects::{LoginPages, simplify_path};
+use crate::requests::{Credentials, PreparedRequest};
 
 /// The endings of the paths that issue a session or a token, apart from login pages.
 const TOKEN_ENDINGS: [&str; 6] = ["session", "sessions", "token", "tokens", "auth", "authenticate"];
@@ -105,6 +105,12 @@ impl Login {
     /// Returns whether [`Login::expire`] leads to a new login.
     pub(crate) fn is_renewable(&self) -> bool {
         self.client != SETUP_CLIENT || self.state.has_setup_login()
+    }
+
+    pub(crate) fn has_cookies_for(&self, request: &PreparedRequest) -> bool {
+        request
+            .http_authority()
+            .is_some_and(|authority| self.state.session(self.client).cookies.borrow().has_host(authority))
     }
 
     /// Logs in if that is necessary, and returns the current cookies and values.

@@ -11,7 +11,7 @@ use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
 use crate::requests::conventions::{Sender, find_listed};
-use crate::requests::outcome::{ResponseClass, has_failure_flag, has_graphql_errors};
+use crate::requests::outcome::{ResponseClass, has_failure_flag, has_graphql_errors, is_error_envelope};
 use crate::requests::redirects::LoginPages;
 use crate::requests::values::to_plain_text;
 use crate::requests::{HttpResponse, KeyError, Response, SendError, summarize};
@@ -278,8 +278,8 @@ impl OutcomeRules {
 /// Returns whether the body of a successful response says that the request failed. The body of a read may describe the
 /// failure of something else, such as a job.
 fn reports_error(response: &HttpResponse) -> bool {
-    serde_json::from_slice(&response.body)
-        .is_ok_and(|json| has_graphql_errors(&json) || !response.method.is_safe() && has_failure_flag(&json))
+    let has_failed = if response.method.is_safe() { is_error_envelope } else { has_failure_flag };
+    serde_json::from_slice(&response.body).is_ok_and(|json| has_graphql_errors(&json) || has_failed(&json))
 }
 
 /// Returns whether `reply` reports that a conditional Redis write did nothing.

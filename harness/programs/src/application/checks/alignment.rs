@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value as Json;
 
 use super::rows::{Rows, Shape, pairs_to_object};
-use super::typed::unpack;
+use super::typed::{canonical, unpack};
 use crate::requests::values::to_plain_text;
 
 /// Returns the rows of `rows` in the form in which they are compared with `other`.
@@ -14,6 +14,14 @@ pub(super) fn align(rows: &Rows, other: &Rows) -> Vec<Json> {
         |names: &[String]| rows.items.iter().map(|row| names.iter().map(|name| row[name].clone()).collect()).collect();
     let other_row = other.items.first().map(unpack).unwrap_or_default();
     match (&rows.shape, &other.shape) {
+        // A counter does not exist before its first increment.
+        _ if rows.items.is_empty()
+            && !rows.empty_redis_keys.is_empty()
+            && rows.shape == Shape::Single
+            && is_zero(other) =>
+        {
+            other.items.clone()
+        }
         (Shape::Columns(names), Shape::Columns(other_names))
             if BTreeSet::from_iter(names) != BTreeSet::from_iter(other_names) =>
         {
@@ -40,6 +48,10 @@ pub(super) fn align(rows: &Rows, other: &Rows) -> Vec<Json> {
             _ => rows.items.clone(),
         },
     }
+}
+
+fn is_zero(rows: &Rows) -> bool {
+    matches!(rows.items.as_slice(), [value] if canonical(value) == canonical(&0.into()))
 }
 
 /// Returns whether each SQL row stands for one field of the hash, as opposed to one row for the whole hash.
@@ -84,6 +96,8 @@ mod tests {
             (hash(), table("bob ann", json!([[20, 10]])), true),
             (hash(), text(r#"{"ann": 10, "bob": 20}"#), true),
             (redis("HGETALL k", json!([])), text("{}"), true),
+            (redis("GET n", Json::Null), redis("SCARD k", json!(0)), true),
+            (redis("GET n", Json::Null), redis("SCARD k", json!(1)), false),
             (table("a b", json!([[1, 2]])), table("a sum", json!([[1, 2]])), true),
             (table("a b", json!([[1, 2]])), table("b a", json!([[1, 2]])), false),
             (table("a b", json!([[1, 2]])), text("[[1, 2]]"), true),

@@ -24,9 +24,16 @@ pub(super) fn find_offense(
     kind: CheckKind,
     rows: &Rows,
 ) -> Result<Option<Offense>, String> {
-    // A selector returns null for a field that does not exist.
-    let existing_rows =
-        || rows.items.iter().filter(|row| check.value.is_none() || !row.is_null()).cloned().collect::<Vec<_>>();
+    // A selector returns null for a field that does not exist, and a map without entries has no rows.
+    let is_empty_map =
+        matches!(rows.items.as_slice(), [Json::Object(map)] if map.is_empty() && rows.shape == Shape::Single);
+    let exists = |row: &&Json| !is_empty_map && (check.value.is_none() || !row.is_null());
+    let existing_rows = || rows.items.iter().filter(exists).cloned().collect::<Vec<_>>();
+    // The fields of a hash and the members of a sorted set only name their values.
+    let plain_values = || match rows.shape {
+        Shape::Pairs => rows.items.iter().skip(1).step_by(2).cloned().collect(),
+        _ => rows.items.clone(),
+    };
     let is_excused = check.allow_missing && kind != CheckKind::Sometimes && values(&rows.items).next().is_none();
     Ok(match condition {
         Condition::NoRows => no_rows(&existing_rows()),
@@ -39,8 +46,8 @@ pub(super) fn find_offense(
             None
         }
         Condition::Equals(expected) => equals(&rows.items, expected),
-        Condition::InRange { min, max } => in_range(&rows.items, [min, max], kind)?,
-        Condition::Unique => unique(&rows.items),
+        Condition::InRange { min, max } => in_range(&plain_values(), [min, max], kind)?,
+        Condition::Unique => unique(&plain_values()),
         Condition::SameAs(_) | Condition::Contains(_) | Condition::Succeeds => None,
     })
 }

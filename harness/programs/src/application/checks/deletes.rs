@@ -30,6 +30,8 @@ pub(super) enum Aim {
     Certain,
     /// The deletion names no ID, like a request that empties a list.
     Possible,
+    /// The deletion names one object by a value that the creation does not show, such as a server's own ID.
+    Unknown,
     Other,
 }
 
@@ -66,28 +68,38 @@ impl Deleters {
 
     /// Returns whether `deletion`, an operation of `action`, refers to the object that `creation` created.
     pub(super) fn aim(&self, action: &str, deletion: &ActionRecord, creation: &ActionRecord) -> Aim {
-        let value_of =
-            |record: &ActionRecord, name| record.captured.get(name).or(record.values.get(name)).map(to_plain_text);
-        let mut matches = self.shared_names[action]
-            .iter()
-            .filter_map(|name| Some(Some(value_of(deletion, name)?) == value_of(creation, name)))
-            .peekable();
-        let mut values = deletion
-            .values
-            .values()
-            .chain(deletion.captured.values())
-            .map(to_plain_text)
-            .chain(deletion.id.clone())
-            .peekable();
-        if self.is_explicit && values.peek().is_none() {
-            return Aim::Possible;
+        let is_equal = |name: &String| Some(value_of(deletion, name)? == value_of(creation, name)?);
+        let used_names = || deletion.values.keys().chain(deletion.captured.keys());
+        let shared_names: Vec<&String> =
+            used_names().filter(|name| self.shared_names[action].contains(*name)).collect();
+        if !shared_names.is_empty() {
+            return if shared_names.into_iter().all(|name| is_equal(name) == Some(true)) {
+                Aim::Certain
+            } else {
+                Aim::Other
+            };
         }
-        let is_match = match matches.peek() {
-            Some(_) => matches.all(|is_equal| is_equal),
-            None => values.any(|value| Some(value) == creation.id),
-        };
-        if is_match { Aim::Certain } else { Aim::Other }
+        let values: Vec<String> =
+            used_names().filter_map(|name| value_of(deletion, name)).chain(deletion.id.clone()).collect();
+        if values.iter().any(|value| Some(value) == creation.id.as_ref()) {
+            return Aim::Certain;
+        }
+        if !self.is_explicit {
+            return Aim::Other;
+        }
+        // A value that both actions have, such as `{client}`, selects a group of objects.
+        let common_values: Vec<bool> = used_names().filter_map(is_equal).collect();
+        let uses_server_id = creation.captured.values().any(|value| values.contains(&to_plain_text(value)));
+        match common_values.iter().all(|is_equal| *is_equal) {
+            true if values.is_empty() || !common_values.is_empty() || uses_server_id => Aim::Possible,
+            true if creation.captured.is_empty() => Aim::Unknown,
+            _ => Aim::Other,
+        }
     }
+}
+
+fn value_of(record: &ActionRecord, name: &String) -> Option<String> {
+    record.captured.get(name).or(record.values.get(name)).map(to_plain_text)
 }
 
 fn looks_like_deletion(step: &Action) -> bool {

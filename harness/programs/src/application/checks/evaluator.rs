@@ -1,5 +1,6 @@
 //! Evaluates one check once, for all of its keys and on all replicas of its service.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::FutureExt;
@@ -17,7 +18,7 @@ use super::conditions::{self, Offense};
 use super::deletes::Deleters;
 use super::evidence::{self, Evidence, Weight};
 use super::ids::IdLedger;
-use super::query::{Reply, Status, no_replica_error};
+use super::query::{Reply, Source, Status, no_replica_error};
 use super::rows::{Presence, Rows, Shape};
 use super::session::Session;
 use super::sources::{KeySource, Sources};
@@ -91,8 +92,7 @@ impl<'c> Evaluator<'c> {
         client: &'c Mutex<ServiceClient>,
     ) -> Result<Evaluator<'c>, KeyError> {
         let mut sources = Sources::new(check, directory)?;
-        let dead_nodes = &context.case.plan.dead;
-        sources.own.nodes.retain(|node| !dead_nodes.iter().any(|dead| Some(dead.as_str()) == node.as_deref()));
+        remove_dead_nodes(&mut sources.own.nodes, context);
         let setup_login = Login::of_setup(&directory.cluster, &context.case.client_run(), &context.net);
         let client_logins =
             Some(setup_login.of_clients()).filter(|logins| sources.needs_client_login && !logins.is_empty());
@@ -102,6 +102,7 @@ impl<'c> Evaluator<'c> {
             timeout: check.query_timeout(),
             sender: Sender::for_action(context.case.format),
             expected_status: check.status,
+            is_independent: check.status.is_some() || check.user.is_some() || check.headers.is_some(),
             logins: client_logins.unwrap_or_else(|| vec![setup_login]),
             user: 0,
         };
@@ -125,7 +126,7 @@ impl<'c> Evaluator<'c> {
             }
             for node in self.sources.own.nodes.clone() {
                 for key in &keys {
-                    match tally.add(self.evaluate_key(node.as_ref(), key.as_ref()).await) {
+                    match tally.add(self.evaluate_listed_key(node.as_ref(), key.as_ref()).await) {
                         Next::Key => {}
                         Next::Replica => break,
                         Next::Return(outcome) => return Ok(outcome),
@@ -147,7 +148,7 @@ impl<'c> Evaluator<'c> {
             KeySource::None => return Ok(vec![None]),
             KeySource::Fixed(keys) => keys.clone(),
             KeySource::Query(source) => {
-                let (reply, rows) = source.read_any_replica(&mut self.session, None).await?;
+                let (reply, rows) = source.read_any(&mut self.session, &source.nodes, None).await?;
                 let undecided = |message| reply.error(ErrorKind::Undecided, message);
                 if let Some(message) = source.describe_miss(&reply, &rows).filter(|_| !rows.items.is_empty()) {
                     return Err(undecided(message));
@@ -156,6 +157,19 @@ impl<'c> Evaluator<'c> {
             }
         };
         Ok(keys.into_iter().map(Some).collect())
+    }
+
+    /// Evaluates a key. A key that was removed from the result of `for_each` in the meantime cannot break a rule.
+    async fn evaluate_listed_key(&mut self, node: Option<&Arc<str>>, key: Option<&Json>) -> Evaluation {
+        let outcome = self.evaluate_key(node, key).await?;
+        let may_be_removed = self.kind == CheckKind::Always
+            && self.session.sender.is_current()
+            && matches!(self.sources.keys, KeySource::Query(_));
+        let shows_absence = matches!(&outcome, Outcome::Fails(observation) if is_absence(&observation.mismatch));
+        if may_be_removed && shows_absence && !self.list_keys().await?.contains(&key.cloned()) {
+            return Ok(Outcome::Holds);
+        }
+        Ok(outcome)
     }
 
     async fn evaluate_key(&mut self, node: Option<&Arc<str>>, key: Option<&Json>) -> Evaluation {
@@ -248,7 +262,11 @@ impl<'c> Evaluator<'c> {
         while self.ledger.is_some() && self.session.user + 1 < self.session.logins.len() {
             self.session.user += 1;
             let reply = own.send(&mut self.session, reply.node.as_ref(), key).await?;
-            rows.append(own.read_pages(&mut self.session, &reply, key).await?);
+            let mut more_rows = own.read_pages(&mut self.session, &reply, key).await?;
+            // Several users may see the same IDs.
+            let known_rows: BTreeSet<String> = rows.items.iter().map(Json::to_string).collect();
+            more_rows.items.retain(|row| !known_rows.contains(&row.to_string()));
+            rows.append(more_rows);
         }
         Ok(rows)
     }
@@ -266,19 +284,44 @@ impl<'c> Evaluator<'c> {
         if self.read_rows(&second_reply, key).await? == *rows { Ok(()) } else { Err(changed_error(reply)) }
     }
 
-    /// Compares the rows with the result of the `same_as` query.
-    ///
-    /// A write between the two queries makes their results differ even if the services never disagree. A difference
-    /// therefore counts in an `always` check only if both queries return the same results a second time.
+    /// Compares the rows with the result of the `same_as` query on each of its replicas.
     async fn compare_with_other(
         &mut self,
         mut comparison: Comparison,
         key: Option<&Json>,
     ) -> Result<Comparison, EvaluationError> {
         let other = self.sources.other.clone().expect("a `same_as` check has a second query");
+        if !self.session.sender.is_current() {
+            return self.compare_with_any(comparison, &other, &other.nodes, key).await;
+        }
+        let mut replicas = other.nodes.clone();
+        remove_dead_nodes(&mut replicas, self.session.context);
+        if replicas.is_empty() {
+            return Err(no_replica_error());
+        }
+        for replica in replicas.chunks(1) {
+            comparison = self.compare_with_any(comparison, &other, replica, key).await?;
+            if comparison.offense.is_some() {
+                break;
+            }
+        }
+        Ok(comparison)
+    }
+
+    /// Compares the rows with the result of `other` on the first of `nodes` that responds.
+    ///
+    /// A write between the two queries makes their results differ even if the services never disagree. A difference
+    /// therefore counts in an `always` check only if both queries return the same results a second time.
+    async fn compare_with_any(
+        &mut self,
+        mut comparison: Comparison,
+        other: &Source,
+        nodes: &[Option<Arc<str>>],
+        key: Option<&Json>,
+    ) -> Result<Comparison, EvaluationError> {
         let rows = &comparison.rows;
         // The second query runs even after a cache miss, so that a mistake in that query is reported.
-        let (other_reply, other_rows) = other.read_any_replica(&mut self.session, key).await?;
+        let (other_reply, other_rows) = other.read_any(&mut self.session, nodes, key).await?;
         if self.check.allow_missing && conditions::values(&rows.items).next().is_none() {
             return Ok(comparison);
         }
@@ -303,12 +346,28 @@ impl<'c> Evaluator<'c> {
             .or_else(other_fields);
         if comparison.offense.is_some() && self.kind == CheckKind::Always {
             self.require_same_rows(&comparison.reply, rows, key).await?;
-            if other.read_any_replica(&mut self.session, key).await?.1 != other_rows {
+            if other.read_any(&mut self.session, nodes, key).await?.1 != other_rows {
                 return Err(changed_error(&comparison.reply));
             }
         }
         Ok(comparison)
     }
+}
+
+/// Returns whether a missing object would cause the mismatch.
+fn is_absence(mismatch: &Mismatch) -> bool {
+    match mismatch {
+        Mismatch::NoRows | Mismatch::HttpStatus { status: 404 | 410, .. } => true,
+        Mismatch::NotEqual { actual, .. } => actual.total == 0,
+        Mismatch::Disagreement { actual, expected, has_common_rows, .. } => {
+            !has_common_rows && (actual.total == 0 || expected.total == 0)
+        }
+        _ => false,
+    }
+}
+
+fn remove_dead_nodes(nodes: &mut Vec<Option<Arc<str>>>, context: &CheckContext) {
+    nodes.retain(|node| !context.case.dead.iter().any(|dead| Some(dead.as_str()) == node.as_deref()));
 }
 
 fn changed_error(reply: &Reply) -> EvaluationError {

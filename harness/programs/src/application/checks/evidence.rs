@@ -43,7 +43,7 @@ pub(super) fn weigh(condition: Condition<'_>, rows: &Rows, has_key: bool) -> Wei
     };
     let is_one_list = || rows.items.len() == 1 && rows.packed_list().is_some();
     match (rows.presence, condition) {
-        _ if rows.empty_redis_key.is_some() && requires_emptiness(condition) => Weight::Empty,
+        _ if !rows.empty_redis_keys.is_empty() && requires_emptiness(condition) => Weight::Empty,
         (Presence::Unreached, _) => Weight::Provisional,
         // The other query has confirmed the absence, or `allow_missing` accepts it.
         (Presence::Absent, Condition::SameAs(_)) => Weight::Empty,
@@ -77,7 +77,7 @@ impl Evidence {
     /// Adds a result. `describe` returns a clause with the query and its response.
     pub(super) fn add(&mut self, subject: Subject, weight: Weight, rows: &Rows, describe: impl FnOnce() -> String) {
         self.has_data |= weight == Weight::Data;
-        self.empty_redis_keys.extend(rows.empty_redis_key.clone().filter(|_| weight == Weight::Empty));
+        self.empty_redis_keys.extend(rows.empty_redis_keys.iter().filter(|_| weight == Weight::Empty).cloned());
         self.current_subjects.insert(subject.clone());
         if self.results.get(&subject).is_none_or(|(best, _)| *best <= weight) {
             self.results.insert(subject, (weight, if weight == Weight::Data { String::new() } else { describe() }));
@@ -157,6 +157,8 @@ mod tests {
             ("unique = true; value = '/none/*/id'", stats(), false),
             ("some_rows = true", text(r#"{"items": []}"#), false),
             ("equals = 0", redis("LLEN k", json!(0)), false),
+            ("at_most = 900", redis("TTL k", json!(-2)), false),
+            ("at_most = 900", redis("TTL k", json!(-1)), true),
             ("same_as.get = '/'; allow_missing = true", redis("GET k", Json::Null), false),
         ] {
             assert_eq!(is_conclusive(check, &[("", content)]), expected, "{check}");

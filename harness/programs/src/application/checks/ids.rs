@@ -119,7 +119,7 @@ impl IdLedger {
             let writers = || [Some(id), None].into_iter().filter_map(|id| writers.get(&id)).flatten();
             let aim = |deletion: &IdOperation| self.deleters.aim(&deletion.action, &deletion.record, &creation.record);
             let may_follow = |deletion: &&IdOperation| {
-                aim(deletion) != Aim::Other && !deletion.has_ended_before(creation.invoked_at)
+                matches!(aim(deletion), Aim::Certain | Aim::Possible) && !deletion.has_ended_before(creation.invoked_at)
             };
             let is_final = |deletion: &&&IdOperation| {
                 self.deleters.is_explicit
@@ -135,6 +135,21 @@ impl IdLedger {
             }
         });
         constraints.collect()
+    }
+
+    /// Counts the deletions that may have removed one ID each, although nothing shows which.
+    fn count_untraced_deletions(&self, query_start: u64) -> usize {
+        let is_untraced = |deletion: &&IdOperation| {
+            let aims = || {
+                self.creations().map(|creation| self.deleters.aim(&deletion.action, &deletion.record, &creation.record))
+            };
+            aims().any(|aim| aim == Aim::Unknown) && aims().all(|aim| aim != Aim::Certain)
+        };
+        let deletions = self.operations.iter().filter(|operation| *operation.action != *self.action);
+        deletions
+            .filter(|deletion| deletion.outcome_before(query_start) != Some(Kind::Fail))
+            .filter(is_untraced)
+            .count()
     }
 
     /// Returns whether the result of a query that started at `query_start` must contain any ID.
@@ -169,7 +184,7 @@ impl IdLedger {
                 });
                 broken.map(|&(_, id, index)| (id.to_owned(), index)).collect::<Sample<_>>()
             });
-        if missing.total + refused.total == 0 {
+        if refused.total == 0 && (missing.total == 0 || missing.total <= self.count_untraced_deletions(query_start)) {
             return (deleted.total > 0).then_some(Mismatch::DeletedIds(deleted));
         }
         let has_known_id = self.creations().filter_map(|creation| creation.record.id.as_deref()).any(is_present);
@@ -273,6 +288,30 @@ mod tests {
                 expected,
                 "{deleted_by} {deletion:?} {order:?}"
             );
+        }
+    }
+
+    #[test]
+    fn a_deletion_by_another_value_excuses_a_group_or_one_id() {
+        let application = toml::from_str("actions = { add.post = '/', remove.delete = '/' }").unwrap();
+        let check = toml::from_str("contains = 'add'\ndeleted_by = ['remove']").unwrap();
+        // The expected results are for the results without any ID, with only `a`, and with only `b`.
+        for (name, expected) in [("client", [false, false, true]), ("row", [false, true, true])] {
+            let mut events = build_history(&[(0, Kind::Ok), (1, Kind::Ok), (0, Kind::Ok)], &[0, 0, 1, 1, 2, 2]);
+            for event in &mut events {
+                let mut record = ActionRecord::from_event(event).unwrap();
+                if event.process == Actor::Process(2) {
+                    event.f = "remove".into();
+                    record = ActionRecord { id: None, values: [(name.to_owned(), 0.into())].into(), ..record };
+                } else {
+                    record.values.insert("client".into(), (event.index / 2).into());
+                }
+                event.value = record.to_value();
+            }
+            let mut ledger = IdLedger::new("add", Deleters::new(&check, &application));
+            ledger.update(&events);
+            let results = [&[][..], &["a"], &["b"]].map(|ids| ids.iter().map(|id| (*id).to_owned()).collect());
+            assert_eq!(results.map(|present| ledger.compare(6, &present).is_none()), expected, "{name}");
         }
     }
 

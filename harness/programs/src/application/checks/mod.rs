@@ -76,7 +76,7 @@ impl EvaluationError {
     }
 
     fn is_outage(&self) -> bool {
-        matches!(self.kind, ErrorKind::Unreachable | ErrorKind::Unavailable)
+        matches!(self.kind, ErrorKind::Unreachable | ErrorKind::Unavailable | ErrorKind::Failed)
     }
 }
 
@@ -85,8 +85,10 @@ impl EvaluationError {
 enum ErrorKind {
     /// The service did not respond, or a database cannot execute queries at the moment.
     Unreachable,
-    /// The service reported a temporary failure.
+    /// The config says that this response is not a result, or the service asks for patience.
     Unavailable,
+    /// The service or the command reported an error that the config does not expect.
+    Failed,
     /// A working service rejected the query, for example because a table does not exist.
     Rejected,
     /// A result arrived, but it does not decide the condition. For example, a value is not a number.

@@ -27,7 +27,7 @@ const MORE_FLAGS: [&str; 4] = ["hasmore", "hasnext", "hasnextpage", "more"];
 const CURSORS: [&str; 7] = ["next", "cursor", "nextcursor", "nextpage", "nextpagetoken", "nexttoken", "nextoffset"];
 const PAGE_COUNTS: [&str; 3] = ["totalpages", "lastpage", "pages"];
 const PAGE_SIZES: [&str; 4] = ["limit", "perpage", "pagesize", "size"];
-const TOTALS: [&str; 4] = ["total", "totalcount", "totalelements", "count"];
+const COUNTS: [&str; 4] = ["totalcount", "totalelements", "totalitems", "count"];
 
 /// The way in which a query asks for its pages.
 pub(super) struct Paging {
@@ -71,11 +71,16 @@ impl Paging {
     /// Returns the page after `page`, whose response had `row_count` rows. Fails if there is no way to ask for it.
     pub(super) fn next(&self, page: &Page, response: &HttpResponse, row_count: usize) -> Result<Option<Page>, String> {
         let offset = page.offset + row_count;
-        if self.counts_pages() {
-            let position = page.position.as_u64().map(|number| number + 1).into();
-            return Ok((row_count > 0).then_some(Page { path: None, position, offset }));
-        }
         let body = parse_json(&response.text()).unwrap_or_default();
+        if self.counts_pages() {
+            let number = match page.position.as_u64().unwrap_or_default() {
+                // Some frameworks count pages from 0.
+                1 if has_previous_page(&body) => Some(0),
+                0 => Some(2).filter(|_| row_count > 0),
+                number => Some(number + 1).filter(|_| row_count > 0),
+            };
+            return Ok(number.map(|number| Page { path: None, position: number.into(), offset }));
+        }
         let next = match &self.selector {
             Some(selector) => {
                 select_last(selector, response).filter(|_| find_member(&body, &MORE_FLAGS) != Some(&false.into()))
@@ -98,6 +103,10 @@ impl Paging {
             None => Ok(None),
         }
     }
+}
+
+fn has_previous_page(body: &Json) -> bool {
+    body["first"] == false || find_member(body, &["hasprevious", "hasprev", "haspreviouspage"]) == Some(&true.into())
 }
 
 fn is_link(text: &str) -> bool {
@@ -157,7 +166,8 @@ pub(super) fn announces_more(response: &HttpResponse, body: &Json) -> bool {
     let number = |names| find_member(body, names).and_then(Json::as_u64);
     // A total that comes without a page size or a page number may be a sum of money.
     let is_page = number(&PAGE_SIZES).or(number(&PLACEHOLDERS)).is_some();
-    let total = number(&TOTALS).filter(|_| is_page).or_else(|| response.header("x-total-count")?.parse().ok());
+    let total = number(&COUNTS).or(number(&["total"]).filter(|_| is_page));
+    let total = total.or_else(|| response.header("x-total-count")?.parse().ok());
     find_member(body, &CURSORS).is_some_and(is_set)
         || number(&PAGE_COUNTS) > Some(1)
         || longest_list(body).is_some_and(|length| total > Some(length as u64))
@@ -175,7 +185,9 @@ mod tests {
             ("", false, "", r#"{"next": "https://example.com/a?p=2"}"#, Ok(Some("/a?p=2"))),
             ("", false, "", r#"{"data": {"pageInfo": {"hasNextPage": true}}}"#, Err(())),
             ("", false, "", r#"{"items": [1], "page": 1, "total": 9}"#, Err(())),
+            ("", false, "", r#"{"data": [1], "count": 9}"#, Err(())),
             ("", true, "", "[1]", Ok(Some("2"))),
+            ("", true, "", r#"{"content": [1], "first": false}"#, Ok(Some("0"))),
             ("/next_cursor", true, "", r#"{"next_cursor": 7}"#, Ok(Some("7"))),
             ("/next_curser", true, "", r#"{"next_cursor": 7}"#, Err(())),
             ("/next_cursor", false, "", r#"{"next_cursor": "a"}"#, Err(())),

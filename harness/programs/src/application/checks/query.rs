@@ -18,7 +18,7 @@ use crate::application::actions::shared_value_names;
 use crate::requests::command::CommandTemplate;
 use crate::requests::conventions::find_listed;
 use crate::requests::exact::{decode_bytes, parse_json};
-use crate::requests::outcome::{ResponseClass, has_graphql_errors};
+use crate::requests::outcome::{ResponseClass, has_failure_flag, has_graphql_errors};
 use crate::requests::protocol::framing::MAX_ELEMENTS;
 use crate::requests::selector::Selector;
 use crate::requests::template::TemplateParser;
@@ -177,7 +177,8 @@ impl Source {
         let find = |status, texts: &[&str]| find_listed(&listings, status, texts).map(|_| ErrorKind::Unavailable);
         match &reply.status {
             Status::Executed => find(None, &[&reply.excerpt()]),
-            Status::Exit(output) => find(None, &[&output.stdout, &output.stderr]),
+            Status::Exit(output) => find(None, &[&output.stdout, &output.stderr])
+                .or_else(|| has_hidden_failure(output).then_some(ErrorKind::Suspect)),
             Status::Http(response) if response.status == 429 && self.expected_status != Some(429) => {
                 Some(ErrorKind::Suspect)
             }
@@ -185,19 +186,20 @@ impl Source {
                 let selects_errors = self.selector.as_ref().is_some_and(|(text, _)| text.starts_with("/errors"));
                 let has_errors = reply.status.is_success()
                     && serde_json::from_slice(&response.body).is_ok_and(|json| has_graphql_errors(&json));
-                (has_errors && !selects_errors).then_some(ErrorKind::Unavailable)
+                (has_errors && !selects_errors).then_some(ErrorKind::Failed)
             }),
         }
     }
 
-    /// Returns the first successful reply from a replica, and its rows.
-    pub(super) async fn read_any_replica(
+    /// Returns the first successful reply from one of `nodes`, and its rows.
+    pub(super) async fn read_any(
         &self,
         session: &mut Session<'_>,
+        nodes: &[Option<Arc<str>>],
         key: Option<&Json>,
     ) -> Result<(Reply, Rows), EvaluationError> {
         let mut result = Err(no_replica_error());
-        for node in &self.nodes {
+        for node in nodes {
             result = match self.send(session, node.as_ref(), key).await {
                 Ok(reply) => self.read_pages(session, &reply, key).await.map(|rows| (reply, rows)),
                 Err(error) => Err(error),
@@ -263,7 +265,11 @@ impl Source {
         match (&reply.status, reply.status.code()) {
             (status, code) if status.is_success() || self.expected_status.map(i32::from) == Some(code) => {}
             (Status::Http(_), 404 | 410) if key.is_some() => return Ok(Rows::default()),
-            (Status::Exit(_), _) | (_, 408 | 500..) => return Err(reply.status_error(ErrorKind::Unavailable)),
+            (Status::Exit(output), 1) if output.stdout.is_empty() && output.stderr.is_empty() => {
+                let message = "exit status 1 and no output; if this means no rows, as with grep, append `|| true`";
+                return Err(reply.error(ErrorKind::Failed, message.to_owned()));
+            }
+            (Status::Exit(_), _) | (_, 408 | 500..) => return Err(reply.status_error(ErrorKind::Failed)),
             (_, 401 | 403) => return Err(reply.status_error(ErrorKind::Undecided)),
             _ => return Err(reply.status_error(ErrorKind::Rejected)),
         }
@@ -284,7 +290,16 @@ impl Source {
             }
             (_, content) => Rows::new(content, selector.as_ref()),
         };
-        rows.map_err(|message| reply.error(ErrorKind::Undecided, message))
+        let rows = rows.map_err(|message| reply.error(ErrorKind::Undecided, message))?;
+        // The selected value is missing because of the error, so it is neither zero nor an empty list.
+        if let Status::Http(response) = &reply.status
+            && rows.presence != Presence::Values
+            && reply.status.is_success()
+            && serde_json::from_slice(&response.body).is_ok_and(|json| has_failure_flag(&json))
+        {
+            return Err(reply.status_error(ErrorKind::Failed));
+        }
+        Ok(rows)
     }
 
     /// Describes a selector that does not match the response, which suggests a misspelled field.
@@ -301,6 +316,17 @@ impl Source {
         let miss = selector.map(|(text, _)| format!(", in which {} selects nothing", code(text))).unwrap_or_default();
         format!("{}{node} returned {}{miss}", code(&reply.query), code(&result))
     }
+}
+
+/// Returns whether a script succeeded without a result only because one of its commands failed. The status of a
+/// pipeline is that of its last command.
+fn has_hidden_failure(output: &ExecOutput) -> bool {
+    const ERROR_PHRASES: [&str; 9] =
+        ["error", "not found", "no such", "cannot", "can't", "could not", "denied", "refused", "usage"];
+    let errors = output.stderr.to_lowercase();
+    output.is_success()
+        && ["", "0"].contains(&output.stdout.trim())
+        && ERROR_PHRASES.iter().any(|phrase| errors.contains(phrase))
 }
 
 fn parse_selector(config_key: &'static str, text: &str) -> Result<Selector, KeyError> {

@@ -40,8 +40,8 @@ pub(super) struct Rows {
     pub(super) presence: Presence,
     /// Whether the rows come from several requests.
     pub(super) is_paged: bool,
-    /// The key of a Redis command whose reply is the same as for a key that does not exist.
-    pub(super) empty_redis_key: Option<String>,
+    /// The keys of a Redis command whose reply is the same as for keys that do not exist.
+    pub(super) empty_redis_keys: Vec<String>,
 }
 
 /// The form that a result had before it became a list of rows.
@@ -101,16 +101,26 @@ impl Rows {
 
     fn from_items(items: Vec<Json>, shape: Shape) -> Rows {
         let presence = if items.iter().all(Json::is_null) { Presence::Empty } else { Presence::Values };
-        Rows { items, shape, presence, is_paged: false, empty_redis_key: None }
+        Rows { items, shape, presence, is_paged: false, empty_redis_keys: Vec::new() }
     }
 
     fn note_missing_key(&mut self, words: &[String], reply: &Json) {
         let command = words[0].to_ascii_uppercase();
         let is_empty =
             reply.as_array().is_some_and(Vec::is_empty) || *reply == 0 && COUNTING_COMMANDS.contains(&&*command);
-        if is_empty || reply.is_null() {
+        let is_missing = match &*command {
+            "TTL" | "PTTL" | "EXPIRETIME" | "PEXPIRETIME" => *reply == -2,
+            "TYPE" => *reply == "none",
+            _ => reply.is_null(),
+        };
+        if is_empty || is_missing {
             self.presence = if is_empty { Presence::Empty } else { Presence::Absent };
-            self.empty_redis_key = words.get(1).filter(|_| !KEYLESS_COMMANDS.contains(&&*command)).cloned();
+            let key_count = match &*command {
+                name if KEYLESS_COMMANDS.contains(&name) => 0,
+                "SINTER" | "SDIFF" | "SUNION" | "EXISTS" | "PFCOUNT" => usize::MAX,
+                _ => 1,
+            };
+            self.empty_redis_keys = words.iter().skip(1).take(key_count).cloned().collect();
         }
     }
 

@@ -5,7 +5,8 @@
 //! 2. After the main phase, each `eventually` check is polled until it holds or its time limit has passed.
 //! 3. A check can hold only because work is still pending. After the settle time, and once the data has stopped changing, the
 //!    checks that hold are therefore evaluated again. A check that no longer holds returns to step 2.
-//! 4. The `always` and `sometimes` checks are evaluated on the idle application, and again after the final actions.
+//! 4. The `always` and `sometimes` checks are evaluated on the idle application. After the final actions, all checks are
+//!    evaluated again.
 
 #[cfg(test)]
 mod tests;
@@ -13,9 +14,9 @@ mod tests;
 use std::cell::Cell;
 use std::time::Duration;
 
-use futures::FutureExt;
 use futures::future::try_join_all;
 use netsplit_core::config::application::checks::{Check, MAX_SETTLE_EXTENSION};
+use netsplit_core::judge::checks::describe::code;
 use netsplit_core::recording::checks::{
     CheckKind, CheckRecord, CheckViolation, Inconclusive, Mismatch, Observation, record_check,
 };
@@ -35,6 +36,9 @@ const MIN_COMMAND_POLL_DELAY: Duration = Duration::from_secs(2);
 
 /// The longest delay between two evaluations of a pending check, unless its time limit is much longer.
 const MAX_POLL_DELAY: Duration = Duration::from_secs(15);
+
+/// The longest default delay between two evaluations of a single request while the run waits for delayed work.
+const MAX_SETTLING_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The time for which the last evaluation of an `always` check is retried, so that a service can finish restarting.
 const FINAL_RETRY_TIME: Duration = Duration::from_mins(1);
@@ -93,6 +97,8 @@ pub(super) struct Monitor<'c> {
     /// Whether the time limit was restarted because the check stopped holding.
     has_restarted: bool,
     fingerprint: u64,
+    /// The first error that kept the check from being evaluated before any fault.
+    unexplained_error: Option<String>,
 }
 
 /// The result of an attempt. The error is the message of a misconfigured check, which ends the run.
@@ -114,12 +120,12 @@ pub(super) async fn run(
     poll_during(&mut continuous, timeline, settle(&mut eventual, timeline)).await?;
     if let Some(final_actions) = final_actions {
         final_actions.await;
-        if continuous.iter().any(|monitor| !monitor.is_decided()) {
-            poll_during(&mut continuous, timeline, sleep(CONFIRMATION_DELAY).map(Ok)).await?;
+        if continuous.iter().chain(&eventual).any(|monitor| !monitor.is_decided()) {
+            poll_during(&mut continuous, timeline, confirm(&mut eventual, timeline)).await?;
         }
     }
     for monitor in monitors.iter_mut().filter(|monitor| !monitor.is_decided()) {
-        monitor.record.inconclusive = monitor.evaluator.missing_evidence();
+        monitor.record.inconclusive = monitor.missing_evidence();
         record_check(&monitor.record);
     }
     Ok(())
@@ -167,6 +173,17 @@ async fn settle(monitors: &mut [&mut Monitor<'_>], timeline: &Timeline<'_>) -> R
     Ok(())
 }
 
+/// Decides the `eventually` checks again after the final actions, whose work gets a new time limit.
+async fn confirm(monitors: &mut [&mut Monitor<'_>], timeline: &Timeline<'_>) -> Result<(), String> {
+    sleep(CONFIRMATION_DELAY).await;
+    let undecided = monitors.iter_mut().filter(|monitor| !monitor.is_decided());
+    let evaluations = undecided.map(|monitor| {
+        monitor.has_restarted = false;
+        monitor.wait_until_true(timeline)
+    });
+    try_join_all(evaluations).await.map(drop)
+}
+
 impl<'c> Monitor<'c> {
     pub(super) fn new(kind: CheckKind, name: &str, check: &'c Check, evaluator: Box<dyn Evaluate + 'c>) -> Monitor<'c> {
         Monitor {
@@ -176,6 +193,7 @@ impl<'c> Monitor<'c> {
             has_worked: false,
             has_restarted: false,
             fingerprint: 0,
+            unexplained_error: None,
         }
     }
 
@@ -243,19 +261,40 @@ impl<'c> Monitor<'c> {
                 Ok(Outcome::Fails(observation) | Outcome::FailsUnlessDisturbed(observation)) => {
                     self.fail(timeline, *observation);
                 }
+                // The first attempts may come before the application has created its data.
+                Err(error) if error.kind == ErrorKind::Failed && self.has_worked && !timeline.has_fault_started() => {
+                    self.unexplained_error.get_or_insert(error.message);
+                }
                 Err(_) => {}
             }
-            // The application becomes idle after the main phase, so the interval can grow.
-            let idle_interval = timeline.now().saturating_sub(timeline.end) / 2;
-            let max_interval =
-                if timeline.settled.is_some_and(|settled| timeline.now() < settled + MAX_SETTLE_EXTENSION) {
-                    MAX_POLL_DELAY
-                } else {
-                    Duration::MAX
-                };
-            sleep(self.check.interval().max(idle_interval.min(max_interval))).await;
+            sleep(self.interval(timeline)).await;
         }
         Ok(())
+    }
+
+    /// Returns the delay between two evaluations. The application becomes idle after the main phase, so it can grow.
+    fn interval(&self, timeline: &Timeline<'_>) -> Duration {
+        let is_settling = timeline.settled.is_some_and(|settled| timeline.now() < settled + MAX_SETTLE_EXTENSION);
+        let max_interval = match self.check.every {
+            _ if !is_settling => Duration::MAX,
+            Some(every) => every.0,
+            None if self.runs_commands() || self.check.for_each.is_some() => MAX_POLL_DELAY,
+            None => MAX_SETTLING_INTERVAL,
+        };
+        let idle_interval = timeline.now().saturating_sub(timeline.end) / 2;
+        self.check.interval().max(idle_interval.min(max_interval))
+    }
+
+    /// Returns the reason if the evaluations are not enough for a pass.
+    fn missing_evidence(&self) -> Option<Inconclusive> {
+        let Some(error) = self.unexplained_error.as_ref().filter(|_| self.record.kind == CheckKind::Always) else {
+            return self.evaluator.missing_evidence();
+        };
+        let reason = format!(
+            "its query failed without any fault, with {}. If this is intended, list the response in `unknown`",
+            code(error)
+        );
+        Some(Inconclusive::NoData { reason, redis_keys: Vec::new() })
     }
 
     /// Evaluates an `always` or `sometimes` check on the final state.

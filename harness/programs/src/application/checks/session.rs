@@ -19,7 +19,7 @@ use crate::application::actions::Login;
 use crate::requests::command::CommandTemplate;
 use crate::requests::conventions::Sender;
 use crate::requests::values::to_plain_text;
-use crate::requests::{Credentials, RequestTemplate, Response, SendError, ServiceClient, Values};
+use crate::requests::{Credentials, PreparedRequest, RequestTemplate, Response, SendError, ServiceClient, Values};
 
 /// The number of times that a request is repeated after status 429, and the longest wait before a repetition.
 const MAX_THROTTLED_ATTEMPTS: u32 = 3;
@@ -54,6 +54,8 @@ pub(super) struct Session<'c> {
     pub(super) sender: Sender,
     /// The status that the check expects, which is then never an obstacle.
     pub(super) expected_status: Option<u16>,
+    /// Whether the check has its own credentials or expects a rejection, so that it must not borrow a client's cookies.
+    pub(super) is_independent: bool,
     /// The login of `[setup]`, or the logins of all clients. A client may see only its own data.
     pub(super) logins: Vec<Login>,
     /// The position of the login that the next request uses.
@@ -86,6 +88,16 @@ impl Session<'_> {
         true
     }
 
+    /// Switches to the logins of the clients if only they have cookies for `request`. Many applications answer a guest
+    /// with an empty result instead of a rejection.
+    fn adopt_client_cookies(&mut self, request: &PreparedRequest) -> bool {
+        let login = &self.logins[self.user];
+        if self.is_independent || !self.sender.is_current() || login.is_renewable() || login.has_cookies_for(request) {
+            return false;
+        }
+        login.of_clients().iter().any(|client| client.has_cookies_for(request)) && self.replace_login()
+    }
+
     /// Sends a request. `key` has the value of `{key}`, if any.
     pub(super) async fn send(
         &mut self,
@@ -99,6 +111,9 @@ impl Session<'_> {
         loop {
             let Credentials { cookies, values, login_pages } = self.credentials(page, key).await?;
             let mut request = template.render(&values).map_err(EvaluationError::undecided)?;
+            if self.adopt_client_cookies(&request) {
+                continue;
+            }
             if let Some(path) = &page.path {
                 request.set_path(path);
             }

@@ -60,7 +60,10 @@ impl Sources {
             next_page: check.next_page.as_deref(),
             skipped: [&check.refused, &check.unknown],
             status: check.status,
-            needs_all_pages: !matches!(check.condition(), Condition::Equals(_) | Condition::SomeRows),
+            needs_all_pages: match check.condition() {
+                Condition::Equals(expected) => expected.as_array().is_some_and(Vec::is_empty),
+                condition => condition != Condition::SomeRows,
+            },
         };
         let own = Source::new(&own_keys, directory, &mut parser)?;
         let other = check.same_as.as_deref().map(|query| Source::new(&query.into(), directory, &mut parser));

@@ -41,7 +41,7 @@ impl Tally {
             Err(error) => {
                 let affects_all_keys = match error.kind {
                     ErrorKind::Unreachable | ErrorKind::Misconfigured => true,
-                    ErrorKind::Unavailable | ErrorKind::Rejected => !self.is_thorough,
+                    ErrorKind::Unavailable | ErrorKind::Failed | ErrorKind::Rejected => !self.is_thorough,
                     ErrorKind::Undecided | ErrorKind::Suspect => false,
                 };
                 self.error = Some(error);
