@@ -18,6 +18,8 @@ struct Disturbance {
     hosts: Vec<String>,
     /// The fault, or `None` if a program exited on its own.
     fault: Option<Fault>,
+    /// Whether a program exited with status 0.
+    is_clean_exit: bool,
 }
 
 impl Disturbance {
@@ -36,11 +38,14 @@ impl Disturbances {
             let hosts = recording.impacts.get(&step.id)?.hosts.clone();
             let step = recording.resolve_step(step);
             let [from, to] = [step.at_ms, step.ends_ms().min(case.length_ms)].map(Duration::from_millis);
-            Some(Disturbance { start: from, end: to, hosts, fault: Some(step.fault) })
+            Some(Disturbance { start: from, end: to, hosts, fault: Some(step.fault), is_clean_exit: false })
         });
         let exits = recording.exits.iter().filter(|exit| exit.at_ms >= case.start_ms).map(|exit| {
             let at = Duration::from_millis(exit.at_ms);
-            Disturbance { start: at, end: at, hosts: vec![exit.host.clone()], fault: None }
+            let statuses = recording.statuses.get(&exit.host).into_iter().flatten();
+            let is_clean_exit =
+                statuses.min_by_key(|(time, _)| time.abs_diff(at)).is_some_and(|(_, status)| *status == 0);
+            Disturbance { start: at, end: at, hosts: vec![exit.host.clone()], fault: None, is_clean_exit }
         });
         Disturbances(faults.chain(exits).collect())
     }
@@ -53,9 +58,10 @@ impl Disturbances {
         self.started_before(time).next().is_none()
     }
 
-    /// Returns whether nothing has failed before `time`. A different order of threads is not a failure.
+    /// Returns whether nothing has failed before `time`. Neither a different order of threads nor an exit with
+    /// status 0 is a failure.
     pub(super) fn is_healthy_until(&self, time: Duration) -> bool {
-        self.started_before(time).all(Disturbance::is_thread_order)
+        self.started_before(time).all(|disturbance| disturbance.is_thread_order() || disturbance.is_clean_exit)
     }
 
     /// Returns the number of times that a disturbance has started or ended before `time`.

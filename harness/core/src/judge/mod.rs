@@ -4,7 +4,7 @@
 //! The other modules implement the sources.
 
 mod accesses;
-mod actions;
+pub(crate) mod actions;
 pub mod activity;
 mod availability;
 #[doc(hidden)]

@@ -1,4 +1,5 @@
-//! Prevents shrinking from replacing a broken rule by another way to break the same rule.
+//! Prevents shrinking from replacing a broken rule by another way to break the same rule, and a server
+//! error by that of another action.
 //!
 //! A rule such as "some money is stored" is false until the workload has done its part. Removing that work breaks the
 //! rule in a correct application too. For such a rule, a smaller run must pass a *control*: its acknowledged operations
@@ -12,6 +13,7 @@ use netsplit_checker::Kind;
 
 use super::Size;
 use crate::config::application::action_record::{ActionRecord, PlannedAction};
+use crate::judge::actions::server_errors::SERVER_ERROR;
 use crate::judge::checks::find_violation;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
@@ -23,10 +25,18 @@ use crate::recording::checks::{CheckKind, Mismatch};
 pub(super) struct SameViolation {
     case: Case,
     signature: Signature,
-    mismatch: Discriminant<Mismatch>,
+    symptom: Symptom,
     control: Plan,
     /// The requirement costs up to two runs, so it is determined when the first candidate fails.
     requirement: OnceLock<Requirement>,
+}
+
+/// The part of a finding that its signature does not show.
+#[derive(PartialEq, Eq)]
+enum Symptom {
+    BrokenRule(Discriminant<Mismatch>),
+    /// This action got a server error.
+    ServerError(String),
 }
 
 #[derive(Clone, Copy)]
@@ -39,27 +49,24 @@ enum Requirement {
 }
 
 impl SameViolation {
-    /// Returns `None` if the failure is not a broken rule.
+    /// Returns `None` if the failure is neither a broken rule nor a server error.
     pub(super) fn new(original: &Trial, signature: &Signature) -> Option<SameViolation> {
-        let (kind, mismatch) = find_mismatch(original, signature)?;
-        let shows_work = matches!(mismatch, Mismatch::Ids { .. } | Mismatch::DeletedIds(_) | Mismatch::Duplicates(_));
+        let may_need_work = find_mismatch(original, signature).is_some_and(|(kind, mismatch)| {
+            kind == CheckKind::Eventually
+                && !matches!(mismatch, Mismatch::Ids { .. } | Mismatch::DeletedIds(_) | Mismatch::Duplicates(_))
+        });
         Some(SameViolation {
+            symptom: find_symptom(original, signature)?,
             case: original.case.clone(),
             signature: signature.clone(),
-            mismatch: discriminant(mismatch),
             control: control_plan(original),
-            requirement: if kind == CheckKind::Eventually && !shows_work {
-                OnceLock::new()
-            } else {
-                Requirement::None.into()
-            },
+            requirement: if may_need_work { OnceLock::new() } else { Requirement::None.into() },
         })
     }
 
-    /// Returns whether `candidate`, which breaks the rule, does so for the original reason.
+    /// Returns whether `candidate`, which has the same signature, fails for the original reason.
     pub(super) fn accepts(&self, candidate: &Trial) -> bool {
-        if find_mismatch(candidate, &self.signature).is_none_or(|(_, mismatch)| discriminant(mismatch) != self.mismatch)
-        {
+        if find_symptom(candidate, &self.signature).as_ref() != Some(&self.symptom) {
             return false;
         }
         match self.requirement.get_or_init(|| self.find_requirement()) {
@@ -85,6 +92,15 @@ impl SameViolation {
         let trial = self.case.with_plan(plan).ok().and_then(|case| Trial::run(case).ok());
         trial.is_some_and(|trial| !trial.signatures().contains(&self.signature))
     }
+}
+
+fn find_symptom(trial: &Trial, signature: &Signature) -> Option<Symptom> {
+    if let Some((_, mismatch)) = find_mismatch(trial, signature) {
+        return Some(Symptom::BrokenRule(discriminant(mismatch)));
+    }
+    let culprit = trial.results.evidence_of(signature).filter(|_| signature.anomaly == SERVER_ERROR)?.culprit?;
+    let invocation = trial.recording.history.events.iter().find(|event| event.index == culprit)?;
+    Some(Symptom::ServerError(invocation.f.to_string()))
 }
 
 fn find_mismatch<'t>(trial: &'t Trial, signature: &Signature) -> Option<(CheckKind, &'t Mismatch)> {

@@ -271,13 +271,17 @@ fn error_text(response: &Json) -> Option<String> {
             let error =
                 ERROR_FIELD_NAMES.iter().filter_map(|name| members.get(*name)).find(|error| !is_absent_value(error));
             let mut statuses = STATUS_FIELD_NAMES.iter().filter_map(|name| members.get(*name)?.as_str());
-            // An envelope such as `{"code": 0, "msg": "ok", "data": 17}` uses 0 or an HTTP status as its code.
-            let code = members.get("code").and_then(parse_integer).filter(|code| !matches!(code, 0 | 200..=299 | 404));
-            let has_error_code = code.is_some() && (members.contains_key("msg") || members.contains_key("message"));
-            (error.is_some() || has_error_code || statuses.any(is_negative_text)).then(|| response.to_string())
+            (error.is_some() || has_error_code(response) || statuses.any(is_negative_text))
+                .then(|| response.to_string())
         }
         _ => None,
     }
+}
+
+/// Returns whether an envelope such as `{"code": 0, "msg": "ok", "data": 17}` has a code other than 0 or an HTTP success.
+fn has_error_code(response: &Json) -> bool {
+    let code = response.get("code").and_then(parse_integer).filter(|code| !matches!(code, 0 | 200..=299 | 404));
+    code.is_some() && (response.get("msg").is_some() || response.get("message").is_some())
 }
 
 /// Returns whether a successful response is a GraphQL response with errors, whose data is missing or incomplete.
@@ -297,7 +301,12 @@ pub(crate) fn has_failure_flag(response: &Json) -> bool {
     let has_error =
         ERROR_FIELD_NAMES.iter().any(|name| response.get(name).is_some_and(|error| !is_absent_value(error)));
     let has_failed_status = ["error", "fail", "failed", "failure"].iter().any(|status| response["status"] == *status);
-    has_error || has_failed_status || response["ok"] == false || response["success"] == false
+    let says_success = ["msg", "message"].iter().any(|name| is_affirmative(&response[name]));
+    has_error
+        || has_failed_status
+        || has_error_code(response) && !says_success
+        || response["ok"] == false
+        || response["success"] == false
 }
 
 /// Returns whether a JSON object reports a failure and describes nothing else, such as a job that has failed.

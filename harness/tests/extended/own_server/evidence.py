@@ -2,6 +2,7 @@
 
 import http.server
 import json
+import os
 import sys
 import threading
 import time
@@ -9,6 +10,8 @@ import urllib.request
 
 MODE = sys.argv[1]
 STARTED_AT = time.time()
+IS_RESTARTED = os.path.exists("started")
+open("started", "w").close()
 orders, sessions, registers = [], {}, {}
 
 
@@ -33,6 +36,8 @@ def buy(order):
 
 
 def respond(method, path, token, body):
+    if MODE == "warms-up" and IS_RESTARTED and time.time() < STARTED_AT + 8:
+        return 503, {}, {}
     if path == "/login":
         return log_in(body) if method == "POST" else (200, {}, {})
     if path == "/mine":

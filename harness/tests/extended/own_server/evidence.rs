@@ -120,6 +120,15 @@ always.rule = { get = '/mine', contains = 'buy' }";
 }
 
 #[test]
+fn the_recovery_bound_applies_to_a_fault_that_ends_with_the_load() {
+    let config = format!("{ACTIONS}recovery.within = '2s'");
+    for (mode, exit_code) in [("none", 0), ("warms-up", 1)] {
+        let project = project(mode, &config).replace_in_config("settle_time = '1s'", "settle_time = '20s'");
+        project.with_fault("at = '3500ms'\nfor = '500ms'\ncrash = 'api'").run(exit_code);
+    }
+}
+
+#[test]
 fn the_run_waits_for_delayed_work() {
     project("late", &with_rule("always", RULES[1])).replace_in_config("settle_time = '1s'", "").run(1);
 }

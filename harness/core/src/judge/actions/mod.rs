@@ -2,7 +2,7 @@
 //! the actions that a program was handling when it crashed.
 
 mod refusals;
-pub(super) mod server_errors;
+pub(crate) mod server_errors;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -240,11 +240,15 @@ fn is_always_rejected(completions: &[Completion<'_>]) -> bool {
     responses.len() >= MIN_OPERATIONS && responses.iter().all(|completion| completion.record.unexpected)
 }
 
-/// Returns whether the URL is probably wrong, although the config expects such responses from time to time.
+/// Returns whether the URL or the `WHERE` clause is probably wrong, although the config expects such responses from time to time.
 fn is_never_found(completions: &[Completion<'_>]) -> bool {
     let mut responses = completions.iter().filter(|completion| completion.is_response());
     responses.clone().count() >= 2 * MIN_OPERATIONS
-        && responses.all(|completion| !completion.is_ok() && matches!(completion.record.status, Some(404 | 405)))
+        && responses.all(|completion| match completion.record.status {
+            Some(status) => !completion.is_ok() && [404, 405].contains(&status),
+            // Only a SQL write that changed no rows is a refusal with an unknown outcome.
+            None => completion.event.kind == Kind::Info,
+        })
 }
 
 fn describe_missing_capture(name: &str, completions: &[Completion<'_>]) -> Option<String> {

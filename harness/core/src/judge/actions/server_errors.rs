@@ -13,7 +13,7 @@ use crate::recording::log;
 use crate::untrusted::sanitize;
 
 /// The anomaly name of this finding.
-const SERVER_ERROR: &str = "server-error";
+pub(crate) const SERVER_ERROR: &str = "server-error";
 
 /// Returns a finding for the first 5xx response that neither a fault nor the config explains.
 pub(in crate::judge) fn check(outcomes: &ActionOutcomes<'_>, run_log: &str) -> Option<CheckerResult> {

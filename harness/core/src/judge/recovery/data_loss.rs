@@ -5,6 +5,7 @@
 //! discarded in the same way, because they may have observed a write that was then lost.
 
 use std::borrow::Cow;
+use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::{Actor, Event, History, Kind, Outcome, Value};
@@ -51,12 +52,31 @@ fn data_stores(plan: &Plan) -> Vec<&str> {
     if stores.is_empty() { nodes.collect() } else { stores }
 }
 
-/// Returns whether `event` is the start of a fault that gives one of `stores` no chance to save its data. The events of
-/// older plans do not list their hosts.
-fn is_abrupt_stop(event: &Event, stores: &[&str]) -> bool {
+/// Returns whether `event` is a fault of one of `stores`. The events of older plans do not list their hosts.
+fn affects_store(event: &Event, stores: &[&str]) -> bool {
     let is_store = |host: &Value| host.as_text().is_some_and(|host| stores.contains(&host));
-    event.key.as_list().is_none_or(|hosts| hosts.iter().any(is_store))
-        && matches!(event.process, Actor::Other(_))
+    matches!(event.process, Actor::Other(_)) && event.key.as_list().is_none_or(|hosts| hosts.iter().any(is_store))
+}
+
+/// Returns the periods in which a store was paused, so that it could not save its data.
+fn find_pauses(history: &History, stores: &[&str]) -> Vec<Range<Duration>> {
+    let mut pauses: Vec<Range<Duration>> = Vec::new();
+    let mut active_count = 0_usize;
+    for event in history.events.iter().filter(|event| affects_store(event, stores)) {
+        if Family::from_name(&event.f) == Some(Family::Pause) {
+            active_count += 1;
+            pauses.extend((active_count == 1).then_some(event.time..Duration::MAX));
+        } else if event.f.strip_prefix("heal-") == Some(Family::Pause.name()) {
+            active_count = active_count.saturating_sub(1);
+            pauses.last_mut().filter(|_| active_count == 0).into_iter().for_each(|pause| pause.end = event.time);
+        }
+    }
+    pauses
+}
+
+/// Returns whether `event` is the start of a fault that gives one of `stores` no chance to save its data.
+fn is_abrupt_stop(event: &Event, stores: &[&str]) -> bool {
+    affects_store(event, stores)
         && matches!(
             Family::from_name(&event.f),
             Some(Family::Crash | Family::PowerLoss | Family::KillChild | Family::CallCrash)
@@ -66,6 +86,12 @@ fn is_abrupt_stop(event: &Event, stores: &[&str]) -> bool {
 fn forget_recent_operations(history: &History, max_loss: Duration, stores: &[&str]) -> History {
     let stop_times: Vec<Duration> =
         history.events.iter().filter(|event| is_abrupt_stop(event, stores)).map(|event| event.time).collect();
+    let pauses = find_pauses(history, stores);
+    let running_time = |from: Duration, to: Duration| {
+        let paused_time: Duration =
+            pauses.iter().map(|pause| pause.end.min(to).saturating_sub(pause.start.max(from))).sum();
+        to.saturating_sub(from).saturating_sub(paused_time)
+    };
     let mut relaxed_history = history.clone();
     let operations = history.operations().unwrap_or_default();
     // A process cannot continue after an unknown outcome, so each affected operation gets a process of its own.
@@ -73,7 +99,7 @@ fn forget_recent_operations(history: &History, max_loss: Duration, stores: &[&st
     for operation in operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_))) {
         let (invocation, Some(completion)) = (operation.invocation, operation.completion) else { continue };
         let next_stop = stop_times.get(stop_times.partition_point(|time| *time < invocation.time));
-        if next_stop.is_none_or(|stop_time| *stop_time > completion.time + max_loss) {
+        if next_stop.is_none_or(|stop_time| running_time(completion.time, *stop_time) > max_loss) {
             continue;
         }
         let process = Actor::Process(next_process);
@@ -111,6 +137,18 @@ mod tests {
                 forget_recent_operations(&script.history, Duration::from_secs(5), &["db"]).events[1].kind,
                 expected
             );
+        }
+    }
+
+    #[test]
+    fn the_time_for_which_a_store_was_paused_does_not_count() {
+        for (paused_until_ms, expected) in [(4000, Kind::Ok), (6000, Kind::Info)] {
+            let mut script = Script::default();
+            script.add(1);
+            script.note("nemesis", 2000, "pause", Value::Nil);
+            script.note("nemesis", paused_until_ms, "heal-pause", Value::Nil);
+            script.note("nemesis", 7000, "crash", Value::Nil);
+            assert_eq!(forget_recent_operations(&script.history, Duration::from_secs(3), &[]).events[1].kind, expected);
         }
     }
 

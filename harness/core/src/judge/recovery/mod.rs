@@ -112,8 +112,8 @@ impl<'r> RecoveryAnalysis<'r> {
         let load_end = Duration::from_millis(self.plan.length_ms);
         let recovery_times = comebacks.iter().filter_map(|comeback| {
             let response = comeback.first_response?;
-            // Final actions wait for the checks, and final reads wait for late work. That wait is not recovery time.
-            let has_waited = (self.plan.runs_actions() || self.late_rounds.is_some()) && response.started_at > load_end;
+            // The clients are idle between the load and the final operations. That wait is not recovery time.
+            let has_waited = response.started_at > load_end;
             (!has_waited || comeback.last_failure.is_some())
                 .then(|| response.ended_at.saturating_sub(comeback.period.start))
         });

@@ -20,6 +20,7 @@ use super::super::checks;
 use super::super::processes::RecoveryWatch;
 use super::super::shared_history::SharedHistory;
 use super::ClientTask;
+use crate::config::EVIDENCE_FORMAT;
 use crate::config::application::recovery::RecoverySettings;
 use crate::judge::recovery::attempts::{find_attempts, last_attempts};
 use crate::judge::recovery::backlog::{Backlog, is_behind};
@@ -35,6 +36,9 @@ const PAUSE_RANGE: (Duration, Duration) = (Duration::from_millis(500), Duration:
 /// The work that the default wait for late jobs may cost, as the number of simulation steps in which a node ran. An
 /// idle application with a few services needs about 150,000 for an hour.
 const MAX_WAKEUPS: u64 = 300_000;
+
+/// The time for which the load must continue after `recovery.within` to show whether the system has recovered by then.
+const MIN_LOAD_AFTER_BOUND: Duration = Duration::from_secs(3);
 
 /// The number of operations that are generated for the probes.
 const PROBE_POOL_SIZE: usize = 500;
@@ -96,8 +100,14 @@ impl RecoveryPhase<'_> {
     pub(super) async fn run(mut self) {
         let has_recovered = if self.case.runs_actions() {
             // The final operations of this workload perform each action once, so they take the place of the probes.
-            checks::settle().await;
-            self.run_final_reads().await;
+            if let Some(time) = self.untested_bound() {
+                sleep(time.saturating_sub(now())).await;
+                self.run_final_round().await;
+                checks::settle().await;
+            } else {
+                checks::settle().await;
+                self.run_final_reads().await;
+            }
             !self.has_stuck_node()
         } else {
             self.run_final_reads().await;
@@ -107,6 +117,19 @@ impl RecoveryPhase<'_> {
         if has_recovered {
             self.wait_for_open_requests().await;
         }
+    }
+
+    /// Returns the end of `recovery.within` after the last fault, unless the load continued long enough to test it.
+    fn untested_bound(&self) -> Option<Duration> {
+        let bound = self.settings.within.filter(|_| self.case.format >= EVIDENCE_FORMAT)?;
+        let time = self.case.healed_periods().last()?.start + bound;
+        (time + MIN_LOAD_AFTER_BOUND > self.load_end()).then(|| time.max(self.load_end()))
+    }
+
+    async fn run_final_round(&mut self) {
+        let (start_ms, plan) = (to_millis(now()), &self.case.plan);
+        let clients = self.clients.iter_mut().enumerate();
+        join_all(clients.map(|(index, client)| client.run_final_reads(plan, index, start_ms))).await;
     }
 
     /// Performs the final reads, and repeats them for as long as they miss work that may only be late.
@@ -121,9 +144,8 @@ impl RecoveryPhase<'_> {
         }
         let (first_wakeups, mut progress) = (self.watch.wakeups(), (0, load_end));
         loop {
-            let (round_start, plan) = (now(), &self.case.plan);
-            let clients = self.clients.iter_mut().enumerate();
-            join_all(clients.map(|(index, client)| client.run_final_reads(plan, index, to_millis(round_start)))).await;
+            let round_start = now();
+            self.run_final_round().await;
             if !may_lag(self.case) || self.has_stuck_node() {
                 return;
             }

@@ -24,10 +24,11 @@ pub(super) fn find_offense(
     kind: CheckKind,
     rows: &Rows,
 ) -> Result<Option<Offense>, String> {
-    // A selector returns null for a field that does not exist, and a map without entries has no rows.
+    // A selector returns null for a field that does not exist, and neither an empty map nor an empty key has rows.
     let is_empty_map =
         matches!(rows.items.as_slice(), [Json::Object(map)] if map.is_empty() && rows.shape == Shape::Single);
-    let exists = |row: &&Json| !is_empty_map && (check.value.is_none() || !row.is_null());
+    let exists =
+        |row: &&Json| !is_empty_map && rows.empty_redis_keys.is_empty() && (check.value.is_none() || !row.is_null());
     let existing_rows = || rows.items.iter().filter(exists).cloned().collect::<Vec<_>>();
     // The fields of a hash and the members of a sorted set only name their values.
     let plain_values = || match rows.shape {

@@ -77,7 +77,7 @@ impl Evaluate for Evaluator<'_> {
         match &self.ledger {
             Some(_) if !self.session.context.case.runs_actions() => None,
             Some(ledger) if !self.evidence.has_data() => Some(ledger.explain_lack_of_ids()),
-            Some(_) => None,
+            Some(ledger) => ledger.find_repeated_id(),
             None => self.evidence.find_gap(self.check).filter(|_| self.kind != CheckKind::Sometimes),
         }
     }
@@ -165,8 +165,7 @@ impl<'c> Evaluator<'c> {
         let may_be_removed = self.kind == CheckKind::Always
             && self.session.sender.is_current()
             && matches!(self.sources.keys, KeySource::Query(_));
-        let shows_absence = matches!(&outcome, Outcome::Fails(observation) if is_absence(&observation.mismatch));
-        if may_be_removed && shows_absence && !self.list_keys().await?.contains(&key.cloned()) {
+        if may_be_removed && outcome != Outcome::Holds && !self.list_keys().await?.contains(&key.cloned()) {
             return Ok(Outcome::Holds);
         }
         Ok(outcome)
@@ -179,7 +178,9 @@ impl<'c> Evaluator<'c> {
         let key = key.map(to_plain_text);
         if self.kind == CheckKind::Sometimes {
             let lacks_data = weight == Weight::NotList
-                || weight == Weight::Absent && !self.check.allow_missing && !self.evidence.has_data();
+                || (weight == Weight::Absent || !rows.empty_redis_keys.is_empty())
+                    && !self.check.allow_missing
+                    && !self.evidence.has_data();
             offense = offense.or(lacks_data.then(|| (Mismatch::NoRows, Vec::new())));
         } else if let Some(message) = possible_mistake.filter(|_| offense.is_some() && !self.evidence.has_data()) {
             return Err(reply.error(ErrorKind::Suspect, message));
@@ -351,18 +352,6 @@ impl<'c> Evaluator<'c> {
             }
         }
         Ok(comparison)
-    }
-}
-
-/// Returns whether a missing object would cause the mismatch.
-fn is_absence(mismatch: &Mismatch) -> bool {
-    match mismatch {
-        Mismatch::NoRows | Mismatch::HttpStatus { status: 404 | 410, .. } => true,
-        Mismatch::NotEqual { actual, .. } => actual.total == 0,
-        Mismatch::Disagreement { actual, expected, has_common_rows, .. } => {
-            !has_common_rows && (actual.total == 0 || expected.total == 0)
-        }
-        _ => false,
     }
 }
 

@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use netsplit_checker::{Actor, Event, Kind};
 use netsplit_core::config::application::action_record::ActionRecord;
+use netsplit_core::judge::checks::describe::code;
 use netsplit_core::recording::checks::{Inconclusive, Mismatch, Sample};
 
 use super::deletes::{Aim, Deleters};
@@ -26,6 +27,8 @@ struct IdOperation {
     action: Arc<str>,
     /// The ID in this record is unknown until the response arrives if the action captures it.
     record: ActionRecord,
+    /// Whether the ID was unknown at the invocation.
+    captures_id: bool,
     invoked_at: u64,
     completion: Option<(u64, Kind)>,
 }
@@ -77,6 +80,7 @@ impl IdLedger {
                 self.open_operations.insert(process, self.operations.len());
                 self.operations.push(IdOperation {
                     action: event.f.clone(),
+                    captures_id: record.id.is_none(),
                     record,
                     invoked_at: event.index,
                     completion: None,
@@ -155,6 +159,26 @@ impl IdLedger {
     /// Returns whether the result of a query that started at `query_start` must contain any ID.
     pub(super) fn constrains_result(&self, query_start: u64) -> bool {
         self.constraints(query_start).iter().any(|(constraint, ..)| *constraint == Constraint::Required)
+    }
+
+    /// Returns the reason if the server gave one ID to several acknowledged operations. A result then cannot show whether
+    /// one of them has overwritten the other.
+    pub(super) fn find_repeated_id(&self) -> Option<Inconclusive> {
+        let constraints = self.constraints(u64::MAX);
+        let mut first_invocations = BTreeMap::new();
+        for (_, id, invoked_at) in constraints.iter().filter(|(constraint, ..)| *constraint == Constraint::Required) {
+            let is_from_server =
+                self.creations().any(|creation| creation.invoked_at == *invoked_at && creation.captures_id);
+            if let Some(first) = first_invocations.insert(id, invoked_at).filter(|_| is_from_server) {
+                let reason = format!(
+                    "the operations #{first} and #{invoked_at} both got the ID {}, so one may have overwritten the other. \
+                     Send `{{unique}}` in the action and look for that value",
+                    code(id)
+                );
+                return Some(Inconclusive::NoData { reason, redis_keys: Vec::new() });
+            }
+        }
+        None
     }
 
     /// Explains why no result had to contain an ID.
@@ -312,6 +336,19 @@ mod tests {
             ledger.update(&events);
             let results = [&[][..], &["a"], &["b"]].map(|ids| ids.iter().map(|id| (*id).to_owned()).collect());
             assert_eq!(results.map(|present| ledger.compare(6, &present).is_none()), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn an_id_that_the_server_issues_twice_proves_nothing() {
+        for (second_id, is_captured, is_doubtful) in [(0, true, true), (1, true, false), (0, false, false)] {
+            let mut events = build_history(&[(0, Kind::Ok), (second_id, Kind::Ok)], &[0, 0, 1, 1]);
+            for invocation in events.iter_mut().filter(|event| is_captured && event.kind == Kind::Invoke) {
+                invocation.value = ActionRecord::default().to_value();
+            }
+            let mut ledger = IdLedger::new("add", Deleters::default());
+            ledger.update(&events);
+            assert_eq!(ledger.find_repeated_id().is_some(), is_doubtful);
         }
     }
 

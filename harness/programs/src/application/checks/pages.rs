@@ -10,21 +10,19 @@ use crate::requests::{HttpResponse, Values};
 /// The placeholders with which a query asks for a page.
 pub(super) const PLACEHOLDERS: [&str; 2] = ["page", "offset"];
 
-/// The places at which common frameworks put the URL of the next page.
-const LINK_POINTERS: [&str; 8] = [
-    "/next",
-    "/next_url",
-    "/next_page_url",
-    "/links/next",
-    "/_links/next/href",
-    "/paging/next",
-    "/pagination/next",
-    "/@odata.nextLink",
-];
-
 /// The names of members that describe a page, in lower case and without underscores.
 const MORE_FLAGS: [&str; 4] = ["hasmore", "hasnext", "hasnextpage", "more"];
-const CURSORS: [&str; 7] = ["next", "cursor", "nextcursor", "nextpage", "nextpagetoken", "nexttoken", "nextoffset"];
+const LINKS: [&str; 7] = ["next", "nextlink", "nextpage", "nextpagelink", "nextpageurl", "nexturl", "@odata.nextlink"];
+const CURSORS: [&str; 8] = [
+    "continuation",
+    "continuationtoken",
+    "cursor",
+    "nextcursor",
+    "nextmarker",
+    "nextoffset",
+    "nextpagetoken",
+    "nexttoken",
+];
 const PAGE_COUNTS: [&str; 3] = ["totalpages", "lastpage", "pages"];
 const PAGE_SIZES: [&str; 4] = ["limit", "perpage", "pagesize", "size"];
 const COUNTS: [&str; 4] = ["totalcount", "totalelements", "totalitems", "count"];
@@ -137,10 +135,8 @@ fn find_link(response: &HttpResponse, body: &Json) -> Option<String> {
     if let Some((link, _)) = links.find(|(_, parameters)| parameters.to_ascii_lowercase().split(';').any(is_next)) {
         return Some(response.url()?.join(link).ok()?.into());
     }
-    LINK_POINTERS
-        .iter()
-        .find_map(|pointer| body.pointer(pointer)?.as_str().filter(|link| is_link(link)))
-        .map(str::to_owned)
+    let link = find_member(body, &LINKS)?;
+    link.get("href").unwrap_or(link).as_str().filter(|link| is_link(link)).map(str::to_owned)
 }
 
 /// Returns the first member outside a list that has one of `names`.
@@ -168,7 +164,7 @@ pub(super) fn announces_more(response: &HttpResponse, body: &Json) -> bool {
     let is_page = number(&PAGE_SIZES).or(number(&PLACEHOLDERS)).is_some();
     let total = number(&COUNTS).or(number(&["total"]).filter(|_| is_page));
     let total = total.or_else(|| response.header("x-total-count")?.parse().ok());
-    find_member(body, &CURSORS).is_some_and(is_set)
+    [&LINKS[..], &CURSORS].iter().any(|names| find_member(body, names).is_some_and(is_set))
         || number(&PAGE_COUNTS) > Some(1)
         || longest_list(body).is_some_and(|length| total > Some(length as u64))
 }
@@ -186,6 +182,8 @@ mod tests {
             ("", false, "", r#"{"data": {"pageInfo": {"hasNextPage": true}}}"#, Err(())),
             ("", false, "", r#"{"items": [1], "page": 1, "total": 9}"#, Err(())),
             ("", false, "", r#"{"data": [1], "count": 9}"#, Err(())),
+            ("", false, "", r#"{"nextLink": "/a?p=2"}"#, Ok(Some("/a?p=2"))),
+            ("", false, "", r#"{"_links": {"next": {"href": "/a?p=2"}}}"#, Ok(Some("/a?p=2"))),
             ("", true, "", "[1]", Ok(Some("2"))),
             ("", true, "", r#"{"content": [1], "first": false}"#, Ok(Some("0"))),
             ("/next_cursor", true, "", r#"{"next_cursor": 7}"#, Ok(Some("7"))),

@@ -228,7 +228,8 @@ impl Source {
         let mut row_count = rows.items.len();
         for _ in 0..MAX_PAGES {
             let Status::Http(response) = &last_reply.as_ref().unwrap_or(first_reply).status else { return Ok(rows) };
-            let next_page = self.paging.next(&page, response, row_count).map_err(|message| undecided(&message))?;
+            let record_count = self.count_records(response).unwrap_or(row_count);
+            let next_page = self.paging.next(&page, response, record_count).map_err(|message| undecided(&message))?;
             let Some(next_page) = next_page.filter(|next_page| *next_page != page) else { return Ok(rows) };
             let reply = self.send_page(session, first_reply.node.as_ref(), key, &next_page).await?;
             // Some servers reject a page after the last one, and others repeat the last one.
@@ -258,6 +259,15 @@ impl Source {
             last_reply = Some(reply);
         }
         Err(undecided("the pages of the list do not lead to its end"))
+    }
+
+    /// Returns the length of the outermost list that the selector iterates over. A record can have any number of rows.
+    fn count_records(&self, response: &HttpResponse) -> Option<usize> {
+        let (_, Selector::Pointer(tokens)) = self.selector.as_ref()? else { return None };
+        let body: Json = serde_json::from_slice(&response.body).ok()?;
+        let list =
+            tokens.iter().try_fold(&body, |json, token| if json.is_array() { Some(json) } else { json.get(token) })?;
+        list.as_array().map(Vec::len)
     }
 
     /// Returns the rows of one reply, or an error if its status is not a success. A 404 response for a key has no rows.

@@ -12,8 +12,23 @@ use crate::requests::selector::{Pick, Selector};
 use crate::requests::values::to_plain_text;
 
 /// The Redis commands that return 0 for a key that does not exist.
-const COUNTING_COMMANDS: [&str; 10] =
-    ["LLEN", "SCARD", "ZCARD", "HLEN", "XLEN", "STRLEN", "EXISTS", "ZCOUNT", "PFCOUNT", "SISMEMBER"];
+const COUNTING_COMMANDS: [&str; 15] = [
+    "HEXISTS",
+    "HSTRLEN",
+    "GETBIT",
+    "BITCOUNT",
+    "ZLEXCOUNT",
+    "LLEN",
+    "SCARD",
+    "ZCARD",
+    "HLEN",
+    "XLEN",
+    "STRLEN",
+    "EXISTS",
+    "ZCOUNT",
+    "PFCOUNT",
+    "SISMEMBER",
+];
 
 /// The Redis commands whose first argument is not a key.
 const KEYLESS_COMMANDS: [&str; 9] =
