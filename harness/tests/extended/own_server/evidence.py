@@ -36,7 +36,7 @@ def buy(order):
 
 
 def respond(method, path, token, body):
-    if MODE == "warms-up" and IS_RESTARTED and time.time() < STARTED_AT + 8:
+    if MODE == "warming" and IS_RESTARTED and time.time() < STARTED_AT + 8:
         return 503, {}, {}
     if path == "/login":
         return log_in(body) if method == "POST" else (200, {}, {})

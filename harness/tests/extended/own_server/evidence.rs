@@ -122,7 +122,7 @@ always.rule = { get = '/mine', contains = 'buy' }";
 #[test]
 fn the_recovery_bound_applies_to_a_fault_that_ends_with_the_load() {
     let config = format!("{ACTIONS}recovery.within = '2s'");
-    for (mode, exit_code) in [("none", 0), ("warms-up", 1)] {
+    for (mode, exit_code) in [("none", 0), ("warming", 1)] {
         let project = project(mode, &config).replace_in_config("settle_time = '1s'", "settle_time = '20s'");
         project.with_fault("at = '3500ms'\nfor = '500ms'\ncrash = 'api'").run(exit_code);
     }
