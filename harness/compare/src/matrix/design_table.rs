@@ -98,8 +98,9 @@ const METRICS: [Metric<SystemResults>; 17] = [
     },
     Metric {
         name: "Lost writes after disk loss",
-        method: "The same count in runs that replace hosts with empty ones (the amnesia nemesis).",
-        compute_cell: |measured| lost_writes(Share::default(), measured.aggregate_for("amnesia").into_iter()),
+        method: "The same count in runs that replace hosts with empty ones (the amnesia nemesis). A write that only some \
+            nodes still return does not count, so a count of zero also shows how many runs were invalid.",
+        compute_cell: |measured| lost_after_disk_loss(measured.aggregate_for("amnesia")),
     },
     shared_row!(rows::MAJORITY),
     shared_row!(rows::MINORITY),
@@ -173,6 +174,15 @@ fn lost_writes<'a>(mut share: Share, aggregates: impl Iterator<Item = &'a Aggreg
         share.runs += aggregate.broken.all;
     }
     TableCell::anomaly_share(share)
+}
+
+fn lost_after_disk_loss(aggregate: Option<&Aggregate>) -> TableCell {
+    match aggregate {
+        Some(Aggregate { lost, broken, .. }) if lost.hits == 0 && broken.hits > 0 => {
+            TableCell::new(format!("0, but {} of {} runs invalid", broken.hits, broken.all), true)
+        }
+        _ => lost_writes(Share::default(), aggregate.into_iter()),
+    }
 }
 
 /// Returns a table with one row for each design that was compared.
@@ -261,6 +271,15 @@ impl Designs {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn no_lost_writes_after_disk_loss_does_not_hide_invalid_runs() {
+        let mut aggregate = Aggregate::new("quorum", "amnesia");
+        (aggregate.lost.all, aggregate.broken.all) = (900, 20);
+        assert_eq!(lost_after_disk_loss(Some(&aggregate)).text, "0 of 900");
+        aggregate.broken.hits = 7;
+        assert_eq!(lost_after_disk_loss(Some(&aggregate)).text, "0, but 7 of 20 runs invalid");
+    }
 
     #[test]
     fn every_design_is_a_system() {
