@@ -76,7 +76,7 @@ impl LoginPages {
     }
 }
 
-/// Returns whether `destination` is told to send the user back to the requested URL, as a login page is.
+/// Returns whether `destination` should send the user back to the requested URL, as a login page does.
 fn leads_back(destination: &Url, response: &HttpResponse) -> bool {
     let Some(requested_url) = response.chain().next().and_then(HttpResponse::url) else { return false };
     let is_requested_url = |text: &str| requested_url.join(text).is_ok_and(|url| url.path() == requested_url.path());

@@ -112,7 +112,7 @@ actions.buy = { post = '/orders', json.id = '{unique}', headers.token = '{admin}
 }
 
 #[test]
-fn a_rule_uses_the_cookies_of_the_clients_even_if_a_guest_gets_an_answer() {
+fn a_rule_uses_the_cookies_of_the_clients_even_if_a_guest_gets_a_response() {
     let config = "client_setup = { post = '/login', json.password = 'secret' }
 actions.buy = { post = '/orders', json.id = '{unique}' }
 always.rule = { get = '/mine', contains = 'buy' }";

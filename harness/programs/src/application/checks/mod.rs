@@ -85,7 +85,7 @@ impl EvaluationError {
 enum ErrorKind {
     /// The service did not respond, or a database cannot execute queries at the moment.
     Unreachable,
-    /// The config says that this response is not a result, or the service asks for patience.
+    /// The config says that this response is not a result, or the service reports that the request should be sent again later.
     Unavailable,
     /// The service or the command reported an error that the config does not expect.
     Failed,

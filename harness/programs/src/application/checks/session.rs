@@ -88,7 +88,7 @@ impl Session<'_> {
         true
     }
 
-    /// Switches to the logins of the clients if only they have cookies for `request`. Many applications answer a guest
+    /// Switches to the logins of the clients if only they have cookies for `request`. Many applications serve a guest
     /// with an empty result instead of a rejection.
     fn adopt_client_cookies(&mut self, request: &PreparedRequest) -> bool {
         let login = &self.logins[self.user];
