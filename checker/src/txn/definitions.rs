@@ -140,15 +140,30 @@ impl<'p> Dependencies<'p> {
             | Model::StrongSessionSerializable
             | Model::StrictSerializable => find_cycle(depends_on.union(&self.rw)),
             Model::SnapshotIsolation | Model::StrongSessionSnapshotIsolation | Model::StrongSnapshotIsolation => {
-                find_cycle(depends_on.union(&depends_on.compose(&self.rw)))
+                self.find_cycle_with_rw_after(&depends_on, &depends_on)
             }
-            Model::Prefix => find_cycle(visibility.union(&visibility.compose(&self.rw)).union(&self.ww)),
+            Model::Prefix => self.find_cycle_with_rw_after(&visibility, &depends_on),
             Model::UpdateSerializable => find_cycle(depends_on).or_else(|| self.find_update_cycle()),
             Model::MonotonicSnapshotRead => find_cycle(depends_on).or_else(|| self.find_snapshot_read_cycle()),
             _ => find_cycle(depends_on.clone()).or_else(|| {
                 self.find_missed_write(level, &depends_on.transitive_closure(), &visibility.transitive_closure())
             }),
         }
+    }
+
+    /// Finds a cycle of `edges` and `rw` edges, in which each `rw` edge follows an edge of `leading`.
+    fn find_cycle_with_rw_after(&self, leading: &Relation, edges: &Relation) -> Option<Violation> {
+        let shortened = edges.union(&leading.compose(&self.rw)).shortest_cycle()?;
+        let mut cycle = Vec::new();
+        for (&from, &to) in shortened.iter().zip(shortened.iter().cycle().skip(1)) {
+            cycle.push(from);
+            // A composed edge skips the reader, without which the counterexample is not a cycle.
+            if !edges.contains(from, to) {
+                let mut txns = 0..self.subhistory.reads.len();
+                cycle.extend(txns.find(|reader| leading.contains(from, *reader) && self.rw.contains(*reader, to)));
+            }
+        }
+        Some(Violation::Cycle(cycle))
     }
 
     /// Finds a read that missed a write that `level` requires to be visible.
@@ -266,5 +281,39 @@ impl Subhistory {
     /// Returns whether `txn` wrote a later version of some key that `other` wrote.
     fn overwrites(&self, txn: usize, other: usize) -> bool {
         self.writes[txn].keys().any(|key| self.precedes(*key, other, txn))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Tries every way in which three transactions can read two keys, with two version orders.
+    #[test]
+    fn every_step_of_a_reported_cycle_is_a_dependency() {
+        let mut cycle_count = 0;
+        for choices in 0..2 * 4_usize.pow(6) {
+            let choice = |digit: u32| choices / 4_usize.pow(digit) % 4;
+            let reads_of = |txn: u32| {
+                let read =
+                    |key: u32| Read { key, writer: choice(2 * txn + key).checked_sub(1), position: key as usize };
+                (0..2).map(read).filter(|read| read.writer != Some(txn as usize)).collect()
+            };
+            let subhistory = Subhistory {
+                reads: (0..3).map(reads_of).collect(),
+                writes: vec![BTreeMap::from([(0, 2), (1, 3)]); 3],
+                version_orders: BTreeMap::from([(0, vec![0, 1, 2]), (1, vec![0, 1 + choice(6), 2 - choice(6)])]),
+                order_edges: Vec::new(),
+            };
+            let dependencies = Dependencies::new(&subhistory);
+            let edges = dependencies.ww.union(&dependencies.wr).union(&dependencies.rw);
+            for level in Model::ALL {
+                let Some(Violation::Cycle(cycle)) = dependencies.find_violation(*level) else { continue };
+                cycle_count += 1;
+                let mut steps = cycle.iter().zip(cycle.iter().cycle().skip(1));
+                assert!(steps.all(|(from, to)| edges.contains(*from, *to)), "{level}: {cycle:?} in {subhistory:?}");
+            }
+        }
+        assert!(cycle_count > 1000, "{cycle_count}");
     }
 }
