@@ -3,6 +3,8 @@
 /// Old names of items in `crate::direct`.
 pub(crate) mod in_direct {
     pub use crate::direct::{DriveError as NotDriven, DriveOutcome as Driven, FaultConfig as Trouble};
+    #[expect(deprecated, reason = "the name is released")]
+    pub use netsplit_core::simulate::direct::Scribe;
 }
 
 /// Old names of items in `crate::explore`.

@@ -77,6 +77,4 @@
 
 #[doc(hidden)]
 pub use crate::compat::in_direct::*;
-#[doc(hidden)]
-pub use netsplit_core::simulate::direct::*;
 pub use netsplit_core::simulate::direct::{Client, DriveError, DriveOutcome, FaultConfig, HistoryWriter, drive};
