@@ -319,6 +319,13 @@ pub(crate) fn is_error_envelope(response: &Json) -> bool {
     has_failure_flag(response) && response.as_object().is_some_and(|members| members.keys().all(is_envelope_field))
 }
 
+/// Returns whether `text` is a whole HTML document.
+pub(crate) fn is_html_page(text: &str) -> bool {
+    ["<!doctype html", "<html"]
+        .iter()
+        .any(|tag| text.trim_start().get(..tag.len()).is_some_and(|start| start.eq_ignore_ascii_case(tag)))
+}
+
 /// Returns whether the result of a write suggests that the write failed.
 pub(crate) fn reports_failure(value: &Json) -> bool {
     error_text(value).is_some()

@@ -12,6 +12,7 @@ pub(crate) const PLACEHOLDERS: [&str; 2] = ["page", "offset"];
 
 /// The names of members that describe a page, in lower case and without underscores.
 const MORE_FLAGS: [&str; 4] = ["hasmore", "hasnext", "hasnextpage", "more"];
+const PREVIOUS_FLAGS: [&str; 3] = ["hasprevious", "hasprev", "haspreviouspage"];
 const LINKS: [&str; 7] = ["next", "nextlink", "nextpage", "nextpagelink", "nextpageurl", "nexturl", "@odata.nextlink"];
 const CURSORS: [&str; 9] = [
     "after",
@@ -26,7 +27,7 @@ const CURSORS: [&str; 9] = [
 ];
 const PAGE_COUNTS: [&str; 3] = ["totalpages", "lastpage", "pages"];
 const PAGE_SIZES: [&str; 4] = ["limit", "perpage", "pagesize", "size"];
-const COUNTS: [&str; 4] = ["totalcount", "totalelements", "totalitems", "count"];
+const COUNTS: [&str; 6] = ["totalcount", "totalelements", "totalitems", "totalresults", "nbhits", "count"];
 
 /// The parts of the name of an object that describes the page and not the data.
 const METADATA_WORDS: [&str; 5] = ["pag", "meta", "link", "info", "cursor"];
@@ -42,6 +43,8 @@ pub(crate) struct Paging {
     pub(crate) selector: Option<Selector>,
     /// Whether the query has `{page}` or `{offset}`.
     pub(crate) has_placeholder: bool,
+    /// Whether the query has `{offset}`. A server that honors an offset never repeats a page.
+    pub(crate) uses_offset: bool,
 }
 
 /// The request for one page.
@@ -56,6 +59,10 @@ pub(crate) struct Page {
 }
 
 impl Page {
+    pub(crate) fn zero() -> Page {
+        Page { position: 0.into(), ..Page::default() }
+    }
+
     pub(crate) fn values(&self) -> Values {
         PLACEHOLDERS.map(String::from).into_iter().zip([self.position.clone(), self.offset.into()]).collect()
     }
@@ -80,13 +87,8 @@ impl Paging {
         let offset = page.offset + row_count;
         let body = parse_json(&response.text()).unwrap_or_default();
         if self.counts_pages() {
-            let number = match page.position.as_u64().unwrap_or_default() {
-                // Some frameworks count pages from 0.
-                1 if has_previous_page(&body) => Some(0),
-                0 => Some(2).filter(|_| row_count > 0),
-                number => Some(number + 1).filter(|_| row_count > 0),
-            };
-            return Ok(number.map(|number| Page { path: None, position: number.into(), offset }));
+            let number = page.position.as_u64().unwrap_or_default() + 1;
+            return Ok((row_count > 0).then(|| Page { path: None, position: number.into(), offset }));
         }
         let next = match &self.selector {
             Some(selector) => {
@@ -105,7 +107,7 @@ impl Paging {
                 Ok(Some(Page { path: Some(path_and_query(&url)), offset, ..page.clone() }))
             }
             None if page.offset == 0 && announces_more(response, &body) => {
-                Err("the list has more pages; read them with `{page}` or `next_page`".into())
+                Err("the list seems to have more pages; read them with `{page}` or `next_page`, or set `next_page = 'none'`".into())
             }
             None => match self.selector.as_ref().and_then(|selector| find_similar_member(selector, &body)) {
                 Some(name) => Err(format!("`next_page` selects nothing; did you mean `{name}`?")),
@@ -128,8 +130,13 @@ fn find_similar_member<'j>(selector: &Selector, mut json: &'j Json) -> Option<&'
     None
 }
 
-fn has_previous_page(body: &Json) -> bool {
-    body["first"] == false || find_member(body, &["hasprevious", "hasprev", "haspreviouspage"]) == Some(&true.into())
+/// Returns whether the server may count pages from 0. `response` is page 1, and the pages from there on have
+/// `record_count` records.
+pub(crate) fn may_start_at_zero(response: &HttpResponse, record_count: usize) -> bool {
+    let body = parse_json(&response.text()).unwrap_or_default();
+    body["first"] == false
+        || find_member(&body, &PREVIOUS_FLAGS) == Some(&true.into())
+        || announced_total(response, &body) > Some(record_count as u64)
 }
 
 fn is_link(text: &str) -> bool {
@@ -160,8 +167,12 @@ fn find_link(response: &HttpResponse, body: &Json) -> Option<String> {
     if let Some((link, _)) = links.find(|(_, parameters)| parameters.to_ascii_lowercase().split(';').any(is_next)) {
         return Some(response.url()?.join(link).ok()?.into());
     }
-    let link = find_member(body, &LINKS)?;
-    link.get("href").unwrap_or(link).as_str().filter(|link| is_link(link)).map(str::to_owned)
+    let listed_link = || {
+        let links = find_member(body, &["links", "link"])?.as_array()?;
+        links.iter().find(|link| link["rel"] == "next" || link["relation"] == "next")
+    };
+    let link = find_member(body, &LINKS).or_else(listed_link)?;
+    link.get("href").or(link.get("url")).unwrap_or(link).as_str().filter(|link| is_link(link)).map(str::to_owned)
 }
 
 /// Returns the first member outside a list that has one of `names`.
@@ -197,17 +208,25 @@ pub(crate) fn announces_more(response: &HttpResponse, body: &Json) -> bool {
     if let Some(flag) = find_member(body, &MORE_FLAGS).and_then(Json::as_bool) {
         return flag;
     }
+    [&LINKS[..], &CURSORS].iter().any(|names| find_member(body, names).is_some_and(is_set))
+        || find_member(body, &PAGE_COUNTS).and_then(Json::as_u64) > Some(1)
+        || longest_list(body)
+            .zip(announced_total(response, body))
+            .is_some_and(|(rows, total)| total > rows.len() as u64 && !is_sum_of_field(total, rows))
+}
+
+/// Returns the number of records that the whole list has according to one of its pages.
+fn announced_total(response: &HttpResponse, body: &Json) -> Option<u64> {
     let number = |names| find_member(body, names).and_then(Json::as_u64);
     // A total that comes without a page size or a page number may be a sum of money.
     let is_page = number(&PAGE_SIZES).or(number(&PLACEHOLDERS)).is_some()
         || longest_list(body).is_some_and(|rows| COMMON_PAGE_SIZES.contains(&rows.len()));
-    let total = number(&COUNTS).or(number(&["total"]).filter(|_| is_page));
-    let total = total.or_else(|| response.header("x-total-count")?.parse().ok());
-    [&LINKS[..], &CURSORS].iter().any(|names| find_member(body, names).is_some_and(is_set))
-        || number(&PAGE_COUNTS) > Some(1)
-        || longest_list(body)
-            .zip(total)
-            .is_some_and(|(rows, total)| total > rows.len() as u64 && !is_sum_of_field(total, rows))
+    let search_hits = &body["hits"]["total"];
+    number(&COUNTS)
+        .or(number(&["total"]).filter(|_| is_page))
+        .or(search_hits.get("value").unwrap_or(search_hits).as_u64())
+        .or_else(|| response.header("x-total-count")?.parse().ok())
+        .or_else(|| response.header("content-range")?.rsplit_once('/')?.1.parse().ok())
 }
 
 #[cfg(test)]
@@ -231,13 +250,17 @@ mod tests {
             ("", false, "", r#"{"items": [1], "book": {"pages": 412}}"#, Ok(None)),
             ("/resme", true, "", r#"{"resume": "a"}"#, Err(())),
             ("/resume", true, "", r#"{"items": [1]}"#, Ok(None)),
-            ("", true, "", r#"{"content": [1], "first": false}"#, Ok(Some("0"))),
+            ("", false, "", r#"{"items": [1], "links": [{"rel": "next", "href": "/a?p=2"}]}"#, Ok(Some("/a?p=2"))),
+            ("", false, "", r#"{"entry": [1], "link": [{"relation": "next", "url": "/a?p=2"}]}"#, Ok(Some("/a?p=2"))),
+            ("", false, "", r#"{"items": [1], "links": [{"rel": "self", "href": "/a?p=1"}]}"#, Ok(None)),
+            ("", false, "", r#"{"hits": {"total": {"value": 2}, "hits": [1]}}"#, Err(())),
+            ("", false, "", r#"{"hits": {"total": {"value": 1}, "hits": [1]}}"#, Ok(None)),
             ("/next_cursor", true, "", r#"{"next_cursor": 7}"#, Ok(Some("7"))),
             ("/next_curser", true, "", r#"{"next_cursor": 7}"#, Err(())),
             ("/next_cursor", false, "", r#"{"next_cursor": "a"}"#, Err(())),
             ("/ids", true, "", r#"{"ids": [7], "has_more": false}"#, Ok(None)),
         ] {
-            let paging = Paging { selector: Selector::parse(selector), has_placeholder };
+            let paging = Paging { selector: Selector::parse(selector), has_placeholder, uses_offset: false };
             let mut response =
                 HttpResponse { request_url: "http://api/v/1".into(), body: body.into(), ..HttpResponse::default() };
             response.headers.insert("link", link.parse().unwrap());
@@ -245,6 +268,19 @@ mod tests {
                 .next(&paging.first(), &response, 1)
                 .map(|page| page.map(|page| page.path.unwrap_or(page.position.to_string())));
             assert_eq!(next.as_ref().map(Option::as_deref).map_err(drop), expected, "{link} {body}");
+        }
+    }
+
+    #[test]
+    fn missing_records_suggest_a_page_before_page_1() {
+        for (body, expected) in [
+            (r#"{"content": [1], "first": false}"#, true),
+            (r#"{"items": [1], "total_count": 4}"#, true),
+            (r#"{"items": [1], "total_count": 3}"#, false),
+            ("[1]", false),
+        ] {
+            let response = HttpResponse { body: body.into(), ..HttpResponse::default() };
+            assert_eq!(may_start_at_zero(&response, 3), expected, "{body}");
         }
     }
 }

@@ -13,6 +13,9 @@ use super::{HttpResponse, escape};
 /// The endings of the path of a login page, in the form that [`simplify_path`] returns.
 const LOGIN_PAGE_ENDINGS: [&str; 5] = ["login", "logon", "signin", "session/new", "sessions/new"];
 
+/// The paths of common error pages, in the same form.
+const ERROR_PAGES: [&str; 3] = ["/error", "/home/error", "/500"];
+
 /// One HTTP request in a chain of redirects.
 pub(super) struct Hop {
     pub(super) node: Arc<str>,
@@ -113,6 +116,16 @@ impl HttpResponse {
     pub(crate) fn location(&self) -> Option<Url> {
         let location = self.headers.get(LOCATION).filter(|_| matches!(self.status, 301..=303 | 307 | 308))?;
         self.url()?.join(&String::from_utf8_lossy(location.as_bytes())).ok()
+    }
+
+    /// Describes a redirect that does not acknowledge the request, other than one to a login page.
+    pub(crate) fn describe_detour(&self) -> Option<String> {
+        if let Some(url) = self.find_missed_url() {
+            return Some(format!("redirected to {url}, which did not receive the request"));
+        }
+        let destination = self.chain().rev().find_map(HttpResponse::location)?;
+        let is_error_page = ERROR_PAGES.contains(&&*simplify_path(destination.path()));
+        is_error_page.then(|| format!("redirected to the error page {}", path_and_query(&destination)))
     }
 
     /// Returns the target of a redirect that only corrects the URL, if the request never arrived there. The client

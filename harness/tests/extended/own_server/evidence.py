@@ -63,11 +63,20 @@ def respond(method, path, token, body):
             rest = [{"id": order} for order in orders[3 * int(number) :]]
             link = {"Link": f'<{int(number) + 1}>; rel="next"'} if rest[3:] else {}
             return 200, {"orders": rest[:3]}, link
+        case "GET", "from-zero", number:
+            return 200, {"orders": orders[3 * int(number) :][:3], "total_count": len(orders)}, {}
+        case "GET", "range", offset:
+            page = orders[int(offset) :][:3]
+            return 200 if page or offset == "0" else 416, page, {}
+        case "GET", "worth":
+            return 200, {"prices": [250] * 10, "total": 2500}, {}
         case "GET", "stats":
             stats = {"extra": extra, "copies": [{"id": 1}] * extra, "skus": ["pen", "ink"], "total": len(orders)}
             return 200, stats, {}
         case "GET", ("stock" | "cache") as table, ("pen" | "ink") as sku:
             return 200, {"left": -extra if (table, sku) == ("stock", "ink") else 0}, {}
+        case "GET", "search", sku:
+            return 200, {"pen": [{"left": 0}], "ink": [{"left": -extra}]}.get(sku, []), {}
         case _, "kv", key:
             if method == "PUT":
                 registers[key] = body["value"]

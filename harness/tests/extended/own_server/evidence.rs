@@ -14,12 +14,13 @@ actions.buy = { post = '/<orders>', json.id = '{<unique>}', headers.<token> = '{
 ";
 
 /// Each rule catches the bug `twice`.
-const RULES: [&str; 7] = [
+const RULES: [&str; 8] = [
     "get = '/<pages>/0', value = '/<orders>/*/<id>', unique = true",
     "get = '/<stats>', value = '/<extra>', equals = 0",
     "get = '/<stats>', value = '/<copies>/*/<id>', no_rows = true",
     "get = '/<stats>', value = '\"<extra>\": {<value>},', at_most = 0",
     "for_each = ['pen', '<ink>'], get = '/<stock>/{<key>}', value = '/<left>', at_least = 0",
+    "for_each = ['pen', '<ink>'], get = '/search/{key}', value = '/*/left', at_least = 0",
     "for_each = { get = '/<stats>', value = '/<skus>', headers.token = '{admin}' }, get = '/stock/{key}', value = '/left', at_least = 0",
     "get = '/cache/<ink>', value = '/<left>', allow_missing = true, same_as = { get = '/<stock>/ink', value = '/<left>', headers.token = '{admin}' }",
 ];
@@ -163,10 +164,22 @@ fn a_rule_sees_what_a_user_would_see() {
     let actions = "setup = { post = '/login', json.password = 'secret', capture.admin = '/token' }
 actions.buy = { post = '/orders', json.id = '{unique}', headers.token = '{admin}' }";
     let contains = "get = '/pages/0', value = '/orders/*/id', contains = 'buy', headers.token = '{admin}'";
+    let always = |rule: &str| format!("always.rule = {{ {rule}, headers.token = '{{admin}}' }}");
     for (mode, rule, exit_code) in [
         ("broken-list", format!("always.rule = {{ {contains} }}"), 2),
         ("loses-late", format!("eventually.rule = {{ {contains}, within = '2s' }}"), 1),
         ("none", "always.rule = { run = 'sort missing.log | uniq -d', no_rows = true }".to_owned(), 2),
+        ("none", "eventually.rule = { run = 'sort missing.log | uniq -d', within = '1s' }".to_owned(), 2),
+        (
+            "none",
+            r#"eventually.rule.run = ['/usr/bin/python3', '-ISc', "import os; os.write(2, b'error count: 0')"]"#
+                .to_owned(),
+            0,
+        ),
+        ("none", always("get = '/from-zero/{page}', value = '/orders', contains = 'buy'"), 0),
+        ("none", always("get = '/range/{offset}', contains = 'buy'"), 0),
+        ("none", always("get = '/worth', value = '/prices', at_least = 0"), 2),
+        ("none", always("get = '/worth', value = '/prices', at_least = 0, next_page = 'none'"), 0),
     ] {
         project(mode, &format!("{actions}\n{rule}")).run(exit_code);
     }

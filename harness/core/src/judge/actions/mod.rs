@@ -55,6 +55,9 @@ impl Completion<'_> {
     fn advice(&self) -> &'static str {
         match self.record.status {
             _ if self.record.missing_capture.is_some() => "Check `capture`",
+            Some(200..400) => {
+                "Check the URL, the request and any login against the response. If this response is a success, list it in `ok`"
+            }
             Some(401 | 403) => "Log in with `[client_setup]`, or send credentials in `headers`",
             Some(404 | 405) => "Check the method and the URL, or create the data with `[setup]`",
             Some(400 | 421) => {
@@ -152,9 +155,12 @@ impl<'r> ActionOutcomes<'r> {
     /// Returns whether every response was a conflict that the config does not list, as with a constant unique key.
     fn is_always_in_conflict(&self, completions: &[Completion<'_>]) -> bool {
         let mut responses = completions.iter().filter(|completion| completion.is_response());
-        responses.clone().count() >= 2 * MIN_OPERATIONS
-            && responses
-                .all(|response| !response.is_ok() && response.record.status == Some(409) && !self.is_listed(response))
+        responses.clone().count() >= 2 * MIN_OPERATIONS && responses.all(|response| self.is_conflict(response))
+    }
+
+    /// Returns whether the response has status 409, and the config does not list it.
+    fn is_conflict(&self, completion: &Completion<'_>) -> bool {
+        !completion.is_ok() && completion.record.status == Some(409) && !self.is_listed(completion)
     }
 
     fn describe_refusals(&self, name: &str, completions: &[Completion<'_>]) -> Option<String> {
@@ -163,20 +169,27 @@ impl<'r> ActionOutcomes<'r> {
                 completion.is_response() && (node.is_none() || completion.event.node.as_deref() == node)
             };
             let responses =
-                completions.iter().filter(is_selected).map(|Completion { event, record, .. }| refusals::Response {
-                    number: record.number,
-                    refusal: record.is_unexpected_refusal().then(|| record.status.unwrap_or_default()),
-                    epoch: self.disturbances.epoch(event.time),
+                completions.iter().filter(is_selected).map(|completion @ Completion { event, record, .. }| {
+                    refusals::Response {
+                        is_conflict: self.is_conflict(completion),
+                        number: record.number,
+                        refusal: record.is_unexpected_refusal().then(|| record.status.unwrap_or_default()),
+                        epoch: self.disturbances.epoch(event.time),
+                    }
                 });
             responses.collect()
         };
-        let example = completions.iter().rfind(|completion| completion.record.is_unexpected_refusal())?;
-        let problem = match self.case.nodes.iter().find(|node| refusals::is_refused_for_good(&responses(Some(node)))) {
-            Some(node) => format!("{node} kept refusing the action `{name}` until the end of the run"),
-            None if refusals::is_mostly_refused(&responses(None)) => {
-                format!("the action `{name}` was refused most of the time")
-            }
-            None => return None,
+        let last_refusal = completions.iter().rfind(|completion| completion.record.is_unexpected_refusal());
+        let refusing_node = self.case.nodes.iter().find(|node| refusals::is_refused_for_good(&responses(Some(node))));
+        let (problem, example) = if let Some(node) = refusing_node {
+            (format!("{node} kept refusing the action `{name}` until the end of the run"), last_refusal?)
+        } else if refusals::is_mostly_refused(&responses(None)) {
+            (format!("the action `{name}` was refused most of the time"), last_refusal?)
+        } else if refusals::conflicts_for_good(&responses(None)) {
+            let last_conflict = completions.iter().rfind(|completion| self.is_conflict(completion));
+            (format!("the action `{name}` got only conflicts after a fault, and none before"), last_conflict?)
+        } else {
+            return None;
         };
         Some(format!(
             "{problem}: {}. This is a bug unless the response is expected, in which case list it in `refused` or `ok`",

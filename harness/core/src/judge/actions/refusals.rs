@@ -19,6 +19,8 @@ pub(super) struct Response {
     pub(super) number: u32,
     /// The status of an unexpected refusal, which is 0 for a database. `None` for a success.
     pub(super) refusal: Option<i64>,
+    /// Whether the response has status 409, and the config does not list it.
+    pub(super) is_conflict: bool,
     /// The number of times that a fault has started or ended, or that a program has exited.
     pub(super) epoch: usize,
 }
@@ -46,6 +48,15 @@ pub(super) fn is_refused_for_good(responses: &[Response]) -> bool {
     count_operations(streak) >= min_streak
 }
 
+/// Returns whether an action never had a conflict before a fault, and has had only conflicts since, as with a stale lock.
+pub(super) fn conflicts_for_good(responses: &[Response]) -> bool {
+    let Some(first_conflict) = responses.iter().position(|response| response.is_conflict) else { return false };
+    let (earlier, streak) = responses.split_at(first_conflict);
+    earlier.last().is_some_and(|last| last.epoch != streak[0].epoch)
+        && streak.iter().all(|response| response.is_conflict)
+        && count_operations(streak) >= MIN_STREAK
+}
+
 /// Returns whether at least two thirds of the operations were refused. A rate limit does not count.
 pub(super) fn is_mostly_refused(responses: &[Response]) -> bool {
     let refused_count =
@@ -57,12 +68,20 @@ pub(super) fn is_mostly_refused(responses: &[Response]) -> bool {
 mod tests {
     use super::*;
 
-    /// `.` is a success, `x` is status 400, `n` is status 404, `l` is status 429, and `|` is a fault.
+    /// `.` is a success, `x` is status 400, `n` is status 404, `l` is status 429, `c` is a conflict, and `|` is a fault.
     fn responses(script: &str) -> Vec<Response> {
         let letters =
             script.split('|').enumerate().flat_map(|(epoch, part)| part.chars().map(move |letter| (epoch, letter)));
         let refusal = |letter| "xnl".find(letter).map(|index| [400, 404, 429][index]);
-        letters.zip(0..).map(|((epoch, letter), number)| Response { number, refusal: refusal(letter), epoch }).collect()
+        letters
+            .zip(0..)
+            .map(|((epoch, letter), number)| Response {
+                number,
+                refusal: refusal(letter),
+                is_conflict: letter == 'c',
+                epoch,
+            })
+            .collect()
     }
 
     #[test]
@@ -73,6 +92,15 @@ mod tests {
         for script in ["", "..|xxxx.", "..xx", "..|nn", ".x.|xxxxxxxxx", ".|.x"] {
             assert!(!is_refused_for_good(&responses(script)), "{script}");
         }
+    }
+
+    #[test]
+    fn conflicts_are_suspect_only_if_they_start_with_a_fault_and_never_end() {
+        let scripts = ["..|ccc", "..|cc", "..|.ccc", ".c|ccc", "..|ccc.", "|ccc"];
+        assert_eq!(
+            scripts.map(|script| conflicts_for_good(&responses(script))),
+            [true, false, false, false, false, false]
+        );
     }
 
     #[test]

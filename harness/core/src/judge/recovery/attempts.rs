@@ -28,6 +28,8 @@ pub(crate) struct Attempt {
     pub(crate) error: Option<String>,
     /// Whether the request failed in a way that a conflict or a refusal does not explain.
     pub(super) is_error: bool,
+    /// Whether the application declined the request.
+    pub(super) is_refusal: bool,
 }
 
 /// Returns the requests whose results show whether the system works, in the order in which they started.
@@ -48,6 +50,7 @@ pub(crate) fn find_attempts(history: &History, client_count: usize) -> Vec<Attem
                 && (completion.kind == Kind::Info
                     || operation.f() == "read"
                     || ActionRecord::from_event(invocation).is_some()),
+            is_refusal: is_response(completion) && completion.kind != Kind::Ok,
             error: (!is_success(completion)).then(|| completion.error.as_deref().unwrap_or_default().to_owned()),
         })
     });
@@ -61,6 +64,7 @@ pub(crate) fn find_attempts(history: &History, client_count: usize) -> Vec<Attem
             started_at,
             ended_at: event.time,
             is_error: error.is_some(),
+            is_refusal: false,
             error,
         })
     });

@@ -157,14 +157,18 @@ impl<'r> RecoveryAnalysis<'r> {
         let has_recovered = last_attempts(&self.attempts).iter().all(|attempt| attempt.error.is_none())
             && self.find_overdue_relapse().is_none()
             && self.inconclusive_reason().is_none();
+        let has_refusals =
+            comebacks.iter().filter_map(|comeback| comeback.first_response).any(|first| first.is_refusal);
+        let outcome = if has_refusals { "succeeded or were refused as expected" } else { "succeeded again" };
         let request_text = match longest_failure {
             _ if !has_recovered => None,
             Some(time) => Some(format!(
                 "requests still failed when the load ended, {} after a fault, but succeeded later",
                 format_period(time)
             )),
-            None => longest_recovery
-                .map(|time| format!("requests succeeded again within {} after a fault", format_period(time))),
+            None => {
+                longest_recovery.map(|time| format!("requests {outcome} within {} after a fault", format_period(time)))
+            }
         };
         let work_text = self.late_rounds.map(|(_, last_round)| {
             let waited = format_period(self.time_after_load(last_round));

@@ -12,7 +12,7 @@ use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
 use crate::requests::conventions::{Sender, find_listed};
-use crate::requests::outcome::{ResponseClass, has_failure_flag, has_graphql_errors, is_error_envelope};
+use crate::requests::outcome::{ResponseClass, has_failure_flag, has_graphql_errors, is_error_envelope, is_html_page};
 use crate::requests::redirects::LoginPages;
 use crate::requests::values::to_plain_text;
 use crate::requests::{HttpResponse, KeyError, Response, SendError, summarize};
@@ -106,6 +106,8 @@ pub(super) struct OutcomeRules {
     /// The pages at which the step must not end, unless it is expected to.
     login_pages: Option<LoginPages>,
     refused_exit_codes: Vec<u8>,
+    /// The config key `json`, whose placeholders are not filled in.
+    sent_json: Option<Json>,
 }
 
 impl OutcomeRules {
@@ -146,7 +148,12 @@ impl OutcomeRules {
             return Err(KeyError::new("refused_exit_codes", reason));
         }
         let matchers = lists.into_iter().map(|(_, list, meaning)| (list.clone(), meaning)).collect();
-        Ok(OutcomeRules { matchers, login_pages, refused_exit_codes: step.refused_exit_codes.clone() })
+        Ok(OutcomeRules {
+            matchers,
+            login_pages,
+            refused_exit_codes: step.refused_exit_codes.clone(),
+            sent_json: step.json.clone(),
+        })
     }
 
     /// Returns the meaning that the config gives to a response. A text takes precedence over a status.
@@ -219,13 +226,12 @@ impl OutcomeRules {
             self.login_pages.as_ref().and_then(|pages| pages.find_redirect(&response)).filter(|_| sender.is_current());
         let detour = match &login_page {
             Some(page) => Some(format!("redirected to the login page {page}")),
-            None => response
-                .find_missed_url()
-                .filter(|_| sender.is_current())
-                .map(|url| format!("redirected to {url}, which did not receive the request")),
+            None => response.describe_detour().filter(|_| sender.is_current()),
         };
         let default_meaning = match sender.classify_status(status) {
-            ResponseClass::Ok if detour.is_some() || sender.is_current() && reports_error(&response) => UNACKNOWLEDGED,
+            ResponseClass::Ok if detour.is_some() || sender.is_current() && self.reports_error(&response) => {
+                UNACKNOWLEDGED
+            }
             ResponseClass::Ok => ACKNOWLEDGED,
             ResponseClass::Refused if may_be_applied => UNACKNOWLEDGED,
             ResponseClass::Refused if status == 409 => REFUSED,
@@ -265,6 +271,24 @@ impl OutcomeRules {
             shows_logout,
             is_listed: listed.is_some(),
         }
+    }
+
+    /// Returns whether the body of a successful response shows that the request failed.
+    fn reports_error(&self, response: &HttpResponse) -> bool {
+        let Ok(mut json) = serde_json::from_slice::<Json>(&response.body) else {
+            // A single-page application returns its page for every unknown URL, but an API does not answer JSON with it.
+            return self.sent_json.is_some() && response.redirects.is_empty() && is_html_page(&response.text());
+        };
+        // A request that sets an object's status to `failed` gets that status back.
+        if let (Json::Object(members), Some(sent)) = (&mut json, &self.sent_json) {
+            members.retain(|name, value| {
+                !value.as_str().zip(sent[name].as_str()).is_some_and(|(value, template)| template.contains(value))
+            });
+        }
+        // An object that was read or created may describe the failure of something else, such as a job.
+        let has_failed =
+            if response.method.is_safe() || response.status == 201 { is_error_envelope } else { has_failure_flag };
+        has_graphql_errors(&json) || has_user_errors(&json) || has_failed(&json)
     }
 
     /// Interprets the result of a command.
@@ -311,12 +335,10 @@ impl OutcomeRules {
 /// The maximum number of lines of a command's error that the run's log gets.
 const MAX_LOGGED_LINES: usize = 200;
 
-/// Returns whether the body of a successful response says that the request failed. An object that was read or
-/// created may describe the failure of something else, such as a job.
-fn reports_error(response: &HttpResponse) -> bool {
-    let has_failed =
-        if response.method.is_safe() || response.status == 201 { is_error_envelope } else { has_failure_flag };
-    serde_json::from_slice(&response.body).is_ok_and(|json| has_graphql_errors(&json) || has_failed(&json))
+/// Returns whether a GraphQL mutation was rejected in its payload, where the application's own errors often are.
+fn has_user_errors(response: &Json) -> bool {
+    let mut payloads = response["data"].as_object().into_iter().flat_map(|mutations| mutations.values());
+    payloads.any(|payload| payload["userErrors"].get(0).is_some())
 }
 
 /// Returns whether `reply` reports that a conditional Redis write did nothing.

@@ -188,6 +188,22 @@ fn a_response_has_a_definite_outcome_only_if_it_proves_it() {
 }
 
 #[test]
+fn the_meaning_of_a_body_depends_on_the_request() {
+    for (step, body, is_acknowledged) in [
+        ("json.id = 1", "<!doctype html><div></div>", false),
+        ("json.id = 1\nok = 200", "<!doctype html><div></div>", true),
+        ("form.id = 1", "<!doctype html><div></div>", true),
+        ("json.status = '{passed|failed}'", r#"{"id": 1, "status": "failed"}"#, true),
+        ("json.status = 'paid'", r#"{"id": 1, "status": "failed"}"#, false),
+    ] {
+        let rules = OutcomeRules::parse(&toml::from_str(step).unwrap(), true, None).unwrap();
+        let response = HttpResponse { method: "POST".parse().unwrap(), ..http_response(200, body) };
+        let attempt = rules.classify_request(Ok(Response::Http(response)), &[], Sender::Action);
+        assert_eq!(attempt.handling == Handling::Acknowledged, is_acknowledged, "{step}");
+    }
+}
+
+#[test]
 fn a_redirect_or_a_body_can_show_that_a_request_was_not_acknowledged() {
     use Handling::{Acknowledged, ExpectedRefusal, UnexpectedRefusal};
     let rules =
@@ -216,6 +232,9 @@ fn a_redirect_or_a_body_can_show_that_a_request_was_not_acknowledged() {
         (followed(302, "/items/", 200), (Effect::Unknown, UnexpectedRefusal, false)),
         (redirect(302, "https://api/items"), (Effect::Unknown, UnexpectedRefusal, false)),
         (redirect(303, "https://example.com/pay"), (Effect::Applied, Acknowledged, false)),
+        (followed(302, "/error?code=500", 200), (Effect::Unknown, UnexpectedRefusal, false)),
+        (post(200, r#"{"data":{"buy":{"userErrors":[{}]}}}"#), (Effect::Unknown, UnexpectedRefusal, false)),
+        (post(200, r#"{"data":{"buy":{"userErrors":[]}}}"#), (Effect::Applied, Acknowledged, false)),
         (post(403, ""), (Effect::None, UnexpectedRefusal, true)),
         (post(200, r#"{"data":null,"errors":[{"message":"a"}]}"#), (Effect::Unknown, UnexpectedRefusal, false)),
         (post(200, r#"{"success":false}"#), (Effect::Unknown, UnexpectedRefusal, false)),

@@ -68,6 +68,21 @@ pub(super) fn describe(rows: &[Json]) -> String {
     }
 }
 
+/// Describes the result that a condition has examined. A limit concerns the extremes, as in `-1 to 5 (8 rows)`.
+pub(super) fn describe_sample(condition: Condition<'_>, rows: &Rows) -> String {
+    if rows.shape == Shape::Pairs && !rows.items.is_empty() {
+        return display(&pairs_to_object(&rows.items));
+    }
+    let numbers = || values(&rows.items).filter_map(|value| Some((to_plain_text(value).parse::<f64>().ok()?, value)));
+    let by_number = |first: &(f64, &Json), second: &(f64, &Json)| first.0.total_cmp(&second.0);
+    match (condition, numbers().min_by(by_number), numbers().max_by(by_number)) {
+        (Condition::InRange { .. }, Some((_, min)), Some((_, max))) if min != max => {
+            format!("{} to {} ({} rows)", display(min), display(max), rows.items.len())
+        }
+        _ => describe(&rows.items),
+    }
+}
+
 /// Checks that there are no rows.
 fn no_rows(rows: &[Json]) -> Option<Offense> {
     Some((Mismatch::UnexpectedRows(sample(rows)), identifiers(rows.first()?)))
@@ -267,6 +282,17 @@ mod tests {
         assert_eq!(holds(json!([]), Some(1), None, CheckKind::Eventually), Ok(false));
         assert_eq!(holds(json!([]), None, Some(0), CheckKind::Eventually), Ok(true));
         assert_eq!(holds(json!([]), None, Some(0), CheckKind::Sometimes), Ok(false));
+    }
+
+    #[test]
+    fn the_sample_of_a_limit_shows_the_extremes() {
+        let sample = |condition, shape| {
+            let items = vec![json!(2), json!("-1"), json!(10), json!(3)];
+            describe_sample(condition, &Rows { items, shape, ..Rows::default() })
+        };
+        assert_eq!(sample(Condition::InRange { min: None, max: None }, Shape::List), "-1 to 10 (4 rows)");
+        assert_eq!(sample(Condition::Unique, Shape::List), "2 (1 of 4 rows)");
+        assert_eq!(sample(Condition::Unique, Shape::Pairs), r#"{"10":3,"2":"-1"}"#);
     }
 
     proptest! {

@@ -126,6 +126,7 @@ fn targets_a_part(step: &Action, creator: &Action) -> bool {
 pub(crate) fn looks_like_deletion(step: &Action) -> bool {
     step.delete.is_some()
         || step.post.as_deref().is_some_and(names_deletion)
+        || step.form.as_ref().and_then(|form| form.get("_method")?.as_str()).is_some_and(names_deletion)
         || step.json.as_ref().and_then(|json| json["query"].as_str()).is_some_and(names_deletion)
         || step
             .sql
@@ -148,6 +149,8 @@ mod tests {
             ("delete = '/orders/{order}/'", true),
             ("delete = '/orders?id={order}&next=/home'", true),
             ("post = '/orders/{order}/delete'", true),
+            ("post = '/orders/{order}', form._method = 'DELETE'", true),
+            ("post = '/orders/{order}', form._method = 'patch'", false),
             ("delete = '/orders/{order}/coupon'", false),
             ("post = '/orders/{order}/notes/{note}/delete'", false),
         ] {

@@ -202,7 +202,7 @@ impl<'c> Evaluator<'c> {
             self.view.sample = Some(if self.check.condition() == Condition::Succeeds {
                 reply.describe_status()
             } else {
-                conditions::describe(&rows.items)
+                conditions::describe_sample(self.check.condition(), &rows)
             });
         }
         self.view.fingerprint = rows

@@ -110,10 +110,11 @@ impl Evidence {
             let reason = format!("{} never existed. Check the query, or set `allow_missing = true`", code(name));
             return Some(Inconclusive::NoData { reason, redis_keys: Vec::new() });
         }
-        // A misspelled Redis key in a list looks empty, and the data of the other keys must not cover for it.
-        let lists_redis_keys = matches!(check.for_each, Some(Keys::List(_))) && !self.empty_redis_keys.is_empty();
-        let empty =
-            self.results.values().find(|(weight, _)| needs_every_key && lists_redis_keys && *weight == Weight::Empty);
+        // A misspelled key in a list looks empty, and the data of the other keys must not cover for it.
+        let has_listed_keys = matches!(check.for_each, Some(Keys::List(_))) && !check.allow_missing;
+        let is_empty =
+            |weight| weight == Weight::Empty || weight == Weight::Provisional && !requires_emptiness(condition);
+        let empty = self.results.values().find(|(weight, _)| has_listed_keys && is_empty(*weight));
         let reason = match absent.or(empty).or(best) {
             Some((Weight::Data, _)) => return None,
             Some((Weight::Provisional, _)) if requires_emptiness(condition) => return None,
@@ -179,6 +180,20 @@ mod tests {
             ("same_as.get = '/'; allow_missing = true", redis("GET k", Json::Null), false),
         ] {
             assert_eq!(is_conclusive(check, &[("", content)]), expected, "{check}");
+        }
+    }
+
+    #[test]
+    fn the_data_of_one_listed_key_does_not_cover_for_another() {
+        let lists = || [("a", text(r#"[{"n": 1}]"#)), ("b", text("[]"))];
+        for (check, results, expected) in [
+            ("at_least = 0; value = '/*/n'", lists(), false),
+            ("at_least = 0; value = '/*/n'; allow_missing = true", lists(), true),
+            ("no_rows = true; value = '/*/n'", lists(), true),
+            ("at_least = 0", [("a", table("n", json!([[1]]))), ("b", table("n", json!([])))], false),
+            ("same_as.get = '/'", [("a", redis("GET a", json!(1))), ("b", redis("GET b", Json::Null))], false),
+        ] {
+            assert_eq!(is_conclusive(&format!("{check}; for_each = ['a', 'b']"), &results), expected, "{check}");
         }
     }
 

@@ -47,6 +47,15 @@ pub(super) enum Content {
     Redis(Vec<String>, Json),
 }
 
+impl Content {
+    /// Returns whether this is the reply to a Redis command such as `SCAN`, and its cursor has not reached the end.
+    pub(super) fn is_partial_scan(&self) -> bool {
+        let Content::Redis(words, reply) = self else { return false };
+        let is_scan = ["SCAN", "HSCAN", "SSCAN", "ZSCAN"].iter().any(|name| words[0].eq_ignore_ascii_case(name));
+        is_scan && to_plain_text(&reply[0]) != "0"
+    }
+}
+
 /// The result of a query.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Rows {
@@ -354,5 +363,12 @@ pub(super) mod tests {
             assert_eq!(Json::from(select(&content, selector).items), expected);
         }
         assert!(Rows::new(&text("<html>"), Selector::parse("/id").as_ref()).is_err());
+    }
+
+    #[test]
+    fn a_scan_is_complete_only_if_its_cursor_is_0() {
+        let replies = [("scan 0", "17"), ("SSCAN k 0", "17"), ("SCAN 0", "0"), ("LRANGE k 0 1", "17")];
+        let results = replies.map(|(command, first)| redis(command, json!([first, ["a"]])).is_partial_scan());
+        assert_eq!(results, [true, true, false, false]);
     }
 }

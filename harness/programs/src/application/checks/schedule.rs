@@ -181,11 +181,7 @@ async fn settle(monitors: &mut [&mut Monitor<'_>], timeline: &Timeline<'_>) -> R
 async fn confirm(monitors: &mut [&mut Monitor<'_>], timeline: &Timeline<'_>) -> Result<(), String> {
     sleep(CONFIRMATION_DELAY).await;
     let undecided = monitors.iter_mut().filter(|monitor| !monitor.is_decided());
-    let evaluations = undecided.map(|monitor| {
-        monitor.has_restarted = false;
-        monitor.wait_until_true(timeline)
-    });
-    try_join_all(evaluations).await.map(drop)
+    try_join_all(undecided.map(|monitor| monitor.confirm(timeline))).await.map(drop)
 }
 
 impl<'c> Monitor<'c> {
@@ -369,6 +365,17 @@ impl<'c> Monitor<'c> {
         let is_expensive = self.runs_commands() || self.check.for_each.is_some();
         let delay = if is_expensive { waiting_time } else { waiting_time / 3 };
         delay.clamp(if self.runs_commands() { MIN_COMMAND_POLL_DELAY } else { MIN_POLL_DELAY }, max_delay)
+    }
+
+    /// Decides an `eventually` check again. The record keeps the time at which the check held after the main phase,
+    /// because the wait for the final actions is not convergence time.
+    async fn confirm(&mut self, timeline: &Timeline<'_>) -> Result<(), String> {
+        let held_since = self.record.held_since;
+        self.has_restarted = false;
+        self.wait_until_true(timeline).await?;
+        self.record.held_since = self.record.held_since.and(held_since);
+        record_check(&self.record);
+        Ok(())
     }
 
     /// Polls an `eventually` check until it holds or is decided. Returns whether it held at the first attempt.

@@ -64,6 +64,7 @@ impl Sources {
                 Condition::Equals(expected) => expected.as_array().is_some_and(Vec::is_empty),
                 condition => condition != Condition::SomeRows,
             },
+            needs_only_status: check.condition() == Condition::Succeeds,
         };
         let own = Source::new(&own_keys, directory, &mut parser)?;
         let other = check.same_as.as_deref().map(|query| Source::new(&query.into(), directory, &mut parser));

@@ -78,7 +78,11 @@ fn parse_time(text: &str) -> Option<OffsetDateTime> {
     if !matches!(text.as_bytes(), [_, _, _, _, b'-', _, _, b'-', ..]) {
         return OffsetDateTime::parse(text, &Rfc2822).ok();
     }
-    let text = text.trim_end_matches(" UTC").replacen(' ', "T", 1);
+    let mut text = text.trim_end_matches(" UTC").replacen(' ', "T", 1).replace(' ', "");
+    // Ruby, Go and Java write an offset without the colon that ISO 8601 requires here.
+    if matches!(text.as_bytes(), [.., b'+' | b'-', _, b'0'..=b'9', b'0'..=b'9', b'0'..=b'9']) && text.contains('T') {
+        text.insert(text.len() - 2, ':');
+    }
     let local_time = || {
         PrimitiveDateTime::parse(&text, &Iso8601::PARSING)
             .or_else(|_| Date::parse(&text, &Iso8601::PARSING).map(Date::midnight))
@@ -106,6 +110,10 @@ mod tests {
             json!([
                 "2026-01-02T03:04:05Z",
                 "2026-01-02 03:04:05+00",
+                "2026-01-02 03:04:05 +0000",
+                "2026-01-02 03:04:05 +0000 UTC",
+                "2026-01-02 02:04:05 -01:00",
+                "2026-01-02T08:34:05.000+0530",
                 "2026-01-02 04:04:05.000+01:00",
                 "2026-01-02 03:04:05"
             ]),

@@ -129,6 +129,14 @@ fn a_run_ends_soon_after_its_eventually_checks_hold() {
 }
 
 #[test]
+fn the_convergence_time_omits_the_work_of_the_final_actions() {
+    let script: Script = |time| holds_if(time >= 14 && !(47..60).contains(&time));
+    let Run { records, seconds, .. } = run_with_settle_time(&[(CheckKind::Eventually, script)], 30, 0);
+    assert!(seconds >= 60, "the check must fail after the final actions");
+    assert_eq!(records[0].held_since.map(|time| time.as_secs() / 2), Some(7));
+}
+
+#[test]
 fn an_eventually_check_has_exactly_its_time_limit() {
     assert_eq!(failure_times(&[(CheckKind::Eventually, |time| holds_if(time >= END + 60))]), [None]);
     assert_eq!(failure_times(&[(CheckKind::Eventually, |time| holds_if(time > END + 60))]), [Some(END + 60)]);

@@ -1,4 +1,6 @@
-//! Sends one query of a check, and reads all pages of its result.
+//! Sends one query of a check, and converts its reply to rows.
+
+mod all_pages;
 
 use std::sync::Arc;
 
@@ -10,16 +12,15 @@ use netsplit_core::judge::checks::describe::code;
 use netsplit_core::simulate::exec::ExecOutput;
 use serde_json::Value as Json;
 
-use super::rows::{Content, Presence, Rows, Shape};
+use super::rows::{Content, Presence, Rows};
 use super::session::Session;
 use super::{ErrorKind, EvaluationError, conditions};
 use crate::application::actions::shared_value_names;
 use crate::requests::command::CommandTemplate;
 use crate::requests::conventions::find_listed;
-use crate::requests::exact::{decode_bytes, parse_json};
-use crate::requests::outcome::{ResponseClass, has_failure_flag, has_graphql_errors, is_error_envelope};
-use crate::requests::pages::{self, MAX_PAGES, Page, Paging};
-use crate::requests::protocol::framing::MAX_ELEMENTS;
+use crate::requests::exact::decode_bytes;
+use crate::requests::outcome::{ResponseClass, has_failure_flag, has_graphql_errors, is_error_envelope, is_html_page};
+use crate::requests::pages::{self, Page, Paging};
 use crate::requests::selector::Selector;
 use crate::requests::template::TemplateParser;
 use crate::requests::values::{excerpt_with_ellipsis, to_plain_text};
@@ -27,6 +28,9 @@ use crate::requests::{HttpResponse, KeyError, RequestTemplate, ServiceDirectory,
 
 /// The name of the placeholder for the current key of `for_each`.
 pub(super) const KEY_PLACEHOLDER: &str = "key";
+
+/// The value of `next_page` for a list that only looks like one page of several.
+const NO_NEXT_PAGE: &str = "none";
 
 /// The config keys of a check, or of its `same_as` or `for_each`, that describe a query.
 pub(super) struct QueryKeys<'c> {
@@ -39,6 +43,8 @@ pub(super) struct QueryKeys<'c> {
     pub(super) status: Option<u16>,
     /// Whether links to further pages are followed even if the query does not mention pages.
     pub(super) needs_all_pages: bool,
+    /// Whether the condition ignores the output, as it does for a test script.
+    pub(super) needs_only_status: bool,
 }
 
 impl<'c> From<&'c Query> for QueryKeys<'c> {
@@ -51,6 +57,7 @@ impl<'c> From<&'c Query> for QueryKeys<'c> {
             skipped: [&query.refused, &query.unknown],
             status: None,
             needs_all_pages: true,
+            needs_only_status: false,
         }
     }
 }
@@ -61,9 +68,9 @@ pub(super) struct Source {
     /// The config key `value`, as it was typed and parsed.
     selector: Option<(String, Selector)>,
     paging: Paging,
-    /// Whether the query has `{offset}`. A server that honors an offset never repeats a page.
-    uses_offset: bool,
     needs_all_pages: bool,
+    /// Whether the exit status of the command is the whole result, so that its error messages do not matter.
+    trusts_exit_status: bool,
     skipped: [Matchers; 2],
     expected_status: Option<u16>,
     /// The replicas that can respond. `None` is the machine for commands without a service.
@@ -119,9 +126,11 @@ impl Source {
         let uses =
             |name: &str| parser.placeholders[earlier_count..].iter().any(|(_, placeholder)| placeholder.key == name);
         let shared_names = shared_value_names(&directory.cluster.application);
+        let next_page = keys.next_page.filter(|text| *text != NO_NEXT_PAGE);
         let paging = Paging {
-            selector: keys.next_page.map(|text| parse_selector("next_page", text)).transpose()?,
+            selector: next_page.map(|text| parse_selector("next_page", text)).transpose()?,
             has_placeholder: pages::PLACEHOLDERS.into_iter().any(|name| uses(name) && !shared_names.contains(name)),
+            uses_offset: uses("offset"),
         };
         let is_http = keys.request.urls().next().is_some();
         if !is_http && (paging.is_configured() || keys.skipped.iter().any(|list| !list.statuses.is_empty())) {
@@ -130,9 +139,9 @@ impl Source {
         Ok(Source {
             task,
             selector,
-            needs_all_pages: keys.needs_all_pages || paging.is_configured(),
+            needs_all_pages: keys.next_page != Some(NO_NEXT_PAGE) && (keys.needs_all_pages || paging.is_configured()),
+            trusts_exit_status: keys.needs_only_status && keys.run.is_some_and(is_single_program),
             paging,
-            uses_offset: uses("offset"),
             skipped: keys.skipped.map(Matchers::clone),
             expected_status: keys.status,
             nodes: nodes.map_or_else(|| vec![None], |nodes| nodes.into_iter().map(Some).collect()),
@@ -165,10 +174,14 @@ impl Source {
                 session.send(request, node.expect("a request is always sent to a node"), page, &key_values(key)).await?
             }
         };
-        match self.find_obstacle(&reply) {
-            Some(kind) => Err(reply.status_error(kind)),
-            None => Ok(reply),
+        if let Some(kind) = self.find_obstacle(&reply) {
+            return Err(reply.status_error(kind));
         }
+        if !self.trusts_exit_status && matches!(&reply.status, Status::Exit(output) if has_hidden_failure(output)) {
+            let advice = "this is an error without a result; if the message is harmless, append `2>/dev/null`";
+            return Err(reply.error(ErrorKind::Suspect, format!("{}; {advice}", reply.describe_status())));
+        }
+        Ok(reply)
     }
 
     /// Returns the kind of error if the reply says that the service could not answer the query.
@@ -178,8 +191,7 @@ impl Source {
         let find = |status, texts: &[&str]| find_listed(&listings, status, texts).map(|_| ErrorKind::Unavailable);
         match &reply.status {
             Status::Executed => find(None, &[&reply.excerpt()]),
-            Status::Exit(output) => find(None, &[&output.stdout, &output.stderr])
-                .or_else(|| has_hidden_failure(output).then_some(ErrorKind::Suspect)),
+            Status::Exit(output) => find(None, &[&output.stdout, &output.stderr]),
             Status::Http(response) if response.status == 429 && self.expected_status != Some(429) => {
                 Some(ErrorKind::Suspect)
             }
@@ -236,66 +248,6 @@ impl Source {
             }
         }
         result
-    }
-
-    /// Returns the rows of `first_reply` and of the pages that follow it.
-    pub(super) async fn read_pages(
-        &self,
-        session: &mut Session<'_>,
-        first_reply: &Reply,
-        key: Option<&Json>,
-    ) -> Result<Rows, EvaluationError> {
-        let mut rows = self.rows(first_reply, key)?;
-        if rows.shape == Shape::Single || !self.needs_all_pages || !session.sender.is_current() {
-            return Ok(rows);
-        }
-        let undecided = |message: &str| first_reply.error(ErrorKind::Undecided, message.to_owned());
-        let mut page = self.paging.first();
-        let mut last_reply = None;
-        let mut row_count = rows.items.len();
-        for _ in 0..MAX_PAGES {
-            let Status::Http(response) = &last_reply.as_ref().unwrap_or(first_reply).status else { return Ok(rows) };
-            let record_count = self.count_records(response).unwrap_or(row_count);
-            let next_page = self.paging.next(&page, response, record_count).map_err(|message| undecided(&message))?;
-            let Some(next_page) = next_page.filter(|next_page| *next_page != page) else { return Ok(rows) };
-            let reply = self.send_page(session, first_reply.node.as_ref(), key, &next_page).await?;
-            // Some servers reject a page after the last one, and others repeat the last one.
-            let is_past_end = matches!(&reply.status, Status::Http(next) if matches!(next.status, 400 | 404) || next.body == response.body);
-            if is_past_end && self.paging.counts_pages() {
-                let is_ignored = !rows.is_paged
-                    && (self.uses_offset && reply.status.is_success()
-                        || pages::announces_more(response, &parse_json(&response.text()).unwrap_or_default()));
-                return if is_ignored {
-                    Err(undecided("the query does not reach the second page; check the name of the parameter"))
-                } else {
-                    Ok(rows)
-                };
-            }
-            let page_rows = self.rows(&reply, key)?;
-            if is_past_end && page_rows.presence == Presence::Values
-                || page_rows.presence == Presence::Absent
-                || rows.items.len() > MAX_ELEMENTS
-            {
-                break;
-            }
-            if page_rows.presence != Presence::Values && (is_past_end || page_rows.shape == Shape::Single) {
-                return Ok(rows);
-            }
-            row_count = page_rows.items.len();
-            rows.append(Rows { is_paged: true, ..page_rows });
-            page = next_page;
-            last_reply = Some(reply);
-        }
-        Err(undecided("the pages of the list do not lead to its end"))
-    }
-
-    /// Returns the length of the outermost list that the selector iterates over. A record can have any number of rows.
-    fn count_records(&self, response: &HttpResponse) -> Option<usize> {
-        let (_, Selector::Pointer(tokens)) = self.selector.as_ref()? else { return None };
-        let body: Json = serde_json::from_slice(&response.body).ok()?;
-        let list =
-            tokens.iter().try_fold(&body, |json, token| if json.is_array() { Some(json) } else { json.get(token) })?;
-        list.as_array().map(Vec::len)
     }
 
     /// Returns the rows of one reply, or an error if its status is not a success. A 404 response for a key has no rows.
@@ -356,6 +308,17 @@ impl Source {
     }
 }
 
+/// Returns whether a command runs one program that is not a shell, so that no other program's status can be lost.
+fn is_single_program(command: &UserCommand) -> bool {
+    let text = command.to_string();
+    let is_shell = |word: &str| {
+        let name = word.rsplit(['/', '.']).next().unwrap_or_default();
+        ["sh", "bash", "dash", "zsh"].contains(&name)
+    };
+    let has_operators = matches!(command, UserCommand::Shell(_)) && text.trim().contains(['|', ';', '\n', '`', '(']);
+    !has_operators && !text.split_whitespace().any(is_shell)
+}
+
 /// Returns whether a script succeeded without a result only because one of its commands failed. The status of a
 /// pipeline is that of its last command.
 fn has_hidden_failure(output: &ExecOutput) -> bool {
@@ -376,12 +339,6 @@ fn has_hidden_failure(output: &ExecOutput) -> bool {
 fn parse_selector(config_key: &'static str, text: &str) -> Result<Selector, KeyError> {
     let advice = "write a JSON pointer such as \"/*/id\", or text around {value}";
     Selector::parse(text).ok_or_else(|| KeyError::new(config_key, format!("invalid `{config_key}` `{text}`; {advice}")))
-}
-
-fn is_html_page(text: &str) -> bool {
-    ["<!doctype html", "<html"]
-        .iter()
-        .any(|tag| text.trim_start().get(..tag.len()).is_some_and(|start| start.eq_ignore_ascii_case(tag)))
 }
 
 pub(super) fn key_values(key: Option<&Json>) -> Values {
