@@ -276,7 +276,7 @@ impl OutcomeRules {
     /// Returns whether the body of a successful response shows that the request failed.
     fn reports_error(&self, response: &HttpResponse) -> bool {
         let Ok(mut json) = serde_json::from_slice::<Json>(&response.body) else {
-            // A single-page application returns its page for every unknown URL, but an API does not answer JSON with it.
+            // A single-page application returns its page for every unknown URL. A JSON API never returns a whole page.
             return self.sent_json.is_some() && response.redirects.is_empty() && is_html_page(&response.text());
         };
         // A request that sets an object's status to `failed` gets that status back.
