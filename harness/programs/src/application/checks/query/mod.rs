@@ -140,7 +140,7 @@ impl Source {
             task,
             selector,
             needs_all_pages: keys.next_page != Some(NO_NEXT_PAGE) && (keys.needs_all_pages || paging.is_configured()),
-            trusts_exit_status: keys.needs_only_status && keys.run.is_some_and(is_single_program),
+            trusts_exit_status: keys.needs_only_status && keys.run.is_some_and(is_single_interpreter),
             paging,
             skipped: keys.skipped.map(Matchers::clone),
             expected_status: keys.status,
@@ -308,15 +308,15 @@ impl Source {
     }
 }
 
-/// Returns whether a command runs one program that is not a shell, so that no other program's status can be lost.
-fn is_single_program(command: &UserCommand) -> bool {
+/// Returns whether a command only starts an interpreter that fails on an uncaught error. Any other program may be a
+/// shell script, which ignores the failures of its commands.
+fn is_single_interpreter(command: &UserCommand) -> bool {
     let text = command.to_string();
-    let is_shell = |word: &str| {
-        let name = word.rsplit(['/', '.']).next().unwrap_or_default();
-        ["sh", "bash", "dash", "zsh"].contains(&name)
-    };
-    let has_operators = matches!(command, UserCommand::Shell(_)) && text.trim().contains(['|', ';', '\n', '`', '(']);
-    !has_operators && !text.split_whitespace().any(is_shell)
+    let program = text.split_whitespace().next().and_then(|path| path.rsplit('/').next()).unwrap_or_default();
+    let name = program.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.');
+    let has_operators =
+        matches!(command, UserCommand::Shell(_)) && text.trim().contains(['|', '&', ';', '\n', '`', '(']);
+    !has_operators && ["python", "node", "ruby"].contains(&name)
 }
 
 /// Returns whether a script succeeded without a result only because one of its commands failed. The status of a
@@ -389,5 +389,17 @@ impl Reply {
 
     pub(super) fn status_error(&self, kind: ErrorKind) -> EvaluationError {
         self.error(kind, self.describe_status())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_command_that_may_be_a_shell_script_is_not_trusted() {
+        let commands = ["/usr/bin/python3.11 audit.py", "./audit", "make check", "node audit.js | cat"];
+        let results = commands.map(|command| is_single_interpreter(&UserCommand::Shell(command.into())));
+        assert_eq!(results, [true, false, false, false]);
     }
 }
