@@ -17,6 +17,7 @@ use rand::seq::SliceRandom;
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
+use super::carried_values::CarriedValues;
 use super::definition::{Definition, Definitions};
 use super::random_values::{RandomNumbers, generate_uuid, generate_values, select};
 use super::run_state::SETUP_CLIENT;
@@ -64,13 +65,17 @@ pub(crate) fn generate_scripts(cluster: &ProgramCluster, seed: u64, shape: &Work
     generator.generate_scripts()
 }
 
-/// Generates the values of the actions that `old_config` did not have or defined differently. Operations with the
-/// same key get the same random values, so that they still compete for one object.
+/// Generates the values of the actions that `old_config` did not have or defined differently. A changed
+/// placeholder inherits its stored value. Operations with the same key get the same values for a new placeholder, so that
+/// they still compete for one object.
 pub(crate) fn update_values(old_config: &ProgramCluster, config: &ProgramCluster, seed: u64, ops: Vec<&mut Op>) {
     let shape = WorkloadShape { nodes: config.all_nodes(), clients: 1, length: Duration::ZERO, rate: 1 };
     let definitions = parse_definitions(config, &shape);
     let mut generator = Generator::new(&definitions, seed, &shape);
     let mut choices: BTreeMap<Option<String>, SharedChoices> = BTreeMap::new();
+    let stored_values =
+        ops.iter().filter_map(|op| PlannedAction::from_op(op)).flat_map(|action| action.values.into_values());
+    let mut carried_values = CarriedValues::new(stored_values.collect(), labeled_rng(seed, "carried values"));
     for op in ops {
         let Some(mut stored) = PlannedAction::from_op(op).filter(|_| definitions.actions.contains_key(&op.f)) else {
             continue;
@@ -82,9 +87,11 @@ pub(crate) fn update_values(old_config: &ProgramCluster, config: &ProgramCluster
             let (_, action) = config.application.all_actions().find(|(action, _)| *action == op.f)?;
             action.values.get(name).or(config.application.values.get(name)).cloned()
         };
-        stored
-            .values
-            .retain(|name, _| values.contains_key(name) && definition(old_config, name) == definition(config, name));
+        let is_outdated =
+            |name: &String| !values.contains_key(name) || definition(old_config, name) != definition(config, name);
+        let outdated = stored.values.extract_if(.., |name, _| is_outdated(name)).collect();
+        values.retain(|name, _| !stored.values.contains_key(name));
+        carried_values.carry_over(&op.f, &definitions.actions[&op.f], outdated, &mut values);
         values.append(&mut stored.values);
         *op = PlannedAction { values, ..stored }.to_op(&op.f, op.key.clone());
     }

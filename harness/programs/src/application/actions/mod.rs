@@ -4,11 +4,13 @@
 //! |---|---|
 //! | `definition`, `step` | Validate the config, and determine the origin of each placeholder's value. |
 //! | `generate`, `random_values` | Generate the operations of a plan. |
+//! | `carried_values` | Keeps the values of a regression test when a placeholder changes. |
 //! | `client`, `run_state` | Perform the operations, and keep the logins and the captured values. |
 //! | `login` | Finds the steps that log in, and lends logins to checks and tables. |
 //! | `outcome`, `capture` | Interpret a response. |
 
 mod capture;
+mod carried_values;
 mod client;
 mod definition;
 mod generate;

@@ -274,3 +274,30 @@ fn captures_find_values_in_every_kind_of_response() {
         );
     }
 }
+
+#[test]
+fn a_changed_placeholder_keeps_its_values_or_else_which_of_them_are_equal() {
+    let config = |value: &str, inline: &str| {
+        parse(&format!(
+            "command = 'a'\nvalues.code = '{value}'\nactions.buy = {{ post = '/', json = ['{{code}}', '{inline}'] }}"
+        ))
+        .unwrap()
+    };
+    let old = config("c{1..12}", "{1..12}");
+    let stored: Vec<_> = generate_scripts(&old, 0, &shape(10)).concat().into_iter().map(|planned| planned.op).collect();
+    let updated_column = |new: &ProgramCluster, is_named: bool| -> Vec<Json> {
+        let mut ops = stored.clone();
+        update_values(&old, new, 0, ops.iter_mut().collect());
+        let values = ops.iter().flat_map(|op| PlannedAction::from_op(op).unwrap().values);
+        values.filter(|(name, _)| name != "unique" && (name == "code") == is_named).map(|(_, value)| value).collect()
+    };
+    let equalities =
+        |values: &[Json]| values.iter().map(|value| values.iter().position(|other| other == value)).collect::<Vec<_>>();
+    for is_named in [true, false] {
+        let original = updated_column(&old, is_named);
+        assert_eq!(updated_column(&config("c{1..15}", "{1..1000000}"), is_named), original);
+        let moved = updated_column(&config("d{1..12}", "{101..112}"), is_named);
+        assert!(moved.iter().all(|value| !original.contains(value)));
+        assert_eq!(equalities(&moved), equalities(&original));
+    }
+}
