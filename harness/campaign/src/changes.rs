@@ -126,6 +126,19 @@ impl EarlierCampaign {
         candidates.iter().rev().find_map(|(_, path)| EarlierCampaign::read(path).ok())
     }
 
+    /// Gives the findings the name that their application has in `spec`, if both campaigns test the same config.
+    pub(super) fn with_names_of(mut self, spec: &Spec) -> EarlierCampaign {
+        let Outcome { campaign, findings, since, .. } = &mut self.outcome;
+        let config_file = |spec: &Spec| spec.cluster.as_ref()?.file.clone();
+        let findings = findings.iter_mut().chain(since.iter_mut().flat_map(|since| &mut since.open));
+        for Finding { signature, .. } in findings.filter(|_| config_file(spec) == config_file(campaign)) {
+            if let Some(name) = spec.current_name_of(&signature.system) {
+                name.clone_into(&mut signature.system);
+            }
+        }
+        self
+    }
+
     /// Compares the `findings` of the current campaign, whose directory is `dir`, with this earlier campaign.
     ///
     /// `replay` replays the capsule of each earlier finding that the current runs did not trigger. If the finding

@@ -50,7 +50,7 @@ impl Finalizer<'_> {
     /// has a [`RESULTS_FILE`] file.
     pub(super) fn run(
         self,
-        known_bugs: KnownBugs,
+        mut known_bugs: KnownBugs,
         mut gaps: MissingParts,
         on_event: &mut dyn FnMut(Event<'_>),
     ) -> Result<Outcome, CampaignError> {
@@ -69,6 +69,12 @@ impl Finalizer<'_> {
             is_interrupted,
             search_abandoned: &search_abandoned,
         };
+        for issue in &mut known_bugs.accepted {
+            let (system, rest) = issue.signature.split_once('/').unwrap_or_default();
+            if let Some(name) = spec.current_name_of(system) {
+                issue.signature = format!("{name}/{rest}");
+            }
+        }
         let known_issues = &known_bugs.accepted;
         let mut is_first_batch = true;
         let all_triggers = findings::find_triggers(&journal_path, known_issues, |pending| {
@@ -94,7 +100,7 @@ impl Finalizer<'_> {
         let baseline = if spec.shard.is_partial() {
             None
         } else {
-            self.baseline.or_else(|| EarlierCampaign::find_latest(dir, spec))
+            self.baseline.or_else(|| EarlierCampaign::find_latest(dir, spec)).map(|earlier| earlier.with_names_of(spec))
         };
         let changes = baseline.as_ref().map(|baseline| {
             let other_checkout = self.code.source_difference(&Code::from_git(spec));
@@ -108,7 +114,12 @@ impl Finalizer<'_> {
                     return Regression { file: String::new(), kept: RegressionStatus::Unreached, why };
                 }
                 on_event(Event::TriesAgain(finding));
-                pool.replay_for(file, &finding.signature, parallelism)
+                // A recheck runs under the name that its capsule has.
+                let mut signature = finding.signature.clone();
+                if let Some((system, _)) = crate::capsule::read_system_and_workload(file) {
+                    signature.system = system;
+                }
+                pool.replay_for(file, &signature, parallelism)
             })
         });
         let changes = changes.transpose()?;

@@ -161,6 +161,14 @@ impl Spec {
         comparable(self) == comparable(other)
     }
 
+    /// Returns the name of the application under test, if `system` is one of its services. By default, an application is
+    /// named after its main service, which can change when a service is added.
+    pub(crate) fn current_name_of(&self, system: &str) -> Option<&'static str> {
+        let cluster = self.cluster.as_ref().filter(|cluster| cluster.name.is_none())?;
+        let is_named_after = |service: &String| service.replace(|c: char| !c.is_ascii_alphanumeric(), "-") == system;
+        cluster.application.services.keys().any(is_named_after).then(|| cluster.system().name)
+    }
+
     /// Returns whether the campaign tests a user's system that is compiled into the running binary.
     pub(crate) fn has_own_rust_system(&self) -> bool {
         let examples = Registry::builtin();

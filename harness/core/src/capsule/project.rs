@@ -39,7 +39,8 @@ pub(crate) fn is_in_checkout(path: &Path) -> bool {
 impl Capsule {
     /// Returns today's version of the capsule's config file. Unlike a replay, this prefers the working directory to the
     /// recorded location, however much the project has changed.
-    pub(crate) fn find_current_config(&self, capsule_path: &Path) -> Result<PathBuf, String> {
+    #[doc(hidden)]
+    pub fn find_current_config(&self, capsule_path: &Path) -> Result<PathBuf, String> {
         let located = self.anchor().unwrap_or_default();
         let cwd = std::env::current_dir().unwrap_or_default();
         let mut candidates = Vec::new();

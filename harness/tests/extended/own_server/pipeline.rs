@@ -170,6 +170,38 @@ fn a_night_on_which_the_application_is_dead_does_not_end_the_tracking_of_a_known
 }
 
 #[test]
+fn a_known_issue_stays_one_known_finding_when_a_new_service_renames_the_application() {
+    let project = repository();
+    job(
+        &project,
+        1,
+        &format!("{ADD_COPY}; sed -i \"s,'/,'http://web/,\" netsplit.toml; {CALM} --candidates 1 --out results/1"),
+    );
+    let admin = COMPOSE.replace("services:\n  web", "  admin").replace("[80]", "['81:80']");
+    let project = project.with_file("compose.yaml", &format!("{COMPOSE}{admin}")).with_file(
+        "netsplit-accepted.toml",
+        "[[finding]]\nsignature = 'web/always/once'\nreason = 'x'\nuntil = 2999-01-01",
+    );
+    job(&project, 0, &format!("{CALM} --candidates 1 --since results/1 --out results/2"));
+    let results: Json = serde_json::from_str(&project.read("results/2/results.json")).unwrap();
+    let counts = ["new", "still", "gone"].map(|status| results["since"][status].as_array().map(Vec::len));
+    assert_eq!(
+        (counts, &results["findings"][0]["signature"]["system"]),
+        ([Some(0), Some(1), Some(0)], &Json::from("admin"))
+    );
+}
+
+#[test]
+fn a_regression_test_whose_config_and_service_have_moved_is_not_skipped() {
+    let project = repository().with_file("compose.yaml", &COMPOSE.replace("web", "api"));
+    commit(&project, "bug", ADD_COPY);
+    job(&project, 1, &format!("{CALM} --candidates 1 --out results/1"));
+    job(&project, 1, "netsplit replay results/1/findings/* --keep netsplit-regressions/once.json");
+    commit(&project, "move", "git checkout -q HEAD~1 .; git mv netsplit.toml chaos.toml");
+    job(&project, 2, &CALM.replace("netsplit.toml", "chaos.toml"));
+}
+
+#[test]
 fn a_regression_test_runs_only_the_config_of_the_checkout() {
     let project = repository();
     commit(&project, "bug", ADD_COPY);
