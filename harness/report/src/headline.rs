@@ -70,7 +70,7 @@ pub(super) fn observed_line(context: &ReportContext<'_>) -> String {
             if results.effects.is_empty() {
                 format!("{stuck_nodes} did not respond to the final reads, although no fault was injected")
             } else {
-                let recovery_timeout = formatting::format_duration(context.case.recovery_window());
+                let recovery_timeout = formatting::format_duration(context.case.recovery_wait(results.simulated));
                 format!("{stuck_nodes} failed to recover within {recovery_timeout} after all faults were healed")
             }
         }

@@ -34,6 +34,15 @@ impl Plan {
     pub fn recovery_window(&self) -> Duration {
         Duration::from_millis(self.settled_ms() + self.recovery_ms - self.length_ms)
     }
+
+    /// Returns how long a run of length `simulated` waited for its nodes. A crash loop ends the wait before the window.
+    #[doc(hidden)]
+    pub fn recovery_wait(&self, simulated: Duration) -> Duration {
+        let waited = simulated.saturating_sub(Duration::from_millis(self.length_ms));
+        // A client gives up just before the window ends.
+        let has_ended_early = waited + Duration::from_millis(2 * super::FINAL_READ_RETRY_MS) < self.recovery_window();
+        if has_ended_early { waited } else { self.recovery_window() }
+    }
 }
 
 /// Returns an upper bound on the time at which the last packet dropped by a fault is retransmitted.

@@ -9,8 +9,10 @@ pub use spellings::{FAULT_ALIASES, RENAMED_KEYS, resolve_fault_alias};
 
 /// The error for a name that is not registered.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("unknown {kind} `{name}`{meant}; {all}")]
+#[error("{adjective} {kind} `{name}`{meant}; {all}")]
 pub struct UnknownNameError {
+    /// Whether the name is `unknown`, or is `invalid` because of its parameters.
+    adjective: &'static str,
     /// The kind of entry that was looked up, such as `system` or `nemesis`.
     kind: &'static str,
     name: String,
@@ -46,11 +48,18 @@ impl UnknownNameError {
             _ => format!("run `netsplit list {plural}` to see the available {plural}"),
         };
         UnknownNameError {
+            adjective: "unknown",
             kind,
             name: name.escape_debug().take(80).collect(),
             meant: suggestion,
             all: available_names_hint,
         }
+    }
+
+    /// Creates the error for a known system with wrong parameters.
+    pub(crate) fn invalid_parameters(name: &str, reason: String) -> UnknownNameError {
+        let name = name.escape_debug().take(160).collect();
+        UnknownNameError { adjective: "invalid", kind: "system", name, meant: String::new(), all: reason }
     }
 
     /// Returns the message without the suggestion and the list of valid names.

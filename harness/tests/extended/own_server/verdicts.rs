@@ -82,6 +82,17 @@ fn run_is_inconclusive_if_the_master_rejects_a_replica() {
 }
 
 #[test]
+fn a_wait_that_a_crash_loop_ends_is_not_reported_in_full() {
+    let exit_after_restart = "import os\nassert not os.path.exists('started')\nopen('started', 'w')\n";
+    let project = Project::new(
+        "nodes = 1\nstart = '1s'\ncommand = '/usr/bin/python3 -I -S store.py {name} {n1} plain'
+         settle_time = '20s'\nactions.write.put = '/k/{unique}'",
+    );
+    let project = project.with_file("store.py", &format!("{exit_after_restart}{}", include_str!("store.py")));
+    project.with_fault("at = '3500ms'\nfor = '500ms'\ncrash = 'n1'").run(3).assert_output_contains("nodes had 21.");
+}
+
+#[test]
 fn longer_quiet_period_extends_the_recovery_timeout_shown_in_the_verdict() {
     let slow_restart_project = |seconds: u32| {
         let delay_restart_code =

@@ -86,6 +86,17 @@ pub(super) enum Scenario {
 }
 
 impl Scenario {
+    /// Returns whether each fault takes effect only if a request arrives within its short window.
+    pub(super) fn needs_requests(&self) -> bool {
+        matches!(
+            self,
+            Scenario::BrokenReconnects(_)
+                | Scenario::RepeatedResets(_)
+                | Scenario::PartialMessages(_)
+                | Scenario::KillsDuringWrites(_)
+        )
+    }
+
     /// Returns the fault families of which a config must tolerate at least one. The scenario then runs without its
     /// other faults. An empty list means that the scenario needs all of its faults.
     pub(super) fn key_families(&self) -> &'static [&'static str] {

@@ -42,6 +42,9 @@ const RECOVERY_LOAD: Duration = Duration::from_secs(10);
 /// The maximum number of requests per second in a scenario that lasts for minutes.
 const LIGHT_RATE: u32 = 2;
 
+/// The number of requests per second that the short windows of some faults need. At a lower rate, they last longer.
+const DESIGN_RATE: u32 = 5;
+
 /// The scenario of one seed.
 pub(super) struct SeedScenario {
     seed: u64,
@@ -88,7 +91,10 @@ impl SeedScenario {
         }
         let scenario_count = scenarios.len() as u64;
         let scenario = scenarios.swap_remove(usize::try_from(seed % scenario_count).expect("the list is short"));
-        let timeline = generate(&scenario);
+        let mut timeline = generate(&scenario);
+        if let Some(rate) = config.rate.filter(|rate| scenario.needs_requests() && (1..DESIGN_RATE).contains(rate)) {
+            timeline.stretch(DESIGN_RATE, rate);
+        }
         let recovery_bound = config.application.recovery.as_ref().and_then(|settings| settings.within);
         let recovery_load = RECOVERY_LOAD.max(recovery_bound.unwrap_or_default().min(TIMEOUT_RANGE.1) * 3 / 2);
         let load_ms = timeline.end_ms + if timeline.ends_with_load { 0 } else { to_millis(recovery_load) };
@@ -113,11 +119,7 @@ impl SeedScenario {
         match self.scenario {
             // These scenarios need enough waiting requests to exhaust a connection pool.
             Scenario::Pause(_) | Scenario::Resets(_) if is_light => full_load,
-            // Each of these faults needs a request within its short window.
-            Scenario::BrokenReconnects(_)
-            | Scenario::RepeatedResets(_)
-            | Scenario::PartialMessages(_)
-            | Scenario::KillsDuringWrites(_) => full_load,
+            ref scenario if scenario.needs_requests() => full_load,
             Scenario::RepeatedPowerLoss(_) => (full_load.0, full_load.1.min(3 * LIGHT_RATE)),
             Scenario::Maintenance(_) => (seed_load.0, seed_load.1.min(LIGHT_RATE)),
             _ => seed_load,

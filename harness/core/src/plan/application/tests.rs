@@ -90,6 +90,23 @@ fn a_pause_gets_the_full_load_and_a_maintenance_gets_a_light_load() {
 }
 
 #[test]
+fn repeated_resets_meet_as_many_requests_at_a_low_rate() {
+    let claims = vec![Claim { level: Level::Linearizable, under: &["none", "call"], weakened: false }].leak();
+    let system = System { claims, ..netsplit_systems::shortener::raft::RAFT };
+    for (rate, requests_per_1000_windows) in [(1, 2500), (2, 2500), (DESIGN_RATE, 2500), (10, 5000)] {
+        let config = ProgramCluster { rate: Some(rate), ..shop_config(json!({})) };
+        let mut seeds =
+            (0..).map(|seed| SeedScenario::choose_for_workloads(seed, &config, &system, &config.all_nodes(), 1));
+        let SeedScenario { timeline, .. } =
+            seeds.find(|seed| matches!(seed.scenario, Scenario::RepeatedResets(_))).unwrap();
+        assert!(
+            timeline.steps.iter().all(|step| step.lasts_ms * u64::from(rate) == requests_per_1000_windows),
+            "{rate}"
+        );
+    }
+}
+
+#[test]
 fn early_seeds_use_the_fault_commands_and_versions_of_the_config() {
     let settings = json!({
         "fault_commands": { "flush": { "service": "queue", "run": ["flush"] } },

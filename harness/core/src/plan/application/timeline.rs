@@ -125,6 +125,14 @@ impl Timeline {
         timeline
     }
 
+    /// Multiplies all times by `numerator / denominator`.
+    pub(super) fn stretch(&mut self, numerator: u32, denominator: u32) {
+        let times_ms = self.steps.iter_mut().flat_map(|step| [&mut step.at_ms, &mut step.lasts_ms]);
+        for ms in times_ms.chain([&mut self.end_ms]) {
+            *ms = *ms * u64::from(numerator) / u64::from(denominator);
+        }
+    }
+
     fn wait(&mut self, duration_ms: RangeInclusive<u64>) {
         self.end_ms += self.rng.random_range(duration_ms);
     }

@@ -5,8 +5,10 @@ use std::collections::BTreeMap;
 use netsplit_compose::Project;
 use netsplit_core::config::application::service::{Port, Service};
 
-/// The ports of SSH, SMTP, TLS and debuggers, which an application may publish in addition to its HTTP port.
-const OTHER_PROTOCOLS: [u16; 8] = [22, 25, 443, 2222, 5005, 5678, 8443, 9229];
+/// The ports of FTP, SSH, mail, DNS, LDAP, TLS, MQTT and debuggers, which an application may publish in addition to its
+/// HTTP port.
+const OTHER_PROTOCOLS: &[u16] =
+    &[21, 22, 25, 53, 110, 143, 389, 443, 465, 587, 636, 853, 993, 995, 1883, 2222, 5005, 5678, 8443, 9229];
 
 /// Returns the URL without a path, and the name of its service. `runnable` has the services that can run here. Returns
 /// `None` only if every service is a database or a message broker.

@@ -63,8 +63,8 @@ impl Warnings {
         let names = BUILD_INSTRUCTIONS.into_iter().filter(|name| self.unused.contains_key(*name));
         let location = &self.unused[names.clone().next()?];
         Some(location.diagnostic(format!(
-            "netsplit does not build images, so these instructions have no effect: {}; install the project's \
-             dependencies and build its programs locally",
+            "netsplit does not build images, so apart from a plain `mkdir`, these instructions have no effect: {}; \
+             install the project's dependencies and build its programs locally",
             format_names(names)
         )))
     }
