@@ -1,6 +1,7 @@
 //! The tables of built-in systems.
 
 use netsplit_runtime::catalog::Catalog;
+use netsplit_runtime::system::parameters::Design;
 
 use crate::map_reduce;
 use crate::ping_pong;
@@ -101,6 +102,22 @@ const TEST_SYSTEMS: &[System] = &[
     crate::broken_nodes::EXHAUSTS_MEMORY,
 ];
 
+const DESIGNS: &[Design] = &[
+    shortener::redis::parameters::DESIGN,
+    shortener::cached::parameters::BROADCAST_DESIGN,
+    shortener::cached::parameters::RING_DESIGN,
+    shortener::failover::parameters::DESIGN,
+    shortener::quorum::parameters::DESIGN,
+    shortener::crdt::parameters::DESIGN,
+    crate::raft::parameters::DESIGN,
+];
+
 inventory::submit! {
-    Catalog { systems: SYSTEMS, buggy_variants: BUGGY_VARIANTS, unlisted: TEST_SYSTEMS, bugs: crate::system::bugs::BUGS }
+    Catalog {
+        systems: SYSTEMS,
+        buggy_variants: BUGGY_VARIANTS,
+        unlisted: TEST_SYSTEMS,
+        bugs: crate::system::bugs::BUGS,
+        designs: DESIGNS,
+    }
 }

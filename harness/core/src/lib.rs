@@ -67,6 +67,8 @@ pub mod stdio_protocol;
 pub mod suggestions;
 pub mod text;
 pub mod untrusted;
+#[doc(hidden)]
+pub mod variant;
 
 #[doc(hidden)]
 pub use config as cluster;

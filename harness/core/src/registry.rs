@@ -7,6 +7,7 @@ use std::sync::Arc;
 use netsplit_nemesis::Nemesis;
 use netsplit_runtime::catalog::Catalog;
 use netsplit_runtime::system::System;
+use netsplit_runtime::system::parameters::Design;
 use netsplit_workloads::Workload;
 
 pub use crate::builtin::{NEMESES, WORKLOADS};
@@ -17,6 +18,7 @@ use crate::config::plugin;
 use crate::deployment::{self, Deployment};
 pub use crate::suggestions::UnknownNameError;
 use crate::suggestions::{find_by_name, format_names, resolve_fault_alias};
+use crate::variant::{Variant, split_name};
 
 /// The error returned when a system lacks a capability that a workload needs.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -54,6 +56,7 @@ struct Tables {
     buggy_variants: Vec<&'static System>,
     /// Systems that can be run by name but do not appear in any listing.
     unlisted_systems: Vec<&'static System>,
+    designs: &'static [Design],
     workloads: Vec<&'static Workload>,
     nemeses: Vec<&'static Nemesis>,
     cluster: Option<ProgramCluster>,
@@ -68,6 +71,7 @@ impl Registry {
         registry.modify(|tables| {
             tables.buggy_variants.extend(catalog.buggy_variants);
             tables.unlisted_systems.extend(catalog.unlisted);
+            tables.designs = catalog.designs;
             tables.builtin_servers = plugin::built_in_servers();
         })
     }
@@ -99,6 +103,17 @@ impl Registry {
     #[must_use]
     pub fn with_only_workload(self, workload: &'static Workload) -> Registry {
         self.modify(|tables| tables.workloads = vec![workload])
+    }
+
+    /// Replaces all systems with `system`, whose name may have parameters.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_only_system(self, system: &'static System) -> Registry {
+        self.modify(|tables| {
+            tables.systems = vec![system];
+            tables.buggy_variants.clear();
+            tables.unlisted_systems.clear();
+        })
     }
 
     /// Adds `system` after the existing systems, unless its name is already registered.
@@ -207,19 +222,55 @@ impl Registry {
         self.0.nemeses.iter().filter(|nemesis| !is_excluded(nemesis)).copied().collect()
     }
 
-    /// Returns the system with the given name.
+    /// Returns the system with the given name. The name of a simulated system can have parameters, as in
+    /// `quorum:r=1:nodes=3`. Without `nodes`, the claims are those for the default number of nodes.
     pub fn system(&self, name: &str) -> Result<&'static System, UnknownNameError> {
+        self.variant(name, None).map(|variant| variant.system)
+    }
+
+    /// Returns the design whose parameters the system with this name has, besides the common parameters.
+    #[doc(hidden)]
+    pub fn design(&self, system: &str) -> Option<&'static Design> {
+        self.0.designs.iter().find(|design| design.system == system)
+    }
+
+    /// Returns the full name of the variant that the preset with this name stands for.
+    #[doc(hidden)]
+    pub fn preset(&self, name: &str) -> Option<String> {
+        self.0.designs.iter().find_map(|design| {
+            let (_, parameters) = design.presets.iter().find(|(preset, _)| *preset == name)?;
+            Some(format!("{}{parameters}", design.system))
+        })
+    }
+
+    /// Resolves a name with or without parameters, for a cluster of `node_count` nodes if that number is known.
+    #[doc(hidden)]
+    pub fn variant(&self, name: &str, node_count: Option<usize>) -> Result<Variant, UnknownNameError> {
+        let registered = self.find_system(name);
+        // A user's own system can have a colon in its name.
+        let is_plain = self.cluster().is_some() || registered.is_some() && !name.contains('=');
+        let (base_name, assignments) = if is_plain { (name, Vec::new()) } else { split_name(name) };
+        let base = registered.map_or_else(|| self.registered_system(base_name), Ok)?;
+        let variant = Variant::new(base, self.design(base_name), &assignments, node_count).map_err(|reason| {
+            let hint = self.preset(base_name).map(|variant| format!(". `{base_name}` is a preset for `{variant}`"));
+            UnknownNameError::invalid_parameters(name, reason + &hint.unwrap_or_default())
+        })?;
+        Ok(Variant { system: registered.unwrap_or(variant.system), ..variant })
+    }
+
+    fn find_system(&self, name: &str) -> Option<&'static System> {
         let mut all_systems = self.0.systems.iter().chain(&self.0.buggy_variants).chain(&self.0.unlisted_systems);
+        all_systems.find(|system| system.name == name).copied()
+    }
+
+    fn registered_system(&self, name: &str) -> Result<&'static System, UnknownNameError> {
         let known_names = self
             .0
             .systems
             .iter()
             .map(|system| system.name)
             .chain(self.0.builtin_servers.iter().map(|server| server.name));
-        all_systems
-            .find(|system| system.name == name)
-            .copied()
-            .ok_or_else(|| UnknownNameError::new("system", name, known_names))
+        self.find_system(name).ok_or_else(|| UnknownNameError::new("system", name, known_names))
     }
 
     /// Returns the workload with the given name.

@@ -4,6 +4,8 @@ use std::iter;
 
 use clap::ValueEnum;
 use netsplit_checker::judge;
+use netsplit_core::variant::{declared_parameters, describe_domain, split_name};
+use netsplit_runtime::system::parameters::Parameter;
 use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
 use textwrap::{Options, WordSplitter, fill};
 
@@ -55,6 +57,12 @@ pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, Cli
         for system in registry.systems() {
             print_row(system.name, system.about);
         }
+        print_info("");
+        print_info("Parameters (write them after the name, as in `quorum:r=1:w=3`):");
+        for design in registry.systems().iter().filter_map(|system| registry.design(system.name)) {
+            print_row(design.system, &summarize_parameters(design.parameters));
+        }
+        print_row("every simulated system", &summarize_parameters(&declared_parameters(None)));
         print_info("");
         if !registry.buggy_variants().is_empty() {
             print_info("Buggy variants (systems with a deliberate bug, used by `netsplit planted-bugs`):");
@@ -115,7 +123,13 @@ fn print_system_details(arguments: &Arguments, registry: &Registry) -> Result<u8
         .collect::<Result<_, _>>()
         .map_err(CliError::usage)?;
     output::emit_json("list", &to_json(registry));
-    systems.into_iter().for_each(print_system);
+    for system in systems {
+        print_system(system);
+        if registry.system(system.name).is_ok() {
+            print_parameters(system, registry);
+        }
+        print_info("");
+    }
     let standard_faults =
         BASELINE_FAULTS.iter().filter(|family| **family != "none").copied().collect::<Vec<_>>().join(", ");
     print_wrapped("  The standard faults are: ", &standard_faults);
@@ -127,10 +141,13 @@ fn to_json(registry: &Registry) -> serde_json::Value {
     let claim =
         |claim: &Claim| json!({ "level": claim.level.description(), "under": claim.under, "weakened": claim.weakened });
     let offers_to_json = |system: &System| system.offers.iter().map(|offer| offer.description()).collect::<Vec<_>>();
+    let parameter = |Parameter { name, about, domain, default }| json!({ "name": name, "about": about, "values": describe_domain(domain), "default": default });
     let system = |system: &&System| {
         json!({
             "name": system.name, "about": system.about, "gives_up": system.gives_up, "source": system.source,
             "offers": offers_to_json(system), "claims": system.claims.iter().map(claim).collect::<Vec<_>>(),
+            "parameters": parameters_of(system, registry).into_iter().map(parameter).collect::<Vec<_>>(),
+            "preset_for": registry.preset(system.name),
         })
     };
     let workload_to_json = |entry: &&Workload| json!({ "name": entry.name, "about": entry.about, "needs": entry.needs.iter().map(|requirement| requirement.description()).collect::<Vec<_>>() });
@@ -171,7 +188,27 @@ fn print_system(system: &System) {
         }
         print_property("install", server.server.install);
     }
-    print_info("");
+}
+
+fn print_parameters(system: &System, registry: &Registry) {
+    if let Some(variant) = registry.preset(system.name) {
+        print_property("preset for", &variant);
+    }
+    for Parameter { name, about, domain, default } in parameters_of(system, registry) {
+        print_property("parameter", &format!("{name} ({}; default: {default}). {about}", describe_domain(domain)));
+    }
+}
+
+fn parameters_of(system: &System, registry: &Registry) -> Vec<Parameter> {
+    declared_parameters(registry.design(split_name(system.name).0))
+}
+
+/// Lists parameters with their valid values and defaults.
+fn summarize_parameters(parameters: &[Parameter]) -> String {
+    let summarize = |parameter: &Parameter| {
+        format!("{} ({}; default: {})", parameter.name, describe_domain(parameter.domain), parameter.default)
+    };
+    parameters.iter().map(summarize).collect::<Vec<_>>().join(", ")
 }
 
 /// Formats the fault families that a claim covers, abbreviating the standard set as "the standard faults".

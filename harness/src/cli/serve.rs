@@ -26,7 +26,7 @@ pub(super) const GUARD_COMMAND: &str = "guard";
 const DEFAULT_COOKIE: &str = "netsplit";
 
 /// Arguments of `serve`.
-#[derive(clap::Args)]
+#[derive(Clone, clap::Args)]
 #[command(after_help = "Examples:
   netsplit serve raft
   netsplit serve redis-ring --nodes 5 --redis redis://127.0.0.1:6379
@@ -61,7 +61,10 @@ pub(super) struct Arguments {
 /// Returns exit code 0 after Ctrl-C. Returns 70 if the cluster cannot start, or if the node selected with `--node`
 /// stops.
 pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let system = registry.system(&arguments.system).map_err(CliError::usage)?;
+    let given_nodes = registry.variant(&arguments.system, None).map_err(CliError::usage)?.node_count();
+    let nodes = given_nodes.and_then(|nodes| u16::try_from(nodes).ok()).unwrap_or(arguments.nodes);
+    let arguments = &Arguments { nodes, ..arguments.clone() };
+    let system = registry.variant(&arguments.system, Some(nodes.into())).map_err(CliError::usage)?.system;
     let redis_addr = match (&arguments.redis, system.redis) {
         (Some(_), None) => {
             return Err(CliError::usage(format!("system `{}` does not use Redis; remove --redis", system.name)));
@@ -93,7 +96,7 @@ pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
 
 /// Returns the data directory of one host. The path includes the system's name, so that two systems never share files.
 fn host_data_dir(data_dir: &Path, system: &System, host: &str) -> PathBuf {
-    data_dir.join(system.name).join(host)
+    data_dir.join(netsplit_core::variant::file_name(system.name)).join(host)
 }
 
 /// Runs a single node in this process.

@@ -22,6 +22,7 @@ use super::layout::Layout;
 use super::requests;
 #[doc(hidden)]
 pub use crate::compat::in_serve_node::*;
+use crate::registry::Registry;
 use crate::simulate::panics;
 
 /// The reason that a node stopped or failed to start.
@@ -54,6 +55,7 @@ pub fn run(
     stop: impl Future<Output = ()>,
 ) -> Result<(), NodeError> {
     let disk = DirectoryDisk::open(dir).map_err(|source| NodeError::Folder { folder: dir.to_owned(), source })?;
+    let variant = Registry::builtin().variant(system.name, None);
     let node = Node {
         id: name.clone(),
         peers: layout.node_names().into_iter().filter(|peer| peer != name).collect(),
@@ -62,7 +64,8 @@ pub fn run(
         disk: Disk::new(Arc::new(disk)),
         clock: Clock::from_time_source(unix_time),
         net: Net::real(name.clone(), Arc::new(layout.address_book()))
-            .with_index_page(&requests::landing_page(system, name, layout)),
+            .with_index_page(&requests::landing_page(system, name, layout))
+            .with_parameters(variant.map(|variant| variant.parameters).unwrap_or_default()),
         board: InvariantMonitor::default(),
     };
     let runtime = Builder::new_current_thread().enable_all().build().map_err(NodeError::Runtime)?;

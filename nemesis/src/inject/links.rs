@@ -44,6 +44,12 @@ impl Links {
             .any(|(previous, current)| is_dropping(previous) && !is_dropping(current))
     }
 
+    /// Replaces the base latency of a link, for the messages that are sent from now on.
+    pub(super) fn set_base_latency(&mut self, sim: &Sim<'_>, host_a: &str, host_b: &str, latency_ms: u64) {
+        self.base_latencies_ms.insert(link_key(host_a, host_b), latency_ms);
+        self.restore_delivery(sim, host_a, host_b);
+    }
+
     /// Prevents delivery of everything sent between `host_a` and `host_b` until [`Links::restore_delivery`] is called.
     ///
     /// Messages that are already in flight still arrive, as they do when a real machine dies. A partition would drop

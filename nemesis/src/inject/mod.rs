@@ -53,6 +53,12 @@ impl<M: Machines> Injector<M> {
         Injector { machines, cluster, links, state: FaultState::default(), impacts, extended_steps: BTreeSet::new() }
     }
 
+    /// Replaces the base latency of a link. The extra latency of the active faults still applies.
+    #[doc(hidden)]
+    pub fn set_base_latency(&mut self, sim: &Sim<'_>, host_a: &str, host_b: &str, latency_ms: u64) {
+        self.links.set_base_latency(sim, host_a, host_b, latency_ms);
+    }
+
     /// Returns `true` if the trigger of a `mid_sync` step is met: either a target host is in the middle of a sync, or
     /// the step targets a message and a suitable message is in flight.
     pub fn is_trigger_met(&self, step: &Step) -> bool {

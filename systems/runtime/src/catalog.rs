@@ -4,6 +4,7 @@
 //! depend on that crate. A program that does not link `netsplit-systems` has an empty catalog.
 
 use crate::system::System;
+use crate::system::parameters::Design;
 
 /// The example systems and their deliberate bugs.
 pub struct Catalog {
@@ -15,6 +16,8 @@ pub struct Catalog {
     pub unlisted: &'static [System],
     /// The deliberate bug of each buggy variant.
     pub bugs: &'static [DeliberateBug],
+    /// The parameters of the systems that have any of their own.
+    pub designs: &'static [Design],
 }
 
 inventory::collect!(Catalog);
@@ -22,7 +25,8 @@ inventory::collect!(Catalog);
 impl Catalog {
     /// Returns the catalog of `netsplit-systems`, or an empty catalog if the program does not link that crate.
     pub fn linked() -> &'static Catalog {
-        const EMPTY_CATALOG: &Catalog = &Catalog { systems: &[], buggy_variants: &[], unlisted: &[], bugs: &[] };
+        const EMPTY_CATALOG: &Catalog =
+            &Catalog { systems: &[], buggy_variants: &[], unlisted: &[], bugs: &[], designs: &[] };
         inventory::iter::<Catalog>.into_iter().next().unwrap_or(EMPTY_CATALOG)
     }
 }

@@ -21,11 +21,31 @@ use super::log::{Entry, Log, LogPosition};
 use super::replication::LeaderState;
 use crate::node::majority;
 
-/// The interval at which an idle leader sends heartbeats.
-pub(super) const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(100);
+/// The minimum election timeout. The actual timeout is random and less than twice as long.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ElectionTimeout {
+    pub(super) base: Duration,
+    /// The factor for slow networks. See [`crate::net::Net::timeout_scale`].
+    pub(super) scale: u32,
+}
 
-/// The minimum election timeout. The actual timeout is random and less than twice this value.
-pub(super) const MIN_ELECTION_TIMEOUT: Duration = Duration::from_millis(300);
+impl ElectionTimeout {
+    pub(super) const DEFAULT: ElectionTimeout = ElectionTimeout { base: Duration::from_millis(300), scale: 1 };
+
+    pub(super) fn minimum(self) -> Duration {
+        self.base * self.scale
+    }
+
+    /// Returns the interval at which an idle leader sends heartbeats.
+    pub(super) fn heartbeat_interval(self) -> Duration {
+        self.minimum() / 3
+    }
+
+    fn sample(self, rng: &mut ChaCha8Rng) -> Duration {
+        let base_ms = u64::try_from(self.base.as_millis()).expect("the election timeout fits in the integer type");
+        (self.base + Duration::from_millis(rng.random_range(0..base_ms))) * self.scale
+    }
+}
 
 /// A Raft request from one node to another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -94,8 +114,7 @@ pub(super) struct Raft<C> {
     pub(super) effects: Effects<C>,
     /// The safety rules that the node follows. Buggy variants disable a rule.
     pub(super) rules: SafetyRules,
-    /// The factor for all timeouts. See [`crate::net::Net::timeout_scale`].
-    pub(super) timeout_scale: u32,
+    pub(super) election_timeout: ElectionTimeout,
 }
 
 impl<C> Raft<C> {
@@ -105,7 +124,7 @@ impl<C> Raft<C> {
         peers: Vec<Arc<str>>,
         rng: ChaCha8Rng,
         recovered_state: PersistentState<C>,
-        timeout_scale: u32,
+        election_timeout: ElectionTimeout,
     ) -> Raft<C> {
         let mut raft = Raft {
             node_id,
@@ -122,7 +141,7 @@ impl<C> Raft<C> {
             rng,
             effects: Effects::default(),
             rules: SafetyRules::ALL,
-            timeout_scale,
+            election_timeout,
         };
         raft.reset_election_timer();
         raft
@@ -141,7 +160,7 @@ impl<C> Raft<C> {
     /// Returns the latest time by which [`Raft::tick`] must be called again.
     pub(super) fn next_deadline(&self) -> Duration {
         if let Role::Leader(leadership) = &self.role {
-            leadership.next_heartbeat_at(self.timeout_scale)
+            leadership.next_heartbeat_at(self.election_timeout)
         } else {
             self.election_deadline
         }
@@ -152,7 +171,7 @@ impl<C> Raft<C> {
     pub(super) fn tick(&mut self, now: Duration) {
         self.now = now;
         match &self.role {
-            Role::Leader(leadership) if leadership.has_lost_quorum(now, self.majority(), self.timeout_scale) => {
+            Role::Leader(leadership) if leadership.has_lost_quorum(now, self.majority(), self.election_timeout) => {
                 self.step_down();
             }
             Role::Follower | Role::Candidate { .. } if now >= self.election_deadline => self.start_election(true),
@@ -223,11 +242,7 @@ impl<C> Raft<C> {
 
     /// Restarts the election timer with a random timeout, which makes simultaneous candidates rare (section 5.2).
     pub(super) fn reset_election_timer(&mut self) {
-        let jitter_ms = self.rng.random_range(
-            0..u64::try_from(MIN_ELECTION_TIMEOUT.as_millis()).expect("the election timeout fits in the integer type"),
-        );
-        self.election_deadline =
-            self.now + (MIN_ELECTION_TIMEOUT + Duration::from_millis(jitter_ms)) * self.timeout_scale;
+        self.election_deadline = self.now + self.election_timeout.sample(&mut self.rng);
     }
 
     pub(super) fn record_ballot(&mut self, ballot: Ballot) {

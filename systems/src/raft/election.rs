@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::SafetyRule;
-use super::consensus::{MIN_ELECTION_TIMEOUT, Raft, Reply, Request, Role};
+use super::consensus::{Raft, Reply, Request, Role};
 use super::durable::Ballot;
 use super::log::LogPosition;
 
@@ -68,7 +68,7 @@ impl<C> Raft<C> {
         self.is_leader()
             || self
                 .last_leader_contact
-                .is_some_and(|last_contact| self.now < last_contact + MIN_ELECTION_TIMEOUT * self.timeout_scale)
+                .is_some_and(|last_contact| self.now < last_contact + self.election_timeout.minimum())
     }
 
     pub(super) fn handle_vote_granted(&mut self, from: &Arc<str>, requested_term: u64, is_pre_vote_reply: bool) {

@@ -10,6 +10,7 @@
 //! | `super::state_machine` | Applies the commands in the log | Section 2; dissertation, section 6.3 |
 //! | `node` | The event loop, with networking, journal and timers | |
 //! | `service` | Forwards client requests from any node to the leader | Section 8 |
+//! | `parameters` | The election timeout and the kind of read | Dissertation, section 6.4 |
 //! | [`buggy`] | Buggy variants | |
 //!
 //! Source: Diego Ongaro and John Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC 2014.
@@ -23,6 +24,7 @@ mod durable;
 mod election;
 mod log;
 mod node;
+pub(crate) mod parameters;
 mod replication;
 #[cfg(test)]
 mod rule_tests;

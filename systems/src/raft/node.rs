@@ -14,6 +14,7 @@ use tokio::time::Instant;
 
 use super::consensus::{self, Raft};
 use super::durable::{PersistentState, Record};
+use super::parameters::{self, ReadKind};
 use super::service::{RaftLinks, Service};
 use super::{SafetyRule, SafetyRules};
 use crate::annotations::Role;
@@ -53,6 +54,8 @@ pub(super) enum ClientRequest {
     Done(Proposal),
     /// Reads the redirect count of the link with this code.
     Redirects(String),
+    /// Reads the target of the link with this code.
+    Target(String),
 }
 
 /// The response to a [`Request`].
@@ -108,16 +111,23 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
         let peers = Peers::new(&node);
         let service = Service::new(&node, incarnation, peers.clone(), event_sender.clone(), leader.clone());
         // Deliberate bug in `raft-stale-read`.
-        let links =
-            service.into_link_store((!rules.is_enabled(SafetyRule::ReadFromLeader)).then(|| state_machine.clone()));
+        let read_kind = if rules.is_enabled(SafetyRule::ReadFromLeader) {
+            ReadKind::new(node.parameters())
+        } else {
+            ReadKind::BeforeLog
+        };
+        let links = service.into_link_store(read_kind, state_machine.clone());
         node.board.check_recovered_vote(&node.id, recovered_state.ballot.term, recovered_state.ballot.vote.as_ref());
-        let raft = Raft::start(
+        let mut raft = Raft::start(
             node.id.clone(),
             node.peers.clone(),
             node.rng.clone(),
             recovered_state,
-            node.net.timeout_scale(),
+            parameters::election_timeout(&node),
         );
+        if incarnation == 1 && parameters::yields_first_election(&node) {
+            raft.election_deadline += 2 * raft.election_timeout.minimum();
+        }
         node.board.check_log(&node.id, raft.term(), raft.log.last_position().index, |index| raft.log.term_at(index));
         let replica = Replica {
             raft: Raft { rules, ..raft },
@@ -165,14 +175,16 @@ async fn sync_periodically(journal: Journal<Record<Proposal>>) {
     }
 }
 
+/// Computes the result of a read from the committed state.
+type Query = Box<dyn FnOnce(&StateMachine) -> Outcome>;
+
 /// The requests whose replies have not been sent yet.
 #[derive(Default)]
 struct PendingRequests {
     /// The commands that are waiting to be committed, keyed by log index.
     commands: BTreeMap<u64, oneshot::Sender<Reply>>,
-    /// The reads that are waiting to be confirmed, keyed by read ID. Each read has the code of the link whose redirect
-    /// count is requested.
-    reads: BTreeMap<u64, (String, oneshot::Sender<Reply>)>,
+    /// The reads that are waiting to be confirmed, keyed by read ID.
+    reads: BTreeMap<u64, (Query, oneshot::Sender<Reply>)>,
     last_read_id: u64,
     /// The replies that are held until the current records are durable.
     replies: Vec<(oneshot::Sender<Reply>, Reply)>,
@@ -245,11 +257,19 @@ impl Replica {
                 self.propose(proposal, reply_sender);
             }
             Event::RequestReceived(_, Request::Client(ClientRequest::Redirects(code)), reply_sender) => {
-                self.pending_requests.last_read_id += 1;
-                if self.raft.start_read(self.pending_requests.last_read_id) {
-                    self.pending_requests.reads.insert(self.pending_requests.last_read_id, (code, reply_sender));
-                }
+                self.start_read(Box::new(move |state| Outcome::Redirects(state.redirects(&code))), reply_sender);
             }
+            Event::RequestReceived(_, Request::Client(ClientRequest::Target(code)), reply_sender) => {
+                self.start_read(Box::new(move |state| Outcome::Target(state.target(&code))), reply_sender);
+            }
+        }
+    }
+
+    /// Starts a read that bypasses the log. A non-leader drops the reply sender.
+    fn start_read(&mut self, query: Query, reply_sender: oneshot::Sender<Reply>) {
+        self.pending_requests.last_read_id += 1;
+        if self.raft.start_read(self.pending_requests.last_read_id) {
+            self.pending_requests.reads.insert(self.pending_requests.last_read_id, (query, reply_sender));
         }
     }
 
@@ -340,9 +360,8 @@ impl Replica {
             }
         }
         for read_id in self.raft.take_ready_reads() {
-            if let Some((code, reply_sender)) = self.pending_requests.reads.remove(&read_id) {
-                let _send_result =
-                    reply_sender.send(Reply::Outcome(Outcome::Redirects(state_machine.redirects(&code))));
+            if let Some((query, reply_sender)) = self.pending_requests.reads.remove(&read_id) {
+                let _send_result = reply_sender.send(Reply::Outcome(query(&state_machine)));
             }
         }
     }

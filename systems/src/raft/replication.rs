@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::SafetyRule;
-use super::consensus::{HEARTBEAT_INTERVAL, MIN_ELECTION_TIMEOUT, Raft, Reply, Request, Role};
+use super::consensus::{ElectionTimeout, Raft, Reply, Request, Role};
 use super::log::{Entry, LogPosition};
 
 /// The maximum number of entries in one message.
@@ -58,17 +58,16 @@ struct PendingRead {
 
 impl LeaderState {
     /// Returns the time at which the next heartbeat is due.
-    pub(super) fn next_heartbeat_at(&self, timeout_scale: u32) -> Duration {
+    pub(super) fn next_heartbeat_at(&self, timeout: ElectionTimeout) -> Duration {
         let earliest_due =
-            self.followers.values().map(|follower| follower.last_sent_at + HEARTBEAT_INTERVAL * timeout_scale).min();
+            self.followers.values().map(|follower| follower.last_sent_at + timeout.heartbeat_interval()).min();
         earliest_due.unwrap_or(Duration::MAX)
     }
 
     /// Returns `true` if fewer than a majority of nodes have replied recently, so another leader may already have been
     /// elected.
-    pub(super) fn has_lost_quorum(&self, now: Duration, majority: usize, timeout_scale: u32) -> bool {
-        let replied_recently =
-            |follower: &&FollowerProgress| now < follower.last_reply_at + 2 * MIN_ELECTION_TIMEOUT * timeout_scale;
+    pub(super) fn has_lost_quorum(&self, now: Duration, majority: usize, timeout: ElectionTimeout) -> bool {
+        let replied_recently = |follower: &&FollowerProgress| now < follower.last_reply_at + 2 * timeout.minimum();
         self.followers.values().filter(replied_recently).count() + 1 < majority
     }
 }
@@ -138,7 +137,7 @@ impl<C> Raft<C> {
             let needs_confirmation = follower.sent_round < leadership.round;
             if !has_new_entries
                 && !needs_confirmation
-                && self.now < follower.last_sent_at + HEARTBEAT_INTERVAL * self.timeout_scale
+                && self.now < follower.last_sent_at + self.election_timeout.heartbeat_interval()
             {
                 continue;
             }

@@ -14,7 +14,7 @@ fn new_follower(cluster_size: usize, term: u64, entry_terms: &[u64]) -> Raft<u64
     let mut recovered_state = PersistentState::default();
     let entries = entry_terms.iter().zip(1..).map(|(term, index)| Record::Entry(index, entry(*term, index)));
     recovered_state.extend(entries.chain([Record::Ballot(Ballot { term, vote: None })]));
-    Raft::start("n1".into(), peers, labeled_rng(1, "n1"), recovered_state, 1)
+    Raft::start("n1".into(), peers, labeled_rng(1, "n1"), recovered_state, super::consensus::ElectionTimeout::DEFAULT)
 }
 
 /// Creates an entry whose command is its index.
@@ -90,7 +90,13 @@ fn node_votes_once_per_term_even_after_a_restart() {
     );
     for raft in [
         &mut raft,
-        &mut Raft::start("n1".into(), vec![node_id(2), node_id(3)], labeled_rng(2, "n1"), recovered_state, 1),
+        &mut Raft::start(
+            "n1".into(),
+            vec![node_id(2), node_id(3)],
+            labeled_rng(2, "n1"),
+            recovered_state,
+            super::consensus::ElectionTimeout::DEFAULT,
+        ),
     ] {
         assert!(!request_vote(raft, 3, 5, position(9, 9)), "a second candidate in the same term must be rejected");
         assert!(request_vote(raft, 2, 5, position(1, 1)), "a repeated request from the same candidate must be granted");

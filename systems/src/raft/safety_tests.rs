@@ -92,7 +92,13 @@ impl TestCluster {
         let peers = self.node_names.iter().filter(|name| **name != node_id).cloned().collect();
         let mut recovered_state = PersistentState::default();
         recovered_state.extend(self.disks[node].iter().cloned());
-        Raft::start(node_id.clone(), peers, labeled_rng(self.now.as_secs(), &node_id), recovered_state, 1)
+        Raft::start(
+            node_id.clone(),
+            peers,
+            labeled_rng(self.now.as_secs(), &node_id),
+            recovered_state,
+            super::consensus::ElectionTimeout::DEFAULT,
+        )
     }
 
     fn apply_event(&mut self, event: Event) {

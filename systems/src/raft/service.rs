@@ -7,6 +7,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::node::{ClientRequest, EventSender, Reply, Request, submit_request};
+use super::parameters::ReadKind;
 use crate::net::call::CallError;
 use crate::net::call::Unavailable;
 use crate::net::peers::Peers;
@@ -55,10 +56,9 @@ impl Service {
         }
     }
 
-    /// Converts the service into a link store. If `local_state` is given, reads are served from that local state
-    /// instead of by the leader.
-    pub(super) fn into_link_store(self, local_state: Option<Arc<Mutex<StateMachine>>>) -> RaftLinks {
-        RaftLinks { service: self, local_state }
+    /// Converts the service into a link store. `local_state` is the node's own state machine.
+    pub(super) fn into_link_store(self, read_kind: ReadKind, local_state: Arc<Mutex<StateMachine>>) -> RaftLinks {
+        RaftLinks { service: self, read_kind, local_state }
     }
 
     /// Replicates a command through the leader and returns its outcome.
@@ -132,7 +132,8 @@ async fn wait_for_leader(leader_updates: &mut Subscriber<Option<Arc<str>>>, dead
 #[derive(Clone)]
 pub(crate) struct RaftLinks {
     service: Service,
-    local_state: Option<Arc<Mutex<StateMachine>>>,
+    read_kind: ReadKind,
+    local_state: Arc<Mutex<StateMachine>>,
 }
 
 impl RaftLinks {
@@ -158,22 +159,28 @@ impl CommandExecutor for RaftLinks {
     /// Executes a command through the log. Following a link increments a counter, so it is as linearizable as any other
     /// command, unless the node serves reads from its local state.
     async fn execute(&self, command: Command) -> Result<Outcome, Unavailable> {
-        let (Some(local_state), Command::Follow { code } | Command::Look { code }) = (&self.local_state, &command)
-        else {
-            return self.service.run_command(command).await;
-        };
-        let target = local_state.lock().expect("the mutex is not poisoned").target(code);
-        let service = self.service.clone();
-        spawn(async move {
-            // The client already has its response. If the command fails, the redirect is not counted.
-            let _result = service.run_command(command).await;
-        });
-        Ok(Outcome::Target(target))
+        let local_target =
+            |code| Outcome::Target(self.local_state.lock().expect("the mutex is not poisoned").target(code));
+        match (self.read_kind, &command) {
+            (ReadKind::ReadIndex, Command::Look { code }) => {
+                self.service.forward_to_leader(ClientRequest::Target(code.clone())).await
+            }
+            (ReadKind::Local, Command::Look { code }) => Ok(local_target(code)),
+            (ReadKind::Local | ReadKind::BeforeLog, Command::Follow { code } | Command::Look { code }) => {
+                let (service, click) = (self.service.clone(), command.clone());
+                spawn(async move {
+                    // The client already has its response. If the command fails, the redirect is not counted.
+                    let _result = service.run_command(click).await;
+                });
+                Ok(local_target(code))
+            }
+            _ => self.service.run_command(command).await,
+        }
     }
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
-        if let Some(local_state) = &self.local_state {
-            return Ok(local_state.lock().expect("the mutex is not poisoned").redirects(code));
+        if matches!(self.read_kind, ReadKind::Local | ReadKind::BeforeLog) {
+            return Ok(self.local_state.lock().expect("the mutex is not poisoned").redirects(code));
         }
         match self.service.forward_to_leader(ClientRequest::Redirects(code.into())).await? {
             Outcome::Redirects(redirect_count) => Ok(redirect_count),

@@ -6,6 +6,7 @@
 
 pub mod buggy;
 mod catalog;
+pub(crate) mod parameters;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};

@@ -270,7 +270,7 @@ pub struct Reports {
 pub fn run_dir_name(plan: &Plan) -> String {
     let to_safe_char = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
     let nemesis: String = plan.nemesis.chars().take(MAX_NEMESIS_NAME_CHARS).map(to_safe_char).collect();
-    format!("{}-{}-{nemesis}-{}", plan.system, plan.workload, plan.seed)
+    format!("{}-{}-{nemesis}-{}", crate::variant::file_name(&plan.system), plan.workload, plan.seed)
 }
 
 /// The output files of a run, as pairs of file name and contents.

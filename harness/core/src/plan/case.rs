@@ -20,12 +20,13 @@ use netsplit_workloads::{Client, ConsistencyGuarantee, PlannedOp, Workload, Work
 use crate::config::{PROGRAMS_FORMAT, ProgramCluster};
 use crate::deployment::{self, ActionPhases, ClientRun, Deployment, Settings};
 use crate::plan::faults::GeneratedFaults;
-use crate::plan::latency::required_timeout_scale;
+use crate::plan::latency::{required_timeout_scale, scale_for_timeout};
 use crate::plan::limits::{self, MAX_CLIENTS, MAX_LENGTH_MS, MAX_MICRO_OPS, MAX_NODES, MAX_OPERATIONS, check_range};
 use crate::plan::{BadConfig, Config, FORMAT, Plan, program_faults};
 use crate::plan::{DEFAULT_SYNC_LATENCY, to_millis};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
+use crate::variant::Variant;
 
 /// A validated plan with its system and workload resolved. It dereferences to the [`Plan`].
 #[derive(Clone)]
@@ -58,6 +59,8 @@ impl std::fmt::Debug for Case {
 impl Case {
     /// Generates the case for `seed`.
     pub fn generate(seed: u64, config: &Config, registry: &Registry) -> Result<Case, BadConfig> {
+        let given_nodes = registry.variant(&config.system, None)?.node_count();
+        let config = &Config { nodes: given_nodes.unwrap_or(config.nodes), ..config.clone() };
         let length_ms = to_millis(config.time_limit);
         check_range("the number of nodes", config.nodes as u64, 1, MAX_NODES)?;
         check_range("the number of clients", config.clients as u64, 1, MAX_CLIENTS)?;
@@ -75,7 +78,8 @@ impl Case {
         }
         let step_count = operation_count * registry.cluster().map_or(1, ProgramCluster::max_steps_per_operation);
         check_range("operations × the maximum transaction length", step_count, 0, MAX_MICRO_OPS)?;
-        let system = registry.system(&config.system)?;
+        let variant = registry.variant(&config.system, Some(config.nodes))?;
+        let system = variant.system;
         let workload = registry.workload(&config.workload)?;
         let deployment = registry.deployment();
         let nodes = deployment::node_names(registry.cluster(), config.nodes);
@@ -105,7 +109,10 @@ impl Case {
             });
         let mut latencies = config.latency.generate(seed, &cluster);
         let local_timing = deployment.timing(config.rate, config.clients, !setup_ops.is_empty());
-        let timing = deployment.scale_timing(local_timing, required_timeout_scale(&latencies));
+        let timeout_scale = variant
+            .request_timeout()
+            .map_or_else(|| required_timeout_scale(&latencies), |timeout| scale_for_timeout(timeout, &latencies));
+        let timing = variant.adapt_timing(deployment.scale_timing(local_timing, timeout_scale));
         let start_ms = to_millis(timing.startup_time);
         for planned_op in scripts.iter_mut().flatten() {
             planned_op.at_ms = planned_op.at_ms.saturating_add(start_ms);
@@ -156,7 +163,7 @@ impl Case {
             return Err(BadConfig::Inconsistent(reason));
         }
         let registry = &registry.with_optional_cluster(plan.cluster.as_ref());
-        let system = registry.system(&plan.system)?;
+        let system = registry.variant(&plan.system, Some(plan.nodes.len()))?.system;
         let workload = registry.workload(&plan.workload)?;
         registry.check_supported(workload, system)?;
         limits::check_plan(&plan)?;
@@ -169,6 +176,21 @@ impl Case {
         }
         plan.validate_hosts(&build_cluster(system, &plan.nodes))?;
         Ok(Case { plan, system, workload, registry: registry.clone() })
+    }
+
+    /// Returns the parameters of the system, and what follows from them.
+    #[doc(hidden)]
+    pub fn variant(&self) -> Variant {
+        self.registry
+            .variant(&self.plan.system, Some(self.nodes.len()))
+            .unwrap_or_else(|_| Variant::without_parameters(self.system))
+    }
+
+    /// Like [`Plan::timeout_scale`], but a request timeout in the system's name determines the factor.
+    #[doc(hidden)]
+    pub fn node_timeout_scale(&self) -> u32 {
+        let timeout = self.variant().request_timeout();
+        timeout.map_or_else(|| self.timeout_scale(), |timeout| scale_for_timeout(timeout, &self.latencies))
     }
 
     /// Returns the deployment that runs on the nodes.

@@ -1,5 +1,6 @@
 //! The base latency of network links, without any fault, and the timeout scale that follows from it.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
@@ -57,7 +58,31 @@ pub(super) fn required_timeout_scale(links: &[Latency]) -> u32 {
     u32::try_from(scale).unwrap_or(u32::MAX)
 }
 
+/// Returns the smallest factor with which the example systems work on these links. Their shortest timeout, of 250 ms,
+/// must outlast three round trips.
+#[doc(hidden)]
+pub fn min_timeout_scale(links: &[Latency]) -> u32 {
+    let slowest_ms = links.iter().map(|link| link.ms).max().unwrap_or_default();
+    u32::try_from(slowest_ms.div_ceil(40).max(1)).unwrap_or(u32::MAX)
+}
+
+/// Returns the factor for the timeouts of nodes whose clients wait for `request_timeout`.
+pub(super) fn scale_for_timeout(request_timeout: Duration, links: &[Latency]) -> u32 {
+    let client_scale = to_millis(request_timeout) / to_millis(LOCAL_REQUEST_TIMEOUT);
+    u32::try_from(client_scale).unwrap_or(u32::MAX).max(min_timeout_scale(links))
+}
+
 impl Plan {
+    /// Returns the latencies of each link that has more than one.
+    pub(crate) fn varying_links(&self) -> BTreeMap<(&str, &str), Vec<u64>> {
+        let mut links: BTreeMap<(&str, &str), Vec<u64>> = BTreeMap::new();
+        for Latency { a, b, ms } in &self.latencies {
+            links.entry((a, b)).or_default().push(*ms);
+        }
+        links.retain(|_, latencies_ms| latencies_ms.len() > 1);
+        links
+    }
+
     /// Returns whether the links between the nodes have the latency of a local network, which a plan stores as zero.
     pub(crate) fn has_local_network(&self) -> bool {
         self.cluster.as_ref().is_some_and(|cluster| cluster.application.local_network)
@@ -70,6 +95,7 @@ impl Plan {
         (slowest_ms > 0).then(|| format!("The simulated latency adds up to {} ms to each call between services. If a request makes many calls, set \
                  `local_network = true`", 2 * slowest_ms))
     }
+
     /// Returns the factor by which the example systems multiply their timeouts. It is the latency of the slowest link
     /// divided by 15 ms, rounded up. Real programs have their own timeouts, so their factor is 1.
     ///

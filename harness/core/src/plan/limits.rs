@@ -13,6 +13,8 @@ pub(crate) const MAX_LENGTH_MS: u64 = 24 * 60 * 60 * 1000;
 pub(crate) const MAX_OPERATIONS: u64 = 10_000_000;
 /// The maximum number of operations, multiplied by the maximum length of a transaction.
 pub(crate) const MAX_MICRO_OPS: u64 = 4 * MAX_OPERATIONS;
+/// A link can have a hundred latencies.
+const MAX_LATENCIES: u64 = 50 * (MAX_NODES + 2) * (MAX_NODES + 2);
 const MAX_FAULTS: u64 = 10_000;
 const MAX_FAULT_ACTIVATIONS: u64 = 1_000_000;
 /// The upper limit for the settle time, the recovery time and the request timeout.
@@ -38,7 +40,7 @@ pub(crate) fn check_range(label: &'static str, value: u64, min: u64, max: u64) -
 pub(crate) fn check_plan(plan: &Plan) -> Result<(), BadConfig> {
     check_range("the number of nodes", len_u64(&plan.nodes), 1, MAX_NODES)?;
     check_range("the number of clients", len_u64(&plan.scripts), 1, MAX_CLIENTS)?;
-    check_range("the number of latencies", len_u64(&plan.latencies), 0, (MAX_NODES + 2) * (MAX_NODES + 2))?;
+    check_range("the number of latencies", len_u64(&plan.latencies), 0, MAX_LATENCIES)?;
     check_times(plan)?;
     check_operations(plan)?;
     check_range("the number of faults", len_u64(&plan.schedule), 0, MAX_FAULTS)?;

@@ -197,7 +197,7 @@ pub struct Plan {
     pub nodes: Vec<String>,
     /// The length of one simulation step.
     pub tick_ms: u64,
-    /// The latency of every link.
+    /// The latency of every link. If a link has several entries, each message gets a random one of them.
     pub latencies: Vec<Latency>,
     /// The fsync latency of each host whose disk is slower than the default.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]

@@ -17,6 +17,7 @@ use netsplit_runtime::node::pause::PauseGate;
 use netsplit_runtime::node::rng::labeled_rng;
 use netsplit_runtime::node::{Node, REDIS_HOST};
 use netsplit_runtime::redis::host;
+use netsplit_runtime::system::parameters::Parameters;
 use turmoil::Sim;
 
 use super::SimulationError;
@@ -37,6 +38,7 @@ pub(crate) struct Hosts {
     recorder: Recorder,
     link_conditions: LinkConditions,
     timeout_scale: u32,
+    parameters: Parameters,
     monitor: InvariantMonitor,
     supervisor: Supervisor,
     /// The real programs, if any host runs one.
@@ -73,7 +75,8 @@ impl Hosts {
             redis,
             recorder,
             link_conditions,
-            timeout_scale: case.timeout_scale(),
+            timeout_scale: case.node_timeout_scale(),
+            parameters: case.variant().parameters,
             monitor,
             supervisor,
             programs,
@@ -85,6 +88,7 @@ impl Hosts {
     pub(crate) fn net(&self, host: &str) -> Net {
         Net::simulated(host.into(), self.recorder.clone(), self.link_conditions.clone())
             .with_timeout_scale(self.timeout_scale)
+            .with_parameters(self.parameters)
     }
 
     /// Registers every host with the simulation, which starts it now and again after every crash.

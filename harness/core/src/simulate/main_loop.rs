@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use netsplit_nemesis::inject::{Injector, Machines};
 use netsplit_nemesis::{Fault, Step, Target};
+use netsplit_runtime::node::rng::labeled_rng;
+use rand::seq::IndexedRandom;
 use turmoil::Sim;
 
 use super::debug::Inspector;
@@ -42,6 +44,8 @@ pub(super) fn run_main_loop(
     let mut nodes_to_kill: Vec<&String> = plan.dead.iter().collect();
     let mut fault_queue = FaultQueue::new(&plan.schedule, plan.length_ms, plan.faults_end_ms());
     let mut oversized_results = OversizedResults::default();
+    let varying_links = plan.varying_links();
+    let mut latency_rng = labeled_rng(plan.seed, "varying latencies");
     loop {
         let now_ms = u64::try_from(sim.elapsed().as_millis()).unwrap_or(u64::MAX);
         log::set_time_between_steps(sim.elapsed());
@@ -65,6 +69,9 @@ pub(super) fn run_main_loop(
                 history_writer.record_permanent_crash(sim.elapsed(), node);
                 injector.kill_permanently(sim, node);
             }
+        }
+        for ((a, b), latencies_ms) in &varying_links {
+            injector.set_base_latency(sim, a, b, *latencies_ms.choose(&mut latency_rng).expect("a link has a latency"));
         }
         let is_finished = sim.step().map_err(|error| format!("the simulation ended: {error}"))?;
         panics::check_no_panic()?;

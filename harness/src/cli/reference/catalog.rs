@@ -3,8 +3,10 @@
 
 use netsplit_checker::judge;
 use netsplit_compare::planted_bugs::bugs::BUGS;
+use netsplit_core::variant::{declared_parameters, describe_domain};
 use netsplit_nemesis::Nemesis;
 use netsplit_nemesis::family::Family;
+use netsplit_runtime::system::parameters::{Design, Parameter};
 use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
 
 use super::{bullets, check_page, code_list, group, read};
@@ -52,6 +54,31 @@ fn nemesis_entry(nemesis: &Nemesis) -> String {
     format!("`{name}`{families}: {about}.")
 }
 
+fn parameters(registry: &Registry) -> String {
+    let designs: Vec<&Design> = registry.systems().iter().filter_map(|system| registry.design(system.name)).collect();
+    let owners =
+        designs.iter().flat_map(|design| design.parameters.iter().map(|parameter| (parameter.name, design.system)));
+    let common = declared_parameters(None);
+    let entry = |parameter: &Parameter, systems: String| {
+        let Parameter { name, about, domain, default } = parameter;
+        format!("`{name}` ({systems}): {about} Values: {}. Default: {default}.", describe_domain(*domain))
+    };
+    let design_entries = group(owners).into_iter().map(|(name, systems)| {
+        let parameter = designs.iter().flat_map(|design| design.parameters).find(|parameter| parameter.name == name);
+        entry(parameter.expect("a design has the parameter"), code_list(systems))
+    });
+    let entries = common.iter().map(|parameter| entry(parameter, "all systems".to_owned())).chain(design_entries);
+    let presets = designs
+        .iter()
+        .flat_map(|design| design.presets)
+        .map(|(preset, _)| format!("`{preset}`: `{}`", registry.preset(preset).expect("the preset is registered")));
+    format!(
+        "{}\n\nThese buggy variants are *presets*. Each runs like a system with parameters, but claims more:\n\n{}",
+        bullets(entries),
+        bullets(presets)
+    )
+}
+
 fn servers(registry: &Registry) -> String {
     let configs = registry.builtin_servers().iter().map(|config| {
         let heading = format!("**{}**: {}", config.server.name, config.server.install);
@@ -74,6 +101,7 @@ fn the_page_is_current_and_has_every_model() {
             code_list(faults_except(BASELINE_FAULTS, &[])),
             bullets(systems.iter().copied().map(system_entry))
         ),
+        "parameters" => parameters(&registry),
         "variants" => bullets(variants.iter().copied().map(variant_entry)),
         "workloads" => bullets(registry.workloads().iter().map(|entry| format!("`{}`: {}.", entry.name, entry.about))),
         "nemeses" => bullets(registry.nemeses().iter().copied().map(nemesis_entry)),

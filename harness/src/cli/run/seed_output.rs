@@ -95,7 +95,7 @@ fn format_result(run: &FinishedRun, varies_by_seed: bool) -> String {
     if !results.stuck.is_empty() {
         lines.push(format!(
             "the nodes had {} to respond after the last fault ended",
-            format_duration(run.case.recovery_window())
+            format_duration(run.case.recovery_wait(results.simulated))
         ));
     }
     // A line feed in a quoted error would let the program forge a line of this summary.

@@ -57,6 +57,7 @@ use crate::annotations::checks::CHECKS_HOST;
 use crate::net::call::CallError;
 use crate::net::conditions::{DeliveryOutcome, LinkConditions, RETRANSMISSION_TIMEOUT};
 use crate::net::message_log::{Connection, MessageEvent, Recorder};
+use crate::system::parameters::Parameters;
 use socket::{Acceptor, Socket};
 use tap::{ConnectTap, StreamTap};
 
@@ -71,6 +72,8 @@ pub struct Net {
     /// The text that the node's HTTP server returns for `/`.
     index_page: Option<Arc<str>>,
     timeout_scale: u32,
+    /// The parameters of the host's system. They are kept here because [`crate::node::Node`] cannot gain a field.
+    pub(crate) parameters: Parameters,
 }
 
 #[derive(Clone, Debug)]
@@ -84,14 +87,25 @@ impl Net {
     /// determines the faults.
     #[doc(hidden)]
     pub fn simulated(local_host: Arc<str>, recorder: Recorder, links: LinkConditions) -> Net {
-        Net { local_host, backend: Backend::Simulated { recorder, links }, index_page: None, timeout_scale: 1 }
+        Net::new(local_host, Backend::Simulated { recorder, links })
     }
 
     /// Creates a handle to the real network for the host `local_host`. `address_book` must contain the address of each
     /// port on each host.
     #[doc(hidden)]
     pub fn real(local_host: Arc<str>, address_book: Arc<AddressBook>) -> Net {
-        Net { local_host, backend: Backend::Real(address_book), index_page: None, timeout_scale: 1 }
+        Net::new(local_host, Backend::Real(address_book))
+    }
+
+    fn new(local_host: Arc<str>, backend: Backend) -> Net {
+        Net { local_host, backend, index_page: None, timeout_scale: 1, parameters: Parameters::DEFAULTS }
+    }
+
+    /// Sets the values that [`crate::node::Node::parameters`] returns.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_parameters(self, parameters: Parameters) -> Net {
+        Net { parameters, ..self }
     }
 
     /// Sets the text that the host's HTTP server returns for `/`.

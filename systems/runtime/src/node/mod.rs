@@ -36,6 +36,7 @@ use crate::node::disk::Disk;
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::pause::PauseGate;
+use crate::system::parameters::Parameters;
 
 /// The port on which every node serves HTTP to its clients.
 pub const HTTP_PORT: u16 = 80;
@@ -113,6 +114,12 @@ impl Node {
         incarnation_journal.write(&incarnation).await?;
         self.board.begin_incarnation(&self.id, journal_name, incarnation);
         Ok(incarnation)
+    }
+
+    /// Returns the values that follow the system's name, as in `quorum:r=1`.
+    #[doc(hidden)]
+    pub fn parameters(&self) -> Parameters {
+        self.net.parameters
     }
 
     /// Returns the size of the smallest majority of the cluster.

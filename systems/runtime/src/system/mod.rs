@@ -2,6 +2,8 @@
 //! [`description`] module explains how a system fails.
 
 pub mod description;
+#[doc(hidden)]
+pub mod parameters;
 
 use crate::node::{Node, NodeFuture};
 use crate::redis::aof::TornTransactionPolicy;

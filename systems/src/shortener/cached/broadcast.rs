@@ -127,7 +127,7 @@ fn start(node: Node, policy: CachePolicy) -> NodeFuture {
         let redirect_counter = RedirectCounter::open(&node).await?;
         let links = CachedLinks {
             store: Store::new(&node),
-            cache: Cache::with_state_log(StateLog::new(&node.id, &node.board)),
+            cache: Cache::new(super::parameters::ttl(node.parameters()), StateLog::new(&node.id, &node.board)),
             peers: Peers::new(&node),
             redirect_counter,
             node: node.clone(),

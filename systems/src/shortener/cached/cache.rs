@@ -11,9 +11,6 @@ use tokio::time::Instant;
 
 use crate::node::monitor::states::StateLog;
 
-/// How long an entry is served without revalidation. This bounds the staleness of a link once the network has healed.
-const ENTRY_TTL: Duration = Duration::from_millis(400);
-
 /// One version of a link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Entry {
@@ -33,9 +30,11 @@ impl fmt::Display for Entry {
 }
 
 /// A node's link cache. Clones share the same state.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(super) struct Cache {
     entries: Arc<Mutex<BTreeMap<String, CachedEntry>>>,
+    /// How long an entry is served without revalidation.
+    ttl: Duration,
     state_log: StateLog,
 }
 
@@ -48,8 +47,8 @@ struct CachedEntry {
 
 impl Cache {
     /// Creates an empty cache that publishes its contents to `state_log`.
-    pub(super) fn with_state_log(state_log: StateLog) -> Cache {
-        Cache { state_log, ..Cache::default() }
+    pub(super) fn new(ttl: Duration, state_log: StateLog) -> Cache {
+        Cache { entries: Arc::default(), ttl, state_log }
     }
 
     /// Returns the cached entry for a link, regardless of its age.
@@ -61,7 +60,7 @@ impl Cache {
     pub(super) fn get_fresh(&self, code: &str) -> Option<Entry> {
         let entries = self.entries();
         let cached_entry = entries.get(code)?;
-        (cached_entry.validated_at?.elapsed() <= ENTRY_TTL).then(|| cached_entry.entry.clone())
+        (cached_entry.validated_at?.elapsed() <= self.ttl).then(|| cached_entry.entry.clone())
     }
 
     /// Stores an entry that recently came from Redis, unless a newer version is cached. Returns the newer of the two
@@ -113,13 +112,15 @@ impl Cache {
 mod tests {
     use super::{Cache, Entry};
 
+    const TTL: super::Duration = super::Duration::from_millis(400);
+
     fn entry(version: u64, url: Option<&str>) -> Entry {
         Entry { version, url: url.map(str::to_owned) }
     }
 
     #[tokio::test(start_paused = true)]
     async fn an_older_version_never_replaces_a_newer_one_nor_a_tombstone() {
-        let cache = Cache::default();
+        let cache = Cache::new(TTL, super::StateLog::default());
         cache.insert_unless_older("a", entry(2, Some("new")));
         assert_eq!(cache.insert_unless_older("a", entry(1, Some("old"))), entry(2, Some("new")));
         cache.insert_unless_older("a", entry(3, None));
@@ -129,10 +130,10 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn an_entry_is_fresh_until_it_expires_or_is_marked_stale() {
-        let cache = Cache::default();
+        let cache = Cache::new(TTL, super::StateLog::default());
         cache.insert_unless_older("a", entry(1, Some("url")));
         assert!(cache.get_fresh("a").is_some());
-        tokio::time::advance(super::ENTRY_TTL * 2).await;
+        tokio::time::advance(TTL * 2).await;
         assert!(cache.get_fresh("a").is_none() && cache.get_any_age("a").is_some());
         cache.insert_unless_older("a", entry(1, Some("url")));
         cache.mark_all_stale();

@@ -9,10 +9,12 @@
 //! | [`redirect_counter`] | Redirect counts, aggregated across all nodes |
 //! | [`broadcast`] | `redis-cache` and its buggy variants, such as `cache-fill-race` |
 //! | [`owner`] | `redis-ring` |
+//! | `parameters` | The parameters of both designs |
 
 pub mod broadcast;
 mod cache;
 pub mod owner;
+pub(crate) mod parameters;
 mod redirect_counter;
 mod store;
 

@@ -92,7 +92,7 @@ fn start(node: Node, duplicate_policy: DuplicatePolicy) -> NodeFuture {
             node_id: node.id.clone(),
             ring: Arc::new(HashRing::new(&node.all_nodes())),
             store: Store::new(&node),
-            cache: Cache::with_state_log(StateLog::new(&node.id, &node.board)),
+            cache: Cache::new(super::parameters::ttl(node.parameters()), StateLog::new(&node.id, &node.board)),
             peers: Peers::new(&node),
             redirect_counter: RedirectCounter::open(&node).await?,
             sent_write_count: Arc::default(),

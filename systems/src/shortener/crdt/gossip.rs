@@ -22,9 +22,6 @@ use super::version::VersionVector;
 use crate::net::peers::{self, Peers};
 use crate::node::{Node, NodeError, spawn};
 
-/// The minimum interval between two pulls from the same peer.
-const PULL_INTERVAL: Duration = Duration::from_millis(200);
-
 /// The average number of pulls per interval in a large cluster. Peers relay each other's changes, so more pulls would
 /// mostly transfer the same links again.
 const FANOUT: u32 = 8;
@@ -50,9 +47,10 @@ pub(super) async fn run(node: &Node, store: Store) -> Result<(), NodeError> {
     let peers = Peers::new(node);
     let mut rng = node.rng.clone();
     let session = rng.random();
+    let interval = super::parameters::pull_interval(node.parameters());
     for peer in node.peers.clone() {
         let puller = Puller { peers: peers.clone(), peer, store: store.clone(), session, sent_version: None };
-        spawn(puller.run(max_extra_delay(node.peers.len()), ChaCha8Rng::from_rng(&mut rng)));
+        spawn(puller.run(interval, max_extra_delay(interval, node.peers.len()), ChaCha8Rng::from_rng(&mut rng)));
     }
     let peer_versions = Rc::new(RefCell::new(PeerVersions::default()));
     let handler = move |from: Arc<str>, request: Pull| {
@@ -65,9 +63,9 @@ pub(super) async fn run(node: &Node, store: Store) -> Result<(), NodeError> {
 }
 
 /// Returns the upper bound of the random delay between pulls that limits a node to [`FANOUT`] pulls per interval.
-fn max_extra_delay(peer_count: usize) -> Duration {
+pub(super) fn max_extra_delay(interval: Duration, peer_count: usize) -> Duration {
     let extra_peers = u32::try_from(peer_count).unwrap_or(u32::MAX).saturating_sub(FANOUT);
-    2 * PULL_INTERVAL * extra_peers / FANOUT
+    2 * interval * extra_peers / FANOUT
 }
 
 /// Pulls from one peer.
@@ -82,9 +80,9 @@ struct Puller {
 }
 
 impl Puller {
-    async fn run(mut self, max_extra_delay: Duration, mut rng: ChaCha8Rng) {
+    async fn run(mut self, interval: Duration, max_extra_delay: Duration, mut rng: ChaCha8Rng) {
         loop {
-            let mut delay = PULL_INTERVAL;
+            let mut delay = interval;
             match self.pull().await {
                 Ok(()) => delay += rng.random_range(Duration::ZERO..=max_extra_delay),
                 Err(error) => tracing::debug!("could not pull updates from {}: {error}", self.peer),

@@ -8,6 +8,7 @@
 //! | [`counter`], [`link`] | The replicated data types |
 //! | [`replica`], [`store`] | A node's replica and its persistence |
 //! | [`gossip`] | Anti-entropy between replicas |
+//! | `parameters` | The gossip interval |
 //! | [`buggy`] | Buggy variants |
 //! | `catalog` | The guarantees, and the text for listings and reports |
 //!
@@ -24,6 +25,7 @@ mod gossip;
 mod link;
 #[cfg(test)]
 mod merge_tests;
+pub(crate) mod parameters;
 mod replica;
 mod store;
 mod version;

@@ -21,10 +21,12 @@
 //! | `primary` | Executes operations, replicates them and waits for acknowledgments |
 //! | `replica` | Applies the primary's log |
 //! | `sentinel` | Monitors the primary, votes and promotes a replica |
+//! | `parameters` | The parameters, and the guarantee that follows from them |
 //! | `frontend` | Forwards link shortener requests to the primary |
 
 mod frontend;
 mod operation;
+pub(crate) mod parameters;
 mod primary;
 mod replica;
 mod sentinel;
@@ -89,7 +91,10 @@ pub const REDIS_FAILOVER: System = System {
                    writes but does not eliminate them.",
         }],
     },
-    start: |node| start(node, VariantConfig { waits_for_majority: false, longest_log_wins: false }),
+    start: |node| {
+        let variant = VariantConfig::new(node.parameters(), node.all_nodes().len());
+        start(node, variant)
+    },
 };
 
 /// A buggy variant in which a write waits for a majority, but is executed and visible even if it never reaches a
@@ -119,7 +124,10 @@ pub const REDIS_WAIT: System = System {
             cost: "One round trip to a majority per operation, including reads.",
         }],
     },
-    start: |node| start(node, VariantConfig { waits_for_majority: true, longest_log_wins: false }),
+    start: |node| {
+        let variant = VariantConfig::new(parameters::WAIT_FOR_MAJORITY, node.all_nodes().len());
+        start(node, variant)
+    },
     ..REDIS_FAILOVER
 };
 
@@ -148,15 +156,18 @@ pub const REDIS_WAIT_LONGEST: System = System {
             cost: "The old primary's unacknowledged writes are discarded, which is safe.",
         }],
     },
-    start: |node| start(node, VariantConfig { waits_for_majority: true, longest_log_wins: true }),
+    start: |node| {
+        let variant = VariantConfig::new(parameters::WAIT_FOR_MAJORITY, node.all_nodes().len());
+        start(node, VariantConfig { longest_log_wins: true, ..variant })
+    },
     ..REDIS_WAIT
 };
 
 /// The settings that distinguish the variants.
 #[derive(Clone, Copy, Debug)]
 struct VariantConfig {
-    /// Whether a write is acknowledged only after a majority of the nodes has it.
-    waits_for_majority: bool,
+    /// The number of replicas, besides the primary, that must have a write before it is acknowledged.
+    replicas_to_wait_for: usize,
     /// Whether a primary that meets a primary of a higher epoch compares log lengths instead of stepping down
     /// immediately.
     longest_log_wins: bool,

@@ -39,8 +39,8 @@ impl Server {
         };
         match sync_result {
             // Deliberate bug in `redis-wait`.
-            Ok((outcome, log_end)) if has_written && self.variant.waits_for_majority => {
-                self.wait_for_majority(outcome, log_end, epoch).await
+            Ok((outcome, log_end)) if has_written && self.variant.replicas_to_wait_for > 0 => {
+                self.wait_for_replicas(outcome, log_end, epoch).await
             }
             // Deliberate bug in `redis-failover`.
             Ok((outcome, _)) => Reply::Executed(outcome),
@@ -48,18 +48,18 @@ impl Server {
         }
     }
 
-    /// Implements Redis's WAIT command: acknowledges the write once a majority has the log up to `log_end`.
-    async fn wait_for_majority(&self, outcome: Outcome, log_end: LogPosition, epoch: u64) -> Reply {
-        let majority_ack = async {
+    /// Implements Redis's WAIT command: acknowledges the write once enough replicas have the log up to `log_end`.
+    async fn wait_for_replicas(&self, outcome: Outcome, log_end: LogPosition, epoch: u64) -> Reply {
+        let enough_acks = async {
             loop {
                 let notification = self.state_changed.notified();
                 match self.count_acks(log_end, epoch) {
-                    Some(ack_count) if ack_count < self.majority_size => notification.await,
+                    Some(ack_count) if ack_count <= self.variant.replicas_to_wait_for => notification.await,
                     final_count => return final_count,
                 }
             }
         };
-        match timeout(ACK_TIMEOUT * self.timeout_scale, majority_ack).await {
+        match timeout(ACK_TIMEOUT * self.timeout_scale, enough_acks).await {
             Ok(Some(_)) => Reply::Executed(outcome),
             Ok(None) => Reply::Uncertain("another primary was promoted".into()),
             Err(_) => Reply::Uncertain("too few replicas acknowledged".into()),

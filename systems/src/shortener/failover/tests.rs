@@ -15,7 +15,7 @@ use crate::shortener::client::LinkClient;
 use crate::shortener::{WriteResult, short_code};
 use crate::test_cluster::Cluster;
 
-const FAILOVER: VariantConfig = VariantConfig { waits_for_majority: false, longest_log_wins: false };
+const FAILOVER: VariantConfig = VariantConfig { replicas_to_wait_for: 0, longest_log_wins: false };
 
 fn load_store(disk: &SimulatedDisk) -> Store {
     Store::load(&disk.disk()).now_or_never().expect("the simulated disk completes immediately").unwrap()
@@ -124,13 +124,13 @@ fn a_deposed_primary_loses_its_unreplicated_writes() {
 
 #[test]
 fn with_wait_a_partitioned_primary_acknowledges_no_writes() {
-    assert_eq!(run_split_brain(VariantConfig { waits_for_majority: true, ..FAILOVER }), ([false, true], [0, 1]));
+    assert_eq!(run_split_brain(VariantConfig { replicas_to_wait_for: 1, ..FAILOVER }), ([false, true], [0, 1]));
 }
 
 #[test]
 fn an_old_primary_with_a_longer_log_wins_and_acknowledged_writes_are_lost() {
     assert_eq!(
-        run_split_brain(VariantConfig { waits_for_majority: true, longest_log_wins: true }),
+        run_split_brain(VariantConfig { replicas_to_wait_for: 1, longest_log_wins: true }),
         ([false, true], [3, 0])
     );
 }

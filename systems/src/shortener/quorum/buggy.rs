@@ -1,9 +1,10 @@
 //! Buggy variants of `quorum`. Each variant breaks one rule of the algorithm but still claims a guarantee that it no
 //! longer provides.
 
+use netsplit_runtime::system::parameters::Parameters;
+
 use super::version::VersionSource;
-use super::{ABD, HandoffPolicy, QUORUM, VariantConfig, start};
-use crate::node::majority;
+use super::{HandoffPolicy, QUORUM, parameters, start, start_altered};
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without};
 
@@ -36,7 +37,7 @@ pub const QUORUM_NO_WRITE_BACK: System = System {
             cost: "A second round trip for reads that overlap a write.",
         }],
     },
-    start: |node| start(node, VariantConfig { read_writes_back: false, ..ABD }),
+    start: |node| start(node, parameters::NO_WRITE_BACK),
     ..QUORUM
 };
 
@@ -64,7 +65,7 @@ pub const QUORUM_WEAK: System = System {
         }],
     },
     // Deliberate bug in `quorum-weak`.
-    start: |node| start(node, VariantConfig { read_quorum: |_| 1, write_quorum: |_| 1, ..ABD }),
+    start: |node| start(node, parameters::WEAK),
     ..QUORUM
 };
 
@@ -83,7 +84,7 @@ pub const QUORUM_LWW: System = System {
                     node that coordinated it. The highest timestamp wins.",
         failures: &[CLOCK_SKEW_FAILURE],
     },
-    start: |node| start(node, VariantConfig { version_source: VersionSource::WallClock, ..ABD }),
+    start: |node| start(node, parameters::LWW),
     ..QUORUM
 };
 
@@ -115,7 +116,7 @@ pub const QUORUM_SLOPPY: System = System {
                     is reachable again.",
         failures: &[SLOPPY_QUORUM_FAILURE],
     },
-    start: |node| start(node, VariantConfig { hinted_handoff: Some(HandoffPolicy::UntilStored), ..ABD }),
+    start: |node| start(node, parameters::SLOPPY_QUORUMS),
     ..QUORUM
 };
 
@@ -139,16 +140,7 @@ pub const QUORUM_SLOPPY_LWW: System = System {
     source: "Kingsbury 2013, \"Call me maybe: Riak\"",
     story: SystemDescription { failures: &[CLOCK_SKEW_FAILURE, SLOPPY_QUORUM_FAILURE], ..QUORUM_SLOPPY.story },
     // Deliberate bug in `quorum-sloppy-lww`.
-    start: |node| {
-        start(
-            node,
-            VariantConfig {
-                hinted_handoff: Some(HandoffPolicy::UntilStored),
-                version_source: VersionSource::WallClock,
-                ..ABD
-            },
-        )
-    },
+    start: |node| start(node, parameters::SLOPPY_LWW),
     claims: SLOPPY_LWW_CLAIMS,
     ..QUORUM_SLOPPY
 };
@@ -191,10 +183,8 @@ pub const QUORUM_OFF_BY_ONE: System = System {
     },
     // Deliberate bug in `quorum-off-by-one`.
     start: |node| {
-        start(
-            node,
-            VariantConfig { write_quorum: |replica_count| (replica_count - majority(replica_count)).max(1), ..ABD },
-        )
+        let minority = (node.all_nodes().len() - node.majority()).max(1);
+        start_altered(node, Parameters::DEFAULTS, |variant| variant.write_quorum = minority)
     },
     ..QUORUM
 };
@@ -220,7 +210,7 @@ pub const QUORUM_NO_FSYNC: System = System {
             cost: "One fsync before every acknowledgment.",
         }],
     },
-    start: |node| start(node, VariantConfig { sync_before_ack: false, ..ABD }),
+    start: |node| start_altered(node, Parameters::DEFAULTS, |variant| variant.sync_before_ack = false),
     ..QUORUM
 };
 
@@ -246,7 +236,9 @@ pub const QUORUM_TIED: System = System {
             cost: "A few bytes per version.",
         }],
     },
-    start: |node| start(node, VariantConfig { version_source: VersionSource::CounterOnly, ..ABD }),
+    start: |node| {
+        start_altered(node, Parameters::DEFAULTS, |variant| variant.version_source = VersionSource::CounterOnly)
+    },
     ..QUORUM
 };
 
@@ -271,6 +263,8 @@ pub const QUORUM_SLOPPY_FORGETFUL: System = System {
             cost: "Disk space for hints while a replica is unreachable.",
         }],
     },
-    start: |node| start(node, VariantConfig { hinted_handoff: Some(HandoffPolicy::Once), ..ABD }),
+    start: |node| {
+        start_altered(node, parameters::SLOPPY_QUORUMS, |variant| variant.hinted_handoff = Some(HandoffPolicy::Once))
+    },
     ..QUORUM_SLOPPY
 };

@@ -1,6 +1,6 @@
 //! The catalog entry of `quorum`: its guarantees, and the text for listings and reports.
 
-use super::{ABD, start};
+use super::start;
 use crate::system::description::SystemDescription;
 use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
 
@@ -22,5 +22,8 @@ pub const QUORUM: System = System {
                     majorities overlap, so a read always finds the latest acknowledged write.",
         failures: &[],
     },
-    start: |node| start(node, ABD),
+    start: |node| {
+        let parameters = node.parameters();
+        start(node, parameters)
+    },
 };

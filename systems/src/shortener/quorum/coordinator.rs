@@ -36,6 +36,8 @@ pub(super) struct Coordinator {
     peers: Peers<Request, Reply>,
     replica: Replica,
     hints: Option<HintStore>,
+    /// Whether a hint counts as a reply.
+    is_sloppy: bool,
     monitor: InvariantMonitor,
 }
 
@@ -46,14 +48,10 @@ impl Coordinator {
         peers: Peers<Request, Reply>,
         replica: Replica,
         hints: Option<HintStore>,
+        is_sloppy: bool,
     ) -> Coordinator {
         let (node_id, monitor) = (node.id.clone(), node.board.clone());
-        Coordinator { node_id, all_nodes: node.all_nodes(), peers, replica, hints, monitor }
-    }
-
-    /// Returns the number of replicas.
-    pub(super) fn replica_count(&self) -> usize {
-        self.all_nodes.len()
+        Coordinator { node_id, all_nodes: node.all_nodes(), peers, replica, hints, is_sloppy, monitor }
     }
 
     /// Sends `request` to all replicas and returns the first `quorum_size` replies. The remaining replicas still
@@ -75,8 +73,8 @@ impl Coordinator {
         Ok(replies)
     }
 
-    /// Sends a request to one replica. If the replica fails and hints are enabled, this node replies on its behalf.
-    /// Returns `None` if there is no reply.
+    /// Sends a request to one replica. If the replica fails and hints are enabled, this node keeps a hint, and in a
+    /// sloppy quorum it replies on the replica's behalf. Returns `None` if there is no reply.
     async fn call_replica(&self, replica_id: &Arc<str>, request: Request) -> Option<Reply> {
         let reply = if *replica_id == self.node_id {
             Some(self.replica.handle_request(request.clone()).await)
@@ -94,6 +92,10 @@ impl Coordinator {
             }
         }
         match (reply, &self.hints) {
+            (Some(Reply::Failed) | None, Some(hints)) if !self.is_sloppy => {
+                hints.reply_on_behalf_of(replica_id, request).await;
+                None
+            }
             // Deliberate bug in `quorum-sloppy`.
             (Some(Reply::Failed) | None, Some(hints)) => {
                 let reply = hints.reply_on_behalf_of(replica_id, request).await?;

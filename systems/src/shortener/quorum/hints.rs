@@ -1,7 +1,7 @@
 //! Hinted handoff. A node durably stores the writes for unreachable replicas as hints until it can deliver them.
 //!
-//! Source: `DeCandia` et al. 2007 (Dynamo), section 4.6. As in Cassandra, the coordinator stores the hint. The hint
-//! counts as an acknowledgment, which makes the quorum sloppy.
+//! Source: `DeCandia` et al. 2007 (Dynamo), section 4.6. As in Cassandra, the coordinator stores the hint. In a sloppy
+//! quorum, the hint also counts as an acknowledgment.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};

@@ -10,7 +10,8 @@
 //! | `version` | Versioned values and version generation |
 //! | `replica` | A node's durable copy of every link |
 //! | `coordinator` | Sends a request to all replicas and waits for a quorum |
-//! | `hints` | Hinted handoff for the sloppy variants |
+//! | `hints` | Hinted handoff |
+//! | `parameters` | The parameters, the presets and the guarantee that follows from them |
 //! | [`buggy`] | Buggy variants |
 //! | `catalog` | The guarantees, and the text for listings and reports |
 //!
@@ -25,6 +26,7 @@ pub mod buggy;
 mod catalog;
 mod coordinator;
 mod hints;
+pub(crate) mod parameters;
 mod register;
 mod replica;
 mod version;
@@ -34,6 +36,7 @@ mod tests;
 
 use async_trait::async_trait;
 use futures::future::try_join;
+use netsplit_runtime::system::parameters::Parameters;
 use serde::{Deserialize, Serialize};
 
 use super::{Links, Target, Unavailable, WriteResult, api};
@@ -43,7 +46,7 @@ use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::fail_stop::FailStop;
 use crate::node::monitor::states::StateLog;
-use crate::node::{Node, NodeFuture, majority};
+use crate::node::{Node, NodeFuture};
 pub use catalog::QUORUM;
 use coordinator::{Coordinator, NoQuorumError};
 use hints::HintStore;
@@ -72,13 +75,16 @@ impl Links for Register {
     }
 
     async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
-        let Some(latest_value) = self.query(code).await.map_err(no_effect_error)?.highest_value else {
-            return Ok(WriteResult::Absent);
+        let latest_value = if self.reads_before_update() {
+            let Some(value) = self.query(code).await.map_err(no_effect_error)?.highest_value else {
+                return Ok(WriteResult::Absent);
+            };
+            Some(value)
+        } else {
+            None
         };
-        self.write(code, url, Some(&latest_value.version))
-            .await
-            .map(|()| WriteResult::Done)
-            .map_err(unknown_outcome_error)
+        let latest_version = latest_value.as_ref().map(|value| &value.version);
+        self.write(code, url, latest_version).await.map(|()| WriteResult::Done).map_err(unknown_outcome_error)
     }
 }
 
@@ -97,18 +103,29 @@ fn unknown_outcome_error(error: NoQuorumError) -> Unavailable {
 /// The settings that distinguish the variants.
 #[derive(Clone, Copy, Debug)]
 struct VariantConfig {
-    /// Maps the replica count to the quorum size for a read or for the first phase of a write.
-    read_quorum: fn(usize) -> usize,
-    /// Maps the replica count to the quorum size for a write.
-    write_quorum: fn(usize) -> usize,
-    /// Whether a read writes its value back, so that later reads cannot return an older value.
-    read_writes_back: bool,
+    /// The quorum size for a read or for the first phase of a write.
+    read_quorum: usize,
+    /// The quorum size for a write.
+    write_quorum: usize,
+    read_repair: ReadRepair,
     /// The source of version numbers.
     version_source: VersionSource,
     /// Whether a replica syncs a write to disk before acknowledging it.
     sync_before_ack: bool,
+    /// Whether a hint counts toward a quorum.
+    is_sloppy: bool,
     /// The handoff policy for hints, or `None` if hinted handoff is disabled.
     hinted_handoff: Option<HandoffPolicy>,
+}
+
+/// When a read writes its value back, so that later reads cannot return an older value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ReadRepair {
+    /// If the replies differ, unless a write quorum has reported the value.
+    OnMismatch,
+    /// Unless a write quorum has reported the value.
+    Always,
+    Off,
 }
 
 /// How a node delivers hints to their owner.
@@ -119,16 +136,6 @@ enum HandoffPolicy {
     /// Tries once and then drops the hint.
     Once,
 }
-
-/// The ABD algorithm as published.
-const ABD: VariantConfig = VariantConfig {
-    read_quorum: majority,
-    write_quorum: majority,
-    read_writes_back: true,
-    version_source: VersionSource::Counter,
-    sync_before_ack: true,
-    hinted_handoff: None,
-};
 
 /// A request to a replica.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -150,11 +157,18 @@ enum Reply {
     Failed,
 }
 
-fn start(node: Node, variant: VariantConfig) -> NodeFuture {
+/// Starts a node with these parameters. The defaults are the ABD algorithm as published.
+fn start(node: Node, parameters: Parameters) -> NodeFuture {
+    start_altered(node, parameters, |_| ())
+}
+
+/// Like [`start`], but `alter` introduces a bug that no parameter can express.
+fn start_altered(node: Node, parameters: Parameters, alter: impl FnOnce(&mut VariantConfig)) -> NodeFuture {
+    let mut variant = VariantConfig::new(parameters, node.peers.len() + 1);
+    alter(&mut variant);
     Box::pin(async move {
         let version_generator = VersionGenerator::begin_incarnation(&node, variant.version_source).await?;
-        let replicas = node.peers.len() + 1;
-        node.board.report_quorum_sizes((variant.read_quorum)(replicas), (variant.write_quorum)(replicas));
+        node.board.report_quorum_sizes(variant.read_quorum, variant.write_quorum);
         let fail_stop = FailStop::new();
         let state_log = StateLog::new(&node.id, &node.board);
         let replica = Replica::open(&node.disk, variant.sync_before_ack, fail_stop.clone())?.with_state_log(state_log);
@@ -163,7 +177,7 @@ fn start(node: Node, variant: VariantConfig) -> NodeFuture {
         });
         let uses_hints = variant.hinted_handoff.is_some();
         let hints = if uses_hints { Some(HintStore::open(&node, &replica, fail_stop.clone())?) } else { None };
-        let coordinator = Coordinator::new(&node, Peers::new(&node), replica.clone(), hints);
+        let coordinator = Coordinator::new(&node, Peers::new(&node), replica.clone(), hints, variant.is_sloppy);
         if let Some(policy) = variant.hinted_handoff {
             coordinator.start_handoff(policy);
         }

@@ -2,8 +2,8 @@
 
 use super::coordinator::{Coordinator, NoQuorumError};
 use super::replica::Record;
-use super::version::{Version, VersionGenerator, Versioned};
-use super::{Reply, Request, VariantConfig};
+use super::version::{Version, VersionGenerator, VersionSource, Versioned};
+use super::{ReadRepair, Reply, Request, VariantConfig};
 
 /// Serves the registers of all links on one node.
 pub(super) struct Register {
@@ -29,10 +29,15 @@ impl Register {
         Register { coordinator, version_generator, variant }
     }
 
+    /// Returns whether an update has a first phase.
+    pub(super) fn reads_before_update(&self) -> bool {
+        self.variant.version_source != VersionSource::WallClockWithoutRead
+    }
+
     /// Runs the first phase of a read or write, which finds the highest version in a read quorum.
     pub(super) async fn query(&self, code: &str) -> Result<QueryResult, NoQuorumError> {
-        let quorum_size = (self.variant.read_quorum)(self.coordinator.replica_count());
-        let replies = self.coordinator.request_quorum(&Request::Query(code.to_owned()), quorum_size).await?;
+        let replies =
+            self.coordinator.request_quorum(&Request::Query(code.to_owned()), self.variant.read_quorum).await?;
         let value: Vec<Versioned> = replies.into_iter().filter_map(Reply::into_value).collect();
         let highest_value = value.iter().max_by_key(|value| &value.version).cloned();
         let holder_count = value.iter().filter(|value| Some(*value) == highest_value.as_ref()).count();
@@ -41,9 +46,11 @@ impl Register {
 
     /// Runs the second phase of a read or write, which ensures that a write quorum has this version or a newer version.
     async fn store(&self, code: &str, value: Versioned) -> Result<(), NoQuorumError> {
-        let quorum_size = (self.variant.write_quorum)(self.coordinator.replica_count());
         let record = Record { code: code.to_owned(), held: value };
-        self.coordinator.request_quorum(&Request::Store(vec![record]), quorum_size).await.map(|_stored| ())
+        self.coordinator
+            .request_quorum(&Request::Store(vec![record]), self.variant.write_quorum)
+            .await
+            .map(|_stored| ())
     }
 
     /// Reads a link. Queries a quorum and writes the highest version back, so that no later read returns an older
@@ -53,10 +60,14 @@ impl Register {
     /// values, so the write-back would be redundant.
     pub(super) async fn read(&self, code: &str) -> Result<Option<Versioned>, NoQuorumError> {
         let QueryResult { highest_value: highest, holder_count } = self.query(code).await?;
-        // Deliberate bug in `quorum-no-write-back`.
+        let enough_holders = match self.variant.read_repair {
+            ReadRepair::Always => self.variant.write_quorum,
+            ReadRepair::OnMismatch => self.variant.write_quorum.min(self.variant.read_quorum),
+            // Deliberate bug in `quorum-no-write-back`.
+            ReadRepair::Off => 0,
+        };
         if let Some(value) = &highest
-            && self.variant.read_writes_back
-            && holder_count < (self.variant.write_quorum)(self.coordinator.replica_count())
+            && holder_count < enough_holders
         {
             self.store(code, value.clone()).await?;
         }

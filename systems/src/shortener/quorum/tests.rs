@@ -6,8 +6,8 @@ use std::time::Duration;
 use futures::FutureExt;
 
 use super::replica::{Record, Replica};
-use super::version::{Version, VersionSource, Versioned};
-use super::{ABD, HandoffPolicy, Reply, Request, VariantConfig, start};
+use super::version::{Version, Versioned};
+use super::{Parameters, Reply, Request, parameters, start};
 use crate::net::Net;
 use crate::net::call::CallError;
 use crate::net::http::Client;
@@ -17,6 +17,7 @@ use crate::shortener::client::LinkClient;
 use crate::shortener::{WriteResult, short_code};
 use crate::test_cluster::Cluster;
 
+const ABD: Parameters = Parameters::DEFAULTS;
 const URL: &str = "https://example.com";
 
 fn record(time: u64, url: &str) -> Record {
@@ -80,7 +81,7 @@ fn syncs_page_cache_leftovers_before_serving_them() {
 
 /// Runs three nodes with the clock of `n1` one minute behind. Retargets a link on `n2` and then on `n1`, and returns
 /// the target that `n3` serves.
-fn target_after_two_skewed_updates(variant: VariantConfig) -> Option<String> {
+fn target_after_two_skewed_updates(variant: Parameters) -> Option<String> {
     let mut cluster = Cluster::start_node(3, move |node| {
         if node.id.as_ref() == "n1" && node.clock.skew_ms() == 0 {
             node.clock.jump(-60_000);
@@ -101,7 +102,7 @@ fn target_after_two_skewed_updates(variant: VariantConfig) -> Option<String> {
 #[test]
 fn clock_skew_loses_an_update_only_with_wall_clock_versions() {
     assert_eq!(target_after_two_skewed_updates(ABD).as_deref(), Some("https://one.org"));
-    let last_write_wins_variant = VariantConfig { version_source: VersionSource::WallClock, ..ABD };
+    let last_write_wins_variant = parameters::LWW;
     assert_eq!(target_after_two_skewed_updates(last_write_wins_variant).as_deref(), Some("https://two.org"));
 }
 
@@ -126,7 +127,7 @@ fn a_repeated_create_is_acknowledged_and_one_after_a_retarget_is_refused() {
 
 #[test]
 fn an_isolated_node_accepts_writes_only_with_hinted_handoff() {
-    let write_on_isolated_node = |variant: VariantConfig| {
+    let write_on_isolated_node = |variant: Parameters| {
         let mut cluster = Cluster::start_node(3, move |node| start(node, variant));
         let client_script = |net: Net| async move {
             let mut http_client = Client::new(net, Duration::from_secs(1));
@@ -146,16 +147,13 @@ fn an_isolated_node_accepts_writes_only_with_hinted_handoff() {
         })
     };
     assert_eq!(write_on_isolated_node(ABD), (false, None));
-    assert_eq!(
-        write_on_isolated_node(VariantConfig { hinted_handoff: Some(HandoffPolicy::UntilStored), ..ABD }),
-        (true, Some(URL.to_owned()))
-    );
+    assert_eq!(write_on_isolated_node(parameters::SLOPPY_QUORUMS), (true, Some(URL.to_owned())));
 }
 
 /// Runs five nodes. `n1` retargets a link and is partitioned from all nodes except `n2` at `partition_ms`. After the
 /// partition heals, the link is read on `n1`, and then on `n3` while `n1` and `n2` are paused. Returns the results of
 /// both reads.
-fn reads_after_interrupted_write(variant: VariantConfig, partition_ms: u64) -> [Option<String>; 2] {
+fn reads_after_interrupted_write(variant: Parameters, partition_ms: u64) -> [Option<String>; 2] {
     let mut cluster = Cluster::start_node(5, move |node| start(node, variant));
     let client_script = |net: Net| async move {
         let mut http_client = Client::new(net, Duration::from_secs(1));
@@ -194,12 +192,12 @@ fn reads_after_interrupted_write(variant: VariantConfig, partition_ms: u64) -> [
 
 #[test]
 fn without_write_back_a_later_read_can_return_the_old_target() {
-    let read_inversions = |variant: VariantConfig| {
+    let read_inversions = |variant: Parameters| {
         let reads = (500..560).step_by(5).map(move |partition_ms| reads_after_interrupted_write(variant, partition_ms));
         reads.filter(|[first_read, second_read]| first_read != second_read).collect::<Vec<_>>()
     };
     assert_eq!(read_inversions(ABD), Vec::<[Option<String>; 2]>::new());
-    let read_inversions = read_inversions(VariantConfig { read_writes_back: false, ..ABD });
+    let read_inversions = read_inversions(parameters::NO_WRITE_BACK);
     assert!(!read_inversions.is_empty(), "no partition time left the new URL on only a minority");
     assert!(
         read_inversions.iter().all(|reads| *reads == [Some("https://new.org".into()), Some(URL.into())]),

@@ -45,6 +45,8 @@ pub(super) enum VersionSource {
     Counter,
     /// The wall clock, which is not guaranteed to be accurate.
     WallClock,
+    /// The wall clock. An update does not read the link first, so it takes one round trip.
+    WallClockWithoutRead,
     /// The counter without any tiebreaker, so writers that saw the same version generate equal versions.
     CounterOnly,
 }
@@ -78,7 +80,9 @@ impl VersionGenerator {
                 latest_version.map_or(0, |latest_version| latest_version.time) + 1
             }
             // Deliberate bug in `quorum-lww`.
-            VersionSource::WallClock => u64::try_from(self.clock.now().as_nanos()).unwrap_or(u64::MAX),
+            VersionSource::WallClock | VersionSource::WallClockWithoutRead => {
+                u64::try_from(self.clock.now().as_nanos()).unwrap_or(u64::MAX)
+            }
         };
         // Deliberate bug in `quorum-tied`.
         if self.source == VersionSource::CounterOnly {

@@ -8,6 +8,9 @@ use std::time::Duration;
 use netsplit_processes::{Links, Packet, PacketKind, Way};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::packets::{self, Passage};
+use netsplit_runtime::node::rng::labeled_rng;
+use rand::seq::IndexedRandom;
+use rand_chacha::ChaCha8Rng;
 
 use super::engine::{Programs, ProgramsState};
 use super::session::FrozenNodes;
@@ -28,6 +31,9 @@ pub(super) struct SimulatedLinks {
     host_by_address: BTreeMap<Ipv4Addr, Arc<str>>,
     /// The latency of each link, keyed by source and destination host.
     latencies: BTreeMap<(String, String), Duration>,
+    /// The latencies of each link that has more than one, in milliseconds. Each packet gets a random one.
+    varying_latencies_ms: BTreeMap<(String, String), Vec<u64>>,
+    rng: ChaCha8Rng,
     /// The latency of links that the plan does not list.
     default_latency: Duration,
     /// The time until which all links have the default latency. Services then need about the same time to start with
@@ -53,6 +59,12 @@ impl SimulatedLinks {
             net: None,
             host_by_address: BTreeMap::new(),
             latencies: latencies.collect(),
+            varying_latencies_ms: plan
+                .varying_links()
+                .into_iter()
+                .flat_map(|((a, b), ms)| [((a.into(), b.into()), ms.clone()), ((b.into(), a.into()), ms)])
+                .collect(),
+            rng: labeled_rng(plan.seed, "varying latencies of packets"),
             default_latency: if plan.has_local_network() { LOCAL_LATENCY } else { Duration::from_millis(plan.tick_ms) },
             uniform_until: Duration::from_millis(if has_services { plan.start_ms } else { 0 }),
             step_end: Duration::ZERO,
@@ -76,6 +88,18 @@ impl SimulatedLinks {
             return self.default_latency;
         }
         self.latencies.get(&(from.to_owned(), to.to_owned())).copied().unwrap_or(self.default_latency)
+    }
+
+    /// Chooses the latency for `packet`, if its link has more than one.
+    fn vary_latency(&mut self, packet: &Packet<'_>) {
+        if self.varying_latencies_ms.is_empty() {
+            return;
+        }
+        let name_of = |address: SocketAddrV4| self.host_by_address.get(address.ip()).map(ToString::to_string);
+        let Some(link) = name_of(packet.from).zip(name_of(packet.to)) else { return };
+        if let Some(ms) = self.varying_latencies_ms.get(&link).and_then(|latencies| latencies.choose(&mut self.rng)) {
+            self.latencies.insert(link, Duration::from_millis(*ms).max(LOCAL_LATENCY));
+        }
     }
 
     /// Converts a packet to the simulation's representation. Returns `None` if a host is unknown or the packet does not
@@ -112,6 +136,7 @@ impl Programs {
 impl Links for SimulatedLinks {
     fn send(&mut self, _now: Duration, packet: &Packet<'_>) -> Vec<Duration> {
         self.frozen_nodes.record_packet(packet);
+        self.vary_latency(packet);
         let Some((net, sim_packet)) = self.to_sim_packet(packet) else { return vec![LOOPBACK_LATENCY] };
         let is_node = |host: &str| host != CLIENTS && host != COMMAND_HOST;
         if is_node(sim_packet.from) && is_node(sim_packet.to) && !sim_packet.is_repeated {

@@ -1,0 +1,88 @@
+//! The parameters of `raft`, and the guarantee that follows from them.
+
+use std::time::Duration;
+
+use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, REGION};
+
+use super::RAFT;
+use super::buggy::RAFT_STALE_READ;
+use super::consensus::ElectionTimeout;
+use crate::node::Node;
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+
+const ELECTION_TIMEOUT: Parameter = Parameter {
+    name: "election-timeout",
+    about: "A follower starts an election after one to two times this long without a leader. The leader sends three \
+            heartbeats in this time.",
+    domain: Domain::Duration(Duration::from_millis(30), Duration::from_secs(30)),
+    default: "300ms, multiplied like the other timeouts of the nodes",
+};
+
+const READS: Parameter = Parameter {
+    name: "reads",
+    about: "How a link is read. `log` appends the read to the log. With `read-index`, the leader confirms its term with a \
+            majority and syncs nothing, unless the read counts a click. With `local`, any node responds from its own state.",
+    domain: Domain::Choice(&["log", "read-index", "local"]),
+    default: "log",
+};
+
+/// The time that a restarted node needs to find the leader and apply its log, at the default election timeout.
+const CATCH_UP_TIME: Duration = Duration::from_secs(1);
+
+/// A click is counted after the response, and a transaction would not be ordered with the local reads.
+const WITH_LOCAL_READS: System = System {
+    offers: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::CompareAndSet, Offer::Delete],
+    claims: &[Claim { level: Level::Timeline, under: BASELINE_FAULTS, weakened: false }],
+    start: RAFT.start,
+    ..RAFT_STALE_READ
+};
+
+pub(crate) const DESIGN: Design = Design {
+    system: RAFT.name,
+    parameters: &[ELECTION_TIMEOUT, READS, REGION],
+    presets: &[],
+    derive: |parameters, _| {
+        let election_time = 2 * parameters.duration(&ELECTION_TIMEOUT).unwrap_or_default();
+        let system = System { gives_up: "availability without a majority, and during an election", ..RAFT };
+        Ok(match ReadKind::new(parameters) {
+            ReadKind::Local => {
+                Consequences { system: WITH_LOCAL_READS, convergence_time: CATCH_UP_TIME, election_time }
+            }
+            _ => Consequences { election_time, ..Consequences::new(system) },
+        })
+    },
+};
+
+/// How a link is read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ReadKind {
+    Log,
+    /// The protocol of section 6.4 of Ongaro's dissertation.
+    ReadIndex,
+    Local,
+    /// The read is appended to the log, but the response comes from the local state. Only a buggy variant does this.
+    BeforeLog,
+}
+
+impl ReadKind {
+    pub(super) fn new(parameters: Parameters) -> ReadKind {
+        match parameters.word(&READS) {
+            Some("read-index") => ReadKind::ReadIndex,
+            Some("local") => ReadKind::Local,
+            _ => ReadKind::Log,
+        }
+    }
+}
+
+pub(super) fn election_timeout(node: &Node) -> ElectionTimeout {
+    match node.parameters().duration(&ELECTION_TIMEOUT) {
+        Some(base) => ElectionTimeout { base, scale: 1 },
+        None => ElectionTimeout { scale: node.net.timeout_scale(), ..ElectionTimeout::DEFAULT },
+    }
+}
+
+/// Returns whether `node` waits for the first node to win the first election. A study puts that node into the region
+/// that the parameters name.
+pub(super) fn yields_first_election(node: &Node) -> bool {
+    node.parameters().get(&REGION).is_some() && node.all_nodes()[0] != node.id
+}

@@ -1,0 +1,54 @@
+//! The parameters of the designs with caches, and the guarantee that follows from them.
+
+use std::time::Duration;
+
+use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, REGION};
+
+use super::broadcast::REDIS_CACHE;
+use super::owner::REDIS_RING;
+use crate::shortener::redis::parameters::{FSYNC, WITHOUT_POWER_LOSS, syncs_every_second};
+use crate::system::description::SystemDescription;
+use crate::system::{Claim, FsyncPolicy, Level, System};
+
+const TTL: Parameter = Parameter {
+    name: "ttl",
+    about: "How long a node serves a cached link before it asks Redis again. Updates reach the caches sooner, unless a \
+            fault intervenes.",
+    domain: Domain::Duration(Duration::ZERO, Duration::from_mins(1)),
+    default: "400ms",
+};
+
+const BROADCAST: System = System {
+    gives_up: "fresh reads: a cached link can be stale until it expires, or longer while Redis is unreachable",
+    story: SystemDescription {
+        mechanism: "Redis stores each link with a version number, and every node caches links. A writer broadcasts the \
+                    new version, and an older version never replaces a newer one. A node revalidates an expired cache \
+                    entry, provided that Redis is reachable.",
+        ..REDIS_CACHE.story
+    },
+    ..REDIS_CACHE
+};
+
+pub(crate) const BROADCAST_DESIGN: Design = Design {
+    system: REDIS_CACHE.name,
+    parameters: &[TTL, FSYNC, REGION],
+    presets: &[],
+    derive: |parameters, _| Ok(derive(BROADCAST, parameters)),
+};
+
+pub(crate) const RING_DESIGN: Design =
+    Design { system: REDIS_RING.name, derive: |parameters, _| Ok(derive(REDIS_RING, parameters)), ..BROADCAST_DESIGN };
+
+/// Returns how long an entry is served without revalidation. This bounds the staleness of a link once the network has
+/// healed.
+pub(super) fn ttl(parameters: Parameters) -> Duration {
+    parameters.duration(&TTL).unwrap_or(Duration::from_millis(400))
+}
+
+fn derive(mut system: System, parameters: Parameters) -> Consequences {
+    if syncs_every_second(parameters) {
+        system.redis = Some(FsyncPolicy::EverySecond);
+        system.claims = &[Claim { level: Level::Timeline, under: WITHOUT_POWER_LOSS, weakened: false }];
+    }
+    Consequences { convergence_time: ttl(parameters), ..Consequences::new(system) }
+}

@@ -1,0 +1,162 @@
+//! The parameters of `quorum`, and the guarantee that follows from them.
+//!
+//! Sources: Gifford, "Weighted voting for replicated data" (1979), for the overlap of quorums, and `DeCandia` et al. 2007
+//! (Dynamo) for timestamps, hints and sloppy quorums.
+
+use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, Value};
+
+use super::version::VersionSource;
+use super::{HandoffPolicy, QUORUM, ReadRepair, VariantConfig};
+use crate::node::majority;
+use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without};
+
+const R: Parameter =
+    Parameter { name: "r", about: "The replicas that a read waits for.", domain: Domain::Quorum, default: "majority" };
+
+const W: Parameter = Parameter {
+    name: "w",
+    about: "The replicas that must have a write on disk before it is acknowledged.",
+    domain: Domain::Quorum,
+    default: "majority",
+};
+
+const READ_REPAIR: Parameter = Parameter {
+    name: "read-repair",
+    about: "When a read stores its value on W replicas before it responds. `mismatch` does so if the replies differ. \
+            `always` does so unless W replies had the value, which linearizability needs if R is not a majority.",
+    domain: Domain::Choice(&["mismatch", "always", "off"]),
+    default: "mismatch",
+};
+
+const VERSIONS: Parameter = Parameter {
+    name: "versions",
+    about: "How writes are ordered. With `counter`, an update first reads the version from R replicas, so it takes two \
+            rounds. With `timestamp`, it takes one round, relies on the clocks, and does not check that the link exists. \
+            `timestamp-after-read` does check that.",
+    domain: Domain::Choice(&["counter", "timestamp", "timestamp-after-read"]),
+    default: "counter",
+};
+
+const SLOPPY: Parameter = Parameter {
+    name: "sloppy",
+    about: "Whether a node stands in for a replica that has timed out, so that its hint counts toward the quorum.",
+    domain: Domain::Switch,
+    default: "false",
+};
+
+const HANDOFF: Parameter = Parameter {
+    name: "handoff",
+    about: "Whether a node keeps a hint for a replica that has missed a write, and delivers it later.",
+    domain: Domain::Switch,
+    default: "true, unless the other parameters make reads linearizable",
+};
+
+const NO_HANDOFF: (&str, Value) = (HANDOFF.name, Value::Switch(false));
+const IS_SLOPPY: (&str, Value) = (SLOPPY.name, Value::Switch(true));
+const LAST_WRITE_WINS: (&str, Value) = (VERSIONS.name, Value::Word("timestamp-after-read"));
+
+pub(super) const NO_WRITE_BACK: Parameters = Parameters(&[(READ_REPAIR.name, Value::Word("off")), NO_HANDOFF]);
+pub(super) const WEAK: Parameters = Parameters(&[(R.name, Value::Count(1)), (W.name, Value::Count(1)), NO_HANDOFF]);
+pub(super) const LWW: Parameters = Parameters(&[LAST_WRITE_WINS]);
+pub(super) const SLOPPY_QUORUMS: Parameters = Parameters(&[IS_SLOPPY]);
+pub(super) const SLOPPY_LWW: Parameters = Parameters(&[LAST_WRITE_WINS, IS_SLOPPY]);
+
+pub(crate) const DESIGN: Design = Design {
+    system: QUORUM.name,
+    parameters: &[R, W, READ_REPAIR, VERSIONS, SLOPPY, HANDOFF],
+    presets: &[
+        ("quorum-no-write-back", NO_WRITE_BACK),
+        ("quorum-weak", WEAK),
+        ("quorum-lww", LWW),
+        ("quorum-sloppy", SLOPPY_QUORUMS),
+        ("quorum-sloppy-lww", SLOPPY_LWW),
+    ],
+    derive,
+};
+
+impl VariantConfig {
+    /// Returns the settings for a cluster of `replica_count` nodes.
+    pub(super) fn new(parameters: Parameters, replica_count: usize) -> VariantConfig {
+        let quorum_size = |parameter| parameters.count(parameter, replica_count).unwrap_or(majority(replica_count));
+        let config = VariantConfig {
+            read_quorum: quorum_size(&R),
+            write_quorum: quorum_size(&W),
+            read_repair: match parameters.word(&READ_REPAIR) {
+                Some("off") => ReadRepair::Off,
+                Some("always") => ReadRepair::Always,
+                _ => ReadRepair::OnMismatch,
+            },
+            version_source: match parameters.word(&VERSIONS) {
+                Some("timestamp") => VersionSource::WallClockWithoutRead,
+                Some("timestamp-after-read") => VersionSource::WallClock,
+                _ => VersionSource::Counter,
+            },
+            sync_before_ack: true,
+            is_sloppy: parameters.switch(&SLOPPY) == Some(true),
+            hinted_handoff: None,
+        };
+        // Without overlapping quorums and read repair, nothing else brings a replica up to date after a fault.
+        let needs_hints = config.is_sloppy || !config.has_atomic_reads(replica_count);
+        let uses_hints = parameters.switch(&HANDOFF).unwrap_or(needs_hints);
+        VariantConfig { hinted_handoff: uses_hints.then_some(HandoffPolicy::UntilStored), ..config }
+    }
+
+    /// Returns whether a read sees every value that was acknowledged or read before, as long as quorums are strict.
+    fn has_atomic_reads(&self, replica_count: usize) -> bool {
+        let holders_after_read = match self.read_repair {
+            ReadRepair::Off => 1,
+            ReadRepair::OnMismatch => self.read_quorum.min(self.write_quorum),
+            ReadRepair::Always => self.write_quorum,
+        };
+        self.read_quorum + holders_after_read > replica_count
+    }
+}
+
+const WITHOUT_SKEW: &[&str] = &baseline_faults_without("skew");
+
+const fn claim(level: Level, under: &'static [&'static str]) -> Claim {
+    Claim { level, under, weakened: false }
+}
+
+const WEAK_STORY: SystemDescription = SystemDescription {
+    mechanism: "Every node stores a versioned replica of every link. A write completes when W replicas have stored it, and \
+                a read returns the highest version among the first R replies.",
+    failures: &[FailureMode {
+        anomalies: STALE_READ_ANOMALIES,
+        steps: &[
+            "A write has reached only some of the replicas, but it has been acknowledged or read.",
+            "[if partition] The messages to the other replicas are still in flight, or a partition blocks them. \
+             [else] The messages to the other replicas are still in flight.",
+            "A read gets its replies from these other replicas, and returns the old URL.",
+        ],
+        remedy: "Use strict quorums that overlap (R + W > N), and repair the replicas before a read responds.",
+        variant: Some("quorum"),
+        cost: "Each request waits for more replicas, and fails if it cannot reach them.",
+    }],
+};
+
+fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, &'static str> {
+    let config = VariantConfig::new(parameters, replica_count);
+    if config.is_sloppy && config.hinted_handoff.is_none() {
+        return Err("a sloppy quorum needs hints; remove `handoff=false`");
+    }
+    let needs_clocks = config.version_source != VersionSource::Counter;
+    if config.has_atomic_reads(replica_count) && !config.is_sloppy {
+        let claims = if needs_clocks { const { &[claim(Level::Linearizable, WITHOUT_SKEW)] } } else { QUORUM.claims };
+        let story = SystemDescription { failures: &[], ..WEAK_STORY };
+        let gives_up = "availability without its quorums, and operations that need consensus";
+        return Ok(Consequences::new(System { claims, gives_up, story, ..QUORUM }));
+    }
+    let claims = match (config.hinted_handoff, needs_clocks) {
+        (None, _) => const { &[claim(Level::Eventual, &["none"])] },
+        (Some(_), true) => const { &[claim(Level::Eventual, WITHOUT_SKEW)] },
+        (Some(_), false) => const { &[claim(Level::Eventual, BASELINE_FAULTS)] },
+    };
+    let gives_up = if config.is_sloppy || config.read_quorum + config.write_quorum <= replica_count {
+        "fresh reads, and an update can lose to an earlier one that it did not see"
+    } else {
+        "linearizability: while a write is in progress, a read can return the old URL after another returned the new one"
+    };
+    Ok(Consequences::new(System { claims, gives_up, story: WEAK_STORY, ..QUORUM }))
+}
