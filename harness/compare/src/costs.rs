@@ -63,7 +63,7 @@ fn measure(system: &str, registry: &Registry) -> Option<[Option<String>; 3]> {
     let server =
         ComparedSystem { label: system.to_owned(), system: registry.system(system).ok()?, registry: registry.clone() };
     let latency = LinkLatency::default();
-    let settings = Settings { nemeses: Vec::new(), seeds: 1, duration: 2 * POWER_OFF_DURATION, nodes: None, latency };
+    let settings = Settings { duration: 2 * POWER_OFF_DURATION, latency, ..Settings::default() };
     let workload = write_only_workload(&server);
     let run_of = |scenario| Run { scenario, workload: workload.to_owned(), seed: 0, plan_seed: 0 };
     let wan_config = Config {

@@ -6,6 +6,7 @@
 //! |---|---|
 //! | [`measure`] | Plans the runs of a comparison, and defines every metric. |
 //! | [`side_by_side`] | Presents the measurements as the table and the page of `netsplit compare`. |
+//! | [`study`] | Reads a study file, decides which designs meet its requirements, and compares with a baseline. |
 //! | [`matrix`] | Runs every system under every fault family, with a counterexample for each anomaly. |
 //! | [`planted_bugs`] | Checks that netsplit finds the bug in every buggy variant. |
 //! | [`servers`] | Checks whether the published findings about real servers reproduce. |
@@ -22,6 +23,7 @@ pub mod planted_bugs;
 pub mod servers;
 pub mod side_by_side;
 pub mod speed;
+pub mod study;
 
 #[doc(hidden)]
 pub use {compat::compare, matrix as comparison};

@@ -1,6 +1,8 @@
 //! `netsplit compare`: runs several systems under the same faults and prints one table.
 
 mod examples;
+mod systems;
+mod terminal;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,11 +11,9 @@ use std::time::Duration;
 use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
 
-use super::config::{resolve_registry, with_observed_timeouts};
 use super::planted_bugs::{emit_json_rows, write_file};
 use super::progress_bar::with_bar;
-use super::{CliError, cpu_count, create_output_dir, interrupt, output, print_important, print_info, write_error};
-use crate::cluster::built_in::BuiltInServer;
+use super::{CliError, cpu_count, create_output_dir, interrupt, output, print_info, write_error};
 use crate::plan::LinkLatency;
 use crate::registry::Registry;
 use crate::report::format_count;
@@ -21,30 +21,34 @@ use crate::rerun_command::Launcher;
 use crate::untrusted::shell_quote;
 use netsplit_campaign::jobs::JobsError;
 use netsplit_compare::matrix::counterexamples::dir_name;
-use netsplit_compare::measure::{ComparedSystem, Experiment, MeasureError, Profile, Settings};
-use netsplit_compare::side_by_side::{self, ListedAnomaly};
+use netsplit_compare::measure::{Experiment, MeasureError, Profile, Regions, Settings};
+use netsplit_compare::side_by_side::{self, Conclusions};
+use netsplit_compare::study::{self, Baseline, Direction, MAX_SEEDS, METRICS_FILE, Study};
+use systems::Column;
 
 const EXAMPLES: &str = "\
 Examples:
   netsplit compare
       Compare a ping-pong service and three link shorteners (Redis, quorum
       and CRDT).
+  netsplit compare quorum:r=1:w=1 quorum:r=2:w=2 quorum:r=1:w=3 --nodes 3
+      Compare three choices of R and W.
+  netsplit compare --study study.toml
+      Find the designs that meet your requirements in your regions.
   netsplit compare raft redis-failover ./netsplit.toml
       Compare two example systems with your own server.
   netsplit compare --nemeses power-loss --seeds 10 redis redis-everysec
       Compare two systems under power loss, with 10 seeds.
 
-The exit code is 0 if the table was written, even if it shows violations.";
+The exit code is 0 even if the table shows violations. It is 1 if every design
+misses a requirement of the study or a figure is worse than in the baseline, and
+2 if it is unknown whether any design meets the requirements.";
 
-const DEFAULT_SYSTEMS: [&str; 4] = ["ping-pong", "redis", "quorum", "crdt"];
-const DEFAULT_NEMESES: &str = "partition,crash";
+const DEFAULT_NEMESES: [&str; 2] = ["partition", "crash"];
 const DEFAULT_SEED_COUNT: u64 = 2;
 
 /// The directory for the history of every run, below the output directory.
 const RUNS_DIR: &str = "compare-runs";
-
-/// The width of the table and of the text around it.
-const COLUMNS: usize = 80;
 
 /// The default run duration for real programs, which often need more than ten seconds to detect a failure and elect a
 /// new leader.
@@ -54,17 +58,26 @@ const DEFAULT_REAL_PROGRAM_DURATION: Duration = Duration::from_secs(30);
 #[derive(clap::Args)]
 #[command(after_help = EXAMPLES)]
 pub(super) struct Arguments {
-    /// Systems to compare. Each is a name from `netsplit list systems` or the path to a config file [default: ping-pong
-    /// redis quorum crdt]
+    /// Systems to compare. Each is a name from `netsplit list systems`, which can have parameters as in
+    /// `quorum:r=1:w=3`, or the path to a config file [default: the study's systems, or ping-pong redis quorum crdt]
     #[arg(value_name = "SYSTEM")]
     systems: Vec<String>,
+    /// A TOML file with systems, regions, round trips, a workload and requirements. Other flags override its keys
+    #[arg(long, value_name = "FILE")]
+    study: Option<PathBuf>,
+    /// The output directory of an earlier comparison. Shows the figures that differ from it beyond the noise
+    #[arg(long, value_name = "DIR")]
+    baseline: Option<PathBuf>,
+    /// Also measure staleness over time, convergence and messages. A study or a system with parameters implies this
+    #[arg(long)]
+    detailed: bool,
     /// Comma-separated list of faults to inject. Each entry is tested separately. Use `+` to combine faults in the same
-    /// run, as in `partition+crash`
-    #[arg(long, alias = "nemesis", value_name = "NAMES", value_delimiter = ',', default_value = DEFAULT_NEMESES)]
+    /// run, as in `partition+crash` [default: partition,crash]
+    #[arg(long, alias = "nemesis", value_name = "NAMES", value_delimiter = ',')]
     nemeses: Vec<String>,
     /// Number of times to repeat every measurement, with new requests, link latencies and faults [default: 2, or 1 when
-    /// testing real programs]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=1000))]
+    /// testing real programs without a study]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
     seeds: Option<u64>,
     /// Length of each run, in simulated time. The faults that measure availability and downtime last half as long,
     /// but at least 4s
@@ -86,55 +99,45 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    fn settings(&self, systems: &[ComparedSystem], registry: &Registry) -> Result<Settings, CliError> {
-        let canonical_name = |name: &String| {
+    fn settings(&self, study: &Study, columns: &[Column], registry: &Registry) -> Result<Settings, CliError> {
+        let canonical_name = |name: &str| {
             let nemeses = registry.parse_nemesis_list(name).map_err(CliError::usage)?;
             Ok(nemeses.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join("+"))
         };
-        let nemeses = self.nemeses.iter().map(canonical_name).collect::<Result<_, CliError>>()?;
-        let has_real_programs = systems.iter().any(|system| system.registry.cluster().is_some());
-        let duration = self.duration.unwrap_or(if has_real_programs {
-            DEFAULT_REAL_PROGRAM_DURATION
-        } else {
-            Settings::DEFAULT_DURATION
-        });
-        let seeds = self.seeds.unwrap_or(if has_real_programs { 1 } else { DEFAULT_SEED_COUNT });
-        Ok(Settings { nemeses, seeds, duration, nodes: self.nodes, latency: self.latency })
-    }
-
-    /// Looks up the systems to compare. If none is specified and the default systems are not registered, as in a user's
-    /// own binary, returns all registered systems.
-    fn resolve_systems(&self, registry: &Registry) -> Result<Vec<ComparedSystem>, CliError> {
-        let names: Vec<&str> = if !self.systems.is_empty() {
-            self.systems
-                .iter()
-                .flat_map(|name| if is_config_path(name) { vec![&**name] } else { name.split(',').collect() })
-                .collect()
-        } else if DEFAULT_SYSTEMS.iter().all(|name| registry.system(name).is_ok()) {
-            DEFAULT_SYSTEMS.to_vec()
-        } else {
-            registry.systems().iter().map(|system| system.name).collect()
-        };
-        if let Some((_, name)) = names.iter().enumerate().find(|(index, name)| names[..*index].contains(name)) {
-            return Err(CliError::usage(format!("`{name}` is listed twice")));
+        let names = [&self.nemeses, &study.nemeses].into_iter().find(|names| !names.is_empty());
+        let names = names.map_or(DEFAULT_NEMESES.to_vec(), |names| names.iter().map(String::as_str).collect());
+        if study.regions.is_some() && !self.latency.is_default() {
+            return Err(CliError::usage("the study gives the round trips; remove --latency"));
         }
-        let mut systems = names.iter().map(|name| resolve_system(name, registry)).collect::<Result<Vec<_>, _>>()?;
-        // Two config files can describe systems with the same name, so label such systems by their paths.
-        let system_names: Vec<&str> = systems.iter().map(|compared_system| compared_system.system.name).collect();
-        for (compared_system, name) in systems.iter_mut().zip(names) {
-            if system_names.iter().filter(|other_name| **other_name == compared_system.system.name).count() > 1 {
-                name.clone_into(&mut compared_system.label);
-            }
-        }
-        Ok(systems)
+        let has_real_programs = columns.iter().any(|column| column.system.registry.cluster().is_some());
+        let default_duration =
+            if has_real_programs { DEFAULT_REAL_PROGRAM_DURATION } else { Settings::DEFAULT_DURATION };
+        // The interval of a worst case needs two seeds.
+        let default_seeds = if has_real_programs && self.study.is_none() { 1 } else { DEFAULT_SEED_COUNT };
+        Ok(Settings {
+            nemeses: names.into_iter().map(canonical_name).collect::<Result<_, CliError>>()?,
+            seeds: self.seeds.or(study.seeds).unwrap_or(default_seeds),
+            duration: self.duration.unwrap_or(default_duration),
+            nodes: self.nodes.or(study.nodes),
+            latency: study.regions.as_ref().map_or(self.latency, Regions::equivalent_latency),
+            regions: study.regions.clone(),
+            traffic: study.traffic,
+            is_detailed: self.detailed
+                || self.study.is_some()
+                || columns.iter().any(|column| column.system.has_parameters()),
+            ..Settings::default()
+        })
     }
 
     /// Returns the command that produces the same results.
     fn rerun_command(&self) -> String {
-        let nemeses = self.nemeses.join(",");
+        let path_flag = |flag: &str, path: &PathBuf| format!("{flag} {}", shell_quote(&path.to_string_lossy()));
         let duration = self.duration.map(|duration| humantime::format_duration(duration).to_string().replace(' ', ""));
         let flags = [
-            (nemeses != DEFAULT_NEMESES).then(|| format!("--nemeses {nemeses}")),
+            self.study.as_ref().map(|path| path_flag("--study", path)),
+            self.baseline.as_ref().map(|path| path_flag("--baseline", path)),
+            self.detailed.then(|| "--detailed".to_owned()),
+            (!self.nemeses.is_empty()).then(|| format!("--nemeses {}", shell_quote(&self.nemeses.join(",")))),
             self.seeds.map(|seeds| format!("--seeds {seeds}")),
             duration.map(|duration| format!("--duration {duration}")),
             self.nodes.map(|nodes| format!("--nodes {nodes}")),
@@ -145,33 +148,15 @@ impl Arguments {
     }
 }
 
-/// Returns `true` if `name` is the path of a config file. System names contain neither dots nor path separators.
-fn is_config_path(name: &str) -> bool {
-    name.contains(['.', '/', '\\'])
-}
-
-fn resolve_system(name: &str, registry: &Registry) -> Result<ComparedSystem, CliError> {
-    let config_path = is_config_path(name).then(|| Path::new(name));
-    let builtin_server = registry.builtin_servers().iter().find(|server| server.name == name);
-    if let Some(install_hint) = builtin_server.and_then(BuiltInServer::install_hint) {
-        return Err(CliError::internal(format!("{name}: {install_hint}")));
-    }
-    let registry = with_observed_timeouts(resolve_registry(config_path, Some(name), registry)?);
-    let system = match registry.cluster() {
-        Some(cluster) => cluster.system(),
-        None => registry.system(name).map_err(CliError::usage)?,
-    };
-    Ok(ComparedSystem { label: system.name.to_owned(), system, registry })
-}
-
 pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
-    let systems = arguments.resolve_systems(registry)?;
-    let settings = arguments.settings(&systems, registry)?;
-    let plan_experiment = |system: ComparedSystem| {
-        let label = system.label.clone();
-        Experiment::plan(system, &settings).map_err(|error| CliError::usage(format!("{label}: {error}")))
-    };
-    let experiments = systems.into_iter().map(plan_experiment).collect::<Result<Vec<_>, _>>()?;
+    let study = arguments.study.as_deref().map(Study::read).transpose().map_err(CliError::usage)?.unwrap_or_default();
+    let columns = systems::resolve(arguments, &study, registry)?;
+    let settings = arguments.settings(&study, &columns, registry)?;
+    let labels: Vec<&str> = columns.iter().map(|column| column.system.label.as_str()).collect();
+    // The baseline can be the output directory, which this comparison overwrites.
+    let baseline =
+        arguments.baseline.as_deref().map(|dir| Baseline::read(dir, &labels)).transpose().map_err(CliError::usage)?;
+    let experiments = columns.iter().map(|column| column.plan(&settings)).collect::<Result<Vec<_>, _>>()?;
     let out_dir = &arguments.out;
     create_output_dir(out_dir)?;
     interrupt::install_handlers("stopping after the current runs");
@@ -190,15 +175,30 @@ pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     replace_dir(&new_runs_dir, &out_dir.join(RUNS_DIR))?;
     let anomalies = examples::write_all(&shrunk_anomalies, out_dir)?;
     let results_table = side_by_side::results_table(&profiles);
+    let metrics_table = study::metrics_table(&profiles, &settings);
+    let decisions = study::decide(&profiles, &study.requirements);
+    let changes = baseline.map(|baseline| baseline.compare(&metrics_table));
+    let conclusions = Conclusions { anomalies: &anomalies, decisions: &decisions, changes: changes.as_ref() };
     let html_path = out_dir.join("compare.html");
     let csv_path = out_dir.join("compare.csv");
-    write_file(&html_path, &side_by_side::render_html(&profiles, &settings, &anomalies, &arguments.rerun_command()))?;
+    write_file(&html_path, &side_by_side::render_html(&profiles, &settings, &conclusions, &arguments.rerun_command()))?;
     write_file(&csv_path, &results_table.csv())?;
+    write_file(&out_dir.join(METRICS_FILE), &metrics_table.csv())?;
+    write_file(&out_dir.join("staleness.csv"), &side_by_side::staleness_table(&profiles).csv())?;
 
     emit_json_rows("compare", &results_table);
-    print_results(&profiles, &settings, &anomalies);
+    if settings.is_detailed {
+        emit_json_rows("metric", &metrics_table);
+    }
+    for decision in &decisions {
+        output::emit_json("decision", decision);
+    }
+    let changes = changes.iter().flat_map(|changes| &changes.list);
+    changes.clone().for_each(|change| output::emit_json("change", change));
+    terminal::print_results(&profiles, &settings, &conclusions);
     print_info(&format!("\nCharts  {}\nCSV     {}", html_path.display(), csv_path.display()));
-    Ok(0)
+    let is_worse = changes.into_iter().any(|change| change.direction == Direction::Worse);
+    Ok(if is_worse { 1 } else { study::exit_code(&decisions) })
 }
 
 /// Returns the name of the file for a run's history. It starts with the column, because labels can be similar.
@@ -243,26 +243,4 @@ fn replace_dir(new_dir: &Path, dir: &Path) -> Result<(), CliError> {
         fs::remove_dir_all(dir).map_err(|error| write_error(dir, &error))?;
     }
     fs::rename(new_dir, dir).map_err(|error| write_error(dir, &error))
-}
-
-fn print_results(profiles: &[Profile], settings: &Settings, anomalies: &[ListedAnomaly]) {
-    let wrap = |text: &str| {
-        let options = textwrap::Options::new(COLUMNS).subsequent_indent("  ").break_words(false);
-        textwrap::fill(text, options.word_splitter(textwrap::WordSplitter::NoHyphenation))
-    };
-    print_info(&format!("{}\n", wrap(&side_by_side::title(profiles, settings))));
-    side_by_side::summary(profiles).to_terminal_text().lines().for_each(print_important);
-    for paragraphs in [side_by_side::notes(profiles, settings), side_by_side::trade_offs(profiles)] {
-        print_info("");
-        for paragraph in paragraphs {
-            wrap(&paragraph).lines().for_each(print_important);
-        }
-    }
-    if !anomalies.is_empty() {
-        print_info("\nAnomalies, and the commands that show them:");
-    }
-    for ListedAnomaly { description, command, .. } in anomalies {
-        print_important(&format!("  {description}"));
-        print_important(&format!("    {command}"));
-    }
 }

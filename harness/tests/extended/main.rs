@@ -49,6 +49,7 @@ mod schema;
 mod scripts;
 mod serve;
 mod shrink;
+mod study;
 mod successive_campaigns;
 mod traces;
 mod triggers;

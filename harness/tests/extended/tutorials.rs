@@ -123,6 +123,11 @@ fn the_compare_tutorial_works() {
     run_tutorial("comparison.md");
 }
 
+#[test]
+fn the_commands_about_studies_work() {
+    run_tutorial("studies.md");
+}
+
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn the_server_tutorial_works() {

@@ -2,24 +2,44 @@
 
 #![expect(missing_docs, reason = "the items are hidden, and their replacements are documented")]
 
+use std::time::Duration;
+
 use netsplit_campaign::jobs::{Jobs, JobsError};
 
+pub use crate::measure::ComparedSystem;
 use crate::measure::metrics::availability::Availability;
 use crate::measure::metrics::freshness::ObjectKind;
 use crate::measure::scenario::Scenario;
 use crate::measure::{self, MeasureError};
-pub use crate::measure::{ComparedSystem, Settings};
-use crate::plan::BadConfig;
 use crate::plan::schedule::{self, ScheduleFile};
+use crate::plan::{BadConfig, LinkLatency};
 use crate::rerun_command::Launcher;
 use crate::simulate::{self, SimulationError};
 use profile::{Anomaly, AnomalySource, Profile};
+
+#[derive(Clone, Debug)]
+pub struct Settings {
+    pub nemeses: Vec<String>,
+    pub seeds: u64,
+    pub duration: Duration,
+    pub nodes: Option<usize>,
+    pub latency: LinkLatency,
+}
+
+impl Settings {
+    pub const DEFAULT_DURATION: Duration = measure::Settings::DEFAULT_DURATION;
+
+    fn convert(&self) -> measure::Settings {
+        let Settings { nemeses, seeds, duration, nodes, latency } = self.clone();
+        measure::Settings { nemeses, seeds, duration, nodes, latency, ..measure::Settings::default() }
+    }
+}
 
 pub struct Experiment(measure::Experiment);
 
 impl Experiment {
     pub fn plan(compared_system: ComparedSystem, settings: &Settings) -> Result<Experiment, BadConfig> {
-        let experiment = measure::Experiment::plan(compared_system, settings)?;
+        let experiment = measure::Experiment::plan(compared_system, &settings.convert())?;
         experiment.validate(settings.seeds)?;
         Ok(Experiment(experiment))
     }
@@ -127,7 +147,7 @@ pub mod tables {
     }
 
     pub fn title(profiles: &[Profile], settings: &Settings) -> String {
-        side_by_side::title(&unwrap_profiles(profiles), settings)
+        side_by_side::title(&unwrap_profiles(profiles), &settings.convert())
     }
 
     pub fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
@@ -152,7 +172,7 @@ pub mod tables {
 
 pub mod page {
     use super::{Profile, Settings, unwrap_profiles};
-    use crate::side_by_side::{self, ListedAnomaly};
+    use crate::side_by_side::{self, Conclusions, ListedAnomaly};
 
     pub struct AnomalyExample {
         pub description: String,
@@ -167,11 +187,8 @@ pub mod page {
     ) -> String {
         let convert =
             |example: &AnomalyExample| ListedAnomaly::new(example.description.clone(), example.command.clone(), None);
-        side_by_side::render_html(
-            &unwrap_profiles(profiles),
-            settings,
-            &examples.iter().map(convert).collect::<Vec<_>>(),
-            command,
-        )
+        let anomalies: Vec<ListedAnomaly> = examples.iter().map(convert).collect();
+        let conclusions = Conclusions { anomalies: &anomalies, decisions: &[], changes: None };
+        side_by_side::render_html(&unwrap_profiles(profiles), &settings.convert(), &conclusions, command)
     }
 }

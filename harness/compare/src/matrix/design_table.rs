@@ -204,13 +204,7 @@ impl Designs {
         jobs: &Jobs<'_>,
     ) -> Result<Designs, JobsError<MeasureError>> {
         let RunSize { nodes, latency, .. } = scope.size;
-        let settings = Settings {
-            nemeses: Vec::new(),
-            seeds: scope.seeds,
-            duration: Settings::DEFAULT_DURATION,
-            nodes: Some(nodes),
-            latency,
-        };
+        let settings = Settings { seeds: scope.seeds, nodes: Some(nodes), latency, ..Settings::default() };
         // All links are equal in these runs, so further seeds would repeat the result.
         let wan_settings = Settings { latency: WAN_LATENCY, seeds: 1, ..settings.clone() };
         let builtin_registry = Registry::builtin();

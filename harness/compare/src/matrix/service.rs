@@ -73,7 +73,7 @@ pub(super) fn measure_shorteners(
 ) -> Result<(), JobsError<SweepError>> {
     let RunSize { nodes, length_ms, latency, .. } = scope.size;
     let duration = Duration::from_millis(length_ms);
-    let settings = Settings { nemeses: Vec::new(), seeds: scope.seeds, duration, nodes: Some(nodes), latency };
+    let settings = Settings { seeds: scope.seeds, duration, nodes: Some(nodes), latency, ..Settings::default() };
     let systems = scope.systems.iter().map(|system| scope.compared_system(system));
     let shorteners: Vec<ComparedSystem> = systems.filter(requests::is_shortener).collect();
     let mut runs = Vec::new();

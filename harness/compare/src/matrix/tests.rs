@@ -50,7 +50,7 @@ fn a_row_has_the_availability_and_the_latency_that_compare_shows() {
     let registry = Registry::builtin();
     let system = ComparedSystem { label: "redis".into(), system: registry.system("redis").unwrap(), registry };
     let (nemeses, duration) = (vec!["crash".into()], Duration::from_secs(5));
-    let settings = Settings { nemeses, seeds: 2, duration, nodes: None, latency: RunSize::default().latency };
+    let settings = Settings { nemeses, seeds: 2, duration, latency: RunSize::default().latency, ..Settings::default() };
     let experiment = Experiment::plan(system, &settings).unwrap();
     let experiment = experiment.filter(|scenario| matches!(scenario, Scenario::RandomFaults { .. }));
     let profile = experiment.run(&Jobs::quiet(), &|_, _| Ok(())).unwrap();

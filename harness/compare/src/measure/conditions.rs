@@ -4,6 +4,7 @@
 //! generated for a reference cluster that has both. A fault that targets one of them then hits the system's *central
 //! host*: its Redis server, or else its leader, or else its first node.
 
+use netsplit_core::variant::Variant;
 use netsplit_nemesis::{Fault, Target};
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::{BASELINE_FAULTS, Claim, Level, System};
@@ -25,8 +26,9 @@ pub(super) fn apply(case: &mut Case, config: &Config) -> Result<(), BadConfig> {
     let registry = case.registry.clone().with_system(&REFERENCE).with_only_workload(&SET);
     let config = Config { system: REFERENCE.name.into(), workload: SET.name.into(), rate: 1, ..config.clone() };
     let reference = Case::generate(case.seed, &config, &registry)?.plan;
+    let variant = case.variant();
     let Case { plan, system, .. } = case;
-    copy_timing(plan, &reference);
+    copy_timing(plan, &reference, &variant);
     plan.latencies = reference.latencies;
     plan.syncs_ms = reference.syncs_ms;
     plan.swarm = reference.swarm;
@@ -46,18 +48,22 @@ pub(super) fn apply(case: &mut Case, config: &Config) -> Result<(), BadConfig> {
     Ok(())
 }
 
-/// Copies the timeouts and the lengths of the phases, which follow the slowest link.
-fn copy_timing(plan: &mut Plan, reference: &Plan) {
+/// Copies the timeouts and the lengths of the phases, which follow the slowest link. A system's parameters can lengthen
+/// the phases and set the timeout.
+fn copy_timing(plan: &mut Plan, reference: &Plan, variant: &Variant) {
+    let needed = |own_ms: u64| if variant.parameters.is_empty() { 0 } else { own_ms };
     let unscaled_setup_ms = if plan.setup.is_empty() { 0 } else { plan.start_ms / u64::from(plan.timeout_scale()) };
-    let start_ms = reference.start_ms.max(unscaled_setup_ms);
+    let start_ms = reference.start_ms.max(unscaled_setup_ms).max(needed(plan.start_ms));
     for request in plan.scripts.iter_mut().flatten() {
         request.at_ms = request.at_ms - plan.start_ms + start_ms;
     }
     plan.length_ms = plan.length_ms - plan.start_ms + start_ms;
     plan.start_ms = start_ms;
-    plan.quiet_ms = reference.quiet_ms;
-    plan.recovery_ms = reference.recovery_ms;
-    plan.deadline_ms = reference.deadline_ms;
+    plan.quiet_ms = reference.quiet_ms.max(needed(plan.quiet_ms));
+    plan.recovery_ms = reference.recovery_ms.max(needed(plan.recovery_ms));
+    if variant.request_timeout().is_none() {
+        plan.deadline_ms = reference.deadline_ms;
+    }
 }
 
 fn adapt_targets(targets: &[Target], system: &System, first_node: &str) -> Vec<Target> {

@@ -21,7 +21,6 @@ use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::plan::BadConfig;
 use crate::plan::case::Case;
-use crate::registry::Registry;
 use crate::shrink::{Options, search_limits, shrink_within, work};
 use netsplit_core::config::ConsistencyGuarantee;
 
@@ -172,6 +171,8 @@ fn with_strict_checker(
     let strict_system =
         System { claims: &[Claim { level: Level::Linearizable, under: &[], weakened: false }], story, ..*system };
     // A registry holds static references. Each comparison leaks a few of these small values.
-    let registry = Registry::new(vec![strict_system].leak()).with_only_workload(Box::leak(Box::new(strict_workload)));
+    let registry = registry
+        .with_only_system(Box::leak(Box::new(strict_system)))
+        .with_only_workload(Box::leak(Box::new(strict_workload)));
     Case::from_plan(plan, &registry)
 }

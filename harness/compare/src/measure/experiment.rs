@@ -11,11 +11,13 @@ use netsplit_workloads::crowd::CROWD;
 use netsplit_workloads::retarget::RETARGET;
 
 use super::metrics::freshness::ObjectKind;
-use super::observation::Observation;
+use super::observation::{CompletedRun, Observation};
 use super::profile::Profile;
+use super::regions::Placement;
 use super::requests;
 use super::scenario::{Run, Scenario, write_only_workload};
 use super::settings::{ComparedSystem, Settings};
+use super::traffic::has_registers;
 use crate::pipeline::Trial;
 use crate::plan::BadConfig;
 use crate::plan::case::Case;
@@ -58,6 +60,7 @@ pub struct Experiment {
     settings: Settings,
     /// A run without faults, which shows the hosts of the cluster.
     sample: Case,
+    placement: Placement,
     runs: Vec<Run>,
 }
 
@@ -72,9 +75,19 @@ impl Experiment {
         let Some(&main_workload) = workloads.first() else {
             return Err(BadConfig::Inconsistent("none of the registered workloads can run on this system".to_owned()));
         };
+        if settings.traffic.is_some() && !has_registers(main_workload) {
+            let reason = "regions and a workload need reads and writes of keys; use a link shortener, or add `[registers]` \
+                          to the config";
+            return Err(BadConfig::Inconsistent(reason.to_owned()));
+        }
+        let settings = &settings.for_variant(&compared_system.registry.variant(compared_system.system.name, None)?);
         let sample_run = Run { scenario: Scenario::NoFaults, workload: main_workload.into(), seed: 0, plan_seed: 0 };
         let sample = sample_run.plan(&compared_system, settings)?;
-        let mut experiment = Experiment { compared_system, settings: settings.clone(), sample, runs: Vec::new() };
+        let placement = Placement::new(&sample, settings.regions.as_ref())?;
+        // A claim can depend on the number of nodes.
+        let compared_system = ComparedSystem { system: sample.system, ..compared_system };
+        let mut experiment =
+            Experiment { compared_system, settings: settings.clone(), sample, placement, runs: Vec::new() };
         experiment.runs = (0..settings.seeds).flat_map(|seed| experiment.runs_of_seed(seed, &workloads)).collect();
         experiment.validate(1)?;
         Ok(experiment)
@@ -101,7 +114,7 @@ impl Experiment {
         for _ in 0..LATENCY_RUNS {
             add_group(&[Scenario::NoFaults], &workloads[..1]);
         }
-        add_group(&Scenario::partitions(&self.sample), workloads);
+        add_group(&self.partitions(), workloads);
         add_group(&Scenario::host_failures(&self.sample), &[write_only_workload(&self.compared_system)]);
         for nemesis in &self.settings.nemeses {
             add_group(&[Scenario::RandomFaults { nemesis: nemesis.clone() }], workloads);
@@ -119,11 +132,40 @@ impl Experiment {
             add_group(&[Scenario::Stress { nemesis }], &[CROWD.name]);
         }
         let workload = write_only_workload(&self.compared_system);
-        if self.is_claimed(POWER_LOSS.name) && ObjectKind::from_workload(workload).is_some() {
+        // A parameter that gives up durability must show its cost.
+        let has_blackout = self.is_claimed(POWER_LOSS.name) || self.compared_system.has_parameters();
+        if has_blackout && ObjectKind::from_workload(workload).is_some() {
             let plan_seed = (seed + 1) * PLAN_SEED_STRIDE - 1;
             runs.push(Run { scenario: Scenario::Blackout, workload: workload.to_owned(), seed, plan_seed });
         }
+        for (scenario, group) in self.probes().into_iter().filter(|_| has_registers(workloads[0])) {
+            let plan_seed = (seed + 1) * PLAN_SEED_STRIDE - 2 - group;
+            runs.push(Run { scenario, workload: workloads[0].to_owned(), seed, plan_seed });
+        }
         runs
+    }
+
+    /// Returns the long partitions. With regions, each region in turn is isolated.
+    fn partitions(&self) -> Vec<Scenario> {
+        if self.settings.regions.is_none() {
+            return Scenario::partitions(&self.sample);
+        }
+        let sites = Some(self.placement.sites()).filter(|sites| sites.len() > 1).unwrap_or_default();
+        sites.into_iter().map(|minority| Scenario::Partition { minority }).collect()
+    }
+
+    /// Returns the scenarios of a detailed comparison, each with the number of its group.
+    fn probes(&self) -> Vec<(Scenario, u64)> {
+        if !self.settings.is_detailed {
+            return Vec::new();
+        }
+        let mut probes = vec![(Scenario::Staleness, 0), (Scenario::OwnWrites, 1)];
+        let minorities = self.partitions().into_iter().map(|partition| partition.hosts().to_vec());
+        probes.extend(minorities.map(|minority| (Scenario::Convergence { minority }, 2)));
+        if self.settings.regions.is_some() && !Scenario::host_failures(&self.sample).is_empty() {
+            probes.extend(self.placement.sites().into_iter().map(|hosts| (Scenario::RegionLoss { hosts }, 3)));
+        }
+        probes
     }
 
     /// Rotates through the requested nemeses that the system's claims cover. Other faults cannot refute a claim.
@@ -163,9 +205,13 @@ impl Experiment {
     ) -> Result<Profile, JobsError<MeasureError>> {
         let numbered_runs: Vec<(usize, &Run)> = self.runs.iter().enumerate().collect();
         let observations = jobs.try_map(&numbered_runs, |&(number, run)| -> Result<_, MeasureError> {
-            let trial = Trial::run(run.plan(&self.compared_system, &self.settings)?)?;
-            save(number, &trial.recording.history)?;
-            Ok(Observation::new(run, &trial))
+            let (case, clients) = run.plan_with_clients(&self.compared_system, &self.settings)?;
+            let trial = Trial::run(case)?;
+            let (placement, settings) = (&self.placement, &self.settings);
+            let completed_run = CompletedRun { run, trial: &trial, placement, settings, clients: &clients };
+            let history = completed_run.history();
+            save(number, &history)?;
+            Ok(Observation::new(&completed_run, &history))
         })?;
         Ok(Profile {
             compared_system: self.compared_system.clone(),
@@ -173,6 +219,7 @@ impl Experiment {
             workload: self.sample.workload.name,
             nodes: self.sample.client_facing_nodes().len(),
             hosts: self.sample.cluster().hosts().len(),
+            placement: self.placement.clone(),
             observations,
         })
     }
@@ -180,20 +227,16 @@ impl Experiment {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use netsplit_runtime::node::REDIS_HOST;
 
     use super::*;
-    use crate::plan::LinkLatency;
     use crate::registry::Registry;
 
     fn plan(system: &str, nodes: usize, nemeses: Vec<String>) -> Experiment {
         let registry = Registry::builtin();
         let compared_system =
             ComparedSystem { label: system.into(), system: registry.system(system).unwrap(), registry };
-        let latency = LinkLatency::default();
-        let settings = Settings { nemeses, seeds: 3, duration: Duration::from_secs(10), nodes: Some(nodes), latency };
+        let settings = Settings { nemeses, seeds: 3, nodes: Some(nodes), ..Settings::default() };
         Experiment::plan(compared_system, &settings).unwrap()
     }
 

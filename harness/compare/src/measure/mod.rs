@@ -9,29 +9,41 @@
 //! | `experiment` | Lists the runs of one system and executes them. |
 //! | `scenario` | Defines the kinds of runs, and generates their plans. |
 //! | `requests`, `conditions` | Give every system the same requests, link latencies and faults. |
+//! | `regions`, `traffic`, `probes` | Place the hosts and clients of a study, and plan its requests. |
+//! | `client_view` | Adds the distance between a client and its node to a history. |
 //! | `metrics` | Defines each metric as a pure function of a recorded run. |
-//! | `observation` | Applies the metrics to one run. |
+//! | `observation`, `probe_results` | Apply the metrics to one run. |
 //! | `anomaly`, `example` | Classify the anomalies of a run, and shrink an example of each. |
 //! | `profile`, `claim` | Combine the runs of one system. |
-//! | `statistics` | Computes confidence intervals over runs. |
+//! | `statistics`, `estimate` | Compute confidence intervals over runs. |
+//! | `figures` | Lists the figures that requirements and baselines use. |
 //!
 //! The results of a system depend neither on the other systems in a comparison nor on the number of jobs.
 
 pub(crate) mod anomaly;
 pub(crate) mod claim;
+pub(crate) mod client_view;
 mod conditions;
+pub(crate) mod estimate;
 mod example;
 mod experiment;
+pub(crate) mod figures;
 pub(crate) mod metrics;
 pub(crate) mod observation;
+mod probe_results;
+pub(crate) mod probes;
 pub(crate) mod profile;
+pub(crate) mod regions;
 pub(crate) mod requests;
 pub(crate) mod scenario;
 mod settings;
 pub(crate) mod statistics;
+pub(crate) mod traffic;
 
 pub use anomaly::{Anomaly, AnomalyStatus};
 pub use example::Example;
 pub use experiment::{Experiment, MeasureError};
 pub use profile::Profile;
+pub use regions::Regions;
 pub use settings::{ComparedSystem, Settings};
+pub use traffic::Traffic;

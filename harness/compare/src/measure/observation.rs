@@ -1,21 +1,26 @@
 //! Applies the metrics to one run, so that its recording can be dropped.
 
+use std::borrow::Cow;
 use std::ops::Range;
 use std::time::Duration;
 
-use netsplit_checker::{Kind, Operation};
+use netsplit_checker::{History, Kind, Operation};
 use netsplit_workloads::counter::COUNTER;
 use netsplit_workloads::retarget::RETARGET;
 
 use super::anomaly::{self, Anomaly};
 use super::claim::CheckedClaim;
+use super::client_view::{ClientRegions, Isolation, as_seen_by_clients};
 use super::metrics::availability::{self, Availability};
 use super::metrics::freshness::{self, Freshness, ObjectKind};
 use super::metrics::latency::{self, Latencies, RequestKind};
 use super::metrics::outage::{self, Outage};
 use super::metrics::{Tally, aliases, served_at};
+use super::probe_results::ProbeResults;
+use super::regions::Placement;
 use super::requests;
 use super::scenario::{Run, Scenario};
+use super::settings::Settings;
 use crate::judge::Overall;
 use crate::pipeline::Trial;
 
@@ -34,6 +39,41 @@ pub(crate) struct Observation {
     pub(crate) outage: Option<Outage>,
     pub(crate) latencies: Latencies,
     pub(crate) anomalies: Vec<Anomaly>,
+    pub(crate) probes: ProbeResults,
+    /// The region of each client, if the comparison has regions.
+    pub(crate) clients: ClientRegions,
+}
+
+/// A run that has been simulated, and its surroundings.
+#[derive(Clone, Copy)]
+pub(super) struct CompletedRun<'a> {
+    pub(super) run: &'a Run,
+    pub(super) trial: &'a Trial,
+    pub(super) placement: &'a Placement,
+    pub(super) settings: &'a Settings,
+    pub(super) clients: &'a ClientRegions,
+}
+
+impl<'a> CompletedRun<'a> {
+    /// Returns the history as the clients saw it.
+    pub(super) fn history(&self) -> Cow<'a, History> {
+        let Trial { case, recording, .. } = self.trial;
+        if self.settings.regions.is_none() || self.clients.0.is_empty() {
+            return Cow::Borrowed(&recording.history);
+        }
+        let isolated_region = match &self.run.scenario {
+            Scenario::Partition { minority } => self.placement.region_of(&minority[0]),
+            _ => None,
+        };
+        let isolation = isolated_region.map(|region| Isolation { region, period: self.fault_period() });
+        Cow::Owned(as_seen_by_clients(&recording.history, case, self.placement, self.clients, isolation.as_ref()))
+    }
+
+    /// Returns the planned period of the first fault.
+    pub(super) fn fault_period(&self) -> Range<Duration> {
+        let period_ms = self.trial.case.schedule.first().map_or(0..0, |step| step.at_ms..step.at_ms + step.lasts_ms);
+        Duration::from_millis(period_ms.start)..Duration::from_millis(period_ms.end)
+    }
 }
 
 /// The phases, faults and requests of a run.
@@ -56,9 +96,10 @@ pub(crate) struct Request {
 }
 
 impl Observation {
-    pub(crate) fn new(run: &Run, trial: &Trial) -> Observation {
+    pub(super) fn new(completed_run: &CompletedRun<'_>, history: &History) -> Observation {
+        let CompletedRun { run, trial, settings, clients, .. } = *completed_run;
         let Trial { case, recording, results } = trial;
-        let operations = recording.history.operations().unwrap_or_default();
+        let operations = history.operations().unwrap_or_default();
         let mut observation = Observation {
             run: run.clone(),
             timeline: Timeline::new(trial, if run.seed == 0 { &operations } else { &[] }),
@@ -72,19 +113,26 @@ impl Observation {
             outage: None,
             latencies: Latencies::default(),
             anomalies: Vec::new(),
+            probes: ProbeResults::default(),
+            clients: if settings.regions.is_some() { clients.clone() } else { ClientRegions::default() },
         };
+        if let Scenario::RegionLoss { .. } = run.scenario {
+            observation.probes = ProbeResults::new(completed_run, &operations);
+            return observation;
+        }
         if let Scenario::HostFailure { .. } = run.scenario {
             observation.outage = outage::measure(&operations, &observation.timeline.faults[0].0);
             return observation;
         }
         observation.verdict = Some(results.overall);
         observation.inconclusive_reason = results.vacuous.clone().filter(|_| results.overall == Overall::Vacuous);
-        let is_stress = matches!(run.scenario, Scenario::Stress { .. });
+        let is_uncounted = run.scenario.is_uncounted();
         // If the test setup is wrong, for example because no write was ever read back, the history proves nothing.
         if results.was_checked() {
             observation.claim = Some(CheckedClaim::new(trial));
-            // In a stress run, the counts only show whether a checker's finding is a lost write.
-            if !is_stress || results.overall == Overall::Invalid && case.workload.name != COUNTER.name {
+            observation.probes = ProbeResults::new(completed_run, &operations);
+            // In a stress run or a probe, the counts only show whether a checker's finding is a lost write.
+            if !is_uncounted || results.overall == Overall::Invalid && case.workload.name != COUNTER.name {
                 observation.freshness = measure_freshness(trial, &operations);
             }
             if case.workload.name == RETARGET.name {
@@ -105,7 +153,7 @@ impl Observation {
             }
         }
         observation.anomalies = anomaly::find_all(run, trial, &observation.freshness, &observation.duplicate_aliases);
-        if is_stress {
+        if is_uncounted {
             observation.freshness = Freshness::default();
         }
         observation

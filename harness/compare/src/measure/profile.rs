@@ -9,7 +9,9 @@ use super::anomaly::{Anomaly, LOST_WRITE, STALE_READ};
 use super::claim::{CheckedClaim, Observed, level_name};
 use super::metrics::latency::{Latencies, RequestKind};
 use super::metrics::outage::Downtime;
+use super::metrics::staleness::Curve;
 use super::observation::Observation;
+use super::regions::Placement;
 use super::scenario::{Run, Scenario};
 use super::settings::{ComparedSystem, Settings};
 use super::statistics::{Distribution, Ratio, Share};
@@ -26,6 +28,7 @@ pub struct Profile {
     pub(crate) nodes: usize,
     /// The number of nodes and supporting hosts.
     pub(crate) hosts: usize,
+    pub(crate) placement: Placement,
     pub(crate) observations: Vec<Observation>,
 }
 
@@ -51,8 +54,7 @@ impl Profile {
         // So does the size of a stress run.
         occurrences.sort_by_key(|anomaly| match anomaly.run.scenario {
             Scenario::NoFaults => anomaly.signature.is_none(),
-            Scenario::Stress { .. } => true,
-            _ => false,
+            ref scenario => scenario.is_uncounted(),
         });
         // An occurrence that the checkers accept can have the same cause as one that they reject.
         let violations = self.all_anomalies().filter(|anomaly| anomaly.refutes_claim());
@@ -253,7 +255,17 @@ impl Profile {
         runs.map(|observation| &observation.latencies)
     }
 
-    fn by_seed(&self) -> impl Iterator<Item = &[Observation]> {
+    /// Returns the reads of the staleness runs by their age.
+    pub(crate) fn staleness(&self) -> Curve {
+        self.observations.iter().flat_map(|observation| &observation.probes.aged_reads).copied().collect()
+    }
+
+    /// Returns the region of the hosts that a run cuts off or powers off.
+    pub(crate) fn faulty_region(&self, observation: &Observation) -> Option<usize> {
+        self.placement.region_of(observation.run.scenario.hosts().first()?)
+    }
+
+    pub(crate) fn by_seed(&self) -> impl Iterator<Item = &[Observation]> {
         self.observations.chunk_by(|a, b| a.run.seed == b.run.seed)
     }
 }

@@ -120,21 +120,25 @@ impl Mix {
 /// A client waits for each response. With a fixed number of clients, a system that lets requests time out would
 /// therefore receive fewer requests than a system that fails them at once (coordinated omission).
 pub(super) fn assign_clients(plan: &mut Plan, spacing_ms: u64) {
-    let mut requests: Vec<PlannedOp> = plan.scripts.concat();
-    if requests.is_empty() {
-        return;
+    let requests: Vec<PlannedOp> = plan.scripts.concat();
+    if !requests.is_empty() {
+        plan.scripts = to_scripts(requests, spacing_ms + plan.tick_ms);
     }
+}
+
+/// Distributes requests over as few clients as possible. Each uses one node, and pauses for more than `spacing_ms`.
+pub(super) fn to_scripts(mut requests: Vec<PlannedOp>, spacing_ms: u64) -> Vec<Script> {
     requests.sort_by_key(|request| request.at_ms);
     let mut scripts_by_node: BTreeMap<String, Vec<Script>> = BTreeMap::new();
     for request in requests {
         let scripts = scripts_by_node.entry(request.node.clone()).or_default();
-        let is_idle = |last: &PlannedOp| last.at_ms + spacing_ms + plan.tick_ms < request.at_ms;
+        let is_idle = |last: &PlannedOp| last.at_ms + spacing_ms < request.at_ms;
         match scripts.iter_mut().find(|script| script.last().is_some_and(is_idle)) {
             Some(script) => script.push(request),
             None => scripts.push(vec![request]),
         }
     }
-    plan.scripts = scripts_by_node.into_values().flatten().collect();
+    scripts_by_node.into_values().flatten().collect()
 }
 
 /// Classifies a request of a run of `case`.

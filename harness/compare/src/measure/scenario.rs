@@ -2,14 +2,18 @@
 
 use std::time::Duration;
 
-use netsplit_nemesis::{CutKind, Fault, NONE, Step, Target};
+use netsplit_nemesis::{Fault, NONE, Target};
 
+use super::client_view::ClientRegions;
 use super::conditions;
 use super::metrics::freshness::ObjectKind;
+use super::probes::{self, cut_off, set_faults};
+use super::regions::Placement;
 use super::requests::{self, DEFAULT_RATE, Mix, SET_WORKLOAD};
 use super::settings::{ComparedSystem, Settings};
+use super::traffic::{Avoided, Planner, has_registers};
 use crate::plan::case::Case;
-use crate::plan::{BadConfig, Config, MANUAL_NEMESIS};
+use crate::plan::{BadConfig, Config};
 
 pub(crate) const PLACEMENT_DEFINITION: &str = "Availability is measured in long partitions that cut off the largest minority \
     of the nodes, while clients can still reach every node. Each seed repeats the partition until every host, including the \
@@ -37,6 +41,14 @@ pub(crate) enum Scenario {
     /// Tries to refute the system's claim at a high request rate. Each system gets its own workloads, so the run
     /// contributes only a verdict.
     Stress { nemesis: String },
+    /// Measures how stale reads are at each time after a write.
+    Staleness,
+    /// Measures whether clients see their own writes.
+    OwnWrites,
+    /// Measures how long nodes are outdated after these hosts were partitioned from the rest.
+    Convergence { minority: Vec<String> },
+    /// Measures the recovery from the loss of all hosts of a region. The run has no verdict.
+    RegionLoss { hosts: Vec<String> },
 }
 
 impl Scenario {
@@ -49,7 +61,24 @@ impl Scenario {
             Scenario::Blackout => "blackout",
             Scenario::RandomFaults { .. } => "random-faults",
             Scenario::Stress { .. } => "stress",
+            Scenario::Staleness => "staleness",
+            Scenario::OwnWrites => "own-writes",
+            Scenario::Convergence { .. } => "convergence",
+            Scenario::RegionLoss { .. } => "region-loss",
         }
+    }
+
+    /// Returns whether the run's requests are chosen to provoke anomalies, so that they must not enter the counts.
+    pub(crate) fn is_uncounted(&self) -> bool {
+        matches!(
+            self,
+            Scenario::Stress { .. } | Scenario::Staleness | Scenario::OwnWrites | Scenario::Convergence { .. }
+        )
+    }
+
+    /// Returns whether the run measures times that a coarse tick or a constant latency would distort.
+    fn needs_exact_times(&self) -> bool {
+        matches!(self, Scenario::NoFaults | Scenario::Staleness | Scenario::OwnWrites | Scenario::RegionLoss { .. })
     }
 
     /// Returns the nemesis that generates the scenario's random faults.
@@ -63,7 +92,8 @@ impl Scenario {
     /// Returns the hosts that are partitioned off or powered off.
     pub(crate) fn hosts(&self) -> &[String] {
         match self {
-            Scenario::Partition { minority } => minority,
+            Scenario::Partition { minority } | Scenario::Convergence { minority } => minority,
+            Scenario::RegionLoss { hosts } => hosts,
             Scenario::HostFailure { host } => std::slice::from_ref(host),
             _ => &[],
         }
@@ -127,6 +157,11 @@ impl Run {
             nodes: settings.nodes.unwrap_or_else(|| Config::default_nodes(registry)),
             time_limit: match self.scenario {
                 Scenario::NoFaults => fault_length,
+                // A probe sets its own length.
+                Scenario::Staleness
+                | Scenario::OwnWrites
+                | Scenario::Convergence { .. }
+                | Scenario::RegionLoss { .. } => Duration::from_secs(1),
                 // The seeds hit different phases of a periodic fsync.
                 Scenario::Blackout => fault_length / 3 + Duration::from_millis(BLACKOUT_MS + self.seed * 370 % 1000),
                 Scenario::Partition { .. } => fault_length.saturating_add(fault_length / 2),
@@ -145,23 +180,69 @@ impl Run {
 
     /// Generates the run's plan.
     pub(crate) fn plan(&self, compared_system: &ComparedSystem, settings: &Settings) -> Result<Case, BadConfig> {
+        self.plan_with_clients(compared_system, settings).map(|(case, _)| case)
+    }
+
+    /// Generates the run's plan, and returns the regions of its clients too.
+    pub(super) fn plan_with_clients(
+        &self,
+        compared_system: &ComparedSystem,
+        settings: &Settings,
+    ) -> Result<(Case, ClientRegions), BadConfig> {
         let config = self.config(compared_system, settings);
         let mut case = Case::generate(self.plan_seed, &config, &compared_system.registry)?;
-        if let Scenario::Stress { .. } = self.scenario {
-            return Ok(case);
-        }
+        let is_stress = matches!(self.scenario, Scenario::Stress { .. });
         // A real program keeps the clients of its config, and faults that suit its timeouts.
-        if !compared_system.is_real() {
+        if !is_stress && !compared_system.is_real() {
             conditions::apply(&mut case, &config)?;
         }
+        let placement = Placement::new(&case, settings.regions.as_ref())?;
+        if settings.regions.is_some() {
+            placement.set_latencies(&mut case.plan, self.scenario.needs_exact_times());
+            if self.scenario.needs_exact_times() {
+                case.plan.tick_ms = 1;
+            }
+        }
+        let clients = if is_stress {
+            ClientRegions::default()
+        } else {
+            self.plan_requests(&mut case, &placement, compared_system, settings)
+        };
+        Ok((Case::from_plan(case.plan, &case.registry)?, clients))
+    }
+
+    /// Sets the faults and the requests of the scenario.
+    fn plan_requests(
+        &self,
+        case: &mut Case,
+        placement: &Placement,
+        compared_system: &ComparedSystem,
+        settings: &Settings,
+    ) -> ClientRegions {
         let fault_ms = u64::try_from(settings.fault_length().as_millis()).unwrap_or(u64::MAX);
-        match &self.scenario {
-            Scenario::Partition { minority } => add_partition(&mut case, minority, fault_ms),
-            Scenario::HostFailure { host } => add_host_failure(&mut case, host, fault_ms),
-            Scenario::Blackout => add_blackout(&mut case),
+        let planner = Planner::new(case, placement);
+        match (&self.scenario, settings.traffic) {
+            (Scenario::NoFaults, Some(traffic)) => return traffic.apply(planner, settings.timeout_scale()),
+            (Scenario::Staleness, traffic) => {
+                return probes::plan_staleness(planner, traffic.unwrap_or_default().rate, settings.timeout_scale());
+            }
+            (Scenario::OwnWrites, _) => return probes::plan_own_writes(planner),
+            (Scenario::Convergence { minority }, _) => return probes::plan_convergence(planner, minority, fault_ms),
+            (Scenario::RegionLoss { hosts }, _) => {
+                let clients = probes::plan_region_loss(planner, hosts, fault_ms);
+                case.plan.finale.clear();
+                case.plan.quiet_ms = 0;
+                return clients;
+            }
+            (Scenario::Partition { minority }, _) => {
+                let partition = cut_off(case, minority);
+                set_faults(case, vec![partition], fault_ms / 4, fault_ms);
+            }
+            (Scenario::HostFailure { host }, _) => add_host_failure(case, host, fault_ms),
+            (Scenario::Blackout, _) => add_blackout(case),
             _ => {}
         }
-        replace_compare_and_sets(&mut case);
+        replace_compare_and_sets(case);
         let is_latency_run = self.scenario == Scenario::NoFaults;
         if requests::is_shortener(compared_system) && self.workload != SET_WORKLOAD {
             let mix = if is_latency_run { Mix::Latency } else { Mix::Everything };
@@ -170,7 +251,19 @@ impl Run {
             let timeout_ms = case.deadline_ms;
             requests::assign_clients(&mut case.plan, timeout_ms);
         }
-        Case::from_plan(case.plan, &case.registry)
+        match &self.scenario {
+            Scenario::Partition { minority } if settings.regions.is_some() && has_registers(&self.workload) => {
+                let mut planner = Planner::new(case, placement);
+                planner.avoided = Some(Avoided {
+                    hosts: minority,
+                    period_ms: fault_ms / 4..fault_ms / 4 + fault_ms,
+                    is_isolated: true,
+                });
+                let spacing_ms = planner.case.deadline_ms + planner.round_trip_ms();
+                planner.redistribute(spacing_ms)
+            }
+            _ => ClientRegions::default(),
+        }
     }
 }
 
@@ -199,15 +292,9 @@ pub(crate) fn keep_only_writes(Case { plan, workload, .. }: &mut Case) {
     }
 }
 
-fn add_partition(case: &mut Case, minority: &[String], length_ms: u64) {
-    let majority = case.cluster().hosts().into_iter().filter(|host| !minority.contains(host)).collect();
-    let fault = Fault::Cut { sides: vec![minority.to_vec(), majority], kind: CutKind::Drop };
-    set_fault(case, fault, case.start_ms + length_ms / 4, length_ms);
-}
-
 fn add_host_failure(case: &mut Case, host: &str, length_ms: u64) {
     let fault = Fault::PowerLoss { hosts: vec![Target::Host(host.to_owned())], torn_permille: 0 };
-    set_fault(case, fault, case.length_ms - length_ms, length_ms);
+    set_faults(case, vec![fault], case.length_ms - case.start_ms - length_ms, length_ms);
     keep_only_writes(case);
     let other_nodes = case.plan.finale_nodes.iter().filter(|node| *node != host).cycle();
     for (request, other_node) in
@@ -219,7 +306,8 @@ fn add_host_failure(case: &mut Case, host: &str, length_ms: u64) {
 
 fn add_blackout(case: &mut Case) {
     let hosts = Scenario::host_failures(case).iter().flat_map(Scenario::hosts).cloned().map(Target::Host).collect();
-    set_fault(case, Fault::PowerLoss { hosts, torn_permille: 0 }, case.length_ms - BLACKOUT_MS, BLACKOUT_MS);
+    let at_ms = case.length_ms - case.start_ms - BLACKOUT_MS;
+    set_faults(case, vec![Fault::PowerLoss { hosts, torn_permille: 0 }], at_ms, BLACKOUT_MS);
 }
 
 /// Turns the compare-and-sets of a register workload into plain writes. A history records a mismatch as a failure,
@@ -232,9 +320,4 @@ fn replace_compare_and_sets(case: &mut Case) {
         "write".clone_into(&mut request.op.f);
         request.op.args = request.op.args.pop().into_iter().collect();
     }
-}
-
-fn set_fault(case: &mut Case, fault: Fault, at_ms: u64, lasts_ms: u64) {
-    case.plan.schedule = vec![Step { id: 0, at_ms, lasts_ms, mid_sync: false, fault }];
-    MANUAL_NEMESIS.clone_into(&mut case.plan.nemesis);
 }

@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
+use netsplit_core::variant::Variant;
 use netsplit_runtime::system::System;
 
+use super::regions::Regions;
+use super::traffic::Traffic;
 use crate::plan::LinkLatency;
 use crate::registry::Registry;
 
@@ -21,8 +24,32 @@ pub struct Settings {
     pub duration: Duration,
     /// The number of nodes, if it overrides each system's default.
     pub nodes: Option<usize>,
-    /// The latency of the network links.
+    /// The latency of the network links. With regions, it must be [`Regions::equivalent_latency`].
     pub latency: LinkLatency,
+    /// Where the nodes and the clients are, unless all are in one place.
+    pub regions: Option<Regions>,
+    /// The requests of the runs without faults, unless they are the standard mix.
+    pub traffic: Option<Traffic>,
+    /// Whether further runs probe for staleness and convergence.
+    pub is_detailed: bool,
+    /// The shortest length of a long fault. A system with long timeouts needs more than the others.
+    pub min_fault_length: Duration,
+}
+
+impl Default for Settings {
+    fn default() -> Settings {
+        Settings {
+            nemeses: Vec::new(),
+            seeds: 1,
+            duration: Settings::DEFAULT_DURATION,
+            nodes: None,
+            latency: LinkLatency::default(),
+            regions: None,
+            traffic: None,
+            is_detailed: false,
+            min_fault_length: Duration::ZERO,
+        }
+    }
 }
 
 impl Settings {
@@ -32,8 +59,21 @@ impl Settings {
     /// Returns the length of the long partition and of each host failure.
     pub(crate) fn fault_length(&self) -> Duration {
         // Timeouts grow with the latency, and a fault must outlast a failover.
-        let timeout_scale = self.latency.most_ms.div_ceil(LinkLatency::default().most_ms);
-        (self.duration / 2).max(MIN_FAULT_LENGTH * u32::try_from(timeout_scale).unwrap_or(u32::MAX))
+        let scaled_length = MIN_FAULT_LENGTH * u32::try_from(self.timeout_scale()).unwrap_or(u32::MAX);
+        (self.duration / 2).max(scaled_length).max(self.min_fault_length)
+    }
+
+    /// Returns the factor by which the timeouts of a simulated system grow on these links.
+    pub(crate) fn timeout_scale(&self) -> u64 {
+        self.latency.most_ms.div_ceil(LinkLatency::default().most_ms)
+    }
+
+    /// Returns the settings for one system, whose parameters can set the number of nodes and need longer faults.
+    pub(super) fn for_variant(&self, variant: &Variant) -> Settings {
+        let failover_delay = self.regions.as_ref().map(|regions| regions.failover_delay).unwrap_or_default();
+        let longest_timeout =
+            variant.request_timeout().unwrap_or_default().max(variant.election_time).max(failover_delay);
+        Settings { nodes: variant.node_count().or(self.nodes), min_fault_length: 4 * longest_timeout, ..self.clone() }
     }
 }
 
@@ -52,6 +92,11 @@ impl ComparedSystem {
     /// Returns whether the nodes are real programs.
     pub(crate) fn is_real(&self) -> bool {
         self.registry.cluster().is_some()
+    }
+
+    /// Returns whether the system's name has parameters.
+    pub fn has_parameters(&self) -> bool {
+        self.registry.variant(self.system.name, None).is_ok_and(|variant| !variant.parameters.is_empty())
     }
 
     /// Returns whether the system can run the workload with this name.

@@ -44,14 +44,28 @@ impl FromIterator<bool> for Ratio {
     }
 }
 
+impl std::iter::Sum for Ratio {
+    fn sum<I: Iterator<Item = Ratio>>(ratios: I) -> Ratio {
+        let mut total = Ratio::default();
+        ratios.for_each(|ratio| total.add(ratio));
+        total
+    }
+}
+
 /// Returns `hits / all` as a fraction, or `None` if `all` is zero.
 pub fn fraction(Ratio { hits, all }: Ratio) -> Option<f64> {
     (all > 0).then(|| to_f64(hits) / to_f64(all))
 }
 
 #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
-fn to_f64(count: u64) -> f64 {
+pub(crate) fn to_f64(count: u64) -> f64 {
     count as f64
+}
+
+/// Rounds to the nearest count.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the conversion saturates")]
+pub(crate) fn to_u64(number: f64) -> u64 {
+    number.round() as u64
 }
 
 /// A ratio that is summed over runs.
@@ -142,7 +156,7 @@ impl Distribution {
 }
 
 /// Returns the 97.5% quantile of Student's t-distribution, within 0.2%.
-fn student_t(degrees_of_freedom: usize) -> f64 {
+pub(crate) fn student_t(degrees_of_freedom: usize) -> f64 {
     const FIRST_QUANTILES: [f64; 8] = [12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306];
     let inverse = 1.0 / to_f64(degrees_of_freedom as u64);
     // Abramowitz and Stegun, formula 26.7.5.

@@ -1,13 +1,13 @@
 //! Formats measurements as the cells of a table.
 
-use std::time::Duration;
-
+pub use crate::measure::estimate::to_ms;
 use crate::measure::profile::PlacementRange;
 use crate::measure::statistics::{Distribution, Ratio, Share};
 use crate::report::format_count;
 
 /// An availability below this percentage is a weakness. A short failover stays above it.
-const AVAILABLE_PERCENT: u64 = 90;
+const AVAILABLE_PERCENT: u8 = 90;
+pub(crate) const AVAILABLE_SHARE: f64 = AVAILABLE_PERCENT as f64 / 100.0;
 
 /// One cell of the table.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,7 +67,7 @@ impl TableCell {
         TableCell {
             text,
             evidence: ends.into_iter().filter_map(describe).collect(),
-            is_weakness: low < AVAILABLE_PERCENT,
+            is_weakness: low < u64::from(AVAILABLE_PERCENT),
         }
     }
 
@@ -113,11 +113,6 @@ fn format_interval(low: f64, high: f64) -> String {
 /// Returns a whole percentage, rounded down. It is 0 only if nothing matched, and 100 only if everything did.
 fn percent(Ratio { hits, all }: Ratio) -> Option<u64> {
     Some((100 * hits).checked_div(all)?.max(u64::from(hits > 0)))
-}
-
-/// Converts a duration to fractional milliseconds.
-pub fn to_ms(time: Duration) -> f64 {
-    time.as_secs_f64() * 1000.0
 }
 
 /// Formats a CSV cell, which is empty if the value is not known.

@@ -149,6 +149,25 @@ fn downtime_ms(profile: &Profile, downtime: Downtime) -> u128 {
     downtime.length(profile.settings.fault_length()).as_millis()
 }
 
+/// Returns the bars of each system's staleness curve.
+pub fn staleness_table(profiles: &[Profile]) -> Table {
+    let mut table = Table::new(&["system", "from_ms", "to_ms", "reads", "reads_stale"]);
+    for profile in profiles {
+        let (width, bins) = profile.staleness().bins(super::staleness_plots::BIN_COUNT);
+        for (index, reads) in (0..).zip(bins).filter(|(_, reads)| reads.all > 0) {
+            let [from_ms, to_ms] = [index, index + 1].map(|index: u32| (width * index).as_millis().to_string());
+            table.rows.push(vec![
+                profile.label().to_owned(),
+                from_ms,
+                to_ms,
+                reads.all.to_string(),
+                reads.hits.to_string(),
+            ]);
+        }
+    }
+    table
+}
+
 /// Returns the table with one row per run. `history_path` maps the indexes of a system and of a run to a file.
 pub fn runs_table(profiles: &[Profile], history_path: &dyn Fn(usize, usize) -> String) -> Table {
     to_table(profiles.iter().enumerate().flat_map(|(column, profile)| {
@@ -159,7 +178,7 @@ pub fn runs_table(profiles: &[Profile], history_path: &dyn Fn(usize, usize) -> S
 
 fn run_record(
     profile: &Profile,
-    Observation { run, timeline, verdict, .. }: &Observation,
+    Observation { run, timeline, verdict, clients, .. }: &Observation,
     history_path: &str,
 ) -> Record {
     let fault = timeline.faults.first().filter(|_| !run.scenario.hosts().is_empty()).map(|(period, _)| period);
@@ -181,5 +200,8 @@ fn run_record(
     }
     record.put_optional("verdict", verdict.map(Overall::as_str));
     record.put("history", history_path);
+    let region_names: Vec<&str> =
+        clients.0.iter().map(|region| &*profile.placement.regions.list[*region].name).collect();
+    record.put("client_regions", region_names.join(" "));
     record
 }

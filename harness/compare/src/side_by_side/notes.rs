@@ -1,7 +1,11 @@
 //! Writes the text around the table: its title, its caveats and the descriptions of anomalies.
 
+use netsplit_core::variant::split_name;
 use netsplit_runtime::catalog::DeliberateBug;
+use netsplit_runtime::node::REDIS_HOST;
+use netsplit_runtime::system::parameters::REGION;
 
+use super::conditions::{LIMITS, describe_conditions};
 use super::rows::{self, LOST_WRITES, SEEN, STALE_READS};
 use crate::judge::Overall;
 use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
@@ -9,7 +13,7 @@ use crate::measure::claim::Observed;
 use crate::measure::requests::is_shortener;
 use crate::measure::scenario::Scenario;
 use crate::measure::statistics::{Ratio, Share};
-use crate::measure::{Anomaly, AnomalyStatus, Example, Profile, Settings};
+use crate::measure::{Anomaly, AnomalyStatus, ComparedSystem, Example, Profile, Settings};
 use crate::planted_bugs::bugs::BUGS;
 use crate::report::format_count;
 use crate::report::formatting::format_list;
@@ -30,7 +34,11 @@ pub fn title(profiles: &[Profile], settings: &Settings) -> String {
     let condition =
         if faults.is_empty() { "without random faults".to_owned() } else { format!("under {}", format_list(&faults)) };
     let seeds = format_count(usize::try_from(settings.seeds).unwrap_or(usize::MAX), "seed");
-    format!("{} {condition} ({seeds}, {} links)", format_count(profiles.len(), "system"), settings.latency)
+    let network = match &settings.regions {
+        Some(regions) => format_count(regions.list.len(), "region"),
+        None => format!("{} links", settings.latency),
+    };
+    format!("{} {condition} ({seeds}, {network})", format_count(profiles.len(), "system"))
 }
 
 pub(super) fn describe_nemesis(nemesis: &str) -> String {
@@ -44,19 +52,29 @@ pub(super) fn describe_nemesis(nemesis: &str) -> String {
 
 /// Returns the paragraphs that a reader needs to interpret the table.
 pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
+    let random_faults =
+        " Under random faults, clients do not avoid faulty nodes, and the 95% confidence interval follows the share.";
     let mut notes = vec![format!(
         "Latencies are p50 / p99, without faults unless stated. Partitions and host failures last {} s, and a range spans the worst \
-         and the best placement of the fault. Under random faults, clients do not avoid faulty nodes, and the 95% \
-         confidence interval follows the share.",
-        settings.fault_length().as_secs_f64()
+         and the best placement of the fault.{}",
+        settings.fault_length().as_secs_f64(),
+        if settings.regions.is_some() { "" } else { random_faults }
     )];
+    if settings.is_detailed {
+        notes.extend([describe_conditions(settings).join(" "), LIMITS.to_owned()]);
+    }
+    for profile in profiles.iter().filter(|profile| profile.settings.fault_length() != settings.fault_length()) {
+        let seconds = profile.settings.fault_length().as_secs_f64();
+        notes.push(format!("{}: its faults last {seconds} s, so that they outlast its timeouts.", profile.label()));
+    }
     notes.extend(profiles.iter().filter_map(|profile| describe_other_requests(profile, profiles)));
-    if profiles.iter().any(|profile| profile.nodes < 3 || profile.workload == "actions") {
+    let has_regions = settings.regions.is_some();
+    if !has_regions && profiles.iter().any(|profile| profile.nodes < 3 || profile.workload == "actions") {
         notes.push(
             "Availability in a partition is not measured for applications or for fewer than three nodes.".to_owned(),
         );
     }
-    if profiles.iter().any(|profile| profile.nodes > 2 && profile.nodes.is_multiple_of(2)) {
+    if !has_regions && profiles.iter().any(|profile| profile.nodes > 2 && profile.nodes.is_multiple_of(2)) {
         notes.push("An even split of the nodes, in which neither side has a majority, is not measured.".to_owned());
     }
     if profiles.iter().any(|profile| profile.failed_runs() > 0 && profile.lost_writes().runs > 0) {
@@ -75,6 +93,8 @@ pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
     for describe in [
         describe_unreadable_writes,
         describe_bug,
+        describe_placement,
+        describe_cold_cache,
         describe_small_sample,
         describe_failed_requests,
         describe_inconclusive,
@@ -97,7 +117,11 @@ fn describe_other_requests(profile: &Profile, profiles: &[Profile]) -> Option<St
     {
         return None;
     }
-    Some(if profile.compared_system.is_real() {
+    Some(if profile.compared_system.is_real() && profile.settings.traffic.is_some() {
+        format!(
+            "{label} is a real program. Under faults, it gets the requests of its config, so its counts are not directly comparable."
+        )
+    } else if profile.compared_system.is_real() {
         format!(
             "{label} is a real program. It gets the requests of its config ({}) and its own random faults, so its counts \
              are not directly comparable.",
@@ -118,6 +142,35 @@ fn describe_bug(profile: &Profile) -> Option<String> {
             bug.workload, bug.nemesis
         ),
         _ => description,
+    })
+}
+
+/// Says where the host is that decides the latency of a design in each region.
+fn describe_placement(profile: &Profile) -> Option<String> {
+    let Profile { compared_system: ComparedSystem { label, system, registry }, placement, .. } = profile;
+    if placement.regions.list.len() < 2 || registry.variant(system.name, None).ok()?.region().is_some() {
+        return None;
+    }
+    let can_move = registry
+        .design(split_name(system.name).0)
+        .is_some_and(|design| design.parameters.iter().any(|parameter| parameter.name == REGION.name));
+    let advice = if can_move { " The parameter `region` chooses the place." } else { "" };
+    match placement.region_of(REDIS_HOST).filter(|_| system.redis.is_some()) {
+        Some(region) => Some(format!("{label}: Redis is in {}.{advice}", placement.regions.list[region].name)),
+        None => system.leads.then(|| {
+            format!(
+                "{label}: the latencies depend on the region of the leader, which can differ from run to run.{advice}"
+            )
+        }),
+    }
+}
+
+fn describe_cold_cache(profile: &Profile) -> Option<String> {
+    let ComparedSystem { label, system, registry } = &profile.compared_system;
+    let lifetime = registry.variant(system.name, None).ok().filter(|_| system.redis.is_some())?.convergence_time;
+    let main_phase = &profile.runs_without_faults().next()?.timeline.main_phase;
+    (5 * lifetime > main_phase.end.saturating_sub(main_phase.start)).then(|| {
+        format!("{label}: the runs are too short to fill a cache with this lifetime, so its reads seem slower than they are.")
     })
 }
 
@@ -173,7 +226,7 @@ pub(crate) fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
         other => other,
     };
     let condition = match (&anomaly.run.scenario, anomaly.run.scenario.nemesis()) {
-        (Scenario::Partition { .. }, _) => "during a partition".to_owned(),
+        (Scenario::Partition { .. } | Scenario::Convergence { .. }, _) => "during a partition".to_owned(),
         (Scenario::Blackout, _) => "after all hosts lost power".to_owned(),
         (Scenario::Stress { .. }, _) => "in a stress run".to_owned(),
         (_, "none") => "without faults".to_owned(),

@@ -219,11 +219,19 @@ pub fn summary(profiles: &[Profile]) -> Summary {
         rows.extend(WRITES_BY_SIDE);
     }
     rows.extend([WRITES_DURING_FAILURE, DOWNTIME, READ_LATENCY]);
-    rows.extend(if_measured(CLICK_LATENCY));
+    let has_clicks = profiles.iter().all(|profile| profile.settings.traffic.is_none());
+    rows.extend(if_measured(CLICK_LATENCY).filter(|_| has_clicks));
     rows.push(WRITE_LATENCY);
     rows.extend(if_measured(OTHER_LATENCY));
-    rows.extend(UNDER_RANDOM_FAULTS.into_iter().filter_map(if_measured));
-    Summary::new(&rows, profiles.iter().map(|profile| (profile.label().to_owned(), profile)))
+    // The clients of the runs with random faults have no region.
+    if profiles.iter().all(|profile| profile.settings.regions.is_none()) {
+        rows.extend(UNDER_RANDOM_FAULTS.into_iter().filter_map(if_measured));
+    }
+    let mut summary = Summary::new(&rows, profiles.iter().map(|profile| (profile.label().to_owned(), profile)));
+    if profiles.iter().any(|profile| profile.settings.is_detailed) {
+        super::figure_cells::add_detailed_rows(&mut summary, profiles);
+    }
+    summary
 }
 
 /// Returns the name of the service that a system provides.

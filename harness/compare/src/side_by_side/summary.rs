@@ -1,5 +1,5 @@
 //! The side-by-side table that `compare` prints and that starts the `matrix` page. It has one column per system and one
-//! row per metric.
+//! row per metric, or the reverse if a comparison has many systems.
 
 use console::{measure_text_width, truncate_str};
 use maud::{Markup, html};
@@ -12,6 +12,12 @@ const TERMINAL_COLUMNS: usize = 80;
 
 /// The space that [`Table::to_plain_text`] leaves between columns.
 const COLUMN_GAP: usize = 2;
+
+/// With more systems than this, `compare` gives each system a row.
+const MAX_SYSTEM_COLUMNS: usize = 5;
+
+/// The most metrics of one HTML table that has a row for each system.
+const MAX_METRIC_COLUMNS: usize = 10;
 
 /// One row of the table, computed from the measurements `T` of each system.
 pub(crate) struct Metric<T> {
@@ -39,6 +45,73 @@ impl Summary {
         }
     }
 
+    pub(crate) fn without_rows(systems: impl Iterator<Item = String>) -> Summary {
+        Summary { metrics: Vec::new(), systems: systems.map(|name| (name, Vec::new())).collect() }
+    }
+
+    /// Adds a metric with one cell for each system, unless it was measured for none of them.
+    pub(crate) fn add_row(&mut self, name: &'static str, method: &'static str, cells: impl Iterator<Item = TableCell>) {
+        let cells: Vec<TableCell> = cells.collect();
+        if cells.iter().any(|cell| *cell != TableCell::not_measured()) {
+            self.metrics.push((name, method));
+            self.systems.iter_mut().zip(cells).for_each(|((_, entries), cell)| entries.push(cell));
+        }
+    }
+
+    /// Returns whether there are so many systems that each should have a row.
+    pub fn has_many_systems(&self) -> bool {
+        self.systems.len() > MAX_SYSTEM_COLUMNS
+    }
+
+    /// Formats the table with one row per system. Metrics that do not fit in 80 columns continue in another block.
+    pub fn to_terminal_rows(&self) -> String {
+        let label_width = self.systems.iter().map(|(name, _)| measure_text_width(name)).max().unwrap_or(0);
+        let names = || self.systems.iter().map(|(name, _)| vec![name.clone()]);
+        let empty_block =
+            Table { head: vec![String::new()], rows: std::iter::once(vec![String::new()]).chain(names()).collect() };
+        let mut blocks: Vec<Table> = Vec::new();
+        let mut used_width = TERMINAL_COLUMNS;
+        for (index, (metric, _)) in self.metrics.iter().enumerate() {
+            let cells = self.systems.iter().map(|(_, entries)| entries[index].text.as_str());
+            let column: Vec<&str> = split_heading(metric).into_iter().chain(cells).collect();
+            let width = COLUMN_GAP + column.iter().map(|text| measure_text_width(text)).max().unwrap_or(0);
+            if used_width + width > TERMINAL_COLUMNS {
+                blocks.push(empty_block.clone());
+                used_width = label_width;
+            }
+            used_width += width;
+            let Table { head, rows } = blocks.last_mut().expect("the first metric starts a block");
+            std::iter::once(head).chain(rows).zip(column).for_each(|(line, text)| line.push(text.to_owned()));
+        }
+        blocks.iter().map(Table::to_plain_text).collect::<Vec<_>>().join("\n")
+    }
+
+    /// Renders tables with one row per system.
+    pub(crate) fn render_html_rows(&self) -> Markup {
+        let indexes: Vec<usize> = (0..self.metrics.len()).collect();
+        let table_count = indexes.len().div_ceil(MAX_METRIC_COLUMNS).max(1);
+        html! {
+            @for indexes in indexes.chunks(indexes.len().div_ceil(table_count).max(1)) {
+                div.scroll.by-system tabindex="0" role="group" aria-label="One row for each system" {
+                    table {
+                        thead { tr { td {} @for index in indexes { th scope="col" { (self.metrics[*index].0) } } } }
+                        tbody {
+                            @for (name, entries) in &self.systems {
+                                tr {
+                                    th scope="row" { (name) }
+                                    @for cell in indexes.iter().map(|index| &entries[*index]) {
+                                        td.weakness[cell.is_weakness] { (render_cell(cell)) }
+                                    }
+                                }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    /// Returns whether the table has no system.
     pub fn is_empty(&self) -> bool {
         self.systems.is_empty()
     }
@@ -130,6 +203,13 @@ impl Summary {
     pub(crate) fn methods_html(&self) -> Markup {
         html! { dl { @for (name, method) in self.methods() { dt { (name) } dd { (method) } } } }
     }
+}
+
+/// Splits a heading into two lines at the space that is closest to its middle.
+fn split_heading(heading: &str) -> [&str; 2] {
+    let middle_space =
+        heading.match_indices(' ').map(|(index, _)| index).min_by_key(|index| index.abs_diff(heading.len() / 2));
+    middle_space.map_or(["", heading], |index| [&heading[..index], &heading[index + 1..]])
 }
 
 fn render_cell(cell: &TableCell) -> Markup {

@@ -61,9 +61,10 @@ fn describe(profile: &Profile, profiles: &[Profile]) -> String {
     }
 }
 
-/// Describes a weak guarantee whose cost no row shows, because the service has no registers or counters.
+/// Describes a weak guarantee whose cost no row shows, because the service has no registers or no read happened to be stale.
 fn describe_unmeasured_consistency(profile: &Profile) -> Option<String> {
-    let claim = profile.claim().filter(|_| profile.stale_reads().runs == 0 && !profile.compared_system.is_real())?;
+    let is_hidden = !(rows::STALE_READS.compute_cell)(profile).is_weakness;
+    let claim = profile.claim().filter(|_| is_hidden && !profile.compared_system.is_real())?;
     let is_weak = !matches!(claim.level, Level::Linearizable | Level::Serializable);
     is_weak.then(|| format!("strong consistency (no row shows the cost of its claim, {})", claim.name))
 }

@@ -36,6 +36,7 @@ pub(crate) struct Latencies {
     /// The successful requests, out of all measured requests.
     pub(crate) served: Ratio,
     samples: Vec<(RequestKind, Duration)>,
+    failures: Vec<RequestKind>,
 }
 
 impl Latencies {
@@ -47,6 +48,13 @@ impl Latencies {
             None => !matches!(sample_kind, RequestKind::Click | RequestKind::Claim),
         };
         self.samples.iter().filter(|(kind, _)| is_selected(*kind)).map(|(_, latency)| *latency).collect()
+    }
+
+    /// Returns the latencies of one kind of request, with [`Duration::MAX`] for each request that failed.
+    pub(crate) fn with_failures(&self, kind: RequestKind) -> Vec<Duration> {
+        let mut latencies = self.of_kind(Some(kind));
+        latencies.extend(self.failures.iter().filter(|failure| **failure == kind).map(|_| Duration::MAX));
+        latencies
     }
 }
 
@@ -72,6 +80,9 @@ pub(crate) fn measure(case: &Case, operations: &[Operation<'_>]) -> Latencies {
         }
         let response_time = served_at(operation);
         latencies.served.record(response_time.is_some());
+        if response_time.is_none() {
+            latencies.failures.push(requests::kind_of(case, operation));
+        }
         if let Some(time) = response_time.filter(|_| counts_new_connections || !opens_connection) {
             latencies.samples.push((requests::kind_of(case, operation), time.saturating_sub(sent_at)));
         }

@@ -1,11 +1,14 @@
-//! The metrics. Each is a pure function of a recorded run, and has its definition next to it as a constant, which the
-//! pages print.
+//! The metrics. Each is a pure function of a recorded run.
 
 pub(crate) mod aliases;
 pub(crate) mod availability;
+pub(crate) mod convergence;
+pub(crate) mod cost;
 pub(crate) mod freshness;
 pub(crate) mod latency;
 pub(crate) mod outage;
+pub(crate) mod region_fault;
+pub(crate) mod staleness;
 
 use std::time::Duration;
 

@@ -1,0 +1,89 @@
+//! Converts a history to what the clients in the regions saw.
+//!
+//! The simulated clients are next to every node. A client in another region has sent its request earlier, and gets the
+//! response later. That leg of the journey cannot affect the system, so it is added afterward.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::time::Duration;
+
+use netsplit_checker::{Actor, History, Kind};
+use netsplit_runtime::node::rng::labeled_rng;
+use rand::seq::IndexedRandom;
+
+use super::regions::Placement;
+use crate::plan::case::Case;
+
+/// The region of each client of a plan. It is empty if the run's clients have no location.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ClientRegions(pub(crate) Vec<usize>);
+
+impl ClientRegions {
+    /// Returns the region of a process. A client's later processes differ by multiples of the number of clients.
+    pub(crate) fn of(&self, process: u64) -> Option<usize> {
+        self.0.get(usize::try_from(process).ok()?.checked_rem(self.0.len())?).copied()
+    }
+}
+
+/// A region that is cut off from the others.
+pub(super) struct Isolation {
+    pub(super) region: usize,
+    pub(super) period: Range<Duration>,
+}
+
+/// Returns the history with the clients' times. A response that came too late or from across a partition is lost.
+pub(super) fn as_seen_by_clients(
+    history: &History,
+    case: &Case,
+    placement: &Placement,
+    clients: &ClientRegions,
+    isolation: Option<&Isolation>,
+) -> History {
+    let main_phase = Duration::from_millis(case.start_ms)..Duration::from_millis(case.length_ms);
+    let timeout = Duration::from_millis(case.deadline_ms);
+    let mut rng = labeled_rng(case.seed, "distant clients");
+    let mut events = history.events.clone();
+    let mut idle_since: BTreeMap<u64, Duration> = BTreeMap::new();
+    let mut last_process = events
+        .iter()
+        .filter_map(|event| if let Actor::Process(id) = event.process { Some(id) } else { None })
+        .max()
+        .unwrap_or_default();
+    for operation in history.operations().unwrap_or_default() {
+        let (invocation, process) = (operation.invocation, operation.process());
+        let client_region = clients.of(process).filter(|_| main_phase.contains(&invocation.time));
+        let node_region = invocation.node.as_deref().and_then(|node| placement.region_of(node));
+        let Some((client_region, node_region)) = client_region.zip(node_region) else { continue };
+        let mut delays = [Duration::ZERO; 2];
+        if client_region != node_region {
+            let latencies_ms = placement.regions.latencies_ms(client_region, node_region);
+            let simulated_ms = placement.regions.one_way_ms[0][0];
+            let mut sample_ms = || *latencies_ms.choose(&mut rng).expect("a link has a latency");
+            delays = delays.map(|_| Duration::from_millis(sample_ms().saturating_sub(simulated_ms)));
+        }
+        let earliest = idle_since.get(&process).copied().unwrap_or_default();
+        let sent_at = invocation.time.saturating_sub(delays[0]).max(earliest);
+        events[operation.invoked_at].time = sent_at;
+        let Some(index) = operation.completed_at else { continue };
+        let latency = events[index].time.saturating_sub(invocation.time) + delays[0] + delays[1];
+        events[index].time = sent_at + latency;
+        idle_since.insert(process, events[index].time);
+        let is_blocked = isolation.is_some_and(|Isolation { region, period }| {
+            period.contains(&invocation.time) && (client_region == *region) != (node_region == *region)
+        });
+        if events[index].kind == Kind::Ok && (is_blocked || client_region != node_region && latency > timeout) {
+            events[index].kind = Kind::Info;
+            events[index].value = invocation.value.clone();
+            events[index].error = Some("the response did not reach the client's region in time".into());
+            // A process ends with an unknown outcome, so the request gets a process of its own.
+            let client_count = clients.0.len() as u64;
+            let client = process % client_count;
+            last_process = (last_process / client_count + 1) * client_count + client;
+            events[index].process = Actor::Process(last_process);
+            events[operation.invoked_at].process = Actor::Process(last_process);
+        }
+    }
+    events.sort_by_key(|event| event.time);
+    (0..).zip(&mut events).for_each(|(index, event)| event.index = index);
+    History { events }
+}

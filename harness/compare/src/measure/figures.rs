@@ -1,0 +1,275 @@
+//! The figures that a study can require and that a baseline compares. Each has one definition here.
+
+use netsplit_runtime::system::Level;
+
+use super::claim::Observed;
+use super::estimate::{Estimate, to_ms};
+use super::metrics::latency::{Latencies, RequestKind};
+use super::metrics::outage::{Downtime, RESOLUTION};
+use super::metrics::region_fault::Served;
+use super::observation::Observation;
+use super::profile::Profile;
+use super::scenario::Scenario;
+use super::statistics::{Distribution, Ratio, to_f64};
+use crate::judge::Overall;
+
+/// The kind of a figure's value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Unit {
+    /// Milliseconds of simulated time.
+    Time,
+    /// A share of unwanted results.
+    Share,
+    /// A share of results of which even one is a finding.
+    Anomalies,
+    /// A share of successful requests. Only for this unit is more better.
+    Availability,
+    /// A count for each request.
+    PerRequest,
+}
+
+/// The runs that a figure needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Scope {
+    /// The figure is for the whole system.
+    System,
+    /// The figure is for the whole system, and also for each region if there are regions.
+    Clients,
+    /// The figure is for each region. For the whole system, it is that of the worst region.
+    Region,
+    /// The figure is for the whole system, but only if there are regions.
+    BetweenRegions,
+}
+
+/// One measured figure.
+#[derive(Debug)]
+pub(crate) struct Figure {
+    /// The name in a study and in `metrics.csv`.
+    pub(crate) key: &'static str,
+    pub(crate) unit: Unit,
+    pub(crate) scope: Scope,
+    estimate: fn(&Profile, Option<usize>) -> Option<Estimate>,
+}
+
+impl Figure {
+    const fn new(
+        key: &'static str,
+        unit: Unit,
+        scope: Scope,
+        estimate: fn(&Profile, Option<usize>) -> Option<Estimate>,
+    ) -> Figure {
+        Figure { key, unit, scope, estimate }
+    }
+
+    /// Returns the figure of a region or of the whole system, or `None` if it was not measured.
+    pub(crate) fn estimate(&self, profile: &Profile, region: Option<usize>) -> Option<Estimate> {
+        let region_count = profile.settings.regions.as_ref().map_or(0, |regions| regions.list.len());
+        match (self.scope, region) {
+            (Scope::System | Scope::BetweenRegions, Some(_)) => None,
+            (Scope::BetweenRegions, None) if region_count == 0 => None,
+            (Scope::Region, None) => (0..region_count)
+                .filter_map(|region| (self.estimate)(profile, Some(region)))
+                .reduce(if self.unit == Unit::Availability { Estimate::min } else { Estimate::max }),
+            _ => (self.estimate)(profile, region),
+        }
+    }
+}
+
+pub(crate) const READ_P50: Figure = Figure::new("read_p50", Unit::Time, Scope::Clients, |profile, region| {
+    latency(profile, region, RequestKind::Read, 50)
+});
+pub(crate) const READ_P99: Figure = Figure::new("read_p99", Unit::Time, Scope::Clients, |profile, region| {
+    latency(profile, region, RequestKind::Read, 99)
+});
+pub(crate) const WRITE_P50: Figure = Figure::new("write_p50", Unit::Time, Scope::Clients, |profile, region| {
+    latency(profile, region, RequestKind::Write, 50)
+});
+pub(crate) const WRITE_P99: Figure = Figure::new("write_p99", Unit::Time, Scope::Clients, |profile, region| {
+    latency(profile, region, RequestKind::Write, 99)
+});
+pub(crate) const MEAN_LATENCY: Figure = Figure::new("mean_latency", Unit::Time, Scope::Clients, mean_latency);
+
+pub(crate) const STALE_READS: Figure = Figure::new("stale_reads", Unit::Share, Scope::System, |profile, _| {
+    let runs = profile.runs_without_faults().map(|run| run.freshness.stale_reads.ratio);
+    Estimate::share(runs).map(|estimate| unless_ruled_out(profile, estimate))
+});
+pub(crate) const FRESH_AFTER: Figure = Figure::new("fresh_after", Unit::Time, Scope::System, |profile, _| {
+    profile.staleness().fresh_after().map(|estimate| unless_ruled_out(profile, estimate))
+});
+pub(crate) const MISSED_OWN_WRITES: Figure =
+    Figure::new("missed_own_writes", Unit::Share, Scope::System, |profile, _| {
+        let runs = profile.observations.iter().map(|run| run.probes.missed_own_writes);
+        Estimate::share(runs).map(|estimate| unless_ruled_out(profile, estimate))
+    });
+pub(crate) const CONVERGENCE: Figure = Figure::new("convergence", Unit::Time, Scope::System, |profile, _| {
+    worst_case(profile, |run| run.probes.convergence)
+});
+
+pub(crate) const LOST_WRITES: Figure = Figure::new("lost_writes", Unit::Anomalies, Scope::System, |profile, _| {
+    Estimate::share(profile.observations.iter().map(|run| run.freshness.lost_writes.ratio))
+});
+const DUPLICATE_ALIASES: Figure = Figure::new("duplicate_aliases", Unit::Anomalies, Scope::System, |profile, _| {
+    Estimate::share(profile.observations.iter().map(|run| run.duplicate_aliases.ratio))
+});
+const FAILED_RUNS: Figure = Figure::new("failed_runs", Unit::Anomalies, Scope::System, |profile, _| {
+    Estimate::share(std::iter::once(profile.runs_with(&[Overall::Invalid, Overall::Liveness])))
+});
+
+const MAJORITY_AVAILABILITY: Figure =
+    Figure::new("majority_availability", Unit::Availability, Scope::System, |profile, _| {
+        availability(profile, |run| (run.run.workload == profile.workload).then_some(run.availability.majority))
+    });
+const MINORITY_AVAILABILITY: Figure =
+    Figure::new("minority_availability", Unit::Availability, Scope::System, |profile, _| {
+        availability(profile, |run| (run.run.workload == profile.workload).then_some(run.availability.minority))
+    });
+pub(crate) const DOWNTIME: Figure = Figure::new("downtime", Unit::Time, Scope::System, |profile, _| {
+    let to_estimate = |downtime: &Downtime| match *downtime {
+        Downtime::Recovered(length) if length < RESOLUTION => Estimate::new(0.0, 0.0, to_ms(RESOLUTION)),
+        Downtime::Recovered(length) => Estimate::exact(to_ms(length)),
+        Downtime::PartlyUntilRestart | Downtime::UntilRestart => Estimate::exact(f64::INFINITY),
+    };
+    Estimate::worst_case(&profile.downtimes().iter().map(to_estimate).collect::<Vec<_>>())
+});
+
+pub(crate) const ISOLATED_READS: Figure =
+    Figure::new("isolated_reads", Unit::Availability, Scope::Region, |profile, region| {
+        served(profile, region?, Clients::Isolated, |served| served.reads)
+    });
+pub(crate) const ISOLATED_WRITES: Figure =
+    Figure::new("isolated_writes", Unit::Availability, Scope::Region, |profile, region| {
+        served(profile, region?, Clients::Isolated, |served| served.writes)
+    });
+pub(crate) const WRITES_ELSEWHERE: Figure =
+    Figure::new("writes_elsewhere", Unit::Availability, Scope::Region, |profile, region| {
+        served(profile, region?, Clients::NotIsolated, |served| served.writes)
+    });
+pub(crate) const READS_AFTER_LOSS: Figure =
+    Figure::new("reads_after_loss", Unit::Availability, Scope::Region, |profile, region| {
+        served(profile, region?, Clients::AfterLoss, |served| served.reads)
+    });
+pub(crate) const WRITES_AFTER_LOSS: Figure =
+    Figure::new("writes_after_loss", Unit::Availability, Scope::Region, |profile, region| {
+        served(profile, region?, Clients::AfterLoss, |served| served.writes)
+    });
+pub(crate) const RTO: Figure = Figure::new("rto", Unit::Time, Scope::Region, |profile, region| {
+    worst_case(profile, |run| run.probes.recovery_time.filter(|_| profile.faulty_region(run) == region))
+});
+pub(crate) const RPO: Figure = Figure::new("rpo", Unit::Time, Scope::Region, |profile, region| {
+    worst_case(profile, |run| {
+        Some(run.probes.data_loss.filter(|_| profile.faulty_region(run) == region)?.recovery_point())
+    })
+});
+
+pub(crate) const MESSAGES: Figure = Figure::new("messages", Unit::PerRequest, Scope::System, |profile, _| {
+    per_request(profile, |run| run.probes.cost.messages)
+});
+pub(crate) const CROSS_REGION_BYTES: Figure =
+    Figure::new("cross_region_bytes", Unit::PerRequest, Scope::BetweenRegions, |profile, _| {
+        per_request(profile, |run| run.probes.cost.cross_region_bytes)
+    });
+
+pub(crate) const FIGURES: &[Figure] = &[
+    READ_P50,
+    READ_P99,
+    WRITE_P50,
+    WRITE_P99,
+    MEAN_LATENCY,
+    STALE_READS,
+    FRESH_AFTER,
+    MISSED_OWN_WRITES,
+    CONVERGENCE,
+    LOST_WRITES,
+    DUPLICATE_ALIASES,
+    FAILED_RUNS,
+    MAJORITY_AVAILABILITY,
+    MINORITY_AVAILABILITY,
+    DOWNTIME,
+    ISOLATED_READS,
+    ISOLATED_WRITES,
+    WRITES_ELSEWHERE,
+    READS_AFTER_LOSS,
+    WRITES_AFTER_LOSS,
+    RTO,
+    RPO,
+    MESSAGES,
+    CROSS_REGION_BYTES,
+];
+
+fn latencies_by_run(profile: &Profile, region: Option<usize>) -> impl Iterator<Item = &Latencies> {
+    let runs = profile.runs_without_faults();
+    runs.filter_map(move |run| region.map_or(Some(&run.latencies), |region| run.probes.latencies.get(region)))
+}
+
+/// Estimates a percentile of all requests. A failed request takes forever, so that a short timeout cannot improve it.
+fn latency(profile: &Profile, region: Option<usize>, kind: RequestKind, percent: usize) -> Option<Estimate> {
+    let runs = latencies_by_run(profile, region).map(|latencies| latencies.with_failures(kind));
+    Estimate::percentile(&Distribution::from_runs(runs), percent)
+}
+
+fn mean_latency(profile: &Profile, region: Option<usize>) -> Option<Estimate> {
+    let mean_of = |latencies: &Latencies| {
+        let times = [RequestKind::Read, RequestKind::Write, RequestKind::Other]
+            .map(|kind| latencies.with_failures(kind))
+            .concat();
+        (!times.is_empty()).then(|| times.iter().copied().map(to_ms).sum::<f64>() / to_f64(times.len() as u64))
+    };
+    let means: Vec<f64> = latencies_by_run(profile, region).filter_map(mean_of).collect();
+    if means.contains(&f64::INFINITY) {
+        Some(Estimate::exact(f64::INFINITY))
+    } else {
+        Estimate::mean(means.into_iter())
+    }
+}
+
+/// Removes the uncertainty from a count of no stale reads, if the system's unrefuted guarantee rules them out.
+fn unless_ruled_out(profile: &Profile, estimate: Estimate) -> Estimate {
+    let is_linearizable =
+        profile.claim().is_some_and(|claim| claim.level == Level::Linearizable && !claim.is_disclaimed);
+    let is_ruled_out = is_linearizable && profile.observed() != Observed::Refuted && !profile.has_deliberate_bug();
+    if is_ruled_out && estimate.value <= 0.0 { Estimate::exact(0.0) } else { estimate }
+}
+
+fn worst_case(profile: &Profile, of_run: impl Fn(&Observation) -> Option<Estimate>) -> Option<Estimate> {
+    let seeds = profile.by_seed().filter_map(|runs| runs.iter().filter_map(&of_run).reduce(Estimate::max));
+    Estimate::worst_case(&seeds.collect::<Vec<_>>())
+}
+
+/// Estimates the share of successful requests in each seed's worst run. If no request failed, the figure is exact,
+/// because a design either can or cannot serve a side of a long fault.
+fn availability(profile: &Profile, of_run: impl Fn(&Observation) -> Option<Ratio>) -> Option<Estimate> {
+    let worst_of = |runs: &[Observation]| {
+        runs.iter()
+            .filter_map(&of_run)
+            .filter(|ratio| ratio.all > 0)
+            .min_by(|a, b| (a.hits * b.all).cmp(&(b.hits * a.all)))
+    };
+    let estimate = Estimate::share(profile.by_seed().filter_map(worst_of))?;
+    Some(if estimate.value >= 1.0 { Estimate::exact(1.0) } else { estimate })
+}
+
+/// The clients whose requests count while a region has a fault.
+#[derive(Clone, Copy)]
+enum Clients {
+    Isolated,
+    NotIsolated,
+    AfterLoss,
+}
+
+fn served(profile: &Profile, region: usize, clients: Clients, kind: fn(&Served) -> Ratio) -> Option<Estimate> {
+    availability(profile, |run| {
+        let is_counted = |client_region: usize| match (clients, &run.run.scenario) {
+            (Clients::Isolated, Scenario::Partition { .. }) => client_region == region,
+            (Clients::NotIsolated, Scenario::Partition { .. }) => client_region != region,
+            (Clients::AfterLoss, Scenario::RegionLoss { .. }) => true,
+            _ => false,
+        };
+        let counted = run.probes.served.iter().enumerate().filter(|(client_region, _)| is_counted(*client_region));
+        (profile.faulty_region(run) == Some(region)).then(|| counted.map(|(_, served)| kind(served)).sum())
+    })
+}
+
+fn per_request(profile: &Profile, count: fn(&Observation) -> u64) -> Option<Estimate> {
+    let runs = profile.runs_without_faults().filter(|run| run.latencies.served.all > 0);
+    Estimate::mean(runs.map(|run| to_f64(count(run)) / to_f64(run.latencies.served.all)))
+}

@@ -1,0 +1,88 @@
+//! Measures what the clients of each region get while a region is isolated or lost.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use netsplit_checker::{Operation, Outcome};
+
+use super::outage::{self, Downtime};
+use super::{group_by_key, is_acknowledged, served_at};
+use crate::measure::estimate::{Estimate, to_ms};
+use crate::measure::probes::LOSS_INTERVAL_MS;
+use crate::measure::statistics::Ratio;
+
+/// A shorter pause also occurs when a write waits for the sync of another write.
+const MIN_INTERRUPTION_MS: f64 = 10.0;
+
+/// The successful requests of one region's clients during a fault.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Served {
+    pub(crate) reads: Ratio,
+    pub(crate) writes: Ratio,
+}
+
+/// Counts the requests from the middle half of a fault. Claims do not count, and neither do reads that count a click.
+pub(crate) fn served(plain_requests: &[Operation<'_>], fault: &Range<Duration>) -> Served {
+    let length = fault.end.saturating_sub(fault.start);
+    let window = fault.start + length / 4..fault.start + length * 3 / 4;
+    let mut served = Served::default();
+    for request in plain_requests.iter().filter(|request| window.contains(&request.invocation.time)) {
+        let kind = if request.f() == "read" { &mut served.reads } else { &mut served.writes };
+        kind.record(served_at(request).is_some_and(|time| time < fault.end));
+    }
+    served
+}
+
+/// Returns the time until the writes of one region's clients resumed, in milliseconds. Returns `None` if none of them
+/// succeeded before the loss.
+pub(crate) fn recovery_time(requests: &[Operation<'_>], loss: &Range<Duration>) -> Option<Estimate> {
+    let writes: Vec<Operation<'_>> = requests.iter().filter(|request| request.f() == "write").copied().collect();
+    let Downtime::Recovered(length) = outage::measure(&writes, loss)?.downtime else {
+        return Some(Estimate::exact(f64::INFINITY));
+    };
+    // Even without an interruption, an interval passes between two acknowledgments.
+    let interruption = to_ms(length.saturating_sub(Duration::from_millis(LOSS_INTERVAL_MS)));
+    let interruption = if interruption < MIN_INTERRUPTION_MS { 0.0 } else { interruption };
+    Some(Estimate::new(interruption, interruption, to_ms(length)))
+}
+
+/// The fate of the writes that were sent before a region was lost, and that were acknowledged.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct DataLoss {
+    /// The writes that no surviving region returns, out of all of them.
+    pub(crate) gone: Ratio,
+    /// How long before the loss the oldest of these was acknowledged.
+    pub(crate) oldest: Duration,
+    /// Whether a key could not be read at all, so that its data may still exist.
+    pub(crate) is_unreadable: bool,
+}
+
+impl DataLoss {
+    /// Returns the recovery point in milliseconds. It is infinite if the data cannot be read.
+    pub(crate) fn recovery_point(self) -> Estimate {
+        match self.gone.hits {
+            _ if self.is_unreadable => Estimate::exact(f64::INFINITY),
+            0 => Estimate::exact(0.0),
+            _ => Estimate::exact(to_ms(self.oldest).max(1.0)),
+        }
+    }
+}
+
+/// Looks for the writes from before `loss` in the reads after it. Each of these writes must have its own key.
+pub(crate) fn data_loss(operations: &[Operation<'_>], loss: &Range<Duration>) -> DataLoss {
+    let mut data_loss = DataLoss::default();
+    for operations in group_by_key(operations) {
+        let writes: Vec<&Operation<'_>> = operations.iter().filter(|operation| operation.f() == "write").collect();
+        let [write] = writes[..] else { continue };
+        let Some(acknowledged_at) = served_at(write).filter(|_| is_acknowledged(write)) else { continue };
+        let late_reads = operations.iter().filter(|read| read.f() == "read" && read.invocation.time >= loss.end);
+        let outcomes: Vec<Outcome<'_>> = late_reads.map(Operation::outcome).collect();
+        let is_gone = !outcomes.contains(&Outcome::Ok(&write.invocation.value));
+        data_loss.gone.record(is_gone);
+        data_loss.is_unreadable |= !outcomes.iter().any(|outcome| matches!(outcome, Outcome::Ok(_)));
+        if is_gone {
+            data_loss.oldest = data_loss.oldest.max(loss.start.saturating_sub(acknowledged_at));
+        }
+    }
+    data_loss
+}

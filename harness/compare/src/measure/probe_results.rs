@@ -1,0 +1,85 @@
+//! Applies the metrics of a study to one run: those of the probes, of the regions and of the cost.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use netsplit_checker::Operation;
+use netsplit_runtime::node::REDIS_HOST;
+
+use super::estimate::Estimate;
+use super::metrics::convergence;
+use super::metrics::cost::{self, Cost};
+use super::metrics::latency::{self, Latencies, RequestKind};
+use super::metrics::region_fault::{self, DataLoss, Served};
+use super::metrics::staleness::{self, AgedRead};
+use super::observation::CompletedRun;
+use super::requests;
+use super::scenario::Scenario;
+use super::statistics::Ratio;
+use crate::pipeline::Trial;
+
+/// The measurements of one run that a study adds. A metric that the scenario does not measure is empty.
+#[derive(Clone, Default)]
+pub(crate) struct ProbeResults {
+    pub(crate) aged_reads: Vec<AgedRead>,
+    pub(crate) missed_own_writes: Ratio,
+    pub(crate) convergence: Option<Estimate>,
+    pub(crate) cost: Cost,
+    /// The latencies of each region's clients.
+    pub(crate) latencies: Vec<Latencies>,
+    /// The successful requests of each region's clients, while a region is isolated or lost.
+    pub(crate) served: Vec<Served>,
+    /// The time until the writes of every region had resumed after a loss.
+    pub(crate) recovery_time: Option<Estimate>,
+    pub(crate) data_loss: Option<DataLoss>,
+}
+
+impl ProbeResults {
+    pub(super) fn new(completed_run: &CompletedRun<'_>, operations: &[Operation<'_>]) -> ProbeResults {
+        let CompletedRun { run, trial: Trial { case, recording, .. }, placement, settings, clients } = *completed_run;
+        let region_count = settings.regions.as_ref().map_or(0, |regions| regions.list.len());
+        let is_plain = |request: &&Operation<'_>| {
+            matches!(requests::kind_of(case, request), RequestKind::Read | RequestKind::Write)
+        };
+        let requests_of = |region| -> Vec<Operation<'_>> {
+            let requests = operations.iter().filter(|request| clients.of(request.process()) == Some(region));
+            requests.filter(is_plain).copied().collect()
+        };
+        let by_region = || (0..region_count).map(requests_of);
+        let fault = completed_run.fault_period();
+        let mut results = ProbeResults::default();
+        match &run.scenario {
+            Scenario::NoFaults => {
+                results.cost = cost::measure(case, &recording.record, placement);
+                results.latencies = by_region().map(|requests| latency::measure(case, &requests)).collect();
+            }
+            Scenario::Partition { .. } => {
+                results.served = by_region().map(|requests| region_fault::served(&requests, &fault)).collect();
+            }
+            Scenario::Staleness => {
+                results.aged_reads = staleness::aged_reads(operations, Duration::from_millis(case.length_ms));
+            }
+            Scenario::OwnWrites => results.missed_own_writes = staleness::missed_own_writes(operations),
+            Scenario::Convergence { .. } => {
+                results.convergence = convergence::measure(operations, fault.end, placement.nodes.len());
+            }
+            Scenario::RegionLoss { hosts } => {
+                let loss: Range<Duration> = fault.start..fault.start + settings.fault_length();
+                results.served = by_region().map(|requests| region_fault::served(&requests, &loss)).collect();
+                let recovery_time = |region| region_fault::recovery_time(&requests_of(region), &loss);
+                let times: Option<Vec<Estimate>> =
+                    placement.regions.with_clients().into_iter().map(recovery_time).collect();
+                results.recovery_time = times.and_then(|times| times.into_iter().reduce(Estimate::max));
+                let mut data_loss = region_fault::data_loss(operations, &loss);
+                // A cache can still return a link, but the only durable copy is gone.
+                if case.system.redis.is_some() && hosts.iter().any(|host| host == REDIS_HOST) {
+                    data_loss.gone.hits = data_loss.gone.all;
+                    data_loss.is_unreadable = true;
+                }
+                results.data_loss = Some(data_loss).filter(|data_loss| data_loss.gone.all > 0);
+            }
+            _ => {}
+        }
+        results
+    }
+}

@@ -1,0 +1,162 @@
+//! Plans the runs that probe for one figure: staleness, missed own writes, convergence, and the loss of a region.
+
+use netsplit_nemesis::{CutKind, Fault, Step, Target};
+use netsplit_workloads::{PlannedOp, Script};
+use rand::Rng;
+
+use super::client_view::ClientRegions;
+use super::traffic::{Avoided, Planner};
+use crate::plan::MANUAL_NEMESIS;
+use crate::plan::case::Case;
+
+/// The updates of a staleness run, and the reads that follow each of them.
+const STALENESS_WRITES: u64 = 80;
+const READS_PER_WRITE: u64 = 14;
+
+/// The clients that read their own updates, and the updates of each.
+const SESSIONS: usize = 20;
+const WRITES_PER_SESSION: usize = 4;
+
+/// The time between two requests of a region's clients around the loss of a region.
+pub(crate) const LOSS_INTERVAL_MS: u64 = 100;
+
+/// The updates that each region sends just before a loss, when they are most at risk.
+const BURST_WRITES: u64 = 40;
+
+/// Updates keys one at a time, and reads each at random times afterward, at the study's `rate`.
+pub(super) fn plan_staleness(mut planner: Planner<'_>, rate: u32, timeout_scale: u64) -> ClientRegions {
+    // This covers two rounds of a write, and its way to the last node by gossip or with a heartbeat.
+    let unknown_ms = if planner.case.cluster.is_some() { 1000 } else { 200 * timeout_scale };
+    let horizon_ms = 3 * planner.round_trip_ms() + 2 * planner.convergence_ms() + unknown_ms;
+    let gap_ms = (READS_PER_WRITE * 1000 / u64::from(rate)).max(horizon_ms / STALENESS_WRITES);
+    let key_count = horizon_ms.div_ceil(gap_ms);
+    for write in 0..STALENESS_WRITES {
+        let key = usize::try_from(write % key_count).expect("there are few keys");
+        // A fixed interval would always meet the same phase of a periodic timer.
+        let at_ms = write * gap_ms + planner.rng.random_range(0..=gap_ms / 4);
+        let (region, op) = (planner.random_region(), planner.write(key));
+        planner.send(at_ms, region, op);
+        for read in 0..READS_PER_WRITE {
+            // The curve changes fastest at its beginning.
+            let offset_ms = planner.rng.random_range(0..=if read % 2 == 0 { horizon_ms } else { horizon_ms / 2 });
+            let (region, op) = (planner.random_region(), planner.read(key));
+            planner.send(at_ms + offset_ms, region, op);
+        }
+    }
+    planner.finish((STALENESS_WRITES + 1) * gap_ms + horizon_ms, 250 * timeout_scale)
+}
+
+/// Lets clients read a key as soon as their own update of it is acknowledged.
+pub(super) fn plan_own_writes(mut planner: Planner<'_>) -> ClientRegions {
+    let interval_ms = 6 * planner.round_trip_ms() + 100;
+    for session in 0..SESSIONS {
+        let region = planner.random_region();
+        let mut script = Script::new();
+        for index in 0..WRITES_PER_SESSION {
+            let at_ms = index as u64 * interval_ms + planner.rng.random_range(0..interval_ms);
+            let key = session * WRITES_PER_SESSION + index;
+            let [writer, reader] = [(); 2].map(|()| planner.route(at_ms, region));
+            // The first read opens the connection and fills the cache.
+            let requests =
+                [(reader.clone(), planner.read(key)), (writer, planner.write(key)), (reader, planner.read(key))];
+            script.extend(requests.map(|(node, op)| PlannedOp { at_ms, node, op }));
+        }
+        planner.add_session(region, script);
+    }
+    planner.finish((WRITES_PER_SESSION as u64 + 2) * interval_ms, 0)
+}
+
+/// Updates one key on each side of a partition, and polls every node for both keys after the partition heals.
+pub(super) fn plan_convergence(mut planner: Planner<'_>, minority: &[String], fault_ms: u64) -> ClientRegions {
+    let nodes = planner.placement.nodes.clone();
+    let deadline_ms = planner.case.deadline_ms;
+    // The seeds meet different phases of the nodes' timers.
+    let healed_ms = deadline_ms + fault_ms + planner.rng.random_range(0..1000 + planner.convergence_ms());
+    let polling_ms = (3 * deadline_ms).max(2 * planner.case.quiet_ms).min(600_000);
+    for (key, is_minority) in [true, false].into_iter().enumerate() {
+        if let Some((node, region)) = nodes.iter().find(|(node, _)| minority.contains(node) == is_minority) {
+            let at_ms = healed_ms - deadline_ms.min(fault_ms / 4) - planner.round_trip_ms().min(fault_ms / 4);
+            let write = PlannedOp { at_ms, node: node.clone(), op: planner.write(key) };
+            planner.add_session(*region, vec![write]);
+        }
+        for (node, region) in &nodes {
+            let later = |ms: &u64| Some(ms + (ms / 10).max(20)).filter(|ms| *ms < polling_ms);
+            let poll_times = std::iter::successors(Some(0), later).map(|ms| healed_ms + ms);
+            let op = planner.read(key);
+            let to_read = |at_ms| PlannedOp { at_ms, node: node.clone(), op: op.clone() };
+            // The read before the partition fills the cache.
+            planner.add_session(*region, std::iter::once(0).chain(poll_times).map(to_read).collect());
+        }
+    }
+    let partition = cut_off(planner.case, minority);
+    set_faults(planner.case, vec![partition], deadline_ms, healed_ms - deadline_ms);
+    planner.finish(healed_ms + polling_ms + deadline_ms, 0)
+}
+
+/// Cuts `hosts` off and powers them down. Every region's clients write before and after that. At the end, while the hosts
+/// are still down, the surviving regions are asked for each earlier write.
+pub(super) fn plan_region_loss<'a>(mut planner: Planner<'a>, hosts: &'a [String], fault_ms: u64) -> ClientRegions {
+    let client_regions = planner.placement.regions.with_clients();
+    let (round_trip_ms, deadline_ms) = (planner.round_trip_ms(), planner.case.deadline_ms);
+    let exposure_ms = planner.convergence_ms() + 2 * round_trip_ms;
+    let lost_ms = 1000 + exposure_ms + planner.rng.random_range(0..=exposure_ms.max(200));
+    planner.avoided = Some(Avoided { hosts, period_ms: lost_ms..u64::MAX, is_isolated: false });
+    let burst_ms = round_trip_ms + 50;
+    let burst = (1..=BURST_WRITES).map(|index| lost_ms - index * burst_ms / BURST_WRITES);
+    let step_ms = usize::try_from(LOSS_INTERVAL_MS.max(lost_ms / 60)).unwrap_or(usize::MAX);
+    let early_times: Vec<u64> = (0..lost_ms - burst_ms).step_by(step_ms).chain(burst).collect();
+    // Each region has one key that it updates after the loss, and one that it reads.
+    let first_early_key = 2 * planner.placement.regions.list.len();
+    let mut early_keys = first_early_key..first_early_key;
+    for &region in &client_regions {
+        for &at_ms in &early_times {
+            let op = planner.write(early_keys.end);
+            early_keys.end += 1;
+            planner.send(at_ms, region, op);
+        }
+        for index in 0..fault_ms / LOSS_INTERVAL_MS {
+            let at_ms = lost_ms + index * LOSS_INTERVAL_MS;
+            let op = planner.write(2 * region);
+            planner.send(at_ms, region, op);
+            if index % 4 == 0 {
+                let op = planner.read(2 * region + 1);
+                planner.send(at_ms, region, op);
+            }
+        }
+    }
+    // Each client of a real program can be a process, so a few clients share the reads.
+    let reads_per_client = if planner.case.cluster.is_some() { 8 } else { 1 };
+    let mut survivors = planner.placement.nodes.clone();
+    survivors.retain(|(node, _)| !hosts.contains(node));
+    survivors.dedup_by_key(|(_, region)| *region);
+    let early_keys: Vec<usize> = early_keys.collect();
+    for (node, region) in survivors {
+        for keys in early_keys.chunks(reads_per_client) {
+            let to_read =
+                |key: &usize| PlannedOp { at_ms: lost_ms + fault_ms, node: node.clone(), op: planner.read(*key) };
+            let script = keys.iter().map(to_read).collect();
+            planner.add_session(region, script);
+        }
+    }
+    let length_ms = lost_ms + fault_ms + reads_per_client as u64 * deadline_ms;
+    let power_loss = Fault::PowerLoss { hosts: hosts.iter().cloned().map(Target::Host).collect(), torn_permille: 0 };
+    // The partition also destroys the messages that are on their way out of the region.
+    let mut faults = vec![cut_off(planner.case, hosts), power_loss];
+    faults.retain(|fault| !fault.is_noop());
+    set_faults(planner.case, faults, lost_ms, length_ms - lost_ms);
+    planner.finish(length_ms, deadline_ms + round_trip_ms)
+}
+
+/// Returns the partition between `hosts` and all other hosts.
+pub(super) fn cut_off(case: &Case, hosts: &[String]) -> Fault {
+    let other_hosts = case.cluster().hosts().into_iter().filter(|host| !hosts.contains(host)).collect();
+    Fault::Cut { sides: vec![hosts.to_vec(), other_hosts], kind: CutKind::Drop }
+}
+
+/// Replaces the faults of a run. `at_ms` counts from the start of the main phase.
+pub(super) fn set_faults(case: &mut Case, faults: Vec<Fault>, at_ms: u64, lasts_ms: u64) {
+    let at_ms = case.start_ms + at_ms;
+    case.plan.schedule =
+        (0..).zip(faults).map(|(id, fault)| Step { id, at_ms, lasts_ms, mid_sync: false, fault }).collect();
+    MANUAL_NEMESIS.clone_into(&mut case.plan.nemesis);
+}

@@ -1,0 +1,114 @@
+//! A study: the designs to compare, the deployment, the workload and the requirements of one TOML file.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `entry` | Reads typed values, and locates mistakes. |
+//! | `systems`, `deployment`, `requirement` | Read the tables of the file. |
+//! | `decision` | Decides which designs meet the requirements. |
+//! | `baseline` | Stores the figures, and finds what has changed since an earlier comparison. |
+
+mod baseline;
+mod decision;
+mod deployment;
+mod entry;
+mod requirement;
+mod systems;
+#[cfg(test)]
+mod tests;
+
+use std::path::Path;
+
+use netsplit_core::config::MAX_NODES;
+use netsplit_core::untrusted;
+use toml::de::DeTable;
+
+use crate::measure::{Regions, Traffic};
+pub use baseline::{Baseline, BaselineError, Change, Changes, Direction, METRICS_FILE, metrics_table};
+pub use decision::{Decision, Finding, Status, decide, exit_code, summarize};
+use entry::{Entry, Mistake};
+pub use requirement::Requirement;
+pub use systems::ListedSystem;
+
+/// The size limit of a study file.
+const MAX_FILE_BYTES: u64 = 1 << 20;
+
+/// The most seeds of a comparison.
+pub const MAX_SEEDS: u64 = 1000;
+
+const KEYS: [&str; 9] =
+    ["systems", "nodes", "seeds", "nemeses", "failover_delay", "regions", "round_trip", "workload", "require"];
+
+/// The contents of a study file. Every part is optional.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Study {
+    /// The designs, with every sweep expanded.
+    pub systems: Vec<ListedSystem>,
+    /// The number of nodes, which is the sum over the regions if there are any.
+    pub nodes: Option<usize>,
+    /// The number of times that every measurement is repeated.
+    pub seeds: Option<u64>,
+    /// The random faults.
+    pub nemeses: Vec<String>,
+    /// Where the nodes and the clients are.
+    pub regions: Option<Regions>,
+    /// The requests of the runs without faults.
+    pub traffic: Option<Traffic>,
+    /// What a design must achieve.
+    pub requirements: Vec<Requirement>,
+}
+
+/// A study that cannot be read. The message has the file, the line and the fix.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct StudyError(String);
+
+impl Study {
+    /// Reads a study file.
+    pub fn read(path: &Path) -> Result<Study, StudyError> {
+        let located = |message: String| StudyError(format!("{}: {message}", path.display()));
+        let text = untrusted::read_text(path, MAX_FILE_BYTES).map_err(|error| located(error.to_string()))?;
+        Study::parse(&text).map_err(located)
+    }
+
+    /// Parses a study. The error starts with the number of the line.
+    fn parse(text: &str) -> Result<Study, String> {
+        let document = DeTable::parse(text).map_err(|error| untrusted::format_toml_error(text, &error))?;
+        Study::from_entries(&Entry::all_in(document.get_ref(), text))
+            .map_err(|Mistake { line, message }| format!("line {line}: {}", untrusted::sanitize(&message, 1000)))
+    }
+
+    fn from_entries(entries: &[Entry<'_>]) -> Result<Study, Mistake> {
+        entries.iter().try_for_each(|entry| entry.check_key(&KEYS))?;
+        let find = |key: &str| entries.iter().find(|entry| entry.key == key);
+        let regions = deployment::read_regions(find("regions"), find("round_trip"), find("failover_delay"))?;
+        let nodes = match (find("nodes"), &regions) {
+            (Some(nodes), Some(_)) => {
+                return Err(nodes.mistake("`[regions]` already gives the number of nodes; remove `nodes`"));
+            }
+            (Some(nodes), None) => Some(nodes.integer(1..=MAX_NODES)?),
+            (None, regions) => regions.as_ref().map(Regions::node_count),
+        };
+        let traffic = find("workload").map(deployment::read_traffic).transpose()?;
+        let nemeses = find("nemeses").map(Entry::items).unwrap_or_default();
+        Ok(Study {
+            systems: find("systems").map(systems::read).transpose()?.unwrap_or_default(),
+            nodes,
+            seeds: find("seeds").map(|seeds| seeds.integer(1..=MAX_SEEDS)).transpose()?,
+            nemeses: nemeses.iter().map(read_nemesis).collect::<Result<_, _>>()?,
+            // The standard mix has no clients in regions.
+            traffic: traffic.or_else(|| regions.as_ref().map(|_| Traffic::default())),
+            requirements: find("require")
+                .map(|table| requirement::read(table, regions.as_ref()))
+                .transpose()?
+                .unwrap_or_default(),
+            regions,
+        })
+    }
+}
+
+fn read_nemesis(entry: &Entry<'_>) -> Result<String, Mistake> {
+    let name = entry.text("a fault, such as \"partition\"")?;
+    crate::registry::Registry::builtin().parse_nemesis_list(name).map_err(|error| entry.mistake(error))?;
+    Ok(name.to_owned())
+}

@@ -1,0 +1,120 @@
+//! Tests for reading a study, for limits and for baselines.
+
+use netsplit_report::table::Table;
+
+use super::decision::compare_with_limit;
+use super::*;
+use crate::measure::estimate::Estimate;
+use crate::measure::figures::{LOST_WRITES, READ_P99, READS_AFTER_LOSS, RTO};
+
+const TWO_REGIONS: &str = "[regions]\na = {}\nb = {}\n[round_trip]\na.b = \"75ms\"\n";
+
+#[test]
+fn a_sweep_has_every_combination_in_the_order_of_the_file() {
+    let study =
+        Study::parse("systems = [\n'raft',\n{ name = 'quorum', w = [1, 'all'], read_repair = ['off', 'always'] }]")
+            .unwrap();
+    let systems: Vec<(&str, usize)> = study.systems.iter().map(|system| (&*system.name, system.line)).collect();
+    let expected = [
+        ("raft", 2),
+        ("quorum:w=1:read-repair=off", 3),
+        ("quorum:w=1:read-repair=always", 3),
+        ("quorum:w=all:read-repair=off", 3),
+        ("quorum:w=all:read-repair=always", 3),
+    ];
+    assert_eq!(systems, expected);
+}
+
+#[test]
+fn every_table_is_optional_and_round_trips_are_rounded_up() {
+    let study = Study::parse("").unwrap();
+    assert!(
+        study.systems.is_empty() && study.regions.is_none() && study.traffic.is_none() && study.requirements.is_empty()
+    );
+    assert_eq!(Study::parse(TWO_REGIONS).unwrap().regions.unwrap().one_way_ms, [[1, 38], [38, 1]]);
+}
+
+#[test]
+fn a_mistake_has_its_line_and_its_fix() {
+    let values = |count: usize| format!("{:?}", (1..=count).collect::<Vec<_>>());
+    let sweep = |counts: &[usize]| {
+        let parameters: Vec<String> =
+            counts.iter().enumerate().map(|(index, count)| format!("p{index} = {}", values(*count))).collect();
+        format!("systems = [{{ name = 'quorum', {} }}]", parameters.join(", "))
+    };
+    assert!(Study::parse(&sweep(&[10, 20])).is_ok());
+    for (text, line, expected) in [
+        (sweep(&[3, 67]), 1, "has 201 designs, and the limit is 200"),
+        (sweep(&[100; 12]), 1, "the limit is 200"),
+        ("systems = [{ r = 1 }]".into(), 1, "has no `name`"),
+        ("systems = [{ name = 'quorum', r = [] }]".into(), 1, "a value or a list of values"),
+        ("\n[requires]".into(), 2, "did you mean `require`"),
+        ("[require]\nread_p99 = 100".into(), 2, "with its unit"),
+        ("[require]\nread_p99 = ['1s']".into(), 2, "with its unit"),
+        ("[require]\nlost_writes = 5".into(), 2, "0 or a percentage"),
+        ("[require]\nrto = '1s'".into(), 2, "at least two regions"),
+        ("[require]\nsurvives = [\n'node-loss',\n'region-loss']".into(), 4, "at least two regions"),
+        ("[require]\nconsistency = 'linearisable'".into(), 2, "did you mean `linearizable`"),
+        ("[workload]\nreads = 95".into(), 2, "a percentage"),
+        ("[workload]\nreads = '101%'".into(), 2, "a percentage"),
+        ("[regions]\na = {}\nb = {}".into(), 1, "add `a.b = \"90ms\"`"),
+        ("[regions]\na = { clients = 0 }".into(), 1, "no region has clients"),
+        ("[regions]\n'<b>' = {}".into(), 2, "cannot be the name of a region"),
+        (format!("{TWO_REGIONS}b.a = '80ms'"), 6, "keep one of them"),
+        (format!("{TWO_REGIONS}a.c = '80ms'"), 6, "valid regions: a, b"),
+        (format!("{TWO_REGIONS}[require]\na.convergence = '1s'"), 7, "valid keys: read_p50"),
+        (format!("nodes = 3\n{TWO_REGIONS}"), 1, "remove `nodes`"),
+        ("systems = [".into(), 1, "array"),
+    ] {
+        let error = Study::parse(&text).unwrap_err();
+        assert!(error.starts_with(&format!("line {line}: ")) && error.contains(expected), "{text}: {error}");
+    }
+}
+
+#[test]
+fn a_limit_inside_the_interval_is_too_close_to_call() {
+    let statuses =
+        |figure, estimate, limits: [f64; 3]| limits.map(|limit| compare_with_limit(figure, estimate, limit).0);
+    let expected = [Status::Missed, Status::TooClose, Status::Met];
+    assert_eq!(statuses(&READ_P99, Estimate::new(100.0, 90.0, 110.0), [89.0, 90.0, 110.0]), expected);
+    assert_eq!(statuses(&READS_AFTER_LOSS, Estimate::new(0.9, 0.8, 0.95), [0.96, 0.95, 0.8]), expected);
+    // A worst case that one seed has shown is certain, even if the interval starts below the limit.
+    let worst_case = Estimate::worst_case(&[Estimate::exact(1000.0), Estimate::exact(1200.0)]).unwrap();
+    assert_eq!(statuses(&RTO, worst_case, [1100.0, 1300.0, 10_000.0]), expected);
+    let zero_limit = |value| compare_with_limit(&LOST_WRITES, Estimate::new(value, 0.0, 0.1), 0.0).0;
+    assert_eq!([0.0, 0.001].map(zero_limit), [Status::Met, Status::Missed]);
+}
+
+#[test]
+fn a_baseline_reports_only_what_differs_beyond_the_noise() {
+    let table =
+        |rows: &str| Table::from_csv(&format!("system,region,metric,value,low,high,conditions\n{rows}")).unwrap();
+    let before = "a,,read_p50,10,9,11,\na,,write_p50,10,9,11,\na,x,rto,900,0,inf,\na,,lost_writes,0,0,0.01,\n\
+                  a,,majority_availability,0.5,0.4,0.6,\na,,messages,4,4,4,\nb,,messages,4,4,4,";
+    let after = "a,,read_p50,12,11,13,\na,,write_p50,13,12,14,\na,x,rto,inf,inf,inf,\na,,lost_writes,0.001,0,0.01,\n\
+                 a,,majority_availability,1,1,1,";
+    let changes = Baseline::from_table(&table(before)).unwrap().compare(&table(after));
+    let list: Vec<(&str, Direction)> = changes.list.iter().map(|change| (&*change.metric, change.direction)).collect();
+    let expected = [
+        ("lost_writes", Direction::Worse),
+        ("majority_availability", Direction::Better),
+        ("messages", Direction::Worse),
+        ("write_p50", Direction::Worse),
+        ("x.rto", Direction::Worse),
+    ];
+    assert_eq!(list, expected);
+    assert!(changes.sentences.contains(&"Only the baseline has b.".to_owned()));
+    assert!(Baseline::from_table(&table(before)).unwrap().compare(&table(before)).list.is_empty());
+}
+
+#[test]
+fn the_schema_has_every_requirement() {
+    let schema: serde_json::Value = serde_json::from_str(include_str!("../../../schema/study.schema.json")).unwrap();
+    let keys = |table: &serde_json::Value| {
+        table["properties"].as_object().unwrap().keys().cloned().collect::<std::collections::BTreeSet<_>>()
+    };
+    assert_eq!(keys(&schema), KEYS.into_iter().map(str::to_owned).collect());
+    let figures = crate::measure::figures::FIGURES.iter().map(|figure| figure.key);
+    let expected = figures.chain(["consistency", "unique_aliases", "survives"]).map(str::to_owned).collect();
+    assert_eq!(keys(&schema["properties"]["require"]), expected);
+}

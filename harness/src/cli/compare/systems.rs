@@ -1,0 +1,131 @@
+//! Looks up the systems of a comparison, which the command line or a study names.
+
+use std::path::Path;
+
+use netsplit_compare::measure::{ComparedSystem, Experiment, Settings};
+use netsplit_compare::study::Study;
+use netsplit_core::variant::{parse_value, split_name};
+use netsplit_runtime::system::parameters::{NODES, Value};
+
+use super::Arguments;
+use crate::cli::CliError;
+use crate::cli::config::{resolve_registry, with_observed_timeouts};
+use crate::cluster::built_in::BuiltInServer;
+use crate::registry::Registry;
+
+const DEFAULT_SYSTEMS: [&str; 4] = ["ping-pong", "redis", "quorum", "crdt"];
+
+/// A study compares link shorteners.
+const DEFAULT_STUDY_SYSTEMS: [&str; 4] = ["redis", "raft", "quorum", "crdt"];
+
+/// One system of a comparison.
+pub(super) struct Column {
+    pub(super) system: ComparedSystem,
+    /// The number of nodes that the name of a real program gives.
+    nodes: Option<usize>,
+    /// The file and the line that list the system, as the start of an error message.
+    location: String,
+}
+
+impl Column {
+    pub(super) fn plan(&self, settings: &Settings) -> Result<Experiment, CliError> {
+        let settings = Settings { nodes: self.nodes.or(settings.nodes), ..settings.clone() };
+        Experiment::plan(self.system.clone(), &settings)
+            .map_err(|error| CliError::usage(format!("{}{}: {error}", self.location, self.system.label)))
+    }
+}
+
+/// The name of a system, and where it comes from.
+struct Source<'a> {
+    name: &'a str,
+    /// The directory from which a relative path starts.
+    dir: &'a Path,
+    location: String,
+}
+
+/// Looks up the systems. If none is specified and the default systems are not registered, as in a user's own binary,
+/// returns all registered systems.
+pub(super) fn resolve(arguments: &Arguments, study: &Study, registry: &Registry) -> Result<Vec<Column>, CliError> {
+    let plain = |name| Source { name, dir: Path::new(""), location: String::new() };
+    let defaults = if arguments.study.is_some() { DEFAULT_STUDY_SYSTEMS } else { DEFAULT_SYSTEMS };
+    let sources: Vec<Source<'_>> = if !arguments.systems.is_empty() {
+        let names = arguments.systems.iter();
+        names
+            .flat_map(|name| if is_config_path(name) { vec![&**name] } else { name.split(',').collect() })
+            .map(plain)
+            .collect()
+    } else if let Some(path) = arguments.study.as_deref().filter(|_| !study.systems.is_empty()) {
+        let dir = path.parent().unwrap_or(Path::new(""));
+        let location = |line| format!("{}: line {line}: ", path.display());
+        study.systems.iter().map(|listed| Source { name: &listed.name, dir, location: location(listed.line) }).collect()
+    } else if defaults.iter().all(|name| registry.system(name).is_ok()) {
+        defaults.into_iter().map(plain).collect()
+    } else {
+        registry.systems().iter().map(|system| plain(system.name)).collect()
+    };
+    let mut columns: Vec<Column> = Vec::new();
+    for (index, source) in sources.iter().enumerate() {
+        let locate = |error: CliError| CliError { message: format!("{}{}", source.location, error.message), ..error };
+        if sources[..index].iter().any(|earlier| earlier.name == source.name) {
+            return Err(locate(CliError::usage(format!("`{}` is listed twice", source.name))));
+        }
+        columns.push(resolve_one(source, registry).map_err(locate)?);
+    }
+    // Two config files can describe systems with the same name, so label such systems by their paths.
+    let labels: Vec<String> = columns.iter().map(|column| column.system.label.clone()).collect();
+    for (column, source) in columns.iter_mut().zip(sources) {
+        if labels.iter().filter(|label| **label == column.system.label).count() > 1 {
+            source.name.clone_into(&mut column.system.label);
+        }
+    }
+    Ok(columns)
+}
+
+/// Splits off the parameters. A path without an equals sign has none, although it can have a colon.
+fn split_parameters(name: &str) -> (&str, Option<&str>) {
+    let before_value = name.split_once('=').map(|(before_value, _)| before_value);
+    match before_value.and_then(|before_value| before_value.rfind(':')) {
+        Some(colon) => (&name[..colon], Some(&name[colon + 1..])),
+        None => (name, None),
+    }
+}
+
+/// Returns `true` if `name` is the path of a config file. System names contain neither dots nor path separators.
+fn is_config_path(name: &str) -> bool {
+    split_parameters(name).0.contains(['.', '/', '\\'])
+}
+
+fn resolve_one(Source { name, dir, location }: &Source<'_>, registry: &Registry) -> Result<Column, CliError> {
+    let location = location.clone();
+    let (program, parameters) = split_parameters(name);
+    let config_path = is_config_path(name).then(|| dir.join(program));
+    let builtin_server = registry.builtin_servers().iter().find(|server| server.name == split_name(program).0);
+    if config_path.is_none() && builtin_server.is_none() {
+        let system = registry.system(name).map_err(CliError::usage)?;
+        let system = ComparedSystem { label: system.name.to_owned(), system, registry: registry.clone() };
+        return Ok(Column { system, nodes: None, location });
+    }
+    let nodes =
+        parameters.map(parse_node_count).transpose().map_err(|reason| CliError::usage(format!("{name}: {reason}")))?;
+    if let Some(install_hint) = builtin_server.and_then(BuiltInServer::install_hint) {
+        return Err(CliError::internal(format!("{name}: {install_hint}")));
+    }
+    let registry = with_observed_timeouts(resolve_registry(config_path.as_deref(), Some(program), registry)?);
+    let system = match registry.cluster() {
+        Some(cluster) => cluster.system(),
+        None => registry.system(name).map_err(CliError::usage)?,
+    };
+    let label = nodes.map_or_else(|| system.name.to_owned(), |nodes| format!("{}:nodes={nodes}", system.name));
+    Ok(Column { system: ComparedSystem { label, system, registry }, nodes, location })
+}
+
+fn parse_node_count(parameters: &str) -> Result<usize, String> {
+    let text = parameters.strip_prefix("nodes=").filter(|text| !text.contains(':'));
+    match parse_value(
+        &NODES,
+        text.ok_or("a real program has only the parameter `nodes`; set the rest in a config file")?,
+    )? {
+        Value::Count(nodes) => Ok(nodes),
+        value => unreachable!("{value} is not a number of nodes"),
+    }
+}
