@@ -129,11 +129,11 @@ impl EarlierCampaign {
     /// Gives the findings the name that their application has in `spec`, if both campaigns test the same config.
     pub(super) fn with_names_of(mut self, spec: &Spec) -> EarlierCampaign {
         let Outcome { campaign, findings, since, .. } = &mut self.outcome;
-        let config_file = |spec: &Spec| spec.cluster.as_ref()?.file.clone();
+        let Some((old, new)) = campaign.cluster.as_ref().zip(spec.cluster.as_ref()) else { return self };
         let findings = findings.iter_mut().chain(since.iter_mut().flat_map(|since| &mut since.open));
-        for Finding { signature, .. } in findings.filter(|_| config_file(spec) == config_file(campaign)) {
-            if let Some(name) = spec.current_name_of(&signature.system) {
-                name.clone_into(&mut signature.system);
+        for Finding { signature, .. } in findings {
+            if old.file == new.file && signature.system == old.system().name {
+                new.system().name.clone_into(&mut signature.system);
             }
         }
         self

@@ -233,13 +233,19 @@ fn markdown_list(entries: &[Entry]) -> String {
 /// Returns one status line for each known issue.
 pub fn known_issue_lines(outcome: &Outcome) -> impl Iterator<Item = String> {
     outcome.accepted.iter().map(|issue| {
+        let has_signature = |finding: &Finding| finding.signature.to_string() == issue.accepted.signature;
         let status = match issue.state {
-            KnownIssueState::Known if issue.runs == 0 => "a failing run from an earlier campaign still fails".to_owned(),
-KnownIssueState::Known => format!("seen in {}", format_count(issue.runs, "run")),
-            KnownIssueState::Expired => format!("expired, and seen in {}", format_count(issue.runs, "run")),
-            KnownIssueState::Gone => {
-                "not seen in this campaign (once the bug is fixed, delete this entry so that it cannot hide a regression)".to_owned()
+            KnownIssueState::Known if issue.runs == 0 => {
+                "a failing run from an earlier campaign still fails".to_owned()
             }
+            KnownIssueState::Known => format!("seen in {}", format_count(issue.runs, "run")),
+            KnownIssueState::Expired => format!("expired, and seen in {}", format_count(issue.runs, "run")),
+            KnownIssueState::Gone if outcome.findings.iter().any(has_signature) => {
+                "not seen with these faults and operations, but the same failure has another trigger".to_owned()
+            }
+            KnownIssueState::Gone => "not seen in this campaign (once the bug is fixed, delete this entry so that it \
+                                      cannot hide a regression)"
+                .to_owned(),
         };
         format!("{}; {status}", issue.describe())
     })

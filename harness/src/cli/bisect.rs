@@ -147,17 +147,29 @@ fn search(tester: &Tester<'_>, good_commit: &str, bad_commit: &str) -> Result<Co
     if tester.test(bad_commit)? != Mark::Bad {
         return Ok(Conclusion::Unknown("the bad commit could not be built or did not show the failure"));
     }
-    let mut has_seen_good = match tester.test(good_commit)? {
-        Mark::Bad => {
-            return Ok(Conclusion::Unknown(
-                "the good commit fails too; pass an older --good, or --build if the code must be compiled",
-            ));
+    // The good commit may be on another branch, where a later commit fixed the bug. Only the common history counts.
+    let merge_bases = git(&["merge-base", "--all", good_commit, bad_commit])?.stdout;
+    let mut good_commits: Vec<String> = String::from_utf8_lossy(&merge_bases).lines().map(str::to_owned).collect();
+    if good_commits.is_empty() {
+        return Ok(Conclusion::Unknown("the commits have no common history; fetch it if the clone is shallow"));
+    }
+    let mut has_seen_good = true;
+    for commit in &good_commits {
+        match tester.test(commit)? {
+            Mark::Bad if commit == good_commit => {
+                return Ok(Conclusion::Unknown(
+                    "the good commit fails too; pass an older --good, or --build if the code must be compiled",
+                ));
+            }
+            Mark::Bad => {
+                return Ok(Conclusion::Unknown("the common ancestor of both commits fails too; pass an older --good"));
+            }
+            mark => has_seen_good &= mark == Mark::Good,
         }
-        mark => mark == Mark::Good,
-    };
+    }
     git_stdout(&["bisect", "bad", bad_commit])?;
-    let mut good_commits = vec![good_commit.to_owned()];
-    let mut step = git(&["bisect", "good", good_commit])?;
+    let mark_good = ["bisect", "good"].into_iter().chain(good_commits.iter().map(String::as_str));
+    let mut step = git(&mark_good.collect::<Vec<_>>())?;
     while step.status.success() && !interrupt::stop_requested() {
         let list_arguments =
             ["rev-list", "refs/bisect/bad", "--not"].into_iter().chain(good_commits.iter().map(String::as_str));

@@ -174,6 +174,11 @@ impl Bug {
         let signature = self.signature.as_ref()?;
         match self.find_rule(trial) {
             Some(rule) => match &rule.inconclusive {
+                Some(Inconclusive::NothingAcknowledged(action))
+                    if planned_requests(&trial.case).all(|(_, op)| op.f != *action) =>
+                {
+                    Some(format!("the rule now checks `{}`, which the test does not send", sanitize(action, 200)))
+                }
                 // The control run decides whether the rule can see data.
                 Some(Inconclusive::NoData { .. } | Inconclusive::NothingAcknowledged(_)) => None,
                 Some(reason) => Some(inconclusive_reason(rule, reason)),

@@ -66,6 +66,7 @@ pub fn load(file: &Path, registry: &Registry) -> Result<(Capsule, Case), LoadErr
     current.allow();
     let signature = super::recorded_signature(file, &capsule);
     scenario::check_names(&capsule.plan, signature.as_ref(), &current).map_err(LoadError::Outdated)?;
+    scenario::check_storage(&capsule.plan, &current).map_err(LoadError::Outdated)?;
     let registry = registry.with_cluster(&observe(current, stored, registry));
     let case = scenario::apply(&capsule.plan, &registry)
         .map_err(|error| LoadError::Outdated(format!("the scenario does not fit the current config: {error}")))?;

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use netsplit_nemesis::class::FaultClass;
+use netsplit_nemesis::family::Family;
 use netsplit_workloads::Op;
 
 use crate::config::ProgramCluster;
@@ -41,6 +43,23 @@ pub(super) fn check_names(plan: &Plan, signature: Option<&Signature>, current: &
         }
         _ => Ok(()),
     }
+}
+
+/// Fails if a storage fault of the scenario no longer reaches a volume, because the volume is now shared.
+pub(super) fn check_storage(plan: &Plan, current: &ProgramCluster) -> Result<(), String> {
+    let faults = plan.schedule.iter().map(|step| &step.fault);
+    let storage_faults = faults.filter(|fault| {
+        matches!(fault.class(), FaultClass::PowerOff | FaultClass::Disk) || fault.family() == Family::Amnesia.name()
+    });
+    for node in storage_faults.flat_map(|fault| fault.resolve_targets(None)) {
+        let stored = plan.cluster.as_ref().and_then(|stored| stored.service_definition(&node));
+        let Some((old, new)) = stored.zip(current.service_definition(&node)) else { continue };
+        if let Some(path) = new.shared_volumes.keys().find(|path| !old.shared_volumes.contains_key(*path)) {
+            let (path, node) = (sanitize(path, 200), sanitize(&node, 200));
+            return Err(format!("`{node}` now shares the volume at {path}, so storage faults do not affect it"));
+        }
+    }
+    Ok(())
 }
 
 /// Returns the number of client-facing nodes. A shrunk plan keeps its own number unless the config has changed it.

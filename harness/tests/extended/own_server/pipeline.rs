@@ -145,6 +145,11 @@ fn a_regression_test_that_cannot_find_its_bug_does_not_pass() {
         ("s/FILE_MODE/OTHER/", 2, "even without faults"),
         ("s/wb/wb, CLOSED: 1/; /^actions/a actions.open.post = \"/0\"", 2, "the saved `shorten` did not succeed"),
         ("s/wb/wb, DELAY: 3/; /^actions/a actions.shorten.timeout = \"60s\"", 1, "reproduces"),
+        (
+            "s/contains = .shorten./contains = \"add\"/; /^actions/a actions.add.post = \"/{unique}\"",
+            2,
+            "does not send",
+        ),
         ("s/shorten/add/", 2, "action `shorten`"),
         ("s/[.]stored/.kept/", 2, "rule \"stored\""),
         ("s/web:/api:/", 2, "`web` no longer exists"),
@@ -155,6 +160,43 @@ fn a_regression_test_that_cannot_find_its_bug_does_not_pass() {
         assert!(output.contains(message), "{edit}: {output}");
         job(&project, 70, "netsplit campaign --renew");
     }
+}
+
+#[test]
+fn a_test_with_a_power_loss_does_not_pass_when_its_volume_becomes_shared() {
+    let compose = format!("volumes: {{ data: }}\n{}", COMPOSE.replace("/data]", "'data:/data']"));
+    let project =
+        repository().with_file("compose.yaml", &compose).with_fault("at = '2500ms'\nfor = '200ms'\npower-loss = 'web'");
+    job(&project, 1, RECORD);
+    job(&project, 1, "netsplit replay --keep netsplit-regressions/lost.json");
+    let backup = "  backup: { image: alpine, command: sleep 86400, volumes: ['data:/data:ro'] }\n";
+    let project = project.with_file("compose.yaml", &(compose + backup));
+    assert!(job(&project, 2, "netsplit replay netsplit-regressions/lost.json").contains("now shares the volume"));
+}
+
+#[test]
+fn bisect_does_not_trust_a_good_commit_on_another_branch() {
+    let project = repository();
+    commit(&project, "bug", TRUNCATE);
+    job(&project, 1, RECORD);
+    commit(&project, "hotfix", &format!("git checkout -qb release; {APPEND}"));
+    commit(&project, "innocent", "git checkout -q -; echo hello >README");
+    assert!(job(&project, 2, "netsplit bisect --good release").contains("common ancestor"));
+}
+
+#[test]
+fn a_finding_is_not_new_after_its_service_is_renamed() {
+    let project = repository();
+    job(&project, 1, &format!("{ADD_COPY}; {CALM} --candidates 1 --out results/1"));
+    let project = project.with_file("compose.yaml", &COMPOSE.replace("web", "api"));
+    job(&project, 1, &format!("{CALM} --candidates 1 --since results/1 --out results/2"));
+    assert_eq!(count_changes(&project), [Some(0), Some(1), Some(0)]);
+}
+
+/// Returns the numbers of new, ongoing and fixed findings of the second campaign.
+fn count_changes(project: &Project) -> [Option<usize>; 3] {
+    let results: Json = serde_json::from_str(&project.read("results/2/results.json")).expect("the results are JSON");
+    ["new", "still", "gone"].map(|status| results["since"][status].as_array().map(Vec::len))
 }
 
 #[test]
@@ -184,9 +226,8 @@ fn a_known_issue_stays_one_known_finding_when_a_new_service_renames_the_applicat
     );
     job(&project, 0, &format!("{CALM} --candidates 1 --since results/1 --out results/2"));
     let results: Json = serde_json::from_str(&project.read("results/2/results.json")).unwrap();
-    let counts = ["new", "still", "gone"].map(|status| results["since"][status].as_array().map(Vec::len));
     assert_eq!(
-        (counts, &results["findings"][0]["signature"]["system"]),
+        (count_changes(&project), &results["findings"][0]["signature"]["system"]),
         ([Some(0), Some(1), Some(0)], &Json::from("admin"))
     );
 }
