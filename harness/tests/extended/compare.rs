@@ -133,9 +133,9 @@ fn every_cell_of_the_default_table_equals_a_brute_force_count() {
 
 #[test]
 fn every_cell_of_a_table_with_failures_equals_a_brute_force_count() {
-    assert_matches_oracle(
-        "redis-failover quorum-weak quorum-lww ping-pong-volatile two-phase-commit raft redis-cache --nemeses skew+crash",
-    );
+    for systems in ["redis-failover quorum-weak quorum-lww", "ping-pong-volatile two-phase-commit raft redis-cache"] {
+        assert_matches_oracle(&format!("{systems} --nemeses skew+crash"));
+    }
 }
 
 #[test]

@@ -13,6 +13,10 @@ use super::scenario::Scenario;
 use super::statistics::{Distribution, Ratio, to_f64};
 use crate::judge::Overall;
 
+/// An availability below this percentage is a weakness. A short failover stays above it.
+pub(crate) const AVAILABLE_PERCENT: u8 = 90;
+pub(crate) const AVAILABLE_SHARE: f64 = AVAILABLE_PERCENT as f64 / 100.0;
+
 /// The kind of a figure's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Unit {

@@ -17,6 +17,7 @@
 //! | `profile`, `claim` | Combine the runs of one system. |
 //! | `statistics`, `estimate` | Compute confidence intervals over runs. |
 //! | `figures` | Lists the figures that requirements and baselines use. |
+//! | `figure_text`, `description` | Put the figures and the conditions of a comparison into words. |
 //!
 //! The results of a system depend neither on the other systems in a comparison nor on the number of jobs.
 
@@ -24,9 +25,11 @@ pub(crate) mod anomaly;
 pub(crate) mod claim;
 pub(crate) mod client_view;
 mod conditions;
+pub(crate) mod description;
 pub(crate) mod estimate;
 mod example;
 mod experiment;
+pub(crate) mod figure_text;
 pub(crate) mod figures;
 pub(crate) mod metrics;
 pub(crate) mod observation;

@@ -1,13 +1,11 @@
 //! Formats measurements as the cells of a table.
 
 pub use crate::measure::estimate::to_ms;
+use crate::measure::figure_text::format_thousands;
+use crate::measure::figures::AVAILABLE_PERCENT;
 use crate::measure::profile::PlacementRange;
 use crate::measure::statistics::{Distribution, Ratio, Share};
 use crate::report::format_count;
-
-/// An availability below this percentage is a weakness. A short failover stays above it.
-const AVAILABLE_PERCENT: u8 = 90;
-pub(crate) const AVAILABLE_SHARE: f64 = AVAILABLE_PERCENT as f64 / 100.0;
 
 /// One cell of the table.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -118,19 +116,6 @@ fn percent(Ratio { hits, all }: Ratio) -> Option<u64> {
 /// Formats a CSV cell, which is empty if the value is not known.
 pub(crate) fn format_number(value: Option<f64>) -> String {
     value.map(|value| format!("{value:.4}")).unwrap_or_default()
-}
-
-/// Formats a number with commas between thousands.
-pub fn format_thousands(number: u64) -> String {
-    let digits = number.to_string();
-    let mut text = String::new();
-    for (index, digit) in digits.char_indices() {
-        if index > 0 && (digits.len() - index).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
 }
 
 #[cfg(test)]

@@ -1,11 +1,10 @@
 //! Defines the rows that a study adds to the table, and the table of each region.
 
-use super::cell::{AVAILABLE_SHARE, TableCell, format_thousands};
+use super::cell::TableCell;
 use super::summary::Summary;
 use crate::measure::Profile;
-use crate::measure::estimate::Estimate;
-use crate::measure::figures::{self, Figure, Unit};
-use crate::measure::statistics::to_u64;
+use crate::measure::figure_text::{format_interval, format_value};
+use crate::measure::figures::{self, AVAILABLE_SHARE, Figure, Unit};
 use crate::report::format_count;
 
 /// The name of a row, its figure, and how the figure is measured.
@@ -156,25 +155,4 @@ fn to_cell(profile: &Profile, figure: &Figure, region: Option<usize>) -> TableCe
         cell.text = format!("{} ({})", cell.text, format_count(most_writes, "write"));
     }
     cell
-}
-
-/// Formats a value of `figure` with its unit. Rounding never turns a share into 0% or 100%.
-pub(crate) fn format_value(figure: &Figure, value: f64) -> String {
-    match figure.unit {
-        _ if value.is_infinite() && figure.key == figures::RPO.key => "unreadable".to_owned(),
-        _ if value.is_infinite() => "never".to_owned(),
-        Unit::Time if value >= 10_000.0 => format!("{:.1} s", value / 1000.0),
-        Unit::Time if value >= 1000.0 => format!("{:.2} s", value / 1000.0),
-        Unit::Time => format!("{value:.0} ms"),
-        Unit::PerRequest if value >= 100.0 => format_thousands(to_u64(value)),
-        Unit::PerRequest => format!("{value:.1}"),
-        _ if value <= 0.0 || value >= 1.0 => format!("{:.0}%", 100.0 * value),
-        _ if value < 0.01 => format!("{:.2}%", (100.0 * value).max(0.01)),
-        _ => format!("{:.1}%", (100.0 * value).min(99.9)),
-    }
-}
-
-pub(crate) fn format_interval(figure: &Figure, Estimate { low, high, .. }: Estimate) -> String {
-    let low = format_value(figure, low);
-    if high.is_finite() { format!("{low} to {}", format_value(figure, high)) } else { format!("{low} or more") }
 }

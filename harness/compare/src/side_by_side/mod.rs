@@ -4,16 +4,15 @@
 //! |---|---|
 //! | `rows`, `figure_cells` | Define the rows of the table, and those that a study adds. |
 //! | `cell`, `summary` | Format one cell, and lay out the table. |
-//! | `notes`, `conditions` | Write the title, the caveats and the descriptions of anomalies. |
+//! | `notes` | Writes the title, the caveats and the descriptions of anomalies. |
 //! | `trade_offs` | States what each design gives up. |
 //! | `csv` | Produces the machine-readable tables. |
 //! | `page`, `chart`, `staleness_plots` | Render the HTML page. |
 
 pub(crate) mod cell;
 mod chart;
-mod conditions;
 mod csv;
-pub(crate) mod figure_cells;
+mod figure_cells;
 mod notes;
 mod page;
 pub(crate) mod rows;
@@ -21,7 +20,6 @@ mod staleness_plots;
 pub(crate) mod summary;
 mod trade_offs;
 
-pub(crate) use conditions::describe_conditions;
 pub use csv::{results_table, runs_table, staleness_table};
 pub use figure_cells::region_summaries;
 pub(crate) use notes::{describe_anomaly, describe_inconclusive};

@@ -5,11 +5,11 @@ use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::parameters::REGION;
 
-use super::conditions::{LIMITS, describe_conditions};
 use super::rows::{self, LOST_WRITES, SEEN, STALE_READS};
 use crate::judge::Overall;
 use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::measure::claim::Observed;
+use crate::measure::description::{LIMITS, describe_conditions};
 use crate::measure::requests::is_shortener;
 use crate::measure::scenario::Scenario;
 use crate::measure::statistics::{Ratio, Share};

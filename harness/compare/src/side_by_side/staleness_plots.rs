@@ -3,9 +3,9 @@
 use maud::{Markup, html};
 
 use super::cell::to_ms;
-use super::figure_cells::format_value;
 use crate::measure::Profile;
 use crate::measure::estimate::Estimate;
+use crate::measure::figure_text::format_value;
 use crate::measure::figures::{FRESH_AFTER, MEAN_LATENCY};
 use crate::measure::statistics::{fraction, to_f64};
 use crate::report::formatting::format_list;

@@ -7,12 +7,12 @@ use netsplit_core::untrusted;
 use netsplit_report::table::{Row, Table};
 use serde::Serialize;
 
+use crate::measure::description::describe_conditions;
 use crate::measure::estimate::Estimate;
+use crate::measure::figure_text::format_value;
 use crate::measure::figures::{FIGURES, Figure, Unit};
 use crate::measure::{Profile, Settings};
 use crate::report::formatting::format_list;
-use crate::side_by_side::describe_conditions;
-use crate::side_by_side::figure_cells::format_value;
 
 /// The file in the output directory that has the figures.
 pub const METRICS_FILE: &str = "metrics.csv";

@@ -7,15 +7,15 @@ use super::requirement::{Condition, Failure, LEVELS, Requirement};
 use crate::measure::Profile;
 use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE};
 use crate::measure::estimate::Estimate;
+use crate::measure::figure_text::{format_interval, format_value};
 use crate::measure::figures::{
-    DOWNTIME, FRESH_AFTER, Figure, LOST_WRITES, MISSED_OWN_WRITES, RPO, RTO, Unit, WRITES_ELSEWHERE,
+    AVAILABLE_SHARE, DOWNTIME, FRESH_AFTER, Figure, LOST_WRITES, MISSED_OWN_WRITES, RPO, RTO, Scope, Unit,
+    WRITES_ELSEWHERE,
 };
 use crate::measure::scenario::Scenario;
 use crate::measure::statistics::{Ratio, fraction};
 use crate::report::format_count;
 use crate::report::formatting::format_list;
-use crate::side_by_side::cell::AVAILABLE_SHARE;
-use crate::side_by_side::figure_cells::{format_interval, format_value};
 
 /// How a design relates to a requirement or to all of them, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -165,7 +165,7 @@ fn evaluate(profile: &Profile, condition: Condition, may_lose_region: bool) -> O
 
 /// Returns the name of the region for which a figure of the regions is worst.
 fn worst_region<'a>(profile: &'a Profile, figure: &Figure) -> Option<&'a str> {
-    let worst = figure.estimate(profile, None).filter(|_| figure.scope == crate::measure::figures::Scope::Region)?;
+    let worst = figure.estimate(profile, None).filter(|_| figure.scope == Scope::Region)?;
     let mut regions = profile.placement.regions.list.iter().enumerate();
     let is_worst = |index| {
         figure.estimate(profile, Some(index)).is_some_and(|estimate| estimate.value.total_cmp(&worst.value).is_eq())

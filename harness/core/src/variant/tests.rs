@@ -18,7 +18,7 @@ fn generate(system: &str, nodes: usize, nemesis: &str) -> Result<Case, BadConfig
         workload: "retarget".into(),
         nemesis: nemesis.into(),
         nodes,
-        time_limit: Duration::from_secs(12),
+        time_limit: Duration::from_secs(30),
         rate: 10,
         ..Config::default()
     };

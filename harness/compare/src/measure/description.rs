@@ -6,7 +6,7 @@ use crate::report::format_count;
 use crate::report::formatting::{format_duration, format_list};
 
 /// The limits of the simulation, which every study states.
-pub(super) const LIMITS: &str = "Time is simulated, and an fsync takes 6 ms. CPU, bandwidth and throughput limits are not \
+pub(crate) const LIMITS: &str = "Time is simulated, and an fsync takes 6 ms. CPU, bandwidth and throughput limits are not \
     modeled, so latency does not grow with the load.";
 
 /// Returns sentences about the network, the workload and the faults. The number of seeds is not a condition.
