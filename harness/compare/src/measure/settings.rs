@@ -60,6 +60,9 @@ impl Settings {
     pub(crate) fn fault_length(&self) -> Duration {
         // Timeouts grow with the latency, and a fault must outlast a failover.
         let scaled_length = MIN_FAULT_LENGTH * u32::try_from(self.timeout_scale()).unwrap_or(u32::MAX);
+        // The regions share the requests, and each needs some during the fault.
+        let region_count = self.regions.as_ref().map_or(0, |regions| regions.list.len());
+        let scaled_length = scaled_length.max(Duration::from_secs(region_count as u64));
         (self.duration / 2).max(scaled_length).max(self.min_fault_length)
     }
 

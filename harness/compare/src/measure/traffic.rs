@@ -1,6 +1,6 @@
 //! The reads and updates of a study, and their way from the clients to the nodes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use netsplit_runtime::clients::shortener::short_code;
@@ -205,11 +205,17 @@ impl<'a> Planner<'a> {
         self.store_scripts(spacing_ms, min_clients)
     }
 
-    /// Keeps the requests of the plan, but sends each from a random region. All regions with clients are equally likely.
+    /// Keeps the requests of the plan, but the regions with clients take turns to send each kind of request. A random
+    /// choice could leave a region without a write during a short fault.
     pub(super) fn redistribute(mut self, spacing_ms: u64) -> ClientRegions {
         let regions = self.placement.regions.with_clients();
-        for request in self.case.scripts.concat() {
-            let region = *regions.choose(&mut self.rng).expect("a region has clients");
+        let mut requests = self.case.scripts.concat();
+        requests.sort_by_key(|request| request.at_ms);
+        let mut turns: BTreeMap<(String, usize), usize> = BTreeMap::new();
+        for request in requests {
+            let turn = turns.entry((request.op.f.clone(), request.op.args.len())).or_default();
+            let region = regions[*turn % regions.len()];
+            *turn += 1;
             self.send(request.at_ms.saturating_sub(self.case.start_ms), region, request.op);
         }
         self.store_scripts(spacing_ms, 1)
