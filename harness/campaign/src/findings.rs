@@ -219,6 +219,7 @@ fn scan_journal(
         let RunRecord { canary: false, number, cell, seed, ended: RunOutcome::Judged(summary) } = record else {
             continue;
         };
+        let mut counted = BTreeSet::new();
         for anomaly in &summary.found {
             let signature = anomaly.signature(&cell.system);
             let families = if anomaly.without_faults { BTreeSet::new() } else { summary.families.clone() };
@@ -227,7 +228,7 @@ fn scan_journal(
             if let Some(finding) = group.and_then(|group| {
                 group.finding_index(number, &families, known_issues).map(|index| &mut group.findings[index])
             }) {
-                finding.runs += 1;
+                finding.runs += u64::from(counted.insert(signature));
                 if let Some(culprit) = &anomaly.culprit {
                     finding.shown_by.entry(culprit.clone()).or_insert(first_run);
                 }

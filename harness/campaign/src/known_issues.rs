@@ -41,8 +41,8 @@ pub struct KnownIssue {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub under: Option<BTreeSet<String>>,
     /// The operations that are allowed to have anomalies, or `None` for any operation. For example, accepting stale
-    /// reads does not accept lost updates.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// reads does not accept lost updates. For a crash, these are the names of services.
+    #[serde(default, alias = "services", skip_serializing_if = "Option::is_none")]
     pub operations: Option<BTreeSet<String>>,
     /// The reason that the issue is accepted.
     pub reason: String,

@@ -11,10 +11,11 @@ use super::spec::Cell;
 pub use crate::compat::in_record::*;
 use crate::judge::checks::goals::Goals;
 use crate::judge::signature::Signature;
-use crate::judge::{Overall, total_operations};
+use crate::judge::{Overall, crashes, server_errors, total_operations};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
+use netsplit_core::recording::node_errors::CRASH_ERROR_KIND;
 
 /// The record of one run, stored as a line of `runs.jsonl`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -183,10 +184,11 @@ impl RunSummary {
         let findings: Vec<RunFinding> = trial
             .signatures()
             .into_iter()
-            .map(|signature| {
-                let culprit = culprit_function(trial, &signature);
-                let Signature { checker, anomaly, .. } = signature;
-                RunFinding { checker, anomaly, without_faults: false, culprit }
+            .flat_map(|signature| {
+                culprits(trial, &signature).into_iter().map(move |culprit| {
+                    let Signature { checker, anomaly, .. } = signature.clone();
+                    RunFinding { checker, anomaly, without_faults: false, culprit }
+                })
             })
             .collect();
         RunSummary {
@@ -209,6 +211,17 @@ impl RunSummary {
     pub fn has_digest_mismatch(&self) -> bool {
         self.again.as_ref().is_some_and(|rerun_digest| *rerun_digest != self.digest)
     }
+}
+
+/// Returns at least one culprit of a finding. Unrelated bugs share the signature of a server error or a crash, so a known
+/// issue must cover every action or service that shows it.
+fn culprits(trial: &Trial, signature: &Signature) -> Vec<Option<String>> {
+    let names = match signature.anomaly.as_str() {
+        server_errors::SERVER_ERROR => server_errors::failing_operations(&trial.case, &trial.recording),
+        CRASH_ERROR_KIND => crashes::crashed_services(&trial.case, &trial.recording),
+        _ => BTreeSet::new(),
+    };
+    if names.is_empty() { vec![culprit_function(trial, signature)] } else { names.into_iter().map(Some).collect() }
 }
 
 /// Returns the function (such as `read`) of the first operation that the finding's evidence cannot explain.

@@ -9,6 +9,7 @@ use super::summary;
 use crate::judge::checks::goals::describe_miss;
 use crate::judge::worst_exit_code;
 use crate::report::format_count;
+use netsplit_core::recording::node_errors::CRASH_ERROR_KIND;
 
 /// Returns the value of the `verdict` field in `results.json` for an exit code.
 fn verdict_for_exit_code(exit_code: u8) -> &'static str {
@@ -99,10 +100,8 @@ fn violations(outcome: &Outcome) -> Vec<Reason> {
             .flat_map(|entry| entry.accepted.unaccepted_operations(finding))
             .next()
             .map_or_else(String::new, |(function, first_run)| {
-                format!(
-                    "; its known-issue entry does not cover `{function}` operations (first: seed {})",
-                    first_run.seed
-                )
+                let noun = if finding.signature.anomaly == CRASH_ERROR_KIND { "crashes" } else { "operations" };
+                format!("; its known-issue entry does not cover `{function}` {noun} (first: seed {})", first_run.seed)
             });
         let frequency = summary::describe_frequency(finding);
         (

@@ -5,6 +5,7 @@
 //! program had started successfully, its storage was intact, and the faults were within its fault model. A worker may
 //! also leave a lost dependency to its restart policy.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::disturbances::Disturbances;
@@ -85,6 +86,12 @@ pub fn find_crashes(case: &Case, recording: &Recording) -> Vec<NodeFailure> {
         }
     }
     crashes
+}
+
+/// Returns the names of the services that crashed.
+pub fn crashed_services(case: &Case, recording: &Recording) -> BTreeSet<String> {
+    let find_service = |crash: &NodeFailure| Some(case.plan.cluster.as_ref()?.find_service(&crash.node)?.name);
+    find_crashes(case, recording).iter().filter_map(find_service).collect()
 }
 
 /// Returns whether `node` has a restart policy and has served no request of a client.

@@ -20,7 +20,7 @@ use crate::text::format_count;
 use crate::untrusted::sanitize;
 
 /// The anomaly name of this finding.
-pub(crate) const SERVER_ERROR: &str = "server-error";
+pub const SERVER_ERROR: &str = "server-error";
 
 /// A 5xx response that the config does not list.
 pub(super) struct ServerError<'r> {
@@ -98,6 +98,12 @@ pub fn describe_tolerated(case: &Case, recording: &Recording) -> Option<String> 
     errors.retain(|error| !error.is_violation(case));
     let example = &errors.first()?.description;
     Some(format!("{} got a server error without any fault: {example}", format_count(errors.len(), "operation")))
+}
+
+/// Returns the names of the operations whose 5xx responses are violations.
+pub fn failing_operations(case: &Case, recording: &Recording) -> BTreeSet<String> {
+    let errors = find_unexplained(case, recording, ActionOutcomes::from_run(case, recording).as_ref());
+    errors.iter().filter(|error| error.is_violation(case)).map(|error| error.invocation.f.to_string()).collect()
 }
 
 /// Returns a finding for the first 5xx response that neither a fault nor the config explains.

@@ -18,7 +18,7 @@ use netsplit_workloads::Op;
 use crate::capsule::{Bug, Capsule, RequiredOperation};
 use crate::config::application::action_record::{ActionRecord, PlannedAction, is_response};
 use crate::judge::checks::describe::inconclusive_reason;
-use crate::judge::checks::is_reported_as;
+use crate::judge::checks::{checker_name, is_reported_as};
 use crate::judge::signature::Signature;
 use crate::judge::{Effect, Overall, Results};
 use crate::pipeline::Trial;
@@ -191,6 +191,14 @@ impl Bug {
                 && trial.case.test_commands().is_none() =>
             {
                 Some(format!("no rule or assertion is named `{}`", signature.anomaly))
+            }
+            // An assertion that must not be reached also disappears when its bug is fixed, unless it is declared.
+            None if signature.checker == checker_name(CheckKind::Unreachable) => {
+                let other = trial.signatures().into_iter().find(|other| other.checker == signature.checker);
+                let describe = |other: Signature| {
+                    format!("no assertion is named `{}`, but `{}` fails", signature.anomaly, other.anomaly)
+                };
+                other.map(describe).or_else(|| trial.results.stuck.first().map(ToString::to_string))
             }
             None => trial.results.stuck.first().map(ToString::to_string),
         }

@@ -34,7 +34,7 @@ pub use replay::{ReplayResult, replay_with_variations};
 pub use variations::plan_variation;
 
 use super::commits;
-use crate::capsule::Capsule;
+use crate::capsule::{Capsule, read_system_and_workload};
 #[doc(hidden)]
 pub use crate::compat::in_regressions::*;
 use crate::judge::signature::Signature;
@@ -97,13 +97,26 @@ pub struct Regression {
     pub why: String,
 }
 
-/// Lists the capsule files in a directory, sorted by name. Returns an empty list if the directory does not exist.
+/// Lists the JSON files in a directory, and all other capsules in it or below it, sorted by path. Returns an empty list
+/// if the directory does not exist.
 pub fn list_capsules(dir: &Path) -> io::Result<Vec<PathBuf>> {
-    if !dir.exists() {
-        return Ok(Vec::new());
+    let mut files = Vec::new();
+    let mut directories = Vec::from_iter(dir.exists().then(|| dir.to_owned()));
+    while let Some(directory) = directories.pop() {
+        for entry in std::fs::read_dir(&directory)? {
+            let entry = entry?;
+            let path = entry.path();
+            let is_json = path.extension().is_some_and(|extension| extension == "json");
+            // An editor's backup of a test is not a test.
+            let is_backup =
+                !is_json && (path.extension().is_some() || entry.file_name().as_encoded_bytes().ends_with(b"~"));
+            if entry.file_type()?.is_dir() {
+                directories.push(path);
+            } else if is_json && directory == dir || !is_backup && read_system_and_workload(&path).is_some() {
+                files.push(path);
+            }
+        }
     }
-    let mut files = std::fs::read_dir(dir)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
-    files.retain(|file| file.extension().is_some_and(|extension| extension == "json"));
     files.sort();
     Ok(files)
 }

@@ -33,6 +33,9 @@ const WORK_BUDGET: u64 = 3_000_000;
 /// The delays that can be added to a gap between events, ranging from the cost of a log line to several round trips.
 const EXTRA_DELAYS_MS: [u64; 7] = [5, 10, 25, 50, 100, 200, 400];
 
+/// The step by which every third variation of a plan with actions delays the faults.
+const FAULT_DELAY_STEP_MS: u64 = 500;
+
 /// The maximum number of gaps between events to lengthen. A small plan has few gaps, and a large plan would otherwise
 /// become very long.
 const MAX_EXTENDED_GAPS: usize = 8;
@@ -69,11 +72,16 @@ pub fn plan_variation(case: &Case, variation_number: u64) -> Plan {
     if variation_number == 0 {
         return plan;
     }
-    if variation_number <= 2 && plan.runs_actions() && !plan.schedule.is_empty() {
+    if (variation_number <= 2 || variation_number.is_multiple_of(3)) && plan.runs_actions() && !plan.schedule.is_empty()
+    {
         // Neither a slower action nor a longer timeout fixes a bug, so the faults come much later or last much longer.
-        let extra_ms = plan.max_action_ms();
+        // Background work that starts a few seconds later is no fix either.
+        let extra_ms = match variation_number {
+            1 | 2 => plan.max_action_ms(),
+            _ => (variation_number / 3).min(MAX_VARIATIONS) * FAULT_DELAY_STEP_MS,
+        };
         for step in &mut plan.schedule {
-            let time_ms = if variation_number == 1 { &mut step.at_ms } else { &mut step.lasts_ms };
+            let time_ms = if variation_number == 2 { &mut step.lasts_ms } else { &mut step.at_ms };
             *time_ms = time_ms.saturating_add(extra_ms);
         }
         plan.length_ms += extra_ms;

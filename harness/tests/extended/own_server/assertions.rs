@@ -51,6 +51,20 @@ fn a_failed_assertion_survives_a_power_loss() {
 }
 
 #[test]
+fn a_regression_test_does_not_pass_when_its_assertion_is_reworded() {
+    let script = r#"sleep 3.2; report reachability 'no ownr' '"must_hit": false, "hit": true, "condition": false'"#;
+    let project = with_registers(script, "assertions = true");
+    run_expecting_exit(
+        1,
+        &mut project.netsplit("run netsplit.toml --nemesis none --duration 1s --no-shrink --out runs"),
+    );
+    run_expecting_exit(1, &mut project.netsplit("replay runs/latest --keep test.json"));
+    let start = project.read("start.sh").replace("ownr", "owner");
+    let project = project.with_file("start.sh", &start);
+    run_expecting_exit(2, &mut project.netsplit("replay test.json"));
+}
+
+#[test]
 fn a_config_without_the_key_keeps_its_environment() {
     let project = with_registers("echo \"directory: [$ANTITHESIS_OUTPUT_DIR]\"", "");
     project.run(0);

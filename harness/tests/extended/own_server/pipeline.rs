@@ -193,6 +193,50 @@ fn a_finding_is_not_new_after_its_service_is_renamed() {
     assert_eq!(count_changes(&project), [Some(0), Some(1), Some(0)]);
 }
 
+#[test]
+fn a_regression_test_follows_background_work_that_starts_later() {
+    let project = repository().with_file("compose.yaml", &COMPOSE.replace("ab }", "ab, EMPTY_AT: 2.3 }"));
+    let project = project.with_fault("at = '2500ms'\nfor = '200ms'\ncrash = 'web'");
+    job(&project, 1, RECORD);
+    job(&project, 1, "netsplit replay --keep netsplit-regressions/lost.json");
+    job(&project, 1, "sed -i 's/AT: 2.3/AT: 5.3/' compose.yaml; netsplit replay netsplit-regressions/lost.json");
+}
+
+#[test]
+fn a_regression_test_runs_in_a_subdirectory_and_without_an_extension() {
+    let project = repository();
+    job(&project, 1, &format!("{TRUNCATE}; {RECORD}"));
+    job(&project, 1, "mkdir -p netsplit-regressions/web; netsplit replay --keep netsplit-regressions/web/lost");
+    assert!(job(&project, 1, CALM).contains("reproduces"));
+}
+
+#[test]
+fn a_known_server_error_or_crash_does_not_hide_that_of_another_action_or_service() {
+    let accept = |project: Project, rest: &str| {
+        let entry = format!("[[finding]]\nreason = 'x'\nuntil = 2999-01-01\nsignature = 'web/{rest}");
+        project.with_file("netsplit-accepted.toml", &entry)
+    };
+    let campaign = "rm -rf results; netsplit campaign --config netsplit.toml --nemeses none --duration 3s --seeds 0..1 \
+                    --candidates 1";
+    let actions = "actions.a.put = '/'\nactions.b.put = '/'\n";
+    let mut project = repository().with_file("netsplit.toml", &format!("{CONFIG}{actions}"));
+    job(
+        &project,
+        0,
+        "sed -i 's/elif is_closed.*/elif method == b\"PUT\":/; s/409/500 if time.time_ns() % 3 else 200/' links.py",
+    );
+    for (names, exit_code) in [("'a'", 1), ("'b'", 1), ("'a', 'b'", 0)] {
+        project = accept(project, &format!("every-request-answered/server-error'\noperations = [{names}]"));
+        job(&project, exit_code, campaign);
+    }
+    let mailer = "  mailer: { image: alpine, command: \"sh -c 'sleep 2; kill -SEGV $$$$'\" }\n";
+    let mut project = repository().with_file("compose.yaml", &format!("{COMPOSE}{mailer}"));
+    for (name, exit_code) in [("web", 1), ("mailer", 0)] {
+        project = accept(project, &format!("no-panic/crashed'\nservices = ['{name}']"));
+        job(&project, exit_code, campaign);
+    }
+}
+
 /// Returns the numbers of new, ongoing and fixed findings of the second campaign.
 fn count_changes(project: &Project) -> [Option<usize>; 3] {
     let results: Json = serde_json::from_str(&project.read("results/2/results.json")).expect("the results are JSON");
