@@ -46,11 +46,12 @@ fn is_stale(rng: &mut ChaCha8Rng, r: usize, w: usize, wait_ms: f64) -> bool {
 }
 
 #[test]
-fn the_staleness_curve_agrees_with_the_model_within_three_points() {
+fn the_staleness_curve_agrees_with_the_model_within_the_sampling_error() {
     let results = Results::of_study(STUDY, 0);
     let mut reader = csv::Reader::from_path(results.dir.path().join("out/staleness.csv")).unwrap();
     let bins: Vec<(String, f64, f64, f64, f64)> = reader.deserialize().map(Result::unwrap).collect();
     let mut rng = ChaCha8Rng::seed_from_u64(0);
+    let mut agrees = true;
     for (r, w) in [(1, 1), (1, 2), (2, 1)] {
         for window in [0.0..20.0, 20.0..40.0, 40.0..100.0] {
             let (mut reads, mut stale, mut expected_stale) = (0.0, 0.0, 0.0);
@@ -66,10 +67,11 @@ fn the_staleness_curve_agrees_with_the_model_within_three_points() {
                 }
             }
             let (actual, expected) = (stale / reads, expected_stale / reads);
-            assert!(
-                (actual - expected).abs() <= 0.03,
-                "R={r}, W={w}, {window:?} ms: {actual} of {reads} reads, not {expected}"
-            );
+            let standard_error = (expected * (1.0 - expected) / reads).sqrt();
+            println!("R={r}, W={w}, {window:?} ms: {actual:.3} of {reads} reads, and {expected:.3} in the model");
+            // The share of few reads moves in steps of one read.
+            agrees &= (actual - expected).abs() <= 3.0 * standard_error + 1.0 / reads;
         }
     }
+    assert!(agrees);
 }
