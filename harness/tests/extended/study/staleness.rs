@@ -53,7 +53,8 @@ fn the_staleness_curve_agrees_with_the_model_within_the_sampling_error() {
     let mut rng = ChaCha8Rng::seed_from_u64(0);
     let mut agrees = true;
     for (r, w) in [(1, 1), (1, 2), (2, 1)] {
-        for window in [0.0..20.0, 20.0..40.0, 40.0..100.0] {
+        // A curve ends soon after its last stale read, so a later window could be empty.
+        for window in [0.0..20.0, 20.0..100.0] {
             let (mut reads, mut stale, mut expected_stale) = (0.0, 0.0, 0.0);
             for (system, from_ms, to_ms, bin_reads, bin_stale) in &bins {
                 if system.starts_with(&format!("quorum:r={r}:w={w}:")) && window.contains(from_ms) {
