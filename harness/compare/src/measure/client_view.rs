@@ -1,4 +1,4 @@
-//! Converts a history to what the clients in the regions saw.
+//! Converts a history to the times and results that the clients in the regions observed.
 //!
 //! The simulated clients are next to every node. A client in another region has sent its request earlier, and gets the
 //! response later. That leg of the journey cannot affect the system, so it is added afterward.
@@ -25,7 +25,7 @@ impl ClientRegions {
     }
 }
 
-/// A region that is cut off from the others.
+/// A region that is cut off from the other regions.
 pub(super) struct Isolation {
     pub(super) region: usize,
     pub(super) period: Range<Duration>,

@@ -58,7 +58,7 @@ impl Summary {
         }
     }
 
-    /// Returns whether there are so many systems that each should have a row.
+    /// Returns whether the table has too many systems to give each a column.
     pub fn has_many_systems(&self) -> bool {
         self.systems.len() > MAX_SYSTEM_COLUMNS
     }

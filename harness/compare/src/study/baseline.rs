@@ -91,7 +91,7 @@ pub struct Change {
 pub struct Changes {
     /// The figures that have changed.
     pub list: Vec<Change>,
-    /// The summary, and what could not be compared.
+    /// The summary, and the parts that could not be compared.
     pub sentences: Vec<String>,
 }
 

@@ -52,7 +52,7 @@ pub struct Finding {
     pub requirement: String,
     /// The status, which is never [`Status::Met`].
     pub status: Status,
-    /// What was measured.
+    /// The measured result.
     pub evidence: String,
 }
 

@@ -5,7 +5,7 @@
 //! | `entry` | Reads typed values, and locates mistakes. |
 //! | `systems`, `deployment`, `requirement` | Read the tables of the file. |
 //! | `decision` | Decides which designs meet the requirements. |
-//! | `baseline` | Stores the figures, and finds what has changed since an earlier comparison. |
+//! | `baseline` | Stores the figures, and finds those that have changed since an earlier comparison. |
 
 mod baseline;
 mod decision;

@@ -1,4 +1,4 @@
-//! Compares the availability of every quorum of up to five nodes with the combinatorial answer.
+//! Compares the availability of every quorum of up to five nodes with the result of counting the live replicas.
 
 use std::time::Duration;
 

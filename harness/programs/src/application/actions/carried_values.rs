@@ -13,7 +13,7 @@ use super::random_values::{RandomNumbers, generate_values};
 use crate::requests::Values;
 use crate::requests::template::Source;
 
-/// The number of values that are drawn to find out what a placeholder can produce.
+/// The number of random values that are generated to sample the range of a placeholder.
 const SAMPLE_SIZE: usize = 2000;
 
 /// The replacements of one plan.
