@@ -4,32 +4,40 @@
 //! The paper's coordinator is not a replica. Here it is one, so its own messages take no time, and a write is visible
 //! only after its sync.
 
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::time::Duration;
+
+use netsplit::checker::{History, Outcome, formats};
+use netsplit::plan::case::Case;
+use netsplit::plan::{Config, Latency, Plan};
+use netsplit::registry::Registry;
+use netsplit::systems::shortener::short_code;
+use netsplit::workloads::{Op, PlannedOp};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::{Results, SYNC_MS};
 
+const URL: &str = "https://example.com/0";
 const NODE_COUNT: usize = 5;
 const ONE_WAY_MS: f64 = 1.0;
-const JITTER_MS: f64 = 15.0;
+const JITTER_MS: f64 = 10.0;
 
-/// The reads of one key must be sparse, because a delayed message holds up the later messages of its connection.
-const STUDY: &str = r#"
-systems = [
-  { name = "quorum", r = 1, w = [1, 2], versions = "timestamp", read-repair = "off" },
-  { name = "quorum", r = 2, w = 1, versions = "timestamp", read-repair = "off" },
-]
-round_trip = { local = "2ms", jitter = "15ms" }
-workload = { rate = 20, reads = "100%" }
-nemeses = ["none"]
-seeds = 3
-"#;
+/// The updates are far apart, because a delayed message holds up the later messages of its connection.
+const WRITE_INTERVAL_MS: u64 = 120;
+const WRITE_COUNT: u64 = 2500;
+const READERS: usize = 4;
+
+/// Returns the latency of a link for a number from 0 to 1. The simulation has only whole milliseconds.
+fn latency_ms(quantile: f64) -> f64 {
+    (ONE_WAY_MS - JITTER_MS * (1.0 - quantile).ln()).round()
+}
 
 /// Returns whether a read that starts `wait_ms` after the acknowledgment of a write misses it.
 fn is_stale(rng: &mut ChaCha8Rng, r: usize, w: usize, wait_ms: f64) -> bool {
     let [writer, reader] = [(); 2].map(|()| rng.random_range(0..NODE_COUNT));
-    let mut delay =
-        |from: usize, to: usize| if from == to { 0.0 } else { ONE_WAY_MS - JITTER_MS * rng.random::<f64>().ln() };
+    let mut delay = |from: usize, to: usize| if from == to { 0.0 } else { latency_ms(rng.random()) };
     let stored_at: Vec<f64> = (0..NODE_COUNT).map(|replica| delay(writer, replica) + SYNC_MS).collect();
     let mut acknowledged_at: Vec<f64> =
         (0..NODE_COUNT).map(|replica| stored_at[replica] + delay(replica, writer)).collect();
@@ -45,34 +53,109 @@ fn is_stale(rng: &mut ChaCha8Rng, r: usize, w: usize, wait_ms: f64) -> bool {
     !replies[..r].iter().any(|(_, is_fresh)| *is_fresh)
 }
 
+/// Updates one link again and again at random nodes, and reads it soon after each update.
+fn run_quorum(rng: &mut ChaCha8Rng, r: usize, w: usize) -> History {
+    let config = Config {
+        system: format!("quorum:r={r}:w={w}:versions=timestamp:read-repair=off:nodes={NODE_COUNT}"),
+        workload: "retarget".into(),
+        nemesis: "none".into(),
+        ..Config::default()
+    };
+    let case = Case::generate(0, &config, &Registry::builtin()).expect("the config is valid");
+    let with_jitter = |link: &Latency| -> Vec<Latency> {
+        let quantiles: Vec<f64> = if case.nodes.contains(&link.b) {
+            (0..50).map(|index| (f64::from(index) + 0.5) / 50.0).collect()
+        } else {
+            vec![0.0]
+        };
+        let whole_ms = |quantile| Duration::from_secs_f64(latency_ms(quantile)).as_secs();
+        quantiles.into_iter().map(|quantile| Latency { ms: whole_ms(quantile), ..link.clone() }).collect()
+    };
+    let code = short_code(URL);
+    let mut request = |client: usize, write: u64| {
+        let (offset_ms, op) = match client {
+            0 => (0, Op::on(&code, "write", &[&format!("{URL}/{write}")])),
+            _ => (rng.random_range(10..70), Op::on(&code, "read", &[])),
+        };
+        let node = case.nodes[rng.random_range(0..NODE_COUNT)].clone();
+        PlannedOp { at_ms: 1000 + write * WRITE_INTERVAL_MS + offset_ms, node, op }
+    };
+    let plan = Plan {
+        tick_ms: 1,
+        latencies: case.latencies.iter().flat_map(with_jitter).collect(),
+        setup: vec![Op::on(&code, "create", &[URL])],
+        start_ms: 1000,
+        length_ms: 1000 + WRITE_COUNT * WRITE_INTERVAL_MS,
+        quiet_ms: 0,
+        scripts: (0..=READERS).map(|client| (0..WRITE_COUNT).map(|write| request(client, write)).collect()).collect(),
+        finale: Vec::new(),
+        ..case.plan.clone()
+    };
+    netsplit::simulate::run(&case.with_plan(plan).expect("the plan is valid")).expect("it runs").history
+}
+
+/// Returns the time since the last acknowledged update of its key for each read, and whether the read is stale.
+fn aged_reads(history: &History) -> Vec<(f64, bool)> {
+    let operations = history.operations().expect("the history is well formed");
+    let mut writes_by_key = BTreeMap::<_, Vec<_>>::new();
+    for write in operations.iter().filter(|operation| operation.f() == "write") {
+        writes_by_key.entry(&write.invocation.key).or_default().push(write);
+    }
+    let reads = operations.iter().filter(|operation| operation.f() == "read");
+    reads
+        .filter_map(|read| {
+            let Outcome::Ok(value) = read.outcome() else { return None };
+            let writes = writes_by_key.get(&read.invocation.key)?;
+            let last = writes.iter().rposition(|write| write.completed_at < Some(read.invoked_at))?;
+            let age = read.invocation.time.checked_sub(writes[last].completion?.time)?;
+            let is_fresh = writes[last..].iter().any(|write| write.invocation.value == *value);
+            Some(((age.as_secs_f64() * 1e6).round() / 1000.0, !is_fresh))
+        })
+        .collect()
+}
+
+/// Counts the reads whose age is in `window`, and the stale ones among them.
+fn count(reads: &[(f64, bool)], window: &Range<f64>) -> (f64, f64) {
+    let reads = reads.iter().filter(|(age_ms, _)| window.contains(age_ms));
+    reads.fold((0.0, 0.0), |(all, stale), (_, is_stale)| (all + 1.0, stale + f64::from(*is_stale)))
+}
+
 #[test]
-fn the_staleness_curve_agrees_with_the_model_within_the_sampling_error() {
-    let results = Results::of_study(STUDY, 0);
-    let mut reader = csv::Reader::from_path(results.dir.path().join("out/staleness.csv")).unwrap();
-    let bins: Vec<(String, f64, f64, f64, f64)> = reader.deserialize().map(Result::unwrap).collect();
+fn the_staleness_curve_is_within_three_points_of_the_model() {
     let mut rng = ChaCha8Rng::seed_from_u64(0);
     let mut agrees = true;
     for (r, w) in [(1, 1), (1, 2), (2, 1)] {
-        // A curve ends soon after its last stale read, so a later window could be empty.
-        for window in [0.0..20.0, 20.0..100.0] {
-            let (mut reads, mut stale, mut expected_stale) = (0.0, 0.0, 0.0);
-            for (system, from_ms, to_ms, bin_reads, bin_stale) in &bins {
-                if system.starts_with(&format!("quorum:r={r}:w={w}:")) && window.contains(from_ms) {
-                    let mut trial = |_: &u32| {
-                        let wait_ms = rng.random_range(*from_ms..*to_ms);
-                        is_stale(&mut rng, r, w, wait_ms)
-                    };
-                    expected_stale += bin_reads * (0..10_000).filter(&mut trial).map(|_| 1e-4).sum::<f64>();
-                    reads += bin_reads;
-                    stale += bin_stale;
-                }
-            }
-            let (actual, expected) = (stale / reads, expected_stale / reads);
-            let standard_error = (expected * (1.0 - expected) / reads).sqrt();
-            println!("R={r}, W={w}, {window:?} ms: {actual:.3} of {reads} reads, and {expected:.3} in the model");
-            // The share of few reads moves in steps of one read.
-            agrees &= (actual - expected).abs() <= 3.0 * standard_error + 1.0 / reads;
+        let reads = aged_reads(&run_quorum(&mut rng, r, w));
+        for window in [0.0..10.0, 10.0..20.0, 20.0..40.0] {
+            let (all, stale) = count(&reads, &window);
+            let ages = reads.iter().map(|(age_ms, _)| *age_ms).filter(|age_ms| window.contains(age_ms));
+            let trials = ages.flat_map(|age_ms| [age_ms; 20]).filter(|age_ms| is_stale(&mut rng, r, w, *age_ms));
+            let (actual, expected) = (stale / all, trials.map(|_| 1.0 / 20.0).sum::<f64>() / all);
+            println!("R={r}, W={w}, {window:?} ms: {actual:.3} of {all} reads, and {expected:.3} in the model");
+            agrees &= all > 1000.0 && (actual - expected).abs() <= 0.03;
         }
     }
     assert!(agrees);
+}
+
+/// Recomputes the curve of `system` in `staleness.csv` from the saved history, as the test above measures it.
+pub(super) fn assert_curve_matches_history(results: &Results, system: &str) {
+    let rows = |file: &str| {
+        let mut reader = csv::Reader::from_path(results.dir.path().join("out").join(file)).expect("the file exists");
+        let rows: Vec<BTreeMap<String, String>> = reader.deserialize().flatten().collect();
+        rows.into_iter().filter(|row| row["system"] == system)
+    };
+    let run =
+        rows("compare-runs/runs.csv").find(|run| run["scenario"] == "staleness").expect("the study has the probe");
+    let bytes = std::fs::read(results.dir.path().join("out/compare-runs").join(&run["history"]))
+        .expect("the history was saved");
+    let reads = aged_reads(&formats::read(&*bytes, None).expect("the history is readable").history);
+    let mut stale_in_curve = 0.0;
+    for bin in rows("staleness.csv") {
+        let number = |column: &str| bin[column].parse::<f64>().expect("the cell is a number");
+        let window = number("from_ms")..number("to_ms");
+        assert_eq!(count(&reads, &window), (number("reads"), number("reads_stale")), "{system}: {window:?}");
+        stale_in_curve += number("reads_stale");
+    }
+    assert!(stale_in_curve > 0.0 && stale_in_curve >= count(&reads, &(0.0..f64::INFINITY)).1, "{system}");
 }
