@@ -1,5 +1,6 @@
 //! Tests `netsplit compare --study` against figures that are computed on paper.
 
+mod limits;
 mod quorums;
 mod staleness;
 
@@ -159,6 +160,10 @@ fn latencies_losses_and_decisions_equal_the_figures_on_paper() {
     }
     // A pull starts 200 ms after the previous one has ended.
     assert!((150.0..=305.0).contains(&results.figure("crdt", "", "fresh_after")));
+
+    for system in ["crdt", "quorum:r=1:w=2:versions=timestamp"] {
+        staleness::assert_curve_matches_history(&results, system);
+    }
 
     let findings = results.findings();
     assert_eq!(findings["crdt"], ["lost_writes = 0"]);

@@ -123,9 +123,9 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     },
     Column {
         name: "Converged",
-        about: "Runs in which all nodes returned the same final values, and the longest time from the end of the faults to \
-                the last final read. The final reads start at least one second after the faults end.",
-        text: format_convergence,
+        about: "Runs in which all nodes returned the same final values. The final reads start at least one second after the \
+                faults end.",
+        text: |aggregate| format_ratio(aggregate.converged.0),
         key: Some(|aggregate| fraction(aggregate.converged.0)),
     },
 ];
@@ -176,15 +176,6 @@ fn format_duration(time: Option<Duration>) -> String {
 
 fn messages_per_operation(aggregate: &Aggregate) -> Option<f64> {
     fraction(Ratio { hits: aggregate.service.messages, all: aggregate.service.answered.all })
-}
-
-fn format_convergence(aggregate: &Aggregate) -> String {
-    let (converged_runs, max_convergence_time) = aggregate.converged;
-    if converged_runs.hits == 0 {
-        format_ratio(converged_runs)
-    } else {
-        format!("{}, {}", format_ratio(converged_runs), format_duration(Some(max_convergence_time)))
-    }
 }
 
 /// Returns the path of a counterexample's HTML report, relative to the page.

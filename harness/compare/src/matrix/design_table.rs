@@ -18,6 +18,7 @@ use crate::measure::statistics::Share;
 use crate::measure::{ComparedSystem, Experiment, MeasureError, Profile, Settings};
 use crate::registry::Registry;
 use crate::side_by_side::cell::TableCell;
+use crate::side_by_side::figure_cells::{CONVERGENCE_ROW, to_cell};
 use crate::side_by_side::rows;
 use crate::side_by_side::summary::{Metric, Summary};
 
@@ -77,7 +78,7 @@ macro_rules! shared_row {
     };
 }
 
-const METRICS: [Metric<SystemResults>; 17] = [
+const METRICS: [Metric<SystemResults>; 18] = [
     shared_row!(rows::ALIASES),
     Metric {
         name: "Compare-and-set",
@@ -106,6 +107,11 @@ const METRICS: [Metric<SystemResults>; 17] = [
     shared_row!(rows::MINORITY),
     shared_row!(rows::WRITES_DURING_FAILURE),
     shared_row!(rows::DOWNTIME),
+    Metric {
+        name: CONVERGENCE_ROW.0,
+        method: CONVERGENCE_ROW.2,
+        compute_cell: |measured| to_cell(&measured.convergence_profile, &CONVERGENCE_ROW.1, None),
+    },
     shared_row!(rows::READ_LATENCY),
     shared_row!(rows::CLICK_LATENCY),
     shared_row!(rows::WRITE_LATENCY),
@@ -125,6 +131,7 @@ struct SystemResults {
     choose_if: &'static str,
     profile: Profile,
     wan_profile: Profile,
+    convergence_profile: Profile,
     aggregates: Vec<Aggregate>,
 }
 
@@ -207,6 +214,7 @@ impl Designs {
         let settings = Settings { seeds: scope.seeds, nodes: Some(nodes), latency, ..Settings::default() };
         // All links are equal in these runs, so further seeds would repeat the result.
         let wan_settings = Settings { latency: WAN_LATENCY, seeds: 1, ..settings.clone() };
+        let probe_settings = Settings { is_detailed: true, seeds: scope.seeds.min(3), ..settings.clone() };
         let builtin_registry = Registry::builtin();
         let compared_names: BTreeSet<&str> = aggregates.iter().map(|row| row.system.as_str()).collect();
         let custom_names = compared_names.iter().copied().filter(|name| builtin_registry.system(name).is_err());
@@ -231,6 +239,9 @@ impl Designs {
                     !matches!(scenario, Scenario::Stress { .. } | Scenario::Blackout)
                 })?,
                 wan_profile: measure(&wan_settings, |scenario| *scenario == Scenario::NoFaults)?,
+                convergence_profile: measure(&probe_settings, |scenario| {
+                    matches!(scenario, Scenario::Convergence { .. })
+                })?,
                 aggregates: aggregates.iter().filter(|row| row.system == system.name).cloned().collect(),
             });
         }

@@ -37,7 +37,8 @@ pub struct Measurement {
     pub lost: Ratio,
     /// The availability and latency that clients observed.
     pub service: ServiceStats,
-    /// The time from the end of the faults until all nodes returned the same values, or `None` if they never did.
+    /// The time from the end of the faults to the last final read, or `None` if the nodes returned different values. The
+    /// nodes can have agreed much earlier.
     pub converged: Option<Duration>,
 }
 

@@ -1,7 +1,7 @@
 //! Converts a history to the times and results that the clients in the regions observed.
 //!
 //! The simulated clients are next to every node. A client in another region has sent its request earlier, and gets the
-//! response later. That leg of the journey cannot affect the system, so it is added afterward.
+//! response later. That leg of the journey is added afterward, which is exact for requests that do not wait for each other.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -25,10 +25,23 @@ impl ClientRegions {
     }
 }
 
-/// A region that is cut off from the other regions.
-pub(super) struct Isolation {
+/// A region that is isolated or lost.
+pub(super) struct RegionFault {
     pub(super) region: usize,
     pub(super) period: Range<Duration>,
+    /// Whether the region's hosts are lost. Its clients then still reach the other regions.
+    pub(super) is_loss: bool,
+}
+
+impl RegionFault {
+    /// Returns whether the fault stops a request or its response, which are on their way during `transit`.
+    fn blocks(&self, client_region: usize, node_region: usize, transit: &Range<Duration>) -> bool {
+        let is_affected = node_region == self.region || !self.is_loss && client_region == self.region;
+        is_affected
+            && client_region != node_region
+            && transit.start < self.period.end
+            && transit.end > self.period.start
+    }
 }
 
 /// Returns the history with the clients' times. A response that came too late or from across a partition is lost.
@@ -37,7 +50,7 @@ pub(super) fn as_seen_by_clients(
     case: &Case,
     placement: &Placement,
     clients: &ClientRegions,
-    isolation: Option<&Isolation>,
+    fault: Option<&RegionFault>,
 ) -> History {
     let main_phase = Duration::from_millis(case.start_ms)..Duration::from_millis(case.length_ms);
     let timeout = Duration::from_millis(case.deadline_ms);
@@ -68,9 +81,8 @@ pub(super) fn as_seen_by_clients(
         let latency = events[index].time.saturating_sub(invocation.time) + delays[0] + delays[1];
         events[index].time = sent_at + latency;
         idle_since.insert(process, events[index].time);
-        let is_blocked = isolation.is_some_and(|Isolation { region, period }| {
-            period.contains(&invocation.time) && (client_region == *region) != (node_region == *region)
-        });
+        let is_blocked =
+            fault.is_some_and(|fault| fault.blocks(client_region, node_region, &(sent_at..sent_at + latency)));
         if events[index].kind == Kind::Ok && (is_blocked || client_region != node_region && latency > timeout) {
             events[index].kind = Kind::Info;
             events[index].value = invocation.value.clone();

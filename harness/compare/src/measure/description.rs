@@ -38,12 +38,18 @@ pub(crate) fn describe_conditions(settings: &Settings) -> Vec<String> {
     sentences
 }
 
-fn describe_regions(Regions { list, one_way_ms, jitter, failover_delay }: &Regions) -> Vec<String> {
+fn describe_regions(Regions { list, one_way_ms, rounding, jitter, failover_delay }: &Regions) -> Vec<String> {
     let pairs = (0..list.len()).flat_map(|a| (a + 1..list.len()).map(move |b| (a, b)));
     let mut round_trips = vec![format!("{} ms within a region", 2 * one_way_ms[0][0])];
     round_trips
         .extend(pairs.map(|(a, b)| format!("{} ms from {} to {}", 2 * one_way_ms[a][b], list[a].name, list[b].name)));
     let mut sentences = vec![format!("A round trip takes {}.", format_list(&round_trips))];
+    if !rounding.is_zero() {
+        sentences.push(format!(
+            "netsplit has rounded these up to even milliseconds, by as much as {} ms, so the latencies are a little high.",
+            (rounding.as_secs_f64() * 1e6).round() / 1000.0
+        ));
+    }
     let mean_jitter = match *jitter {
         Jitter::Fixed(mean) => (!mean.is_zero()).then(|| humantime::format_duration(mean).to_string()),
         Jitter::Relative(factor) => (factor > 0.0).then(|| format!("{}% of its latency", (factor * 1e6).round() / 1e4)),

@@ -36,6 +36,16 @@ impl Estimate {
         Estimate::new(value, value, value)
     }
 
+    /// Returns a time that had not ended when the measurement did.
+    pub(crate) fn more_than(value: f64) -> Estimate {
+        Estimate::new(f64::INFINITY, value, f64::INFINITY)
+    }
+
+    /// Allows for a true value that is up to `error` below the measured one.
+    pub(crate) fn with_overestimate(self, error: f64) -> Estimate {
+        Estimate { low: (self.low - error).max(0.0), at_least: (self.at_least - error).max(0.0), ..self }
+    }
+
     /// Estimates the larger of two figures.
     pub(crate) fn max(self, other: Estimate) -> Estimate {
         self.combine(other, f64::max)

@@ -1,5 +1,6 @@
 //! Lists the runs of one system and executes them.
 
+use std::collections::BTreeSet;
 use std::io;
 
 use netsplit_campaign::jobs::{Jobs, JobsError};
@@ -12,6 +13,7 @@ use netsplit_workloads::retarget::RETARGET;
 
 use super::metrics::freshness::ObjectKind;
 use super::observation::{CompletedRun, Observation};
+use super::probes::session_regions;
 use super::profile::Profile;
 use super::regions::Placement;
 use super::requests;
@@ -67,6 +69,7 @@ pub struct Experiment {
 impl Experiment {
     /// Lists all runs. Invalid settings are reported here, before any run starts.
     pub fn plan(compared_system: ComparedSystem, settings: &Settings) -> Result<Experiment, BadConfig> {
+        let compared_system = compared_system.with_timeout_scale(settings.timeout_scale());
         let workloads = if requests::is_shortener(&compared_system) {
             vec![RETARGET.name]
         } else {
@@ -159,7 +162,9 @@ impl Experiment {
         if !self.settings.is_detailed {
             return Vec::new();
         }
-        let mut probes = vec![(Scenario::Staleness, 0), (Scenario::OwnWrites, 1)];
+        let mut probes = vec![(Scenario::Staleness, 0)];
+        let groups: BTreeSet<_> = session_regions(&self.placement).map(|(_, distant_region)| distant_region).collect();
+        probes.extend(groups.into_iter().map(|distant_region| (Scenario::OwnWrites { distant_region }, 1)));
         let minorities = self.partitions().into_iter().map(|partition| partition.hosts().to_vec());
         probes.extend(minorities.map(|minority| (Scenario::Convergence { minority }, 2)));
         if self.settings.regions.is_some() && !Scenario::host_failures(&self.sample).is_empty() {

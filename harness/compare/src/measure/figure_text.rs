@@ -20,6 +20,15 @@ pub(crate) fn format_value(figure: &Figure, value: f64) -> String {
     }
 }
 
+/// Formats an estimate's value, or its lower limit if the measurement ended too early.
+pub(crate) fn format_estimate(figure: &Figure, Estimate { value, at_least, .. }: Estimate) -> String {
+    if value.is_infinite() && at_least.is_finite() {
+        format!("more than {}", format_value(figure, at_least))
+    } else {
+        format_value(figure, value)
+    }
+}
+
 pub(crate) fn format_interval(figure: &Figure, Estimate { low, high, .. }: Estimate) -> String {
     let low = format_value(figure, low);
     if high.is_finite() { format!("{low} to {}", format_value(figure, high)) } else { format!("{low} or more") }

@@ -74,6 +74,11 @@ impl Figure {
             (Scope::Region, None) => (0..region_count)
                 .filter_map(|region| (self.estimate)(profile, Some(region)))
                 .reduce(if self.unit == Unit::Availability { Estimate::min } else { Estimate::max }),
+            // In another run, the lost region could have had the leader.
+            (Scope::Region, Some(_)) if self.unit == Unit::Time && profile.compared_system.can_lead_anywhere() => {
+                let high = self.estimate(profile, None)?.high;
+                (self.estimate)(profile, region).map(|estimate| Estimate { high, ..estimate })
+            }
             _ => (self.estimate)(profile, region),
         }
     }
@@ -208,7 +213,14 @@ fn latencies_by_run(profile: &Profile, region: Option<usize>) -> impl Iterator<I
 /// Estimates a percentile of all requests. A failed request takes forever, so that a short timeout cannot improve it.
 fn latency(profile: &Profile, region: Option<usize>, kind: RequestKind, percent: usize) -> Option<Estimate> {
     let runs = latencies_by_run(profile, region).map(|latencies| latencies.with_failures(kind));
-    Estimate::percentile(&Distribution::from_runs(runs), percent)
+    Estimate::percentile(&Distribution::from_runs(runs), percent).map(|estimate| allow_for_rounding(profile, estimate))
+}
+
+/// Widens a latency by what the rounding of the round trips can have added.
+fn allow_for_rounding(profile: &Profile, latency: Estimate) -> Estimate {
+    // One leads to the node, one to the leader, and two to a quorum.
+    const MAX_ROUND_TRIPS: f64 = 4.0;
+    latency.with_overestimate(MAX_ROUND_TRIPS * to_ms(profile.placement.regions.rounding))
 }
 
 fn mean_latency(profile: &Profile, region: Option<usize>) -> Option<Estimate> {
@@ -222,7 +234,7 @@ fn mean_latency(profile: &Profile, region: Option<usize>) -> Option<Estimate> {
     if means.contains(&f64::INFINITY) {
         Some(Estimate::exact(f64::INFINITY))
     } else {
-        Estimate::mean(means.into_iter())
+        Estimate::mean(means.into_iter()).map(|estimate| allow_for_rounding(profile, estimate))
     }
 }
 

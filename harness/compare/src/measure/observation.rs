@@ -10,7 +10,7 @@ use netsplit_workloads::retarget::RETARGET;
 
 use super::anomaly::{self, Anomaly};
 use super::claim::CheckedClaim;
-use super::client_view::{ClientRegions, Isolation, as_seen_by_clients};
+use super::client_view::{ClientRegions, RegionFault, as_seen_by_clients};
 use super::metrics::availability::{self, Availability};
 use super::metrics::freshness::{self, Freshness, ObjectKind};
 use super::metrics::latency::{self, Latencies, RequestKind};
@@ -61,12 +61,16 @@ impl<'a> CompletedRun<'a> {
         if self.settings.regions.is_none() || self.clients.0.is_empty() {
             return Cow::Borrowed(&recording.history);
         }
-        let isolated_region = match &self.run.scenario {
-            Scenario::Partition { minority } => self.placement.region_of(&minority[0]),
+        let scenario = &self.run.scenario;
+        let faulty_region = match scenario {
+            Scenario::Partition { minority: hosts } | Scenario::RegionLoss { hosts } => {
+                self.placement.region_of(&hosts[0])
+            }
             _ => None,
         };
-        let isolation = isolated_region.map(|region| Isolation { region, period: self.fault_period() });
-        Cow::Owned(as_seen_by_clients(&recording.history, case, self.placement, self.clients, isolation.as_ref()))
+        let is_loss = matches!(scenario, Scenario::RegionLoss { .. });
+        let fault = faulty_region.map(|region| RegionFault { region, period: self.fault_period(), is_loss });
+        Cow::Owned(as_seen_by_clients(&recording.history, case, self.placement, self.clients, fault.as_ref()))
     }
 
     /// Returns the planned period of the first fault.

@@ -59,7 +59,7 @@ impl ProbeResults {
             Scenario::Staleness => {
                 results.aged_reads = staleness::aged_reads(operations, Duration::from_millis(case.length_ms));
             }
-            Scenario::OwnWrites => results.missed_own_writes = staleness::missed_own_writes(operations),
+            Scenario::OwnWrites { .. } => results.missed_own_writes = staleness::missed_own_writes(operations),
             Scenario::Convergence { .. } => {
                 results.convergence = convergence::measure(operations, fault.end, placement.nodes.len());
             }

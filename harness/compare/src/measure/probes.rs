@@ -5,6 +5,7 @@ use netsplit_workloads::{PlannedOp, Script};
 use rand::Rng;
 
 use super::client_view::ClientRegions;
+use super::regions::Placement;
 use super::traffic::{Avoided, Planner};
 use crate::plan::MANUAL_NEMESIS;
 use crate::plan::case::Case;
@@ -26,8 +27,10 @@ const BURST_WRITES: u64 = 40;
 /// Updates keys one at a time, and reads each at random times afterward, at the study's `rate`.
 pub(super) fn plan_staleness(mut planner: Planner<'_>, rate: u32, timeout_scale: u64) -> ClientRegions {
     // This covers two rounds of a write, and its way to the last node by gossip or with a heartbeat.
-    let unknown_ms = if planner.case.cluster.is_some() { 1000 } else { 200 * timeout_scale };
-    let horizon_ms = 3 * planner.round_trip_ms() + 2 * planner.convergence_ms() + unknown_ms;
+    let horizon_ms =
+        3 * planner.round_trip_ms() + 2 * planner.convergence_ms() + planner.settle_ms().max(200 * timeout_scale);
+    // The delay of a real program can be far below its settle time.
+    let scale_count = if planner.case.cluster.is_some() { 5 } else { 2 };
     let gap_ms = (READS_PER_WRITE * 1000 / u64::from(rate)).max(horizon_ms / STALENESS_WRITES);
     let key_count = horizon_ms.div_ceil(gap_ms);
     for write in 0..STALENESS_WRITES {
@@ -38,7 +41,7 @@ pub(super) fn plan_staleness(mut planner: Planner<'_>, rate: u32, timeout_scale:
         planner.send(at_ms, region, op);
         for read in 0..READS_PER_WRITE {
             // The curve changes fastest at its beginning.
-            let offset_ms = planner.rng.random_range(0..=if read % 2 == 0 { horizon_ms } else { horizon_ms / 2 });
+            let offset_ms = planner.rng.random_range(0..=horizon_ms >> (read % scale_count));
             let (region, op) = (planner.random_region(), planner.read(key));
             planner.send(at_ms + offset_ms, region, op);
         }
@@ -46,11 +49,21 @@ pub(super) fn plan_staleness(mut planner: Planner<'_>, rate: u32, timeout_scale:
     planner.finish((STALENESS_WRITES + 1) * gap_ms + horizon_ms, 250 * timeout_scale)
 }
 
+/// Deals the sessions out to the regions in proportion to their clients. A region without nodes is returned a second time,
+/// because its sessions need a run of their own: their next request leaves only after the response has traveled back.
+pub(super) fn session_regions(placement: &Placement) -> impl Iterator<Item = (usize, Option<usize>)> {
+    let total = u64::from(placement.regions.client_count());
+    (0..SESSIONS as u64).map(move |session| {
+        let region = placement.regions.region_of_client((2 * session + 1) * total / (2 * SESSIONS as u64));
+        (region, placement.is_distant(region).then_some(region))
+    })
+}
+
 /// Lets clients read a key as soon as their own update of it is acknowledged.
-pub(super) fn plan_own_writes(mut planner: Planner<'_>) -> ClientRegions {
+pub(super) fn plan_own_writes(mut planner: Planner<'_>, distant_region: Option<usize>) -> ClientRegions {
     let interval_ms = 6 * planner.round_trip_ms() + 100;
-    for session in 0..SESSIONS {
-        let region = planner.random_region();
+    let sessions = session_regions(planner.placement).filter(|(_, group)| *group == distant_region);
+    for (session, (region, _)) in sessions.enumerate() {
         let mut script = Script::new();
         for index in 0..WRITES_PER_SESSION {
             let at_ms = index as u64 * interval_ms + planner.rng.random_range(0..interval_ms);
@@ -63,7 +76,9 @@ pub(super) fn plan_own_writes(mut planner: Planner<'_>) -> ClientRegions {
         }
         planner.add_session(region, script);
     }
-    planner.finish((WRITES_PER_SESSION as u64 + 2) * interval_ms, 0)
+    let clients = planner.finish((WRITES_PER_SESSION as u64 + 2) * interval_ms, 0);
+    // The links of a distant region's run already have the clients' distance.
+    if distant_region.is_some() { ClientRegions::default() } else { clients }
 }
 
 /// Updates one key on each side of a partition, and polls every node for both keys after the partition heals.
@@ -99,7 +114,7 @@ pub(super) fn plan_region_loss<'a>(mut planner: Planner<'a>, hosts: &'a [String]
     let client_regions = planner.placement.regions.with_clients();
     let (round_trip_ms, deadline_ms) = (planner.round_trip_ms(), planner.case.deadline_ms);
     let exposure_ms = planner.convergence_ms() + 2 * round_trip_ms;
-    let lost_ms = 1000 + exposure_ms + planner.rng.random_range(0..=exposure_ms.max(200));
+    let lost_ms = 1000 + planner.settle_ms() + exposure_ms + planner.rng.random_range(0..=exposure_ms.max(200));
     planner.avoided = Some(Avoided { hosts, period_ms: lost_ms..u64::MAX, is_isolated: false });
     let burst_ms = round_trip_ms + 50;
     let burst = (1..=BURST_WRITES).map(|index| lost_ms - index * burst_ms / BURST_WRITES);

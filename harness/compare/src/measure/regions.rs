@@ -35,6 +35,8 @@ pub struct Regions {
     pub(crate) list: Vec<Region>,
     /// The latency between each two regions. The diagonal is the latency within a region.
     pub(crate) one_way_ms: Vec<Vec<u64>>,
+    /// The most that rounding has added to a round trip.
+    pub(crate) rounding: Duration,
     pub(crate) jitter: Jitter,
     /// The time until clients stop using a node that is lost or unreachable.
     pub(crate) failover_delay: Duration,
@@ -53,6 +55,10 @@ impl Regions {
         LinkLatency { least_ms: ms, most_ms: ms }
     }
 
+    pub(crate) fn failover_delay_ms(&self) -> u64 {
+        u64::try_from(self.failover_delay.as_millis()).unwrap_or(u64::MAX)
+    }
+
     /// Returns the longest time that a message can take.
     pub(crate) fn slowest_ms(&self) -> u64 {
         let pairs = (0..self.list.len()).flat_map(|a| (0..=a).map(move |b| (a, b)));
@@ -69,6 +75,20 @@ impl Regions {
         let quantile = |index| -mean_ms * (1.0 - (f64::from(index) + 0.5) / f64::from(JITTER_QUANTILES)).ln();
         let latencies: Vec<u64> = (0..JITTER_QUANTILES).map(|index| base_ms + to_u64(quantile(index))).collect();
         if latencies.last() == Some(&base_ms) { vec![base_ms] } else { latencies }
+    }
+
+    pub(super) fn client_count(&self) -> u32 {
+        self.list.iter().map(|region| region.clients).sum()
+    }
+
+    /// Returns the region of a client, when the clients are numbered region by region.
+    pub(super) fn region_of_client(&self, client: u64) -> usize {
+        let mut clients_so_far = 0;
+        let has_client = |region: &Region| {
+            clients_so_far += u64::from(region.clients);
+            client < clients_so_far
+        };
+        self.list.iter().position(has_client).expect("every client is in a region")
     }
 
     /// Returns the indexes of the regions that have clients.
@@ -106,6 +126,7 @@ impl Placement {
         let regions = regions.cloned().unwrap_or_else(|| Regions {
             list: vec![Region { name: String::new(), nodes: node_names.len(), clients: 1 }],
             one_way_ms: vec![vec![0]],
+            rounding: Duration::ZERO,
             jitter: Jitter::Relative(0.0),
             failover_delay: Duration::ZERO,
         });
@@ -114,11 +135,11 @@ impl Placement {
         let mut sites: Vec<usize> = (0..counts.len()).flat_map(|region| vec![region; counts[region]]).collect();
         sites.sort_by_key(|region| *region != central_region);
         let other_hosts = case.cluster().hosts().into_iter().filter(|host| !node_names.contains(host));
-        let place = |(host, site): (String, &usize)| {
+        let assign_region = |(host, site): (String, &usize)| {
             let region = if host == REDIS_HOST { central_region } else { *site };
             (host, region)
         };
-        let supporting_hosts = other_hosts.zip(sites.iter().cycle()).map(place).collect();
+        let supporting_hosts = other_hosts.zip(sites.iter().cycle()).map(assign_region).collect();
         Ok(Placement { regions, nodes: node_names.into_iter().zip(sites).collect(), supporting_hosts })
     }
 
@@ -147,11 +168,16 @@ impl Placement {
         usable_nodes().filter(|(_, site)| Some(distance(*site)) == shortest).map(|(node, _)| node).collect()
     }
 
-    /// Sets the latency of every link of `plan`. The simulated clients are next to every node, and
-    /// [`super::client_view`] adds their distance.
-    pub(super) fn set_latencies(&self, plan: &mut Plan, has_jitter: bool) {
+    /// Returns whether the clients of `region` have to go to another region for every request.
+    pub(super) fn is_distant(&self, region: usize) -> bool {
+        self.nodes.iter().all(|(_, site)| *site != region)
+    }
+
+    /// Sets the latency of every link of `plan`. Without a `client_region`, the simulated clients are next to every node,
+    /// and [`super::client_view`] adds their distance.
+    pub(super) fn set_latencies(&self, plan: &mut Plan, has_jitter: bool, client_region: Option<usize>) {
         let with_latencies = |link: Latency| {
-            let ends = [&link.a, &link.b].map(|host| self.region_of(host));
+            let ends = [&link.a, &link.b].map(|host| self.region_of(host).or(client_region));
             let latencies_ms = match ends {
                 [Some(a), Some(b)] if has_jitter => self.regions.latencies_ms(a, b),
                 [Some(a), Some(b)] => vec![self.regions.one_way_ms[a][b]],

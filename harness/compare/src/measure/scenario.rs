@@ -43,8 +43,8 @@ pub(crate) enum Scenario {
     Stress { nemesis: String },
     /// Measures how stale reads are at each time after a write.
     Staleness,
-    /// Measures whether clients see their own writes.
-    OwnWrites,
+    /// Measures whether clients see their own writes: those of one region without nodes, or else those of all others.
+    OwnWrites { distant_region: Option<usize> },
     /// Measures how long nodes are outdated after these hosts were partitioned from the rest.
     Convergence { minority: Vec<String> },
     /// Measures the recovery from the loss of all hosts of a region. The run has no verdict.
@@ -62,7 +62,7 @@ impl Scenario {
             Scenario::RandomFaults { .. } => "random-faults",
             Scenario::Stress { .. } => "stress",
             Scenario::Staleness => "staleness",
-            Scenario::OwnWrites => "own-writes",
+            Scenario::OwnWrites { .. } => "own-writes",
             Scenario::Convergence { .. } => "convergence",
             Scenario::RegionLoss { .. } => "region-loss",
         }
@@ -72,13 +72,16 @@ impl Scenario {
     pub(crate) fn is_uncounted(&self) -> bool {
         matches!(
             self,
-            Scenario::Stress { .. } | Scenario::Staleness | Scenario::OwnWrites | Scenario::Convergence { .. }
+            Scenario::Stress { .. } | Scenario::Staleness | Scenario::OwnWrites { .. } | Scenario::Convergence { .. }
         )
     }
 
     /// Returns whether the run measures times that a coarse tick or a constant latency would distort.
     fn needs_exact_times(&self) -> bool {
-        matches!(self, Scenario::NoFaults | Scenario::Staleness | Scenario::OwnWrites | Scenario::RegionLoss { .. })
+        matches!(
+            self,
+            Scenario::NoFaults | Scenario::Staleness | Scenario::OwnWrites { .. } | Scenario::RegionLoss { .. }
+        )
     }
 
     /// Returns the nemesis that generates the scenario's random faults.
@@ -159,7 +162,7 @@ impl Run {
                 Scenario::NoFaults => fault_length,
                 // A probe sets its own length.
                 Scenario::Staleness
-                | Scenario::OwnWrites
+                | Scenario::OwnWrites { .. }
                 | Scenario::Convergence { .. }
                 | Scenario::RegionLoss { .. } => Duration::from_secs(1),
                 // The seeds hit different phases of a periodic fsync.
@@ -198,7 +201,11 @@ impl Run {
         }
         let placement = Placement::new(&case, settings.regions.as_ref())?;
         if settings.regions.is_some() {
-            placement.set_latencies(&mut case.plan, self.scenario.needs_exact_times());
+            let client_region = match self.scenario {
+                Scenario::OwnWrites { distant_region } => distant_region,
+                _ => None,
+            };
+            placement.set_latencies(&mut case.plan, self.scenario.needs_exact_times(), client_region);
             if self.scenario.needs_exact_times() {
                 case.plan.tick_ms = 1;
             }
@@ -226,7 +233,7 @@ impl Run {
             (Scenario::Staleness, traffic) => {
                 return probes::plan_staleness(planner, traffic.unwrap_or_default().rate, settings.timeout_scale());
             }
-            (Scenario::OwnWrites, _) => return probes::plan_own_writes(planner),
+            (Scenario::OwnWrites { distant_region }, _) => return probes::plan_own_writes(planner, *distant_region),
             (Scenario::Convergence { minority }, _) => return probes::plan_convergence(planner, minority, fault_ms),
             (Scenario::RegionLoss { hosts }, _) => {
                 let clients = probes::plan_region_loss(planner, hosts, fault_ms);
@@ -238,7 +245,10 @@ impl Run {
                 let partition = cut_off(case, minority);
                 set_faults(case, vec![partition], fault_ms / 4, fault_ms);
             }
-            (Scenario::HostFailure { host }, _) => add_host_failure(case, host, fault_ms),
+            (Scenario::HostFailure { host }, _) => {
+                add_host_failure(case, host, fault_ms);
+                delay_failover(case, placement, host);
+            }
             (Scenario::Blackout, _) => add_blackout(case),
             _ => {}
         }
@@ -301,6 +311,22 @@ fn add_host_failure(case: &mut Case, host: &str, length_ms: u64) {
         case.plan.scripts.iter_mut().flatten().filter(|request| request.node == host).zip(other_nodes)
     {
         request.node.clone_from(other_node);
+    }
+}
+
+/// Keeps sending writes to a failed node until the failover delay has passed, if the clients of some region use that node.
+fn delay_failover(case: &mut Case, placement: &Placement, host: &str) {
+    let is_nearest = |region| placement.nearest_nodes(region, |_| true).iter().any(|node| *node == host);
+    if !placement.regions.with_clients().into_iter().any(is_nearest) {
+        return;
+    }
+    let failed_ms = case.schedule[0].at_ms;
+    let period_ms = failed_ms..failed_ms + placement.regions.failover_delay_ms();
+    let mut requests: Vec<_> =
+        case.plan.scripts.iter_mut().flatten().filter(|request| period_ms.contains(&request.at_ms)).collect();
+    requests.sort_by_key(|request| request.at_ms);
+    for request in requests.into_iter().rev().step_by(placement.nodes.len()) {
+        host.clone_into(&mut request.node);
     }
 }
 

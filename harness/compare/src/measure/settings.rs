@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
-use netsplit_core::variant::Variant;
+use netsplit_core::config::ProgramCluster;
+use netsplit_core::variant::{Variant, split_name};
 use netsplit_runtime::system::System;
+use netsplit_runtime::system::parameters::REGION;
 
 use super::regions::Regions;
 use super::traffic::Traffic;
@@ -74,9 +76,8 @@ impl Settings {
     /// Returns the settings for one system, whose parameters can set the number of nodes and need longer faults.
     pub(super) fn for_variant(&self, variant: &Variant) -> Settings {
         let failover_delay = self.regions.as_ref().map(|regions| regions.failover_delay).unwrap_or_default();
-        let longest_timeout =
-            variant.request_timeout().unwrap_or_default().max(variant.election_time).max(failover_delay);
-        Settings { nodes: variant.node_count().or(self.nodes), min_fault_length: 4 * longest_timeout, ..self.clone() }
+        let max_timeout = variant.request_timeout().unwrap_or_default().max(variant.election_time).max(failover_delay);
+        Settings { nodes: variant.node_count().or(self.nodes), min_fault_length: 4 * max_timeout, ..self.clone() }
     }
 }
 
@@ -95,6 +96,33 @@ impl ComparedSystem {
     /// Returns whether the nodes are real programs.
     pub(crate) fn is_real(&self) -> bool {
         self.registry.cluster().is_some()
+    }
+
+    /// Gives a real program the time that slow links need, and its clients at least the timeout of the simulated systems.
+    /// A config's times are written for a local network.
+    pub(super) fn with_timeout_scale(self, timeout_scale: u64) -> ComparedSystem {
+        let Some(cluster) = self.registry.cluster().filter(|_| timeout_scale > 1) else { return self };
+        let factor = u32::try_from(timeout_scale).unwrap_or(u32::MAX);
+        let cluster = ProgramCluster {
+            start: cluster.start.saturating_mul(factor),
+            deadline: cluster.deadline.max(Duration::from_secs(timeout_scale)),
+            ..cluster.clone()
+        };
+        ComparedSystem { registry: self.registry.with_cluster(&cluster), ..self }
+    }
+
+    /// Returns whether the system can have a leader whose region differs from run to run.
+    pub(crate) fn can_lead_anywhere(&self) -> bool {
+        let Ok(variant) = self.registry.variant(self.system.name, None) else { return false };
+        // A design with a location but no elections starts with its primary in the first region.
+        let has_fixed_primary = self.has_parameter(REGION.name) && !self.has_parameter("election-timeout");
+        self.is_real() || self.system.leads && variant.region().is_none() && !has_fixed_primary
+    }
+
+    /// Returns whether the system's design accepts a parameter.
+    pub(crate) fn has_parameter(&self, name: &str) -> bool {
+        let design = self.registry.design(split_name(self.system.name).0);
+        design.is_some_and(|design| design.parameters.iter().any(|parameter| parameter.name == name))
     }
 
     /// Returns whether the system's name has parameters.

@@ -12,7 +12,7 @@ use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
 use super::client_view::ClientRegions;
-use super::regions::{Placement, Region};
+use super::regions::Placement;
 use super::requests::{REGISTER_WORKLOADS, to_scripts};
 use super::statistics::{to_f64, to_u64};
 use crate::plan::Plan;
@@ -26,6 +26,9 @@ const REQUESTS: (f64, f64) = (500.0, 2000.0);
 
 /// The most links that one client creates before the main phase.
 const LINKS_PER_CLIENT: usize = 3;
+
+/// The longest replication delay that the probes wait for.
+const MAX_SETTLE_MS: u64 = 600_000;
 
 /// The requests of the runs without faults.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -125,6 +128,11 @@ impl<'a> Planner<'a> {
         u64::try_from(self.case.variant().convergence_time.as_millis()).unwrap_or(u64::MAX)
     }
 
+    /// Returns the time that the config of a real program allows for replication, or 0 for a simulated system.
+    pub(super) fn settle_ms(&self) -> u64 {
+        if self.case.cluster.is_some() { self.case.quiet_ms.clamp(1000, MAX_SETTLE_MS) } else { 0 }
+    }
+
     /// Returns the longest round trip of the run.
     pub(super) fn round_trip_ms(&self) -> u64 {
         2 * self.case.latencies.iter().map(|link| link.ms).max().unwrap_or_default()
@@ -153,19 +161,13 @@ impl<'a> Planner<'a> {
 
     /// Chooses a region in proportion to its clients.
     pub(super) fn random_region(&mut self) -> usize {
-        let regions = &self.placement.regions.list;
-        let client = self.rng.random_range(0..regions.iter().map(|region| region.clients).sum());
-        let mut clients_so_far = 0;
-        let has_client = |region: &Region| {
-            clients_so_far += region.clients;
-            client < clients_so_far
-        };
-        regions.iter().position(has_client).expect("every client is in a region")
+        let regions = &self.placement.regions;
+        regions.region_of_client(self.rng.random_range(0..regions.client_count()).into())
     }
 
     /// Chooses one of the nearest nodes that a load balancer would use at this time.
     pub(super) fn route(&mut self, at_ms: u64, region: usize) -> String {
-        let delay_ms = u64::try_from(self.placement.regions.failover_delay.as_millis()).unwrap_or(u64::MAX);
+        let delay_ms = self.placement.regions.failover_delay_ms();
         let is_noticed = |avoided: &&Avoided<'_>| {
             (avoided.period_ms.start.saturating_add(delay_ms)..avoided.period_ms.end).contains(&at_ms)
         };

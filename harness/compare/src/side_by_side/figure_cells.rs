@@ -3,12 +3,18 @@
 use super::cell::TableCell;
 use super::summary::Summary;
 use crate::measure::Profile;
-use crate::measure::figure_text::{format_interval, format_value};
+use crate::measure::figure_text::{format_estimate, format_interval};
 use crate::measure::figures::{self, AVAILABLE_SHARE, Figure, Unit};
 use crate::report::format_count;
 
 /// The name of a row, its figure, and how the figure is measured.
 type Row = (&'static str, Figure, &'static str);
+
+pub(crate) const CONVERGENCE_ROW: Row = (
+    "Convergence time",
+    figures::CONVERGENCE,
+    "The longest time from the end of a partition until no node returns an outdated value. A failed read is not outdated.",
+);
 
 const DETAILED_ROWS: [Row; 6] = [
     (
@@ -32,11 +38,7 @@ const DETAILED_ROWS: [Row; 6] = [
         "The share of reads that missed the update which their client had just completed. Each request goes to a random one \
          of the nearest nodes, as behind a load balancer without sticky sessions.",
     ),
-    (
-        "Convergence time",
-        figures::CONVERGENCE,
-        "The longest time from the end of a partition until no node returns an outdated value. A failed read is not outdated.",
-    ),
+    CONVERGENCE_ROW,
     (
         "Messages per request",
         figures::MESSAGES,
@@ -66,21 +68,21 @@ const REGIONAL_ROWS: [Row; 3] = [
 
 const ROWS_OF_A_REGION: [Row; 7] = [
     (
-        "Isolated: reads",
+        "Isolated: reads ok",
         figures::ISOLATED_READS,
         "The share of the plain reads of a region's clients that succeeded in the middle half of its isolation. These clients \
          reach only their own region.",
     ),
-    ("Isolated: writes", figures::ISOLATED_WRITES, "The same for their updates and new links."),
-    ("Writes elsewhere", figures::WRITES_ELSEWHERE, "The same for the writes of the clients in all other regions."),
+    ("Isolated: writes ok", figures::ISOLATED_WRITES, "The same for their updates and new links."),
+    ("Writes ok elsewhere", figures::WRITES_ELSEWHERE, "The same for the writes of the clients in all other regions."),
     (
-        "Lost: reads",
+        "Region lost: reads ok",
         figures::READS_AFTER_LOSS,
         "The share of all clients' reads that succeeded in the middle half of the time for which the region was lost.",
     ),
-    ("Lost: writes", figures::WRITES_AFTER_LOSS, "The same for their updates."),
-    ("Lost: RTO", figures::RTO, ""),
-    ("Lost: RPO", figures::RPO, ""),
+    ("Region lost: writes ok", figures::WRITES_AFTER_LOSS, "The same for their updates."),
+    ("Region lost: RTO", figures::RTO, ""),
+    ("Region lost: RPO", figures::RPO, ""),
 ];
 
 /// Adds the rows of a detailed comparison. With several regions, they show the worst region.
@@ -136,7 +138,7 @@ fn latency_cell(profile: &Profile, percentiles: &[Figure; 2], region: usize) -> 
     }
 }
 
-fn to_cell(profile: &Profile, figure: &Figure, region: Option<usize>) -> TableCell {
+pub(crate) fn to_cell(profile: &Profile, figure: &Figure, region: Option<usize>) -> TableCell {
     let Some(estimate) = figure.estimate(profile, region) else { return TableCell::not_measured() };
     let is_rpo = figure.key == figures::RPO.key;
     let is_weakness = match figure.unit {
@@ -144,7 +146,7 @@ fn to_cell(profile: &Profile, figure: &Figure, region: Option<usize>) -> TableCe
         Unit::Share | Unit::Anomalies => estimate.value > 0.0,
         Unit::Time | Unit::PerRequest => estimate.value.is_infinite() || is_rpo && estimate.value > 0.0,
     };
-    let mut cell = TableCell::new(format_value(figure, estimate.value), is_weakness);
+    let mut cell = TableCell::new(format_estimate(figure, estimate), is_weakness);
     if estimate.low < estimate.high && estimate.value.is_finite() {
         cell.evidence.push(format!("CI {}", format_interval(figure, estimate)));
     }

@@ -12,7 +12,7 @@
 pub(crate) mod cell;
 mod chart;
 mod csv;
-mod figure_cells;
+pub(crate) mod figure_cells;
 mod notes;
 mod page;
 pub(crate) mod rows;

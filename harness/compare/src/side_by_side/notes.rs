@@ -1,6 +1,5 @@
 //! Writes the text around the table: its title, its caveats and the descriptions of anomalies.
 
-use netsplit_core::variant::split_name;
 use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::parameters::REGION;
@@ -54,16 +53,18 @@ pub(super) fn describe_nemesis(nemesis: &str) -> String {
 pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
     let random_faults =
         " Under random faults, clients do not avoid faulty nodes, and the 95% confidence interval follows the share.";
+    let lengths = profiles.iter().map(|profile| profile.settings.fault_length());
+    let fault_length = lengths.min().unwrap_or_else(|| settings.fault_length());
     let mut notes = vec![format!(
         "Latencies are p50 / p99, without faults unless stated. Partitions and host failures last {} s, and a range spans the worst \
          and the best placement of the fault.{}",
-        settings.fault_length().as_secs_f64(),
+        fault_length.as_secs_f64(),
         if settings.regions.is_some() { "" } else { random_faults }
     )];
     if settings.is_detailed {
         notes.extend([describe_conditions(settings).join(" "), LIMITS.to_owned()]);
     }
-    for profile in profiles.iter().filter(|profile| profile.settings.fault_length() != settings.fault_length()) {
+    for profile in profiles.iter().filter(|profile| profile.settings.fault_length() != fault_length) {
         let seconds = profile.settings.fault_length().as_secs_f64();
         notes.push(format!("{}: its faults last {seconds} s, so that they outlast its timeouts.", profile.label()));
     }
@@ -151,18 +152,20 @@ fn describe_placement(profile: &Profile) -> Option<String> {
     if placement.regions.list.len() < 2 || registry.variant(system.name, None).ok()?.region().is_some() {
         return None;
     }
-    let can_move = registry
-        .design(split_name(system.name).0)
-        .is_some_and(|design| design.parameters.iter().any(|parameter| parameter.name == REGION.name));
-    let advice = if can_move { " The parameter `region` chooses the place." } else { "" };
-    match placement.region_of(REDIS_HOST).filter(|_| system.redis.is_some()) {
-        Some(region) => Some(format!("{label}: Redis is in {}.{advice}", placement.regions.list[region].name)),
-        None => system.leads.then(|| {
-            format!(
-                "{label}: the latencies depend on the region of the leader, which can differ from run to run.{advice}"
-            )
-        }),
+    let can_move = profile.compared_system.has_parameter(REGION.name);
+    let advice = if can_move { " The parameter `region` chooses the location." } else { "" };
+    let name = |region: usize| &placement.regions.list[region].name;
+    if let Some(region) = placement.region_of(REDIS_HOST).filter(|_| system.redis.is_some()) {
+        return Some(format!("{label}: Redis is in {}.{advice}", name(region)));
     }
+    if profile.compared_system.can_lead_anywhere() {
+        return Some(format!(
+            "{label}: the latency and the RTO of each region depend on the region of {} leader, which can differ from run \
+             to run.{advice}",
+            if system.leads { "the" } else { "any" }
+        ));
+    }
+    system.leads.then(|| format!("{label}: the first primary is in {}.{advice}", name(placement.nodes[0].1)))
 }
 
 fn describe_cold_cache(profile: &Profile) -> Option<String> {

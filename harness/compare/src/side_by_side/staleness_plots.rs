@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::cell::to_ms;
 use crate::measure::Profile;
 use crate::measure::estimate::Estimate;
-use crate::measure::figure_text::format_value;
+use crate::measure::figure_text::{format_estimate, format_value};
 use crate::measure::figures::{FRESH_AFTER, MEAN_LATENCY};
 use crate::measure::statistics::{fraction, to_f64};
 use crate::report::formatting::format_list;
@@ -144,7 +144,7 @@ pub(super) fn render_frontier(profiles: &[Profile]) -> Markup {
                 @for point in &points {
                     li {
                         (point.label) ": " (format_value(&MEAN_LATENCY, point.latency.value)) ", fresh after "
-                        (format_value(&FRESH_AFTER, point.staleness.value))
+                        (format_estimate(&FRESH_AFTER, point.staleness))
                         @if is_unbeaten(point) { " " b { "(unbeaten)" } }
                     }
                 }
@@ -183,7 +183,7 @@ fn render_curve(profile: &Profile) -> Markup {
             }
         }
     };
-    let fresh_after = FRESH_AFTER.estimate(profile, None).map(|estimate| format_value(&FRESH_AFTER, estimate.value));
+    let fresh_after = FRESH_AFTER.estimate(profile, None).map(|estimate| format_estimate(&FRESH_AFTER, estimate));
     let caption = format!("99% fresh after: {} ({} reads).", fresh_after.unwrap_or_default(), curve.total().all);
     html! {
         figure {

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::measure::description::describe_conditions;
 use crate::measure::estimate::Estimate;
-use crate::measure::figure_text::format_value;
+use crate::measure::figure_text::format_estimate;
 use crate::measure::figures::{FIGURES, Figure, Unit};
 use crate::measure::{Profile, Settings};
 use crate::report::formatting::format_list;
@@ -149,8 +149,8 @@ impl Baseline {
                 system: system.clone(),
                 metric: if region.is_empty() { metric.clone() } else { format!("{region}.{metric}") },
                 direction,
-                before: format_value(figure, before.value),
-                after: after.map_or_else(|| "not measured".to_owned(), |after| format_value(figure, after.value)),
+                before: format_estimate(figure, *before),
+                after: after.map_or_else(|| "not measured".to_owned(), |after| format_estimate(figure, *after)),
             }));
         }
         let worse_count = list.iter().filter(|change| change.direction == Direction::Worse).count();
@@ -158,6 +158,16 @@ impl Baseline {
             "Compared with the baseline, {worse_count} worse and {} better beyond the noise, out of {compared_count} figures.",
             list.len() - worse_count
         )];
+        let unbounded: BTreeSet<&str> = (self.figures.iter())
+            .filter(|(_, before)| before.value.is_finite() && before.high.is_infinite())
+            .map(|([.., metric], _)| metric.as_str())
+            .collect();
+        if !unbounded.is_empty() {
+            sentences.push(format!(
+                "The baseline has too few seeds to show every rise in {}.",
+                format_list(&Vec::from_iter(unbounded))
+            ));
+        }
         if !has_same_conditions {
             sentences
                 .push(format!("The baseline had other conditions, which can explain a change: {}", self.conditions));

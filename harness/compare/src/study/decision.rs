@@ -7,7 +7,7 @@ use super::requirement::{Condition, Failure, LEVELS, Requirement};
 use crate::measure::Profile;
 use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE};
 use crate::measure::estimate::Estimate;
-use crate::measure::figure_text::{format_interval, format_value};
+use crate::measure::figure_text::{format_estimate, format_interval};
 use crate::measure::figures::{
     AVAILABLE_SHARE, DOWNTIME, FRESH_AFTER, Figure, LOST_WRITES, MISSED_OWN_WRITES, RPO, RTO, Scope, Unit,
     WRITES_ELSEWHERE,
@@ -179,11 +179,18 @@ pub(super) fn compare_with_limit(figure: &Figure, estimate: Estimate, limit: f64
         Unit::Anomalies if limit <= 0.0 => (estimate.value <= 0.0, estimate.value > 0.0),
         _ => (estimate.high <= limit, estimate.at_least > limit),
     };
-    let value = format_value(figure, estimate.value);
+    let value = format_estimate(figure, estimate);
     if is_met || is_missed {
         return met_unless(is_missed, value);
     }
-    (Status::TooClose, format!("{value}, CI {}", format_interval(figure, estimate)))
+    let evidence = if estimate.value.is_infinite() {
+        format!("{value}, where the measurement ended")
+    } else if estimate.high.is_infinite() {
+        format!("{value}, from too few samples for an upper limit")
+    } else {
+        format!("{value}, CI {}", format_interval(figure, estimate))
+    };
+    (Status::TooClose, evidence)
 }
 
 fn evaluate_consistency(profile: &Profile, required: Level) -> Option<Evaluation> {

@@ -35,7 +35,12 @@ pub(super) fn read_regions(
         (None, Some(_), None) => vec![Region { name: LOCAL.to_owned(), nodes: 5, clients: 1 }],
         (None, None, None) => return Ok(None),
     };
-    let mut network = Network { one_way_ms: vec![vec![None; list.len()]; list.len()], local_ms: 1, jitter: None };
+    let mut network = Network {
+        one_way_ms: vec![vec![None; list.len()]; list.len()],
+        local_ms: 1,
+        rounding: Duration::ZERO,
+        jitter: None,
+    };
     for entry in round_trip.map(|table| table.table("{ local = \"2ms\" }")).transpose()?.unwrap_or_default() {
         network.add(&entry, &list)?;
     }
@@ -52,7 +57,13 @@ pub(super) fn read_regions(
     let one_way_ms: Vec<Vec<u64>> = (0..list.len()).map(row).collect::<Result<_, _>>()?;
     let failover_delay =
         failover_delay.map(|delay| delay.duration(MAX_FAILOVER_DELAY)).transpose()?.unwrap_or_default();
-    Ok(Some(Regions { list, one_way_ms, jitter: network.jitter.unwrap_or(Jitter::Relative(0.0)), failover_delay }))
+    Ok(Some(Regions {
+        list,
+        one_way_ms,
+        rounding: network.rounding,
+        jitter: network.jitter.unwrap_or(Jitter::Relative(0.0)),
+        failover_delay,
+    }))
 }
 
 fn read_list(table: &Entry<'_>) -> Result<Vec<Region>, Mistake> {
@@ -93,20 +104,21 @@ fn read_region(entry: &Entry<'_>) -> Result<Region, Mistake> {
 struct Network {
     one_way_ms: Vec<Vec<Option<u64>>>,
     local_ms: u64,
+    rounding: Duration,
     jitter: Option<Jitter>,
 }
 
 impl Network {
     fn add(&mut self, entry: &Entry<'_>, regions: &[Region]) -> Result<(), Mistake> {
         match entry.key {
-            LOCAL => self.local_ms = read_one_way_ms(entry)?,
+            LOCAL => self.local_ms = self.read_one_way_ms(entry)?,
             JITTER => self.jitter = Some(read_jitter(entry)?),
             _ => {
                 let a = find_region(entry, regions)?;
                 for destination in
                     entry.table(&format!("{{ other-region = \"90ms\" }}, or `{}.other-region`", entry.key))?
                 {
-                    let (b, ms) = (find_region(&destination, regions)?, read_one_way_ms(&destination)?);
+                    let (b, ms) = (find_region(&destination, regions)?, self.read_one_way_ms(&destination)?);
                     if a == b {
                         return Err(destination.mistake("set the round trip within a region with `local`"));
                     }
@@ -122,18 +134,20 @@ impl Network {
         }
         Ok(())
     }
+
+    /// Halves a round trip, and rounds it up to the simulation's resolution.
+    fn read_one_way_ms(&mut self, entry: &Entry<'_>) -> Result<u64, Mistake> {
+        let round_trip = entry.duration(MAX_ROUND_TRIP)?;
+        let one_way_ms = u64::try_from(round_trip.as_nanos().div_ceil(2_000_000).max(1)).expect("it is limited");
+        self.rounding = self.rounding.max(Duration::from_millis(2 * one_way_ms).saturating_sub(round_trip));
+        Ok(one_way_ms)
+    }
 }
 
 pub(super) fn find_region(entry: &Entry<'_>, regions: &[Region]) -> Result<usize, Mistake> {
     let names: Vec<&str> = regions.iter().map(|region| region.name.as_str()).collect();
     let index = names.iter().position(|name| *name == entry.key);
     index.ok_or_else(|| entry.mistake(unknown_name_message(("region", "regions"), entry.key, &names)))
-}
-
-/// Halves a round trip, and rounds it up to the simulation's resolution.
-fn read_one_way_ms(entry: &Entry<'_>) -> Result<u64, Mistake> {
-    let one_way_ms = entry.duration(MAX_ROUND_TRIP)?.as_micros().div_ceil(2000).max(1);
-    Ok(u64::try_from(one_way_ms).expect("the round trip is limited"))
 }
 
 fn read_jitter(entry: &Entry<'_>) -> Result<Jitter, Mistake> {

@@ -57,6 +57,11 @@ impl<'a> Entry<'a> {
         if valid_keys.contains(&self.key) {
             return Ok(());
         }
+        if ["systems", "seeds", "nemeses", "nodes", "failover_delay"].contains(&self.key) {
+            return Err(
+                self.mistake(format_args!("`{}` is inside a table; move it above the first `[table]`", self.key))
+            );
+        }
         Err(self.mistake(unknown_name_message(("key", "keys"), self.key, valid_keys)))
     }
 

@@ -99,7 +99,7 @@ impl Study {
             // The standard mix has no clients in regions.
             traffic: traffic.or_else(|| regions.as_ref().map(|_| Traffic::default())),
             requirements: find("require")
-                .map(|table| requirement::read(table, regions.as_ref()))
+                .map(|table| requirement::read(table, regions.as_ref(), traffic))
                 .transpose()?
                 .unwrap_or_default(),
             regions,

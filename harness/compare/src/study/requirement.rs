@@ -6,9 +6,10 @@ use netsplit_runtime::system::Level;
 
 use super::deployment::find_region;
 use super::entry::{Entry, Mistake};
-use crate::measure::Regions;
 use crate::measure::estimate::to_ms;
 use crate::measure::figures::{FIGURES, Figure, Scope, Unit};
+use crate::measure::regions::Region;
+use crate::measure::{Regions, Traffic};
 
 const CONSISTENCY: &str = "consistency";
 const UNIQUE_ALIASES: &str = "unique_aliases";
@@ -66,7 +67,11 @@ pub(super) enum Failure {
     RegionIsolation,
 }
 
-pub(super) fn read(table: &Entry<'_>, regions: Option<&Regions>) -> Result<Vec<Requirement>, Mistake> {
+pub(super) fn read(
+    table: &Entry<'_>,
+    regions: Option<&Regions>,
+    traffic: Option<Traffic>,
+) -> Result<Vec<Requirement>, Mistake> {
     let list = regions.map_or(&[][..], |regions| &regions.list);
     let mut requirements = Vec::new();
     for entry in table.table("{ read_p99 = \"100ms\" }")? {
@@ -74,6 +79,7 @@ pub(super) fn read(table: &Entry<'_>, regions: Option<&Regions>) -> Result<Vec<R
             let keys: Vec<&str> =
                 FIGURES.iter().map(|figure| figure.key).chain([CONSISTENCY, UNIQUE_ALIASES, SURVIVES]).collect();
             entry.check_key(&keys)?;
+            check_has_requests(&entry, None, traffic)?;
             for item in if entry.key == SURVIVES { entry.items() } else { vec![entry] } {
                 requirements.push(Requirement::new("", &item, read_condition(&item, list.len())?));
             }
@@ -84,6 +90,7 @@ pub(super) fn read(table: &Entry<'_>, regions: Option<&Regions>) -> Result<Vec<R
         let keys: Vec<&str> = FIGURES.iter().filter(is_regional).map(|figure| figure.key).collect();
         for item in entry.table("")? {
             item.check_key(&keys)?;
+            check_has_requests(&item, Some(&list[region]), traffic)?;
             requirements.push(Requirement::new(
                 &format!("{}.", entry.key),
                 &item,
@@ -92,6 +99,20 @@ pub(super) fn read(table: &Entry<'_>, regions: Option<&Regions>) -> Result<Vec<R
         }
     }
     Ok(requirements)
+}
+
+/// Refuses a requirement about requests that no client of the study sends.
+fn check_has_requests(entry: &Entry<'_>, region: Option<&Region>, traffic: Option<Traffic>) -> Result<(), Mistake> {
+    let reads = traffic.unwrap_or_default().reads;
+    let is_for_clients = entry.key.starts_with("isolated_")
+        || FIGURES.iter().any(|figure| figure.key == entry.key && figure.scope == Scope::Clients);
+    let reason = match (entry.key, region) {
+        ("read_p50" | "read_p99", _) if reads <= 0.0 => "the workload has no reads".to_owned(),
+        ("write_p50" | "write_p99", _) if reads >= 1.0 => "the workload has no writes".to_owned(),
+        (_, Some(region)) if is_for_clients && region.clients == 0 => format!("{} has no clients", region.name),
+        _ => return Ok(()),
+    };
+    Err(entry.mistake(format_args!("`{}` cannot be measured, because {reason}; add some, or remove it", entry.key)))
 }
 
 impl Requirement {

@@ -64,6 +64,13 @@ fn a_mistake_has_its_line_and_its_fix() {
         (format!("{TWO_REGIONS}a.c = '80ms'"), 6, "valid regions: a, b"),
         (format!("{TWO_REGIONS}[require]\na.convergence = '1s'"), 7, "valid keys: read_p50"),
         (format!("nodes = 3\n{TWO_REGIONS}"), 1, "remove `nodes`"),
+        ("[workload]\nseeds = 1".into(), 2, "move it above"),
+        ("workload.reads = '100%'\nrequire.write_p99 = '1s'".into(), 2, "the workload has no writes"),
+        (
+            "regions = { a = {}, b.clients = 0 }\nround_trip.a.b = '2ms'\nrequire.b.read_p50 = '1s'".into(),
+            3,
+            "b has no clients",
+        ),
         ("systems = [".into(), 1, "array"),
     ] {
         let error = Study::parse(&text).unwrap_err();
@@ -103,13 +110,15 @@ fn a_baseline_reports_only_what_differs_beyond_the_noise() {
         ("x.rto", Direction::Worse),
     ];
     assert_eq!(list, expected);
+    assert!(changes.sentences.contains(&"The baseline has too few seeds to show every rise in rto.".to_owned()));
     assert!(changes.sentences.contains(&"Only the baseline has b.".to_owned()));
     assert!(Baseline::from_table(&table(before)).unwrap().compare(&table(before)).list.is_empty());
 }
 
 #[test]
 fn the_schema_has_every_requirement() {
-    let schema: serde_json::Value = serde_json::from_str(include_str!("../../../schema/study.schema.json")).unwrap();
+    let text = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../schema/study.schema.json")).unwrap();
+    let schema: serde_json::Value = serde_json::from_str(&text).unwrap();
     let keys = |table: &serde_json::Value| {
         table["properties"].as_object().unwrap().keys().cloned().collect::<std::collections::BTreeSet<_>>()
     };

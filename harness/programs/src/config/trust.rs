@@ -62,7 +62,9 @@ impl ClusterView<'_> {
             leader: built_in.leader.filter(|_| self.leader.is_some()),
             timeouts: self.timeouts.clone(),
             rate: self.rate,
+            start: self.start,
             quiet: self.quiet,
+            deadline: self.deadline,
             tolerates: self.tolerates.clone(),
             ..built_in
         };

@@ -40,7 +40,7 @@ const VERSIONS: Parameter = Parameter {
 
 const SLOPPY: Parameter = Parameter {
     name: "sloppy",
-    about: "Whether a node stands in for a replica that has timed out, so that its hint counts toward the quorum.",
+    about: "Whether a node substitutes for a replica that has timed out, so that its hint counts toward the quorum.",
     domain: Domain::Switch,
     default: "false",
 };

@@ -10,7 +10,7 @@ use crate::measure::statistics::Ratio;
 
 pub(crate) const WRITES_DEFINITION: &str = "The share of writes that succeeded while one host was powered off. Each host \
     fails in a separate run, and the range spans the hosts. Clients avoid the failed host, as they would behind a load \
-    balancer. Writes from the last quarter of the failure do not count, because they may still be in progress at its end.";
+    balancer, after a study's failover delay. Writes from the last quarter of the failure do not count, because they may still be in progress at its end.";
 
 pub(crate) const DOWNTIME_DEFINITION: &str = "The worst interruption of writes in the same runs: the longest time without an \
     acknowledged write, or the time from the failure until the last unsuccessful write was sent, whichever is longer. \

@@ -53,6 +53,8 @@ pub(crate) struct DataLoss {
     pub(crate) gone: Ratio,
     /// How long before the loss the oldest of these was acknowledged.
     pub(crate) oldest: Duration,
+    /// How long before the loss the first of all writes was acknowledged.
+    pub(crate) window: Duration,
     /// Whether a key could not be read at all, so that its data may still exist.
     pub(crate) is_unreadable: bool,
 }
@@ -63,6 +65,8 @@ impl DataLoss {
         match self.gone.hits {
             _ if self.is_unreadable => Estimate::exact(f64::INFINITY),
             0 => Estimate::exact(0.0),
+            // The first writes are gone too, so earlier ones could have been.
+            _ if self.oldest * 10 > self.window * 9 => Estimate::more_than(to_ms(self.oldest)),
             _ => Estimate::exact(to_ms(self.oldest).max(1.0)),
         }
     }
@@ -80,9 +84,26 @@ pub(crate) fn data_loss(operations: &[Operation<'_>], loss: &Range<Duration>) ->
         let is_gone = !outcomes.contains(&Outcome::Ok(&write.invocation.value));
         data_loss.gone.record(is_gone);
         data_loss.is_unreadable |= !outcomes.iter().any(|outcome| matches!(outcome, Outcome::Ok(_)));
+        let age = loss.start.saturating_sub(acknowledged_at);
+        data_loss.window = data_loss.window.max(age);
         if is_gone {
-            data_loss.oldest = data_loss.oldest.max(loss.start.saturating_sub(acknowledged_at));
+            data_loss.oldest = data_loss.oldest.max(age);
         }
     }
     data_loss
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_loss_that_includes_the_first_writes_is_only_a_lower_limit() {
+        let recovery_point = |oldest_ms| {
+            let (oldest, window) = (Duration::from_millis(oldest_ms), Duration::from_secs(2));
+            DataLoss { gone: Ratio { hits: 1, all: 9 }, oldest, window, is_unreadable: false }.recovery_point()
+        };
+        assert_eq!(recovery_point(1500), Estimate::exact(1500.0));
+        assert_eq!(recovery_point(2000), Estimate::more_than(2000.0));
+    }
 }

@@ -17,6 +17,9 @@ use crate::measure::statistics::{Ratio, fraction, to_f64};
 /// The share of stale reads below which reads count as fresh.
 const STALE_LIMIT: f64 = 0.01;
 
+/// Fewer fresh reads at the end of a curve can be chance.
+const MIN_FRESH_READS: u64 = 50;
+
 /// A successful read that began after a write of its key was acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct AgedRead {
@@ -106,9 +109,14 @@ impl Curve {
             wilson_interval(reads.hits, reads.all).is_some_and(|(_, high)| high <= STALE_LIMIT)
         });
         let low = find_pooled(early.iter().rev(), is_clearly_stale).unwrap_or_default();
-        let value = if early.is_empty() { Some(Duration::ZERO) } else { late.first().map(|(age, _)| *age) };
-        let to_bound = |age: Option<Duration>| age.map_or(f64::INFINITY, to_ms);
-        Some(Estimate::new(to_bound(value), to_ms(low.min(*oldest)), to_bound(high)))
+        let (low, high) = (to_ms(low.min(*oldest)), high.map_or(f64::INFINITY, to_ms));
+        Some(if early.is_empty() {
+            Estimate::new(0.0, low, high)
+        } else if late.iter().map(|(_, reads)| reads.all).sum::<u64>() < MIN_FRESH_READS {
+            Estimate::more_than(low)
+        } else {
+            Estimate::new(to_ms(late[0].0), low, high)
+        })
     }
 
     /// Fits a falling curve by pooling adjacent violators, and returns the index from which it is within the limit.
@@ -180,7 +188,11 @@ mod tests {
     #[test]
     fn reads_that_stay_stale_have_no_time_and_fresh_reads_have_zero() {
         let mut rng = ChaCha8Rng::seed_from_u64(0);
-        assert!(sample(&mut rng, |_| 1.0).value.is_infinite());
+        for stale_probability in [|_| 1.0, |_| 0.5, |_| 0.3] as [Probability; 3] {
+            for estimate in (0..10).map(|_| sample(&mut rng, stale_probability)) {
+                assert!(estimate.value.is_infinite() && estimate.at_least > 900.0, "{estimate:?}");
+            }
+        }
         assert!(sample(&mut rng, |_| 0.0).value <= 0.0);
     }
 }

@@ -1,0 +1,80 @@
+//! Tests the deployments in which a shortcut of the measurement could decide a requirement.
+
+use super::{Results, compare};
+
+const HEADER: &str = "seeds = 1\nnemeses = ['none']\nworkload.rate = 30";
+
+/// Returns the status and the evidence of the only finding of the only design.
+fn only_finding(results: &Results) -> (&str, &str) {
+    let findings = results.of_kind("decision").next().and_then(|decision| decision["findings"].as_array());
+    let Some([finding]) = findings.map(Vec::as_slice) else { panic!("{findings:?}") };
+    (finding["status"].as_str().unwrap_or_default(), finding["evidence"].as_str().unwrap_or_default())
+}
+
+#[test]
+fn distant_clients_see_their_own_writes_and_no_response_of_a_lost_region() {
+    // Gossip takes at most 60 ms, and a response travels for 100 ms.
+    let study = "systems = ['crdt:gossip=50ms']
+        regions = { a.clients = 0, b.clients = 0, far.nodes = 0 }
+        round_trip = { a = { b = '2ms', far = '200ms' }, b.far = '200ms' }";
+    let results = Results::of_study(&format!("{HEADER}\n{study}"), 0);
+    for (region, metric) in [("", "missed_own_writes"), ("a", "rpo"), ("b", "rpo")] {
+        assert!(results.figure("crdt:gossip=50ms", region, metric) <= 0.0, "{region}.{metric}");
+    }
+}
+
+#[test]
+fn the_failover_delay_is_downtime_after_the_loss_of_a_node() {
+    let study = "systems = ['quorum']
+        failover_delay = '2s'
+        regions.a.nodes = 3
+        require.downtime = '1s'";
+    let results = Results::of_study(&format!("{HEADER}\n{study}"), 1);
+    assert!((1700.0..=2000.0).contains(&results.figure("quorum", "", "downtime")));
+}
+
+#[test]
+fn a_region_that_happened_not_to_have_the_leader_does_not_meet_a_short_rto() {
+    let study = "systems = ['raft']
+        regions = { a = {}, b = {}, c = {} }
+        round_trip = { a = { b = '2ms', c = '2ms' }, b.c = '2ms' }
+        require = { a.rto = '150ms', b.rto = '150ms', c.rto = '150ms' }";
+    assert_eq!(Results::of_study(&format!("{HEADER}\n{study}"), 1).findings()["raft"].len(), 3);
+}
+
+#[test]
+fn rounded_round_trips_do_not_decide_a_latency() {
+    let study = "systems = ['quorum:nodes=3']\nround_trip.local = '0.3ms'\nrequire.read_p50 = '3ms'";
+    assert_eq!(only_finding(&Results::of_study(&format!("{HEADER}\n{study}"), 2)).0, "too-close");
+}
+
+#[test]
+fn a_real_server_gets_time_to_start_and_has_no_finite_rpo_without_replication() {
+    const SERVER: &str = "
+import socket, time
+time.sleep(4)
+values, listener = {}, socket.create_server(('', 80))
+while True:
+    with listener.accept()[0] as connection:
+        if request := connection.recv(4096).decode().split():
+            key, _, value = request[1].partition('=')
+            body = values[key] = value or values.get(key, '')
+            status = 200 if body else 404
+            connection.sendall(f'HTTP/1.1 {status} \\r\\nConnection: close\\r\\n\\r\\n{body}'.encode())
+";
+    const CONFIG: &str = "command = 'python3 server.py'
+        settle_time = '1s'
+        registers = { read.get = '/{key}', write.put = '/{key}={value}' }";
+    let study = "systems = ['netsplit.toml']
+        regions = { a = {}, b = {} }
+        round_trip.a.b = '100ms'
+        require.rpo = '1h'";
+    let dir = tempfile::tempdir().unwrap();
+    for (name, text) in
+        [("server.py", SERVER), ("netsplit.toml", CONFIG), ("study.toml", &format!("{HEADER}\n{study}"))]
+    {
+        std::fs::write(dir.path().join(name), text).unwrap();
+    }
+    let results = Results { documents: compare(dir.path(), "--study study.toml --duration 4s", 2), dir };
+    assert!(only_finding(&results).1.starts_with("more than"), "{:?}", only_finding(&results));
+}
