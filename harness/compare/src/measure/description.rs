@@ -18,7 +18,12 @@ pub(crate) fn describe_conditions(settings: &Settings) -> Vec<String> {
     sentences.extend(
         settings
             .nodes
-            .filter(|_| settings.regions.is_none())
+            .filter(|nodes| {
+                settings
+                    .regions
+                    .as_ref()
+                    .is_none_or(|regions| regions.list.len() == 1 || regions.node_count() != *nodes)
+            })
             .map(|nodes| format!("The default cluster has {}.", format_count(nodes, "node"))),
     );
     sentences.extend(settings.traffic.map(|traffic| {
@@ -66,8 +71,8 @@ fn describe_regions(Regions { list, one_way_ms, rounding, jitter, failover_delay
             )
         })
         .collect();
-    sentences.insert(0, format!("The region {}.", sizes.join("; ")));
     if list.len() > 1 {
+        sentences.insert(0, format!("The region {}.", sizes.join("; ")));
         sentences.push(if failover_delay.is_zero() {
             "Clients use the nearest nodes, and fail over at once; set `failover_delay` to model a health check."
                 .to_owned()

@@ -148,12 +148,12 @@ impl Experiment {
         runs
     }
 
-    /// Returns the long partitions. With regions, each region in turn is isolated.
+    /// Returns the long partitions. If the hosts are in several regions, each region in turn is isolated.
     fn partitions(&self) -> Vec<Scenario> {
-        if self.settings.regions.is_none() {
+        let sites = self.placement.sites();
+        if sites.len() == 1 {
             return Scenario::partitions(&self.sample);
         }
-        let sites = Some(self.placement.sites()).filter(|sites| sites.len() > 1).unwrap_or_default();
         sites.into_iter().map(|minority| Scenario::Partition { minority }).collect()
     }
 
@@ -167,7 +167,7 @@ impl Experiment {
         probes.extend(groups.into_iter().map(|distant_region| (Scenario::OwnWrites { distant_region }, 1)));
         let minorities = self.partitions().into_iter().map(|partition| partition.hosts().to_vec());
         probes.extend(minorities.map(|minority| (Scenario::Convergence { minority }, 2)));
-        if self.settings.regions.is_some() && !Scenario::host_failures(&self.sample).is_empty() {
+        if self.placement.regions.list.len() > 1 && !Scenario::host_failures(&self.sample).is_empty() {
             probes.extend(self.placement.sites().into_iter().map(|hosts| (Scenario::RegionLoss { hosts }, 3)));
         }
         probes

@@ -1,13 +1,14 @@
 //! Formats the values of figures.
 
 use super::estimate::Estimate;
-use super::figures::{self, Figure, Unit};
+use super::figures::{self, Figure, Scope, Unit};
 use super::statistics::to_u64;
 
 /// Formats a value of `figure` with its unit. Rounding never turns a share into 0% or 100%.
 pub(crate) fn format_value(figure: &Figure, value: f64) -> String {
     match figure.unit {
         _ if value.is_infinite() && figure.key == figures::RPO.key => "unreadable".to_owned(),
+        _ if value.is_infinite() && figure.scope == Scope::Clients => "requests failed".to_owned(),
         _ if value.is_infinite() => "never".to_owned(),
         Unit::Time if value >= 10_000.0 => format!("{:.1} s", value / 1000.0),
         Unit::Time if value >= 1000.0 => format!("{:.2} s", value / 1000.0),
@@ -22,7 +23,7 @@ pub(crate) fn format_value(figure: &Figure, value: f64) -> String {
 
 /// Formats an estimate's value, or its lower limit if the measurement ended too early.
 pub(crate) fn format_estimate(figure: &Figure, Estimate { value, at_least, .. }: Estimate) -> String {
-    if value.is_infinite() && at_least.is_finite() {
+    if value.is_infinite() && at_least.is_finite() && figure.scope != Scope::Clients {
         format!("more than {}", format_value(figure, at_least))
     } else {
         format_value(figure, value)

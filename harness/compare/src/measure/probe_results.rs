@@ -54,7 +54,8 @@ impl ProbeResults {
                 results.latencies = by_region().map(|requests| latency::measure(case, &requests)).collect();
             }
             Scenario::Partition { .. } => {
-                results.served = by_region().map(|requests| region_fault::served(&requests, &fault)).collect();
+                results.served =
+                    by_region().map(|requests| region_fault::served(&requests, &fault, &case.setup)).collect();
             }
             Scenario::Staleness => {
                 results.aged_reads = staleness::aged_reads(operations, Duration::from_millis(case.length_ms));
@@ -65,12 +66,13 @@ impl ProbeResults {
             }
             Scenario::RegionLoss { hosts } => {
                 let loss: Range<Duration> = fault.start..fault.start + settings.fault_length();
-                results.served = by_region().map(|requests| region_fault::served(&requests, &loss)).collect();
+                results.served =
+                    by_region().map(|requests| region_fault::served(&requests, &loss, &case.setup)).collect();
                 let recovery_time = |region| region_fault::recovery_time(&requests_of(region), &loss);
                 let times: Option<Vec<Estimate>> =
                     placement.regions.with_clients().into_iter().map(recovery_time).collect();
                 results.recovery_time = times.and_then(|times| times.into_iter().reduce(Estimate::max));
-                let mut data_loss = region_fault::data_loss(operations, &loss);
+                let mut data_loss = region_fault::data_loss(operations, &loss, &case.setup);
                 // A cache can still return a link, but the only durable copy is gone.
                 if case.system.redis.is_some() && hosts.iter().any(|host| host == REDIS_HOST) {
                     data_loss.gone.hits = data_loss.gone.all;

@@ -29,8 +29,10 @@ pub(super) fn plan_staleness(mut planner: Planner<'_>, rate: u32, timeout_scale:
     // This covers two rounds of a write, and its way to the last node by gossip or with a heartbeat.
     let horizon_ms =
         3 * planner.round_trip_ms() + 2 * planner.convergence_ms() + planner.settle_ms().max(200 * timeout_scale);
-    // The delay of a real program can be far below its settle time.
-    let scale_count = if planner.case.cluster.is_some() { 5 } else { 2 };
+    // The curve changes fastest at its beginning, and it can end long before the horizon.
+    let halvings = (2..u64::BITS).map(|shift| horizon_ms >> shift);
+    let early_spans = halvings.take_while(|span_ms| *span_ms >= planner.round_trip_ms() + 20);
+    let spans_ms: Vec<u64> = (0..READS_PER_WRITE).map(|read| horizon_ms >> (read % 2)).chain(early_spans).collect();
     let gap_ms = (READS_PER_WRITE * 1000 / u64::from(rate)).max(horizon_ms / STALENESS_WRITES);
     let key_count = horizon_ms.div_ceil(gap_ms);
     for write in 0..STALENESS_WRITES {
@@ -39,9 +41,8 @@ pub(super) fn plan_staleness(mut planner: Planner<'_>, rate: u32, timeout_scale:
         let at_ms = write * gap_ms + planner.rng.random_range(0..=gap_ms / 4);
         let (region, op) = (planner.random_region(), planner.write(key));
         planner.send(at_ms, region, op);
-        for read in 0..READS_PER_WRITE {
-            // The curve changes fastest at its beginning.
-            let offset_ms = planner.rng.random_range(0..=horizon_ms >> (read % scale_count));
+        for span_ms in &spans_ms {
+            let offset_ms = planner.rng.random_range(0..=*span_ms);
             let (region, op) = (planner.random_region(), planner.read(key));
             planner.send(at_ms + offset_ms, region, op);
         }

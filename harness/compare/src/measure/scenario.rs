@@ -262,7 +262,7 @@ impl Run {
             requests::assign_clients(&mut case.plan, timeout_ms);
         }
         match &self.scenario {
-            Scenario::Partition { minority } if settings.regions.is_some() && has_registers(&self.workload) => {
+            Scenario::Partition { minority } if placement.sites().len() > 1 && has_registers(&self.workload) => {
                 let mut planner = Planner::new(case, placement);
                 planner.avoided = Some(Avoided {
                     hosts: minority,

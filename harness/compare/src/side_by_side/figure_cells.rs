@@ -20,7 +20,7 @@ const DETAILED_ROWS: [Row; 6] = [
     (
         "Mean latency",
         figures::MEAN_LATENCY,
-        "The mean over the plain reads and the writes of the runs without faults. It is “never” if one of them failed.",
+        "The mean over the plain reads and the writes of the runs without faults. There is no mean if one of them failed.",
     ),
     (
         "Stale without faults",

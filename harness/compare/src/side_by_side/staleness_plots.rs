@@ -31,7 +31,9 @@ impl Point<'_> {
     /// Returns whether this design is at least as good as `other` on both axes, and better beyond the noise on one.
     fn beats(&self, other: &Point<'_>) -> bool {
         let axes = [(self.latency, other.latency), (self.staleness, other.staleness)];
-        axes.iter().all(|(own, other)| own.value <= other.value) && axes.iter().any(|(own, other)| own.high < other.low)
+        // Of two equal figures, the less certain one is not as good.
+        axes.iter().all(|(own, other)| (own.value, own.high) <= (other.value, other.high))
+            && axes.iter().any(|(own, other)| own.high < other.low)
     }
 }
 
@@ -160,7 +162,7 @@ pub(super) fn render_curves(profiles: &[Profile]) -> Markup {
         measured.partition(|profile| profile.staleness().total().hits > 0);
     let fresh: Vec<&str> = fresh.into_iter().map(Profile::label).collect();
     html! {
-        @if !fresh.is_empty() { p { "No read after an acknowledged update was stale in " (format_list(&fresh)) "." } }
+        @if !fresh.is_empty() { p { "The probe found no stale read in " (format_list(&fresh)) "." } }
         div.plots { @for profile in stale { (render_curve(profile)) } }
     }
 }

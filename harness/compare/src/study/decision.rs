@@ -140,7 +140,7 @@ fn evaluate(profile: &Profile, condition: Condition, may_lose_region: bool) -> O
                 && let Some(region) = worst_region(profile, &RPO)
                     .filter(|_| RPO.estimate(profile, None).is_some_and(|rpo| rpo.value > 0.0))
             {
-                return Some(met_unless(true, format!("writes are gone if {region} never returns")));
+                return Some(met_unless(true, format!("some writes cannot be read back without {region}")));
             }
             (all > 0).then(|| met_unless(false, ""))
         }
@@ -183,7 +183,7 @@ pub(super) fn compare_with_limit(figure: &Figure, estimate: Estimate, limit: f64
     if is_met || is_missed {
         return met_unless(is_missed, value);
     }
-    let evidence = if estimate.value.is_infinite() {
+    let evidence = if estimate.value.is_infinite() && figure.scope != Scope::Clients {
         format!("{value}, where the measurement ended")
     } else if estimate.high.is_infinite() {
         format!("{value}, from too few samples for an upper limit")

@@ -82,12 +82,12 @@ impl Study {
         entries.iter().try_for_each(|entry| entry.check_key(&KEYS))?;
         let find = |key: &str| entries.iter().find(|entry| entry.key == key);
         let regions = deployment::read_regions(find("regions"), find("round_trip"), find("failover_delay"))?;
-        let nodes = match (find("nodes"), &regions) {
+        let nodes = match (find("nodes"), regions.as_ref().filter(|_| find("regions").is_some())) {
             (Some(nodes), Some(_)) => {
                 return Err(nodes.mistake("`[regions]` already gives the number of nodes; remove `nodes`"));
             }
             (Some(nodes), None) => Some(nodes.integer(1..=MAX_NODES)?),
-            (None, regions) => regions.as_ref().map(Regions::node_count),
+            (None, regions) => regions.map(Regions::node_count),
         };
         let traffic = find("workload").map(deployment::read_traffic).transpose()?;
         let nemeses = find("nemeses").map(Entry::items).unwrap_or_default();

@@ -78,3 +78,22 @@ while True:
     let results = Results { documents: compare(dir.path(), "--study study.toml --duration 4s", 2), dir };
     assert!(only_finding(&results).1.starts_with("more than"), "{:?}", only_finding(&results));
 }
+
+#[test]
+fn round_trips_without_regions_keep_the_nodes_and_the_partitions() {
+    let study = "systems = ['quorum']\nnodes = 3\nround_trip.local = '4ms'\nrequire.survives = 'partition'";
+    let results = Results::of_study(&format!("{HEADER}\n{study}"), 0);
+    assert!(results.figure("quorum", "", "minority_availability") <= 0.0);
+    assert!((results.figure("quorum", "", "messages") - 6.0).abs() < 0.5);
+}
+
+#[test]
+fn a_short_stale_period_is_found_under_a_long_lifetime_and_a_missing_link_is_not_served() {
+    let study = "systems = ['redis-cache:ttl=3s', 'quorum:r=1:w=1:sloppy=true']
+        regions = { a.nodes = 2, b = {} }
+        round_trip.a.b = '20ms'";
+    let results = Results::of_study(&format!("{HEADER}\n{study}"), 0);
+    assert!((1.0..=12.0).contains(&results.figure("redis-cache:ttl=3s", "", "fresh_after")));
+    assert!(results.figure("quorum:r=1:w=1:sloppy=true", "a", "reads_after_loss") < 0.9);
+    assert!(results.figure("quorum:r=1:w=1:sloppy=true", "a", "rpo").is_infinite());
+}

@@ -3,7 +3,8 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use netsplit_checker::{Operation, Outcome};
+use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_workloads::Op;
 
 use super::outage::{self, Downtime};
 use super::{group_by_key, is_acknowledged, served_at};
@@ -21,14 +22,19 @@ pub(crate) struct Served {
     pub(crate) writes: Ratio,
 }
 
+/// Returns whether a request got the response “not found” for a link that exists since the `setup`.
+fn missed_existing_link(request: &Operation<'_>, setup: &[Op]) -> bool {
+    request.outcome() == Outcome::Ok(&Value::Nil) && setup.iter().any(|op| op.key_value() == request.invocation.key)
+}
+
 /// Counts the requests from the middle half of a fault. Claims do not count, and neither do reads that count a click.
-pub(crate) fn served(plain_requests: &[Operation<'_>], fault: &Range<Duration>) -> Served {
+pub(crate) fn served(plain_requests: &[Operation<'_>], fault: &Range<Duration>, setup: &[Op]) -> Served {
     let length = fault.end.saturating_sub(fault.start);
     let window = fault.start + length / 4..fault.start + length * 3 / 4;
     let mut served = Served::default();
     for request in plain_requests.iter().filter(|request| window.contains(&request.invocation.time)) {
         let kind = if request.f() == "read" { &mut served.reads } else { &mut served.writes };
-        kind.record(served_at(request).is_some_and(|time| time < fault.end));
+        kind.record(served_at(request).is_some_and(|time| time < fault.end) && !missed_existing_link(request, setup));
     }
     served
 }
@@ -73,13 +79,14 @@ impl DataLoss {
 }
 
 /// Looks for the writes from before `loss` in the reads after it. Each of these writes must have its own key.
-pub(crate) fn data_loss(operations: &[Operation<'_>], loss: &Range<Duration>) -> DataLoss {
+pub(crate) fn data_loss(operations: &[Operation<'_>], loss: &Range<Duration>, setup: &[Op]) -> DataLoss {
     let mut data_loss = DataLoss::default();
     for operations in group_by_key(operations) {
         let writes: Vec<&Operation<'_>> = operations.iter().filter(|operation| operation.f() == "write").collect();
         let [write] = writes[..] else { continue };
         let Some(acknowledged_at) = served_at(write).filter(|_| is_acknowledged(write)) else { continue };
         let late_reads = operations.iter().filter(|read| read.f() == "read" && read.invocation.time >= loss.end);
+        let late_reads = late_reads.filter(|read| !missed_existing_link(read, setup));
         let outcomes: Vec<Outcome<'_>> = late_reads.map(Operation::outcome).collect();
         let is_gone = !outcomes.contains(&Outcome::Ok(&write.invocation.value));
         data_loss.gone.record(is_gone);
