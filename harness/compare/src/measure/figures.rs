@@ -213,7 +213,11 @@ fn latencies_by_run(profile: &Profile, region: Option<usize>) -> impl Iterator<I
 /// Estimates a percentile of all requests. A failed request takes forever, so that a short timeout cannot improve it.
 fn latency(profile: &Profile, region: Option<usize>, kind: RequestKind, percent: usize) -> Option<Estimate> {
     let runs = latencies_by_run(profile, region).map(|latencies| latencies.with_failures(kind));
-    Estimate::percentile(&Distribution::from_runs(runs), percent).map(|estimate| allow_for_rounding(profile, estimate))
+    let estimate = allow_for_rounding(profile, Estimate::percentile(&Distribution::from_runs(runs), percent)?);
+    // Real Redis streams its log, so it would not wait for the round trip of an earlier batch.
+    let has_batches = kind == RequestKind::Write && profile.compared_system.waits_for_batches();
+    let batch_ms = if has_batches { 2 * profile.placement.regions.slowest_ms() } else { 0 };
+    Some(estimate.with_overestimate(to_f64(batch_ms)))
 }
 
 /// Widens a latency by what the rounding of the round trips can have added.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::variant::{Variant, split_name};
 use netsplit_runtime::system::System;
-use netsplit_runtime::system::parameters::REGION;
+use netsplit_runtime::system::parameters::{REGION, Value};
 
 use super::regions::Regions;
 use super::traffic::Traffic;
@@ -117,6 +117,19 @@ impl ComparedSystem {
         // A design with a location but no elections starts with its primary in the first region.
         let has_fixed_primary = self.has_parameter(REGION.name) && !self.has_parameter("election-timeout");
         self.is_real() || self.system.leads && variant.region().is_none() && !has_fixed_primary
+    }
+
+    /// Returns whether a simulated system loses its guarantee if the clocks differ.
+    pub(crate) fn needs_synchronized_clocks(&self) -> bool {
+        let level_under = |families| self.system.claim_under(families).map(|claim| claim.level);
+        !self.is_real() && level_under(&[]).is_some() && level_under(&["skew"]) != level_under(&[])
+    }
+
+    /// Returns whether a write waits for replicas that get one batch at a time.
+    pub(crate) fn waits_for_batches(&self) -> bool {
+        let parameters = self.registry.variant(self.system.name, None).map_or(&[][..], |variant| variant.parameters.0);
+        self.system.name.starts_with("redis-wait")
+            || parameters.iter().any(|(name, value)| *name == "wait" && *value != Value::Count(0))
     }
 
     /// Returns whether the system's design accepts a parameter.

@@ -70,15 +70,16 @@ const ROWS_OF_A_REGION: [Row; 7] = [
     (
         "Isolated: reads ok",
         figures::ISOLATED_READS,
-        "The share of the plain reads of a region's clients that succeeded in the middle half of its isolation. These clients \
-         reach only their own region.",
+        "The share of the plain reads of a region's clients that succeeded in the middle half of its isolation, after any \
+         failover. These clients reach only their own region.",
     ),
     ("Isolated: writes ok", figures::ISOLATED_WRITES, "The same for their updates and new links."),
     ("Writes ok elsewhere", figures::WRITES_ELSEWHERE, "The same for the writes of the clients in all other regions."),
     (
         "Region lost: reads ok",
         figures::READS_AFTER_LOSS,
-        "The share of all clients' reads that succeeded in the middle half of the time for which the region was lost.",
+        "The share of all clients' reads that succeeded in the middle half of the time for which the region was lost, after any \
+         failover. The RTO measures the failover.",
     ),
     ("Region lost: writes ok", figures::WRITES_AFTER_LOSS, "The same for their updates."),
     ("Region lost: RTO", figures::RTO, ""),
@@ -149,6 +150,11 @@ pub(crate) fn to_cell(profile: &Profile, figure: &Figure, region: Option<usize>)
     let mut cell = TableCell::new(format_estimate(figure, estimate), is_weakness);
     if estimate.low < estimate.high && estimate.value.is_finite() {
         cell.evidence.push(format!("CI {}", format_interval(figure, estimate)));
+    }
+    let is_worst_case = [figures::RPO.key, figures::RTO.key, figures::CONVERGENCE.key].contains(&figure.key);
+    // One seed meets only one phase of the timers.
+    if is_worst_case && estimate.value.is_finite() && estimate.high.is_infinite() {
+        cell.text = format!("≥ {}", cell.text);
     }
     if is_rpo && estimate.value > 0.0 && estimate.value.is_finite() {
         let losses = profile.observations.iter().filter(|run| region.is_none() || profile.faulty_region(run) == region);

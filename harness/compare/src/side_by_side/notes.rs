@@ -66,7 +66,7 @@ pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
     }
     for profile in profiles.iter().filter(|profile| profile.settings.fault_length() != fault_length) {
         let seconds = profile.settings.fault_length().as_secs_f64();
-        notes.push(format!("{}: its faults last {seconds} s, so that they outlast its timeouts.", profile.label()));
+        notes.push(format!("{}: its faults last {seconds} s, so that they outlast its timeouts. Compare its downtime, not its share of failed writes.", profile.label()));
     }
     notes.extend(profiles.iter().filter_map(|profile| describe_other_requests(profile, profiles)));
     let has_regions = settings.regions.is_some();
@@ -95,6 +95,8 @@ pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
         describe_unreadable_writes,
         describe_bug,
         describe_placement,
+        describe_clocks,
+        describe_batches,
         describe_cold_cache,
         describe_small_sample,
         describe_failed_requests,
@@ -166,6 +168,25 @@ fn describe_placement(profile: &Profile) -> Option<String> {
         ));
     }
     system.leads.then(|| format!("{label}: the first primary is in {}.{advice}", name(placement.nodes[0].1)))
+}
+
+fn describe_clocks(profile: &Profile) -> Option<String> {
+    (profile.settings.is_detailed && profile.compared_system.needs_synchronized_clocks()).then(|| {
+        format!(
+            "{}: its guarantee needs synchronized clocks. Add the nemesis `skew` to see the effect.",
+            profile.label()
+        )
+    })
+}
+
+fn describe_batches(profile: &Profile) -> Option<String> {
+    (profile.settings.is_detailed && profile.compared_system.waits_for_batches()).then(|| {
+        format!(
+            "{}: the simulated primary replicates one batch at a time, so a write can take one round trip more than with \
+             real Redis.",
+            profile.label()
+        )
+    })
 }
 
 fn describe_cold_cache(profile: &Profile) -> Option<String> {

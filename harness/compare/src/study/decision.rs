@@ -185,6 +185,8 @@ pub(super) fn compare_with_limit(figure: &Figure, estimate: Estimate, limit: f64
     }
     let evidence = if estimate.value.is_infinite() && figure.scope != Scope::Clients {
         format!("{value}, where the measurement ended")
+    } else if figure.unit == Unit::Share && limit <= 0.0 {
+        "none seen, but its guarantee allows them; a small percentage can be decided".to_owned()
     } else if estimate.high.is_infinite() {
         format!("{value}, from too few samples for an upper limit")
     } else {
@@ -201,6 +203,9 @@ fn evaluate_consistency(profile: &Profile, required: Level) -> Option<Evaluation
     let excluded_faults = profile.excluded_faults();
     if !excluded_faults.is_empty() {
         return Some(met_unless(true, format!("it guarantees nothing under {} faults", format_list(&excluded_faults))));
+    }
+    if profile.compared_system.needs_synchronized_clocks() {
+        return Some(met_unless(true, "its guarantee needs synchronized clocks"));
     }
     let (_, level) = LEVELS.iter().find(|(name, _)| *name == observed)?;
     let is_stale = [FRESH_AFTER, MISSED_OWN_WRITES]
@@ -221,7 +226,9 @@ fn evaluate_survival(profile: &Profile, failure: Failure) -> Option<Evaluation> 
             Some(met_unless(DOWNTIME.estimate(profile, None)?.value.is_infinite(), "writes fail until a host restarts"))
         }
         Failure::Partition => {
-            let share = fraction(profile.majority_writes().worst.total)?;
+            let Some(share) = fraction(profile.majority_writes().worst.total) else {
+                return Some((Status::NotMeasured, "no partition had a majority side".to_owned()));
+            };
             Some(met_unless(
                 share < AVAILABLE_SHARE,
                 format!("{:.0}% of the majority's writes succeeded", 100.0 * share),

@@ -97,3 +97,17 @@ fn a_short_stale_period_is_found_under_a_long_lifetime_and_a_missing_link_is_not
     assert!(results.figure("quorum:r=1:w=1:sloppy=true", "a", "reads_after_loss") < 0.9);
     assert!(results.figure("quorum:r=1:w=1:sloppy=true", "a", "rpo").is_infinite());
 }
+
+#[test]
+fn a_failover_is_not_unavailability_and_timestamps_are_not_linearizable() {
+    let study = "systems = ['redis-failover:wait=1', 'quorum:r=2:w=2:versions=timestamp']
+        regions = { a = {}, b = {}, c = {} }
+        round_trip = { a = { b = '60ms', c = '70ms' }, b.c = '20ms' }
+        require = { consistency = 'linearizable', writes_after_loss = '99%', a.write_p50 = '85ms' }";
+    let results = Results::of_study(&format!("{HEADER}\n{study}"), 1);
+    let findings = results.findings();
+    assert_eq!(findings["quorum:r=2:w=2:versions=timestamp"], ["consistency = linearizable"]);
+    assert!(!findings["redis-failover:wait=1"].contains(&"writes_after_loss = 99%"));
+    let decision = results.of_kind("decision").next().unwrap();
+    assert_eq!(decision["findings"][1]["status"], "too-close", "{decision}");
+}

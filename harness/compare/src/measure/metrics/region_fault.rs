@@ -28,15 +28,23 @@ fn missed_existing_link(request: &Operation<'_>, setup: &[Op]) -> bool {
 }
 
 /// Counts the requests from the middle half of a fault. Claims do not count, and neither do reads that count a click.
+///
+/// The length of a fault depends on the design, so a failover in its first half does not count either.
 pub(crate) fn served(plain_requests: &[Operation<'_>], fault: &Range<Duration>, setup: &[Op]) -> Served {
     let length = fault.end.saturating_sub(fault.start);
     let window = fault.start + length / 4..fault.start + length * 3 / 4;
-    let mut served = Served::default();
-    for request in plain_requests.iter().filter(|request| window.contains(&request.invocation.time)) {
-        let kind = if request.f() == "read" { &mut served.reads } else { &mut served.writes };
-        kind.record(served_at(request).is_some_and(|time| time < fault.end) && !missed_existing_link(request, setup));
-    }
-    served
+    let is_served = |request: &Operation<'_>| {
+        served_at(request).is_some_and(|time| time < fault.end) && !missed_existing_link(request, setup)
+    };
+    let count = |is_read: bool| {
+        let requests = plain_requests.iter().filter(|request| (request.f() == "read") == is_read);
+        requests
+            .filter(|request| window.contains(&request.invocation.time))
+            .skip_while(|request| !is_served(request) && request.invocation.time < fault.start + length / 2)
+            .map(is_served)
+            .collect()
+    };
+    Served { reads: count(true), writes: count(false) }
 }
 
 /// Returns the time until the writes of one region's clients resumed, in milliseconds. Returns `None` if none of them
