@@ -14,6 +14,7 @@
 //! | [`mid_write`], [`mid_message`] | Time a fault to a disk write or to a message in flight. |
 //! | [`single_host`] | Partitions the clients from a cluster that has only one host. |
 //! | [`crash`], [`power`], [`pause`], [`leader`] | Kill or pause processes, and power off machines. |
+//! | [`each_node`] | Isolates or powers off every node in turn. |
 //! | [`depose`] | Deposes one leader after another. |
 //! | [`interleave`] | Varies the thread schedule of real programs. |
 //! | [`program_faults`], [`application`] | Describe and generate the faults that only real programs can have. |
@@ -47,6 +48,8 @@ pub mod disk;
 mod display;
 #[doc(hidden)]
 pub mod durations;
+#[doc(hidden)]
+pub mod each_node;
 mod episodes;
 #[deny(clippy::wildcard_enum_match_arm)]
 #[doc(hidden)]

@@ -80,7 +80,10 @@ fn explain_missing_element(
     if let Some(fault) = relevant_fault {
         let other_faults = match overlapping_faults.len() - 1 {
             0 => String::new(),
-            other_count => format!(" ({} also active)", formatting::format_count(other_count, "other fault")),
+            other_count => format!(
+                " ({} also occurred between the write and the read)",
+                formatting::format_count(other_count, "other fault")
+            ),
         };
         let (from, to) = (formatting::format_timestamp(fault.start_time), formatting::format_timestamp(fault.end_time));
         steps.push(format!(

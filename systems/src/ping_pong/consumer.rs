@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
+use crate::node::monitor::states::StateLog;
 
 /// Ping counts, keyed by producer.
 type Counts = BTreeMap<Arc<str>, u64>;
@@ -15,6 +16,7 @@ pub(super) struct Consumer {
     state: Arc<Mutex<State>>,
     /// The journal for the counts, or `None` if the counts are not persisted.
     journal: Option<Journal<Counts>>,
+    state_log: StateLog,
 }
 
 #[derive(Debug, Default)]
@@ -32,7 +34,19 @@ impl Consumer {
         let counts: Counts = snapshots.pop().unwrap_or_default();
         journal.rewrite([&counts])?;
         let state = State { received_counts: counts.clone(), visible_counts: counts };
-        Ok(Consumer { state: Arc::new(Mutex::new(state)), journal: is_durable.then_some(journal) })
+        Ok(Consumer {
+            state: Arc::new(Mutex::new(state)),
+            journal: is_durable.then_some(journal),
+            state_log: StateLog::default(),
+        })
+    }
+
+    /// Reports the recovered counts and every later count to `state_log`.
+    pub(super) fn reporting_to(self, state_log: StateLog) -> Consumer {
+        for (producer, count) in &self.lock_state().visible_counts {
+            state_log.record_value(producer, Some(count.to_string()));
+        }
+        Consumer { state_log, ..self }
     }
 
     /// Records a producer's count, syncing it to the journal (if any) before making it visible. Counts only grow, so a
@@ -42,7 +56,9 @@ impl Consumer {
         if let Some(journal) = &self.journal {
             journal.sync().await?;
         }
-        raise_count(&mut self.lock_state().visible_counts, producer, count);
+        if raise_count(&mut self.lock_state().visible_counts, producer, count) {
+            self.state_log.record_value(producer, Some(count.to_string()));
+        }
         Ok(())
     }
 

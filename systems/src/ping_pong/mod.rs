@@ -32,6 +32,7 @@ use crate::membership::{HEARTBEAT_TIMEOUT, Heartbeat, Membership, MembershipEven
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::monitor::InvariantMonitor;
+use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeError, NodeFuture, spawn};
 pub use catalog::{PING_PONG, PING_PONG_DURABLE, PING_PONG_VOLATILE};
 use consumer::Consumer;
@@ -84,7 +85,8 @@ fn start(mut node: Node, durability: Durability) -> NodeFuture {
         let pinger = PingPongNode {
             node_id: node.id.clone(),
             producer: Producer::open(&node.disk, durability.persist_producer)?,
-            consumer: Consumer::open(&node.disk, durability.persist_consumer)?,
+            consumer: Consumer::open(&node.disk, durability.persist_consumer)?
+                .reporting_to(StateLog::new(&node.id, &node.board)),
             members,
             peers: Peers::new(&node),
             monitor: node.board.clone(),

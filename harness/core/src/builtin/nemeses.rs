@@ -66,6 +66,8 @@ pub(crate) const NEMESIS_ENTRIES: &[NemesisEntry] = &[
     standalone_entry(netsplit_nemesis::application::UPGRADE),
     standalone_entry(netsplit_nemesis::application::DNS),
     standalone_entry(netsplit_nemesis::application::NEW_ADDRESS),
+    standalone_entry(netsplit_nemesis::each_node::ISOLATE_EACH),
+    standalone_entry(netsplit_nemesis::each_node::POWER_OFF_EACH),
     standalone_entry(APPLICATION),
 ];
 

@@ -24,6 +24,7 @@ pub mod monotonic;
 mod node_errors;
 mod precedence;
 pub mod recovery;
+mod required_availability;
 #[doc(hidden)]
 pub mod server_errors;
 pub mod signature;
@@ -243,10 +244,10 @@ fn build_checkers(case: &Case, history: &History, error_kinds: &ErrorKinds) -> V
     let settle_time = Duration::from_millis(case.settled_ms());
     let first_settled_index = recovery::last_round_index(history)
         .unwrap_or_else(|| history.events.partition_point(|event| event.time < settle_time) as u64);
-    case.checkers(
-        ConsistencyGuarantee { level: case.applicable_claim().level, settled_from: first_settled_index },
-        error_kinds,
-    )
+    let guarantee = ConsistencyGuarantee { level: case.applicable_claim().level, settled_from: first_settled_index };
+    let mut checkers = case.checkers(guarantee, error_kinds);
+    checkers.extend(required_availability::checker(case));
+    checkers
 }
 
 /// Runs the checkers that found a violation again, and returns their typed findings. [`Results`] does not store them.

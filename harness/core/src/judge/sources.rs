@@ -61,7 +61,9 @@ impl<'r> Run<'r> {
     }
 
     fn report_mistake(&self, find_reason: impl FnOnce() -> Option<String>) -> Vec<Finding> {
-        let reason = self.settings.diagnoses_config.then(find_reason).flatten();
+        // The requests of an `api` are netsplit's own, so only the server can be wrong.
+        let has_api = self.case.plan.cluster.as_ref().is_some_and(|cluster| cluster.application.api.is_some());
+        let reason = (self.settings.diagnoses_config && !has_api).then(find_reason).flatten();
         Vec::from_iter(reason.map(|reason| Finding::Misconfigured(self.with_diagnosis(&reason))))
     }
 

@@ -247,6 +247,14 @@ impl Case {
         self.deployment().checkers(self.workload, guarantee, error_kinds)
     }
 
+    /// Returns whether the run is simulated and small enough to show step by step, as a shrunk run usually is.
+    #[doc(hidden)]
+    pub fn fits_playground(&self) -> bool {
+        let step_count = self.schedule.len() + self.scripts.iter().map(Vec::len).sum::<usize>();
+        let is_simulated = self.plan.cluster.is_none() && self.redis == super::RedisKind::Embedded;
+        is_simulated && self.nodes.len() <= 7 && step_count <= 100 && self.length_ms <= 120_000
+    }
+
     /// Validates another plan against the same registry.
     pub fn with_plan(&self, plan: Plan) -> Result<Case, BadConfig> {
         Case::from_plan(plan, &self.registry)

@@ -39,7 +39,7 @@ impl ClusterView<'_> {
         {
             return Some(new_error(
                 "does",
-                format!("the workload `{name}` is defined twice; remove it from `does` or remove its table"),
+                format!("the workload `{name}` is defined twice; remove it from `does`, or remove its table or `api`"),
             ));
         }
         if let Some(service_name) =

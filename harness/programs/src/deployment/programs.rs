@@ -97,6 +97,8 @@ impl Deployment for ProgramDeployment<'_> {
     fn create_client(&self, workload: &Workload, run: &ClientRun<'_>, net: Net) -> Box<dyn Client> {
         if workload.name == ACTIONS.name {
             actions::create_client(&self.0, run, net)
+        } else if self.0.api_workloads().iter().any(|enabled| enabled.name == workload.name) {
+            (workload.client)(net.with_http_port(self.0.port), run.request_timeout)
         } else {
             self.0.create_client(workload.name, run, &net)
         }

@@ -30,9 +30,14 @@ pub(crate) mod validation;
 use std::sync::Arc;
 
 use netsplit_checker::Value;
+use netsplit_core::config::application::Api;
 pub use netsplit_core::config::clients::{ClientWorkload, Counter, Lists, Registers, Set, Transactions};
 use netsplit_runtime::net::call::CallError;
+use netsplit_workloads::claim::CLAIM;
 use netsplit_workloads::load::KeyDistribution;
+use netsplit_workloads::ping::PING;
+use netsplit_workloads::retarget::RETARGET;
+use netsplit_workloads::set::SET;
 use netsplit_workloads::{Invocation, Op, Script, Workload, WorkloadShape};
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
@@ -181,7 +186,17 @@ impl ClusterView<'_> {
         let actions = (!self.application.actions.is_empty()).then_some(&crate::application::actions::ACTIONS);
         let test_commands = self.application.test_commands.as_ref().map(|_| &test_commands::WORKLOAD);
         let other_workloads = self.definitions().map(|definition| &definition.workload);
-        actions.into_iter().chain(test_commands).chain(other_workloads).collect()
+        actions.into_iter().chain(test_commands).chain(self.api_workloads()).chain(other_workloads).collect()
+    }
+
+    /// Returns the workloads of the example systems that the config's `api` enables. They bring their own clients.
+    pub(crate) fn api_workloads(&self) -> Vec<&'static Workload> {
+        match self.application.api {
+            Some(Api::Shortener) => vec![&RETARGET, &CLAIM, &SET],
+            Some(Api::ShortenerWithoutAliases) => vec![&RETARGET, &SET],
+            Some(Api::PingPong) => vec![&PING],
+            _ => Vec::new(),
+        }
     }
 
     /// Returns the definition of a workload, or `None` if the config does not enable a workload with this name.

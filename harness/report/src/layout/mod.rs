@@ -21,7 +21,7 @@ pub struct Page<'a> {
     pub style: &'static str,
     /// Inline scripts that add optional interactive features.
     pub scripts: &'a [&'static str],
-    /// Whether the page may submit forms to the server that served it.
+    /// Whether the page may submit forms and send requests to the server that served it.
     pub allows_forms: bool,
 }
 
@@ -66,7 +66,7 @@ pub fn render_inline_code(text: &str) -> Markup {
 pub fn content_security_policy(scripts: &[&str], allow_forms: bool) -> String {
     let script_hash = |script: &&str| format!(" 'sha256-{}'", STANDARD.encode(Sha256::digest(script)));
     let hashes: String = scripts.iter().map(script_hash).collect();
-    let form_action = if allow_forms { "'self'" } else { "'none'" };
+    let form_action = if allow_forms { "'self'; connect-src 'self'" } else { "'none'" };
     format!(
         "default-src 'none'; style-src 'unsafe-inline'; script-src{hashes}; base-uri 'none'; form-action {form_action}"
     )

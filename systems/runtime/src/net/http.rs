@@ -68,7 +68,14 @@ pub struct Client {
 impl Client {
     /// Creates a client whose calls time out after `timeout`.
     pub fn new(net: Net, timeout: Duration) -> Client {
-        Client { net, port: HTTP_PORT, timeout, connections: BTreeMap::new(), body_limit: None, notes: BTreeMap::new() }
+        Client {
+            port: net.http_port,
+            net,
+            timeout,
+            connections: BTreeMap::new(),
+            body_limit: None,
+            notes: BTreeMap::new(),
+        }
     }
 
     /// Sets the server port, which defaults to [`HTTP_PORT`].

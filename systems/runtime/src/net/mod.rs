@@ -72,6 +72,8 @@ pub struct Net {
     /// The text that the node's HTTP server returns for `/`.
     index_page: Option<Arc<str>>,
     timeout_scale: u32,
+    /// The port to which the host's HTTP clients connect.
+    http_port: u16,
     /// The parameters of the host's system. They are kept here because [`crate::node::Node`] cannot gain a field.
     pub(crate) parameters: Parameters,
 }
@@ -98,7 +100,14 @@ impl Net {
     }
 
     fn new(local_host: Arc<str>, backend: Backend) -> Net {
-        Net { local_host, backend, index_page: None, timeout_scale: 1, parameters: Parameters::DEFAULTS }
+        Net {
+            local_host,
+            backend,
+            index_page: None,
+            timeout_scale: 1,
+            http_port: crate::node::HTTP_PORT,
+            parameters: Parameters::DEFAULTS,
+        }
     }
 
     /// Sets the values that [`crate::node::Node::parameters`] returns.
@@ -113,6 +122,13 @@ impl Net {
     #[doc(hidden)]
     pub fn with_index_page(self, page: &str) -> Net {
         Net { index_page: Some(page.into()), ..self }
+    }
+
+    /// Sets the port to which the host's HTTP clients connect.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_http_port(self, http_port: u16) -> Net {
+        Net { http_port, ..self }
     }
 
     /// Sets the factor that [`Net::timeout_scale`] returns.

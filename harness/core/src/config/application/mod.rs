@@ -55,6 +55,12 @@ pub struct Application {
     /// Whether the links between the nodes are as fast as those between the containers on one machine.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub local_network: bool,
+    /// The HTTP API of the example systems that the server implements. It enables the workloads of that API.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub api: Option<Api>,
+    /// The nodes that must serve requests while one node is down or isolated.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub availability: Option<RequiredAvailability>,
     /// The service that receives the requests of workloads such as `[set]`. Defaults to the service that publishes
     /// `port`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -119,13 +125,39 @@ pub struct Application {
     pub(crate) recorded_search_paths: BTreeMap<String, String>,
 }
 
+/// An HTTP API of the example systems.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Api {
+    /// Creates, reads and updates links, and lets users claim aliases.
+    Shortener,
+    /// The same without aliases.
+    ShortenerWithoutAliases,
+    /// Counts the pings of each node.
+    PingPong,
+}
+
+/// The nodes that must serve requests while one node is down or isolated. Without a fault, all nodes must.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum RequiredAvailability {
+    /// All other nodes.
+    OtherNodes,
+    /// All nodes that are running, even an isolated one.
+    RunningNodes,
+}
+
 impl Application {
     /// The top-level keys of a config file that are stored in this struct.
     pub const KEYS: &[&str] = &[
         // Keep this list sorted.
         "actions",
         "always",
+        "api",
         "assertions",
+        "availability",
         "client_service",
         "client_setup",
         "eventually",

@@ -91,11 +91,13 @@ impl ProgramCluster {
 }
 
 impl Application {
-    /// Returns a copy without the settings that only choose faults, check recovery or affect timing. These settings
+    /// Returns a copy without the settings that only choose faults, workloads or checks, or affect timing. These settings
     /// cannot change which programs run, so the approval of a config does not depend on them.
     #[must_use]
     pub fn without_fault_settings(&self) -> Application {
         Application {
+            api: None,
+            availability: None,
             kind: None,
             dns_server: false,
             never_crash: Vec::new(),
