@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use quick_junit::{NonSuccessKind, Report, TestCaseStatus, TestSuite};
 
+use super::exercises::{Exercise, StageResult, StageStatus};
 use super::findings::{Finding, FirstRun};
 use super::known_issues::KnownIssueReport;
 use super::outcome::{CellOutcome, Outcome};
@@ -23,9 +24,29 @@ pub fn render_xml(outcome: &Outcome) -> String {
     let mut suites = outcome.systems().into_iter().map(|system| system_suite(outcome, system)).collect::<Vec<_>>();
     suites.push(self_check_suite(outcome));
     let Spec { name, shard, .. } = &outcome.campaign;
-    let mut report =
-        Report::new(escape_for_file(&if shard.is_partial() { format!("{name}, shard {shard}") } else { name.clone() }));
-    report.set_time(Duration::from_millis(outcome.runs.simulated_ms));
+    let name = if shard.is_partial() { format!("{name}, shard {shard}") } else { name.clone() };
+    render_suites(&name, outcome.runs.simulated_ms, suites)
+}
+
+/// Returns the `JUnit` report of an exercise, with one test case for each stage.
+pub fn render_stages(exercise: Exercise, results: &[StageResult]) -> String {
+    let to_case = |result: &StageResult| TestCase {
+        name: result.stage.name.to_owned(),
+        output: result.stage.goal.to_owned(),
+        status: match &result.status {
+            StageStatus::Passed => TestStatus::Passed,
+            StageStatus::Failed(reason) => TestStatus::Failure(reason.clone(), String::new()),
+            StageStatus::NotRun(reason) => TestStatus::Error(reason.clone(), String::new()),
+        },
+        simulated_ms: 0,
+    };
+    let suite = Suite { name: exercise.name().to_owned(), cases: results.iter().map(to_case).collect() };
+    render_suites(exercise.name(), 0, vec![suite])
+}
+
+fn render_suites(name: &str, simulated_ms: u64, suites: Vec<Suite>) -> String {
+    let mut report = Report::new(escape_for_file(name));
+    report.set_time(Duration::from_millis(simulated_ms));
     for Suite { name, cases } in suites {
         let mut suite = TestSuite::new(escape_for_file(&name));
         suite.set_time(Duration::from_millis(cases.iter().map(|case| case.simulated_ms).sum()));

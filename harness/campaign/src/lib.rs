@@ -24,6 +24,7 @@
 //! | [`merge`] | Combines the results of several shards. |
 //! | [`changes`], `commits` | Compare the findings with those of an earlier campaign. |
 //! | [`summary`], `page`, `coverage`, [`junit`], [`github`] | Render the results for readers and for CI. |
+//! | [`exercises`] | Defines the campaign of each stage of a student's exercise. |
 //! | [`counterexamples`], [`statistics`] | Provide shrinking and statistics, also for `netsplit-compare`. |
 //!
 //! ```text
@@ -43,6 +44,7 @@ mod compat;
 pub mod counterexamples;
 mod coverage;
 pub mod directory;
+pub mod exercises;
 mod finalize;
 pub mod findings;
 pub mod github;

@@ -13,6 +13,7 @@
 //! | [`costs`] | Measures the machine count, downtime and latency of a real server. |
 //! | [`speed`] | Measures how fast runs execute. |
 //! | [`lessons`] | Generates interactive lessons from runs. |
+//! | [`playground`] | Runs the steps that a student chooses, and renders the page of `netsplit playground`. |
 
 mod compat;
 pub mod costs;
@@ -20,6 +21,7 @@ pub mod lessons;
 pub mod matrix;
 pub mod measure;
 pub mod planted_bugs;
+pub mod playground;
 pub mod servers;
 pub mod side_by_side;
 pub mod speed;

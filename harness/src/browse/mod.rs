@@ -9,11 +9,13 @@
 //! | [`resolve`] | Resolves request paths within the served directory. |
 //! | `regenerate` | Regenerates missing reports. |
 //! | [`serve`] | Serves the directory over HTTP on localhost. |
+//! | `playground` | Serves the playground in the same way. |
 
 mod cache;
 mod course;
 mod filter;
 pub mod index;
+pub(crate) mod playground;
 mod regenerate;
 mod resolve;
 pub mod runs;

@@ -25,7 +25,7 @@ use super::resolve::resolve_under;
 use super::runs::{REPORT_FILE, Runs};
 use crate::report::layout::{TABLE_SCRIPT, content_security_policy};
 use crate::untrusted;
-use netsplit_compare::lessons;
+use netsplit_compare::{lessons, playground};
 
 /// Binds to `port` on the loopback interface, and returns the listener and its address. Port 0 selects any free port.
 pub async fn listen(port: u16) -> io::Result<(TcpListener, SocketAddr)> {
@@ -102,9 +102,12 @@ fn not_found() -> Response {
     (StatusCode::NOT_FOUND, "not found\n").into_response()
 }
 
-fn html_response(bytes: Vec<u8>, allow_forms: bool) -> Response {
-    let scripts =
-        [crate::report::SCRIPTS, &[TABLE_SCRIPT, netsplit_compare::matrix::page::SCRIPT, lessons::SCRIPT]].concat();
+pub(super) fn html_response(bytes: Vec<u8>, allow_forms: bool) -> Response {
+    let scripts = [
+        crate::report::SCRIPTS,
+        &[TABLE_SCRIPT, netsplit_compare::matrix::page::SCRIPT, lessons::SCRIPT, playground::SCRIPT],
+    ]
+    .concat();
     let headers = [
         (header::CONTENT_TYPE, "text/html; charset=utf-8".to_owned()),
         (
@@ -126,13 +129,17 @@ fn file_response(path: &Path, bytes: Vec<u8>) -> Response {
     ([(header::CONTENT_TYPE, content_type)], bytes).into_response()
 }
 
-/// Middleware that rejects requests for hosts other than localhost, and adds security headers to the response.
-async fn security_middleware(request: Request, next: Next) -> Response {
+/// Middleware that rejects requests for hosts other than localhost and requests of other sites' scripts, and adds
+/// security headers to the response.
+pub(super) async fn security_middleware(request: Request, next: Next) -> Response {
     let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
     let name = host.rsplit_once(':').map_or(host, |(name, _port)| name);
     if !["127.0.0.1", "localhost"].contains(&name) {
         return (StatusCode::MISDIRECTED_REQUEST, "this server accepts requests only for localhost and 127.0.0.1\n")
             .into_response();
+    }
+    if request.headers().get(header::ORIGIN).is_some_and(|origin| *origin != format!("http://{host}")) {
+        return (StatusCode::FORBIDDEN, "this server accepts no requests from other sites\n").into_response();
     }
     let mut response = next.run(request).await;
     let security_headers = [

@@ -38,8 +38,13 @@ pub(super) struct Arguments {
 /// Prints the report and returns the exit code of the run's verdict.
 pub(super) fn explain(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let path = &run_path::resolve_preferring_shrunk(arguments.run.as_deref())?;
+    arguments.consent.apply(&capsule_path(path), registry)?;
+    print_report(path, arguments.width, registry)
+}
+
+/// Prints the report of a run directory or a capsule, and returns the exit code of its verdict.
+pub(super) fn print_report(path: &Path, width: Option<u16>, registry: &Registry) -> Result<u8, CliError> {
     let capsule_path = capsule_path(path);
-    arguments.consent.apply(&capsule_path, registry)?;
     let (capsule, case) = super::replay::read_for_run(&capsule_path, registry)?;
     let replay = || {
         super::replay::require_runnable(&capsule_path, &capsule, &case)?;
@@ -61,7 +66,7 @@ pub(super) fn explain(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     if !is_json() {
         // Print the report without sanitizing it, because it contains color codes. The text that it quotes contains
         // none.
-        print(report.terminal(terminal_options(arguments.width)).trim_end());
+        print(report.terminal(terminal_options(width)).trim_end());
     }
     Ok(results.overall.exit_code())
 }

@@ -5,11 +5,12 @@ use std::fmt::Write;
 use clap::Command;
 
 /// The headings of the command list, each with its commands in display order.
-pub(super) const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
+pub(super) const COMMAND_GROUPS: [(&str, &[&str]); 6] = [
     ("Test systems", &["compare", "run", "maelstrom", "check", "list"]),
     ("Investigate a run", &["explain", "view", "replay", "shrink", "plan", "check-determinism"]),
     ("Run in CI", &["campaign", "merge", "bisect"]),
     ("Explore and measure", &["serve", "matrix", "planted-bugs", "bench"]),
+    ("Learn", &["playground", "grade"]),
     ("Set up", &["init", "new", "doctor", "schema", "completions", "man"]),
 ];
 

@@ -14,6 +14,7 @@ mod dependency;
 mod doctor;
 mod explain;
 mod fast_path;
+mod grade;
 mod help;
 mod history_source;
 mod init;
@@ -30,6 +31,7 @@ mod output;
 mod perturbed_host;
 mod plan;
 mod planted_bugs;
+mod playground;
 mod portability;
 mod progress_bar;
 #[cfg(test)]
@@ -144,6 +146,14 @@ enum Command {
     ///
     /// The web server accepts only local connections.
     View(view::Arguments),
+    /// Break the example systems step by step in a browser
+    ///
+    /// The web server accepts only local connections, and runs only simulated systems.
+    Playground(playground::Arguments),
+    /// Check which stages of an exercise your server passes
+    ///
+    /// Start an exercise with `netsplit new --exercise`. The exit code is 0 if every stage passes, and 1 if one fails.
+    Grade(grade::Arguments),
     /// Print the report of a run in the terminal
     ///
     /// The exit code reflects the run's verdict.
@@ -158,10 +168,10 @@ enum Command {
     /// netsplit reads the Docker Compose file in the current directory, if there is one. It prints the local program
     /// that will run each service. An existing netsplit.toml is never overwritten.
     Init(init::Arguments),
-    /// Create a Rust test project or a config file
+    /// Create a Rust test project, an exercise or a config file
     ///
-    /// With a NAME, this command creates a Rust crate that contains an example system and a test. With --compose, it
-    /// does the same as `netsplit init`.
+    /// With a NAME, this command creates a Rust crate that contains an example system and a test. With --exercise, it
+    /// creates a Python starter. With --compose, it does the same as `netsplit init`.
     New(new::Arguments),
     /// Check which netsplit features work on this machine
     ///
@@ -270,6 +280,8 @@ fn run_command(registry: &Registry) -> ExitCode {
         Command::Matrix(arguments) => matrix::matrix(&arguments, registry),
         Command::PlantedBugs(arguments) => planted_bugs::planted_bugs(&arguments, registry),
         Command::View(arguments) => view::view(&arguments),
+        Command::Playground(arguments) => playground::playground(&arguments, registry),
+        Command::Grade(arguments) => grade::grade(&arguments, registry),
         Command::Explain(arguments) => explain::explain(&arguments, registry),
         Command::Check(arguments) => check::check(&arguments),
         Command::List(arguments) => list::list(&arguments, registry),

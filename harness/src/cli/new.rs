@@ -1,6 +1,8 @@
-//! `netsplit new`: generates a starter crate for the user's own system from the files in `harness/template`.
+//! `netsplit new`: generates a starter crate or the starter of an exercise from the files in `harness/template`.
 
 use std::path::{Path, PathBuf};
+
+use netsplit_campaign::exercises::Exercise;
 
 use super::dependency::{Dependency, SOURCE_FLAG};
 use super::{CliError, print_info};
@@ -9,11 +11,15 @@ use super::{CliError, print_info};
 #[derive(clap::Args)]
 #[command(after_help = "Examples:
   netsplit new my-store
+  netsplit new --exercise shortener
   netsplit new --compose docker-compose.yml")]
 pub(super) struct Arguments {
-    /// Name of the new crate and of its directory
-    #[arg(required_unless_present = "compose")]
+    /// Name of the new crate and of its directory [default for an exercise: its name]
+    #[arg(required_unless_present_any = ["compose", "exercise"])]
     name: Option<String>,
+    /// Write a Python starter for this exercise instead of creating a crate. `netsplit grade` checks it
+    #[arg(long, conflicts_with_all = ["compose", "netsplit"])]
+    exercise: Option<Exercise>,
     /// Write a netsplit.toml for this Docker Compose file instead of creating a crate, like `netsplit init --compose`
     #[arg(long, value_name = "FILE", conflicts_with_all = ["name", "netsplit"])]
     compose: Option<PathBuf>,
@@ -95,6 +101,9 @@ pub(super) fn new(arguments: &Arguments) -> Result<u8, CliError> {
     if let Some(file) = &arguments.compose {
         return super::init::create_config(Some(file));
     }
+    if let Some(exercise) = arguments.exercise {
+        return create_exercise(exercise, arguments.name.as_deref().unwrap_or(exercise.name()));
+    }
     let name = arguments.name.as_ref().expect("clap requires a name or a compose file");
     let is_valid_name = name.starts_with(|c: char| c.is_ascii_lowercase())
         && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-_".contains(&byte));
@@ -123,6 +132,34 @@ pub(super) fn new(arguments: &Arguments) -> Result<u8, CliError> {
     print_info(&format!("uses    netsplit from {dependency}"));
     print_info(&format!("test    cd {name} && cargo test -- --nocapture"));
     print_info(&format!("explore cd {name} && cargo run --features cli --example netsplit -- run --seed 0..20"));
+    Ok(0)
+}
+
+/// Pairs the name of each file of an exercise's starter with its text.
+macro_rules! starter_files {
+    ($directory:literal) => {
+        [
+            ("README.md", include_str!(concat!("../../template/exercises/", $directory, "/README.md"))),
+            ("server.py", include_str!(concat!("../../template/exercises/", $directory, "/server.py"))),
+            ("stages.py", include_str!(concat!("../../template/exercises/", $directory, "/stages.py"))),
+            ("netsplit.toml", include_str!(concat!("../../template/exercises/", $directory, "/netsplit.toml"))),
+            ("cluster.py", include_str!("../../template/exercises/cluster.py")),
+            (".gitignore", "/results\n/stage-*.toml\n__pycache__\n"),
+        ]
+    };
+}
+
+fn create_exercise(exercise: Exercise, name: &str) -> Result<u8, CliError> {
+    let dir = Path::new(name);
+    if dir.exists() {
+        return Err(CliError::usage(format!("{name} already exists; give the new directory another name")));
+    }
+    let files = if exercise == Exercise::Shortener { starter_files!("shortener") } else { starter_files!("ping-pong") };
+    for (path, text) in files {
+        write_file(&dir.join(path), text)?;
+    }
+    print_info(&format!("created {name}: read its README.md, and write your code in stages.py"));
+    print_info(&format!("check   cd {} && netsplit grade", crate::untrusted::shell_quote(name)));
     Ok(0)
 }
 

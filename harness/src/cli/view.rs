@@ -1,6 +1,10 @@
 //! `netsplit view`: serves a results directory for viewing in a browser.
 
+use std::io;
+use std::net::SocketAddr;
 use std::path::PathBuf;
+
+use tokio::net::TcpListener;
 
 use super::{CliError, print_info};
 use crate::browse::serve;
@@ -26,17 +30,26 @@ pub(super) fn view(arguments: &Arguments) -> Result<u8, CliError> {
         );
         return Err(CliError::usage(message));
     }
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
-    runtime.block_on(async {
-        let port = arguments.port;
-        let listen_error =
-            |error| CliError::usage(format!("cannot listen on port {port}: {error}; use --port 0 to pick a free port"));
-        let (listener, address) = serve::listen(port).await.map_err(listen_error)?;
+    serve_on(arguments.port, async |listener, address| {
         print_info(&format!(
             "Serving {} at http://{address}/ (local connections only). Press Ctrl-C to stop.",
             dir.display()
         ));
-        serve::serve(listener, dir.clone()).await.map_err(CliError::internal)
+        serve::serve(listener, dir.clone()).await
+    })
+}
+
+/// Listens on a loopback port, and runs `server` with the listener and its address.
+pub(super) fn serve_on(
+    port: u16,
+    server: impl AsyncFnOnce(TcpListener, SocketAddr) -> io::Result<()>,
+) -> Result<u8, CliError> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
+    runtime.block_on(async {
+        let listen_error =
+            |error| CliError::usage(format!("cannot listen on port {port}: {error}; use --port 0 to pick a free port"));
+        let (listener, address) = serve::listen(port).await.map_err(listen_error)?;
+        server(listener, address).await.map_err(CliError::internal)
     })?;
     Ok(0)
 }

@@ -16,6 +16,8 @@ mod course;
 mod crdt;
 mod design_table;
 mod error_responses;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod exercises;
 mod explain;
 #[path = "../../report/src/tests/failing_run.rs"]
 mod failing_run;
@@ -33,6 +35,7 @@ mod matrix;
 mod nightly;
 mod own_server;
 mod platforms;
+mod playground;
 mod portable_capsules;
 #[path = "../support/program.rs"]
 mod program;

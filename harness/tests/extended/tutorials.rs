@@ -128,6 +128,12 @@ fn the_commands_about_studies_work() {
     run_tutorial("studies.md");
 }
 
+#[test]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn the_commands_for_students_work() {
+    run_tutorial_requiring(&["python3"], "students.md");
+}
+
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn the_server_tutorial_works() {

@@ -15,22 +15,22 @@ const REDIRECT_COUNTER_PATTERNS: [&str; 2] = ["INCR redirects:", "redirects afte
 
 /// A network message as shown in the diagram. Times are in milliseconds.
 #[derive(Clone, Debug, Serialize)]
-pub(super) struct Message {
-    pub(super) from: String,
-    pub(super) to: String,
+pub(crate) struct Message {
+    pub(crate) from: String,
+    pub(crate) to: String,
     /// The time at which the message was sent.
-    pub(super) sent: u64,
+    pub(crate) sent: u64,
     /// The time at which the message arrived, or would have arrived if it had been delivered.
-    pub(super) ends: u64,
+    pub(crate) ends: u64,
     /// The latency of the network link. A message that a partition delays waits at the midpoint of the link for the
     /// extra time.
-    pub(super) takes: u64,
+    pub(crate) takes: u64,
     /// Whether a fault dropped the message.
-    pub(super) lost: bool,
+    pub(crate) lost: bool,
     /// The index of the lesson value that the message carries. If this is `None`, the message is labeled with `word`.
-    pub(super) value: Option<usize>,
+    pub(crate) value: Option<usize>,
     /// The text label of the message. Empty if the message carries a lesson value.
-    pub(super) word: String,
+    pub(crate) word: String,
 }
 
 impl Message {
@@ -45,16 +45,27 @@ impl Message {
             Some(operation) => clients::message_label(lesson, operation, from == CLIENTS),
             None => node_message_label(lesson, &trace.text()),
         };
+        Message::new(context, trace, [from, to].map(endpoint_name), value, label)
+    }
+
+    /// Creates a message between the hosts with these names in the diagram.
+    pub(crate) fn new(
+        context: &ReportContext<'_>,
+        trace: &TracedMessage<'_>,
+        [from, to]: [String; 2],
+        value: Option<usize>,
+        word: String,
+    ) -> Message {
         let latency = message_trace::latency(context, trace.from, trace.to);
         Message {
-            from: endpoint_name(from),
-            to: endpoint_name(to),
+            from,
+            to,
             sent: to_millis(trace.sent_at),
             ends: to_millis(trace.arrival_time().unwrap_or(trace.sent_at + latency)),
             takes: to_millis(latency),
             lost: matches!(trace.outcome, DeliveryOutcome::Lost),
             value,
-            word: label,
+            word,
         }
     }
 }

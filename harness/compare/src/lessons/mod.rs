@@ -10,7 +10,7 @@
 //! | [`playback`], [`nodes`], [`clients`], [`messages`] | Turn a recording into a timeline of states and messages. |
 //! | [`events`] | Describes each event in a sentence. |
 //! | [`diagram`] | Draws the diagram for a point in time. |
-//! | [`page`] | Renders the HTML page, which `player.js` animates. |
+//! | [`page`] | Renders the HTML page, which `player.js` animates with `stage.js`. |
 
 mod cache;
 mod clients;
@@ -21,10 +21,10 @@ mod failover;
 mod lesson;
 mod lesson_run;
 mod merge;
-mod messages;
+pub(crate) mod messages;
 mod nodes;
 mod page;
-mod playback;
+pub(crate) mod playback;
 mod quorum;
 mod raft;
 

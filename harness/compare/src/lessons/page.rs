@@ -15,7 +15,7 @@ use crate::report::formatting;
 use crate::report::layout::Page;
 
 /// The JavaScript source of the player that animates a lesson.
-pub const SCRIPT: &str = include_str!("player.js");
+pub const SCRIPT: &str = concat!(include_str!("stage.js"), include_str!("player.js"));
 
 const STYLE: &str = include_str!("lesson.css");
 
@@ -143,6 +143,8 @@ fn render_reproduction_steps(runs: &[LessonRun]) -> Markup {
             }
             p { "To replay the first run and print each message:" }
             pre.command { code { "netsplit explain " (capsule_path(&runs[0])) } }
+            p { "To change the first run yourself, in a browser:" }
+            pre.command { code { "netsplit playground " (capsule_path(&runs[0])) } }
             p { "To regenerate all lessons:" }
             pre.command { code { "netsplit matrix --lessons" } }
         }

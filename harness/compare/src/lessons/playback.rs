@@ -15,29 +15,29 @@ use crate::report::context::ReportContext;
 
 /// A lesson value that a host holds, with details such as its version.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub(super) struct StoredValue {
+pub(crate) struct StoredValue {
     /// The index into the lesson's values, which also determines the color.
-    pub(super) value: usize,
+    pub(crate) value: usize,
     /// The name of the link, shown before the value. Empty unless the lesson has several links.
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub(super) of: String,
+    pub(crate) of: String,
     /// The version, shown after the value. Empty if no version is shown.
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub(super) version: String,
+    pub(crate) version: String,
 }
 
 /// The state that the diagram shows for a host at one point in time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub(super) struct HostView {
+pub(crate) struct HostView {
     /// A node's role, or a client's current activity.
-    pub(super) role: String,
+    pub(crate) role: String,
     /// Whether the node considers itself the leader.
-    pub(super) is_leader: bool,
+    pub(crate) is_leader: bool,
     /// Whether `holds` is the last value that the node received, because the node does not report its state.
     #[serde(skip)]
-    pub(super) is_inferred: bool,
+    pub(crate) is_inferred: bool,
     /// The values that the host holds.
-    pub(super) holds: Vec<StoredValue>,
+    pub(crate) holds: Vec<StoredValue>,
 }
 
 /// A network partition: a period in which two groups of nodes cannot reach each other.
@@ -64,11 +64,11 @@ pub(super) struct Playback {
 }
 
 /// Returns the name that the lesson shows for a host.
-pub(super) fn display_name(host: &str) -> String {
+pub(crate) fn display_name(host: &str) -> String {
     if host == REDIS_HOST { "Redis".to_owned() } else { host.to_owned() }
 }
 
-pub(super) fn to_millis(time: Duration) -> u64 {
+pub(crate) fn to_millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 

@@ -1,4 +1,3 @@
-'use strict';
 // An interactive player for the runs of a lesson. All data comes from the JSON in #runs, and the diagrams are cloned
 // from templates in the page.
 (() => {
@@ -36,59 +35,6 @@
   const positionOf = event => run.events[event][0];
   const eventAt = offset => run.events.findLastIndex(([point]) => point <= offset + 0.01);
 
-  const chip = held => {
-    const created = element('span', `value v${held.value}`);
-    if (held.of) created.append(element('small', '', `${held.of} `));
-    created.append(values[held.value]);
-    if (held.version) created.append(element('small', '', ` ${held.version}`));
-    return created;
-  };
-
-  const hostCoordinates = name => {
-    const { left, top } = run.boxes[name].style;
-    return [parseFloat(left), parseFloat(top)];
-  };
-
-  const showHosts = time => {
-    for (const [name, views] of run.hosts) {
-      const view = views.findLast(([start]) => start <= time)[1];
-      const box = run.boxes[name];
-      if (box.view === view) continue;
-      box.view = view;
-      box.querySelector('.role').textContent = view.role;
-      box.querySelector('.holds').replaceChildren(...view.holds.flatMap(held => [' ', chip(held)]));
-      box.classList.toggle('leads', view.is_leader);
-    }
-  };
-
-  const showMessages = time => {
-    run.messages.forEach((message, index) => {
-      // A lost message stays visible at the partition for a short time.
-      const isInFlight = message.sent <= time && time < message.ends + (message.lost ? 30 : 0);
-      let moving = run.moving.get(index);
-      if (!isInFlight) {
-        if (moving) moving.remove();
-        run.moving.delete(index);
-        return;
-      }
-      if (!moving) {
-        const color = message.value === null ? '' : `v${message.value}`;
-        moving = element('span', `message ${color}`, message.value === null ? message.word : values[message.value]);
-        run.moving.set(index, moving);
-        run.stage.append(moving);
-      }
-      // A message that meets a partition stops halfway. It is either lost there or waits until it can travel the second
-      // half.
-      let progress = Math.min(0.5, (time - message.sent) / message.takes);
-      if (!message.lost) progress = Math.max(progress, 1 - (message.ends - time) / message.takes);
-      moving.classList.toggle('stopped', progress === 0.5);
-      moving.classList.toggle('lost', message.lost && progress === 0.5);
-      const [[x1, y1], [x2, y2]] = [hostCoordinates(message.from), hostCoordinates(message.to)];
-      moving.style.left = `${x1 + (x2 - x1) * progress}%`;
-      moving.style.top = `${y1 + (y2 - y1) * progress}%`;
-    });
-  };
-
   const answer = (question, chosen) => {
     question.chosen = chosen;
     showQuestion(shownEvent);
@@ -122,9 +68,7 @@
 
   const show = () => {
     const time = timeAt(position);
-    showHosts(time);
-    showMessages(time);
-    for (const wall of run.walls) wall.classList.toggle('off', !(wall.dataset.from <= time && time < wall.dataset.to));
+    run.showAt(time);
     const event = eventAt(position);
     if (event !== shownEvent) {
       shownEvent = event;
@@ -214,8 +158,7 @@
     run = runs[index];
     run.stage = stages[index].content.firstElementChild.cloneNode(true);
     run.boxes = Object.fromEntries([...run.stage.querySelectorAll('.host')].map(box => [box.dataset.host, box]));
-    run.walls = run.stage.querySelectorAll('.wall');
-    run.moving = new Map();
+    run.showAt = animateStage(run.stage, { values, hosts: run.hosts, messages: run.messages });
     screen.replaceChildren(run.stage);
     [position, shownEvent] = [0, undefined];
     slider.max = length();

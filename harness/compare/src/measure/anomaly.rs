@@ -57,7 +57,7 @@ impl Anomaly {
 }
 
 /// Returns the anomalies that the metrics counted, followed by the other findings of the checkers.
-pub(super) fn find_all(run: &Run, trial: &Trial, freshness: &Freshness, duplicate_aliases: &Tally) -> Vec<Anomaly> {
+pub(crate) fn find_all(run: &Run, trial: &Trial, freshness: &Freshness, duplicate_aliases: &Tally) -> Vec<Anomaly> {
     let new_anomaly = |name: &str, signature: Option<&Signature>, key: Option<&Value>| Anomaly {
         name: name.to_owned(),
         status: signature.map_or(AnomalyStatus::Allowed, |signature| status_of(trial, signature)),

@@ -110,7 +110,7 @@ fn shows(trial: &Trial, anomaly: &Anomaly) -> bool {
 }
 
 /// Moves the evidence about the anomaly to the front, where the report and the shrinker look first.
-fn put_evidence_first(trial: &mut Trial, anomaly: &Anomaly) {
+pub(crate) fn put_evidence_first(trial: &mut Trial, anomaly: &Anomaly) {
     let key = anomaly.key.as_ref().map(Value::to_string);
     let rank = |evidence: &Evidence| (Some(&evidence.key) != key.as_ref(), evidence.anomaly != anomaly.name);
     for result in &mut trial.results.verdicts {
@@ -150,7 +150,7 @@ fn focus_on_key(case: &Case, anomaly: &Anomaly) -> Option<Case> {
 }
 
 /// Returns the same run, checked for linearizability.
-fn with_strict_checker(
+pub(crate) fn with_strict_checker(
     Case { mut plan, system, workload, registry }: Case,
     object_kind: ObjectKind,
 ) -> Result<Case, BadConfig> {

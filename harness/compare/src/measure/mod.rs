@@ -27,7 +27,7 @@ pub(crate) mod client_view;
 mod conditions;
 pub(crate) mod description;
 pub(crate) mod estimate;
-mod example;
+pub(crate) mod example;
 mod experiment;
 pub(crate) mod figure_text;
 pub(crate) mod figures;

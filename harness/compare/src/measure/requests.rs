@@ -65,7 +65,7 @@ pub fn workloads(system: &System, registry: &Registry) -> Vec<&'static str> {
 
 /// Returns whether a system receives the common requests of [`Mix`].
 pub(crate) fn is_shortener(compared_system: &ComparedSystem) -> bool {
-    !compared_system.is_real() && compared_system.supports(RETARGET.name)
+    compared_system.supports(RETARGET.name)
 }
 
 /// A mix of requests to a link shortener.
@@ -81,7 +81,7 @@ impl Mix {
     /// Replaces the requests of a plan for the `retarget` workload. A system without aliases skips the claims.
     pub(super) fn apply(self, plan: &mut Plan, system: &System) {
         let length = Duration::from_millis(plan.length_ms - plan.start_ms);
-        let shape = WorkloadShape { nodes: plan.nodes.clone(), clients: 1, length, rate: DEFAULT_RATE };
+        let shape = WorkloadShape { nodes: plan.finale_nodes.clone(), clients: 1, length, rate: DEFAULT_RATE };
         let round_length = REQUESTS_PER_ROUND.max(plan.scripts.iter().map(Vec::len).sum::<usize>() / MAX_ROUNDS);
         let mut request_count = 0;
         let mut claim_count = 0;

@@ -114,6 +114,11 @@ pub(super) fn are_comparable(a: &Profile, b: &Profile) -> bool {
 
 fn describe_other_requests(profile: &Profile, profiles: &[Profile]) -> Option<String> {
     let label = profile.label();
+    if profiles.len() > 1 && profile.compared_system.is_real() && is_shortener(&profile.compared_system) {
+        return Some(format!(
+            "{label} is a real program. It gets the same mix of requests, but its own random faults."
+        ));
+    }
     if profiles.len() == 1
         || is_shortener(&profile.compared_system)
         || profiles.iter().all(|other| are_comparable(profile, other))

@@ -12,6 +12,7 @@ use crate::measure::figures::{
     AVAILABLE_SHARE, DOWNTIME, FRESH_AFTER, Figure, LOST_WRITES, MISSED_OWN_WRITES, RPO, RTO, Scope, Unit,
     WRITES_ELSEWHERE,
 };
+use crate::measure::requests::is_shortener;
 use crate::measure::scenario::Scenario;
 use crate::measure::statistics::{Ratio, fraction};
 use crate::report::format_count;
@@ -150,7 +151,9 @@ fn evaluate(profile: &Profile, condition: Condition, may_lose_region: bool) -> O
             Some((status, evidence + &worst_region.map(|name| format!(", worst for {name}")).unwrap_or_default()))
         }
         Condition::Consistency(required) => evaluate_consistency(profile, required),
-        Condition::UniqueAliases if profile.compared_system.is_real() => None,
+        Condition::UniqueAliases if profile.compared_system.is_real() && !is_shortener(&profile.compared_system) => {
+            None
+        }
         Condition::UniqueAliases if !profile.compared_system.system.offers.contains(&Offer::Claim) => {
             Some(met_unless(true, "it has no custom aliases"))
         }

@@ -42,7 +42,7 @@ pub(crate) fn served_at(operation: &Operation<'_>) -> Option<Duration> {
 }
 
 /// Returns whether the system confirmed that a write took effect.
-fn is_acknowledged(write: &Operation<'_>) -> bool {
+pub(crate) fn is_acknowledged(write: &Operation<'_>) -> bool {
     matches!(write.outcome(), Outcome::Ok(response) if response.as_refused().is_none())
 }
 

@@ -1,0 +1,124 @@
+//! The playground, in which a student sends requests and injects faults one step at a time.
+//!
+//! The server keeps no state. The address lists the steps, and each request simulates and checks all of them again. Runs
+//! are deterministic, so a new step cannot change what happened before it.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `step`, `scenario` | Define the steps and the designs, and their form in an address. |
+//! | `command` | Applies a click to a scenario. |
+//! | `plan` | Turns a scenario into a plan for one design. |
+//! | `run` | Simulates that plan, and lists its anomalies. |
+//! | `challenges` | Lists the challenges and their solutions. |
+//! | `timeline`, `diagram`, `wording` | Present a run for the lessons' `stage.js`, and in words. |
+//! | `page`, `controls`, `pane` | Render the page, which `playground.js` animates. |
+
+mod challenges;
+mod command;
+mod controls;
+mod diagram;
+mod page;
+mod pane;
+mod plan;
+mod run;
+mod scenario;
+mod step;
+#[cfg(test)]
+mod tests;
+mod timeline;
+mod wording;
+
+use netsplit_checker::formats::{self, Format};
+
+use crate::capsule::Capsule;
+use crate::plan::Plan;
+use crate::plan::case::Case;
+use crate::registry::Registry;
+pub use page::SCRIPT;
+use run::DesignRun;
+use scenario::{Query, Scenario};
+
+/// A mistake in an address or in a form. The message says how to correct it.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct BadRequest(String);
+
+impl BadRequest {
+    fn new(message: impl std::fmt::Display) -> BadRequest {
+        BadRequest(netsplit_core::untrusted::sanitize(&message.to_string(), 600))
+    }
+
+    /// Renders the page that explains the mistake.
+    pub fn to_html(&self) -> String {
+        page::render_error(&self.0)
+    }
+}
+
+/// The response to a request for the main page.
+pub enum Reply {
+    /// The HTML of the page.
+    Page(String),
+    /// The address of the scenario that results from a click.
+    Redirect(String),
+}
+
+/// The systems that students can choose, and the saved run that the playground was opened with.
+pub struct Playground {
+    registry: Registry,
+    saved_run: Option<Plan>,
+}
+
+impl Playground {
+    /// Creates a playground. Returns an error if `saved_run` has real programs or is too large.
+    pub fn new(registry: &Registry, saved_run: Option<Case>) -> Result<Playground, BadRequest> {
+        if saved_run.as_ref().is_some_and(|case| !case.fits_playground()) {
+            return Err(BadRequest::new(
+                "the playground opens only runs of simulated systems with at most 7 nodes, 100 steps and 2 minutes; use \
+                 `netsplit shrink` to make a run smaller",
+            ));
+        }
+        Ok(Playground { registry: registry.clone(), saved_run: saved_run.map(|case| case.plan) })
+    }
+
+    /// Returns the path and the query of the first page.
+    pub fn start_address(&self) -> &'static str {
+        if self.saved_run.is_some() { "/?saved=all" } else { "/" }
+    }
+
+    /// Shows the scenario of `query`, or applies the click that it describes.
+    pub fn respond(&self, query: &[(String, String)]) -> Result<Reply, BadRequest> {
+        let query = Query(query);
+        if let Some(command) = query.get("do") {
+            return command::apply(self, command, query).map(|scenario| Reply::Redirect(scenario.address("/")));
+        }
+        let scenario = Scenario::parse(self, query)?;
+        Ok(Reply::Page(page::render(self, &scenario, &DesignRun::all(self, &scenario)?)))
+    }
+
+    /// Renders the ordinary report of one design, starting with the anomaly that `query` selects.
+    pub fn report(&self, query: &[(String, String)]) -> Result<String, BadRequest> {
+        let anomaly = Query(query).number("anomaly")?;
+        Ok(self.selected_run(query)?.report(anomaly))
+    }
+
+    /// Returns the capsule of one design, as JSON.
+    pub fn capsule(&self, query: &[(String, String)]) -> Result<Vec<u8>, BadRequest> {
+        let trial = self.selected_run(query)?.trial;
+        Ok(serde_json::to_vec_pretty(&Capsule::new(&trial.case, &trial.results, None)).expect("a capsule serializes"))
+    }
+
+    /// Returns the history of one design, as JSON Lines.
+    pub fn history(&self, query: &[(String, String)]) -> Result<Vec<u8>, BadRequest> {
+        let mut bytes = Vec::new();
+        let history = self.selected_run(query)?.trial.recording.history;
+        formats::write(Format::Jsonl, &history, &mut bytes).expect("writing to memory cannot fail");
+        Ok(bytes)
+    }
+
+    fn selected_run(&self, query: &[(String, String)]) -> Result<DesignRun, BadRequest> {
+        let scenario = Scenario::parse(self, Query(query))?;
+        let index = Query(query).number("design")?.unwrap_or_default();
+        let case = plan::cases(self, &scenario)?.into_iter().nth(index);
+        DesignRun::new(case.ok_or_else(|| BadRequest::new("The address selects a design that it does not list."))?)
+    }
+}

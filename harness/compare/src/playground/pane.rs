@@ -1,0 +1,98 @@
+//! Renders the run of one design: its diagram, its anomalies and its history.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use maud::{Markup, html};
+use netsplit_checker::Operation;
+
+use super::run::DesignRun;
+use super::scenario::Scenario;
+use super::timeline::{ActiveFault, Timeline};
+use super::{diagram, wording};
+use crate::judge::Overall;
+use crate::lessons::playback::to_millis;
+use crate::measure::AnomalyStatus;
+use crate::pipeline::Trial;
+use crate::report::context::ReportContext;
+use crate::report::layout::render_inline_code;
+use crate::report::{Report, formatting};
+
+/// Renders the design at `position` of the scenario. The player shows `period_ms`.
+pub(super) fn render(scenario: &Scenario, position: usize, run: &DesignRun, period_ms: &Range<u64>) -> Markup {
+    let Trial { case, recording, results } = &run.trial;
+    let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+    let faults = ActiveFault::all(&context);
+    let timeline = Timeline::new(&context, &faults, period_ms);
+    let link = |path: &str| format!("{}&design={position}", scenario.address(path));
+    let evidence: BTreeSet<u64> = run.anomalies.iter().flat_map(|anomaly| run.evidence(anomaly)).collect();
+    let (final_reads, requests): (Vec<_>, Vec<_>) =
+        context.operations.iter().partition(|operation| run.is_final(operation));
+    let render_list = |operations: &[&Operation<'_>]| {
+        html! { ol.history { @for operation in operations { (render_operation(scenario, operation, evidence.contains(&operation.index()))) } } }
+    };
+    html! {
+        section.pane data-timeline=(serde_json::to_string(&timeline).expect("it serializes")) aria-label=(case.system.name) {
+            h2 { (case.system.name) }
+            p.about { (render_inline_code(case.system.about)) }
+            (diagram::render(&case.cluster().hosts(), &faults, timeline.max_shown_values()))
+            div.results {
+                @for (index, anomaly) in run.anomalies.iter().enumerate() {
+                    @let (name, definition) = wording::describe_anomaly(run, anomaly);
+                    p.anomaly data-anomaly=(anomaly.name) {
+                        strong { "⚠ " (name) "." } " " (definition) " " (wording::describe_status(run, anomaly)) " "
+                        a href=(format!("{}&anomaly={index}", link("/report"))) target="_blank" { "Read the report" }
+                    }
+                }
+                h3 { "History" }
+                @if requests.is_empty() { p.about { "No request has been sent yet." } }
+                (render_list(&requests))
+                @if !final_reads.is_empty() {
+                    details.final open[final_reads.iter().any(|read| evidence.contains(&read.index()))] {
+                        summary { "Final reads, if you stop here" }
+                        p.about { "netsplit ends every fault, waits, and then reads at every node." }
+                        (render_list(&final_reads))
+                    }
+                }
+                @if !context.operations.is_empty() {
+                    p.about {
+                        "Verdict: " b.verdict data-verdict=(results.overall.as_str()) { (results.overall.label()) }
+                        (explain_verdict(run)) " "
+                        a href=(link("/report")) target="_blank" { "Report" } " · "
+                        a.capsule href=(link("/capsule.json")) download { "Download the capsule" } " · "
+                        a href=(link("/history.jsonl")) download { "Download the history" }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn explain_verdict(run: &DesignRun) -> &'static str {
+    match run.trial.results.overall {
+        Overall::Valid if !run.anomalies.is_empty() => ", because the design allows what happened.",
+        Overall::Invalid if run.anomalies.iter().all(|anomaly| anomaly.status != AnomalyStatus::Violation) => {
+            ", but outside the design's guarantees."
+        }
+        Overall::Invalid => ", because a checker rejects the history.",
+        Overall::Vacuous => ", because the requests or the faults have tested nothing yet.",
+        _ => ".",
+    }
+}
+
+fn render_operation(scenario: &Scenario, operation: &Operation<'_>, is_evidence: bool) -> Markup {
+    let invocation = operation.invocation;
+    let request = wording::describe_request(operation.f(), &invocation.key, &invocation.value, scenario.is_ping_pong());
+    let sent_ms = to_millis(invocation.time);
+    let answered_ms = operation.completion.map_or(sent_ms, |completion| to_millis(completion.time));
+    html! {
+        li.evidence[is_evidence] data-sent=(sent_ms) data-answered=(answered_ms) {
+            @if is_evidence { span role="img" aria-label="Part of the anomaly:" { "⚠ " } }
+            small { (wording::seconds(sent_ms)) } " " (invocation.node.as_deref().unwrap_or_default()) ": " (request) " "
+            b.response .(formatting::outcome_class(operation)) { "→ " (wording::describe_response(operation)) }
+            @if let Some(error) = operation.completion.and_then(|completion| completion.error.as_deref()) {
+                " " small.response { "(" (error.trim_end_matches([':', ' '])) ")" }
+            }
+        }
+    }
+}

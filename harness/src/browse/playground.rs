@@ -1,0 +1,69 @@
+//! Serves the playground, with the same protections as a results directory.
+
+use std::io;
+use std::sync::Arc;
+
+use axum::extract::{Query, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Redirect, Response};
+use axum::routing::get;
+use axum::{Router, middleware};
+use netsplit_compare::playground::{BadRequest, Playground, Reply};
+use tokio::net::TcpListener;
+use tokio::sync::Semaphore;
+
+use super::serve::{html_response, security_middleware};
+
+/// The number of simulations that can run at once. Further requests wait.
+const MAX_SIMULATIONS: usize = 2;
+
+type Fields = Vec<(String, String)>;
+type Handler = fn(&Playground, &Fields) -> Result<Response, BadRequest>;
+
+struct Server {
+    playground: Playground,
+    simulations: Arc<Semaphore>,
+}
+
+/// Serves `playground` until the process exits.
+pub(crate) async fn serve(listener: TcpListener, playground: Playground) -> io::Result<()> {
+    let route = |handler: Handler| get(move |State(server), Query(fields)| simulate(server, fields, handler));
+    let download = route(|playground, fields| playground.capsule(fields).map(attachment));
+    let router = Router::new()
+        .route("/", route(main_page))
+        .route("/report", route(|playground, fields| Ok(html_response(playground.report(fields)?.into_bytes(), false))))
+        .route("/capsule.json", download)
+        .route("/history.jsonl", route(|playground, fields| playground.history(fields).map(attachment)))
+        .fallback(|| async { (StatusCode::NOT_FOUND, "There is no such page. The playground starts at /.\n") })
+        .layer(middleware::from_fn(security_middleware))
+        .with_state(Arc::new(Server { playground, simulations: Arc::new(Semaphore::new(MAX_SIMULATIONS)) }));
+    axum::serve(listener, router).await
+}
+
+fn main_page(playground: &Playground, fields: &Fields) -> Result<Response, BadRequest> {
+    Ok(match playground.respond(fields)? {
+        Reply::Redirect(address) => Redirect::to(&address).into_response(),
+        Reply::Page(page) => html_response(page.into_bytes(), true),
+    })
+}
+
+fn attachment(bytes: Vec<u8>) -> Response {
+    ([(header::CONTENT_DISPOSITION, "attachment")], bytes).into_response()
+}
+
+/// Calls `handler` on another thread, because a simulation has its own runtime.
+#[expect(clippy::disallowed_methods, reason = "this server runs outside the simulation")]
+async fn simulate(server: Arc<Server>, fields: Fields, handler: Handler) -> Response {
+    let permit = server.simulations.clone().acquire_owned().await.expect("the semaphore is never closed");
+    let task = tokio::task::spawn_blocking(move || {
+        let _permit = permit;
+        handler(&server.playground, &fields)
+    });
+    match task.await {
+        Ok(Ok(response)) => response,
+        Ok(Err(error)) => (StatusCode::BAD_REQUEST, html_response(error.to_html().into_bytes(), true)).into_response(),
+        Err(error) => {
+            (StatusCode::INTERNAL_SERVER_ERROR, format!("This is a bug in netsplit: {error}\n")).into_response()
+        }
+    }
+}

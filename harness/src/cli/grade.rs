@@ -1,0 +1,133 @@
+//! `netsplit grade`: runs the campaign of each stage of an exercise, and says which stages a student's server passes.
+
+use std::path::{Path, PathBuf};
+
+use netsplit_campaign::exercises::{Exercise, Stage, StageResult, StageStatus};
+use netsplit_campaign::jobs::Jobs;
+use netsplit_campaign::junit;
+use netsplit_campaign::run::Campaign;
+use netsplit_core::config::find_installed_program;
+use serde_json::json;
+
+use super::config::resolve_registry;
+use super::planted_bugs::write_file;
+use super::{CliError, cpu_count, create_output_dir, explain, interrupt, output, print_info};
+use crate::judge::EXIT_HARNESS_FAILURE;
+use crate::registry::Registry;
+use crate::suggestions::unknown_name_message;
+use crate::untrusted;
+
+/// The number of runs for shrinking the failure whose report is printed.
+const SHRINK_CANDIDATES: usize = 12;
+
+const MAX_CONFIG_BYTES: u64 = 1 << 20;
+
+/// Arguments of `grade`.
+#[derive(clap::Args)]
+pub(super) struct Arguments {
+    /// Your server's config file, which must set `api`
+    #[arg(value_name = "FILE", default_value = "netsplit.toml")]
+    config: PathBuf,
+    /// Check only these stages, separated by commas [default: all]
+    #[arg(long = "stage", value_name = "NAMES", value_delimiter = ',')]
+    stages: Vec<String>,
+    /// Number of seeds for each scenario of a stage
+    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=1000))]
+    seeds: u64,
+    /// Report the first failure without shrinking it, which is faster
+    #[arg(long)]
+    no_shrink: bool,
+    /// Number of parallel runs [default: the number of CPU cores]
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
+    jobs: Option<u16>,
+    /// Output directory, which gets junit.xml and one campaign for each stage
+    #[arg(long, value_name = "DIR", default_value = "results/grade")]
+    out: PathBuf,
+}
+
+pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    let path = &arguments.config;
+    let file_error = |reason: &dyn std::fmt::Display| CliError::usage(format!("{}: {reason}", path.display()));
+    let student_registry = resolve_registry(Some(path), None, registry)?;
+    let api = student_registry.cluster().and_then(|cluster| cluster.application.api);
+    let no_api =
+        "an exercise needs `api = \"shortener\"` or `api = \"ping-pong\"`; `netsplit new --exercise` writes a starter";
+    let exercise = Exercise::for_api(api.ok_or_else(|| file_error(&no_api))?);
+    let text = untrusted::read_text(path, MAX_CONFIG_BYTES).map_err(|error| file_error(&error))?;
+    let student_config: toml::Table = text.parse().map_err(|error| file_error(&error))?;
+    let stages = select_stages(exercise, &arguments.stages)?;
+    create_output_dir(&arguments.out)?;
+    interrupt::install_handlers("stopping");
+    let mut results: Vec<StageResult> = Vec::new();
+    for stage in stages {
+        let stage_config = path.with_file_name(format!("stage-{}.toml", stage.name));
+        write_file(&stage_config, &stage.derive_config(exercise, &student_config))?;
+        output::print_progress(&format!("Testing the stage {}", stage.name));
+        let shrinks = !arguments.no_shrink && results.iter().all(|result| result.status == StageStatus::Passed);
+        let result = run_stage(arguments, stage, &stage_config, shrinks, registry)?;
+        print_result(&result);
+        results.push(result);
+    }
+    let junit_path = arguments.out.join("junit.xml");
+    write_file(&junit_path, &junit::render_stages(exercise, &results))?;
+    let first_failure = results.iter().find(|result| result.status != StageStatus::Passed);
+    if let Some(StageResult { stage, run_dir: Some(run_dir), .. }) = first_failure {
+        print_info(&format!("\nThe first failure, in the stage {}:\n", stage.name));
+        explain::print_report(&arguments.out.join(stage.name).join(run_dir), None, registry)?;
+    }
+    let passed_count = results.iter().filter(|result| result.status == StageStatus::Passed).count();
+    print_info(&format!("\nStages passed: {passed_count} of {}\nJUnit  {}", results.len(), junit_path.display()));
+    let is_incomplete = results.iter().any(|result| matches!(result.status, StageStatus::NotRun(_)));
+    Ok(if is_incomplete { EXIT_HARNESS_FAILURE } else { u8::from(first_failure.is_some()) })
+}
+
+fn select_stages(exercise: Exercise, requested: &[String]) -> Result<Vec<&'static Stage>, CliError> {
+    let names: Vec<&str> = exercise.stages().iter().map(|stage| stage.name).collect();
+    if let Some(unknown) = requested.iter().find(|name| !names.contains(&name.as_str())) {
+        return Err(CliError::usage(unknown_name_message(("stage", "stages"), unknown, &names)));
+    }
+    let is_requested = |stage: &&Stage| requested.is_empty() || requested.iter().any(|name| name == stage.name);
+    Ok(exercise.stages().iter().filter(is_requested).collect())
+}
+
+fn run_stage(
+    arguments: &Arguments,
+    stage: &'static Stage,
+    config: &Path,
+    shrinks: bool,
+    registry: &Registry,
+) -> Result<StageResult, CliError> {
+    if let Some(program) = stage.needed_program.filter(|program| find_installed_program(program).is_none()) {
+        return Ok(StageResult::not_run(stage, format!("`{program}` is not installed")));
+    }
+    let registry = resolve_registry(Some(config), None, registry)?;
+    super::run::require_server_installed(&registry)?;
+    // The runs happen in worker processes.
+    registry.cluster().inspect(|cluster| cluster.allow_persistently());
+    let spec = stage.campaign(&registry, arguments.seeds, if shrinks { SHRINK_CANDIDATES } else { 0 })?;
+    let folder = arguments.out.join(stage.name);
+    // A campaign would retry the findings of the previous one, which belong to older code.
+    if folder.join("campaign.json").is_file() {
+        std::fs::remove_dir_all(&folder).map_err(|error| super::write_error(&folder, &error))?;
+    }
+    let campaign = Campaign { spec, folder, regressions: None, accepted: Vec::new(), resume: false };
+    let at_a_time = arguments.jobs.map_or_else(cpu_count, usize::from);
+    let jobs = Jobs { at_a_time, stop: &interrupt::stop_requested, progress: &|_, _| () };
+    Ok(StageResult::new(stage, &campaign.run(&jobs, &mut |_| ())?))
+}
+
+fn print_result(StageResult { stage, status, signatures, .. }: &StageResult) {
+    let (word, reason) = match status {
+        StageStatus::Failed(reason) => ("failed", Some(reason)),
+        StageStatus::NotRun(reason) => ("not run", Some(reason)),
+        _ => ("passed", None),
+    };
+    output::emit_json(
+        "stage",
+        &json!({ "stage": stage.name, "status": word, "reason": reason, "signatures": signatures }),
+    );
+    print_info(&format!("{word:<7} {:<7} {}", stage.name, stage.goal));
+    if let Some(reason) = reason {
+        output::print_indented(&format!("                {reason}"));
+    }
+}

@@ -1,0 +1,37 @@
+//! `netsplit playground`: serves a page on which students break the example systems step by step.
+
+use std::path::PathBuf;
+
+use netsplit_compare::playground::Playground;
+
+use super::{CliError, print_info, run_path, view};
+use crate::browse;
+use crate::capsule::{Capsule, capsule_path};
+use crate::registry::Registry;
+
+/// Arguments of `playground`.
+#[derive(clap::Args)]
+pub(super) struct Arguments {
+    /// A shrunk run of a simulated system to start from: a run directory or a capsule (replay file)
+    run: Option<PathBuf>,
+    /// The local port to listen on. Use 0 to pick a free port
+    #[arg(long, default_value_t = 7228)]
+    port: u16,
+}
+
+/// Serves the playground until the process is interrupted.
+pub(super) fn playground(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    let read_run = |path: &PathBuf| {
+        let path = capsule_path(&run_path::resolve(Some(path))?);
+        Capsule::read(&path, registry).map(|(_, case)| case).map_err(CliError::usage)
+    };
+    let playground =
+        Playground::new(registry, arguments.run.as_ref().map(read_run).transpose()?).map_err(CliError::usage)?;
+    view::serve_on(arguments.port, async |listener, address| {
+        let path = playground.start_address();
+        print_info(&format!(
+            "The playground is at http://{address}{path} (local connections only). Press Ctrl-C to stop."
+        ));
+        browse::playground::serve(listener, playground).await
+    })
+}
