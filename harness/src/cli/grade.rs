@@ -1,4 +1,4 @@
-//! `netsplit grade`: runs the campaign of each stage of an exercise, and says which stages a student's server passes.
+//! `netsplit grade`: runs the campaign of each stage of an exercise, and reports which stages a student's server passes.
 
 use std::path::{Path, PathBuf};
 

@@ -1,6 +1,6 @@
 //! Checks the `availability` key of a config: which nodes must serve requests while one node is down or isolated.
 //!
-//! Each node is judged in each such fault, and once for all the time without faults: on all its requests, and on each kind
+//! Each node is checked in each such fault, and once for all the time without faults: on all its requests, and on each kind
 //! of request. Nothing is required during other
 //! kinds of faults, during overlapping faults, or while the nodes react to the start or the end of a fault.
 
