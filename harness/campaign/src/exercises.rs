@@ -36,7 +36,7 @@ pub enum Exercise {
 pub struct Stage {
     /// The value of the server's `STAGE` variable.
     pub name: &'static str,
-    /// What the server has to achieve.
+    /// The requirement that the server must meet.
     pub goal: &'static str,
     /// The program that must be installed, apart from the student's server.
     pub needed_program: Option<&'static str>,
@@ -218,7 +218,7 @@ pub struct StageResult {
 }
 
 impl StageResult {
-    /// Judges a stage by its campaign. Every run must be valid, because an inconclusive run shows nothing.
+    /// Derives the result of a stage from its campaign. Every run must be valid, because an inconclusive run shows nothing.
     pub fn new(stage: &'static Stage, outcome: &Outcome) -> StageResult {
         let finding = outcome.findings.iter().min_by_key(|finding| finding.first.number);
         let runs = &outcome.runs;

@@ -43,7 +43,7 @@ pub(super) static CHALLENGES: [Challenge; 8] = [
                that was acknowledged.",
         anomaly: STALE_READ,
         only_family: None,
-        hint: "A node that the update cannot reach still answers reads.",
+        hint: "A node that the update cannot reach still serves reads.",
         steps: &["create n1 soup", "partition n3", "update n1 LINK pizza", "read n3 LINK"],
         explanation: "The write waited only for n1, and the read asked only n3. A read is sure to meet a write only if R + W \
                       is greater than the number of nodes. Compare with the design quorum, where both are 2.",
@@ -57,7 +57,7 @@ pub(super) static CHALLENGES: [Challenge; 8] = [
                acknowledged.",
         anomaly: STALE_READ,
         only_family: None,
-        hint: "A node learns about an update from a message. What does it return if it can reach nobody?",
+        hint: "A node learns about an update from a message. What does it return if it is cut off?",
         steps: &["create n1 soup", "read n3 LINK", "partition n3", "update n1 LINK pizza", "read n3 LINK"],
         explanation: "n3 missed the update and could not ask Redis, so it served its cached page. The design redis has no \
                       cache, and refuses this read instead.",

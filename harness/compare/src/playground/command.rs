@@ -71,7 +71,7 @@ fn check_has_effect(scenario: &Scenario, action: &Action) -> Result<(), BadReque
 fn choose_designs(playground: &Playground, scenario: &mut Scenario, query: Query<'_>) -> Result<(), BadRequest> {
     let chosen = |field, parameters_field| {
         let design = query.get(field)?;
-        // People also separate the parameters with spaces or commas.
+        // Students also separate the parameters with spaces or commas.
         let parameters = query.get(parameters_field).unwrap_or_default().split([':', ',', ' ']);
         let parts: Vec<&str> = [design].into_iter().chain(parameters.filter(|part| !part.is_empty())).collect();
         Some(playground.registry.system(&parts.join(":")).map_err(BadRequest::new))

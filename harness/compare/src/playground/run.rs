@@ -49,7 +49,7 @@ impl DesignRun {
         Ok(DesignRun { trial, anomalies })
     }
 
-    /// Returns the time at which every design has answered every step, so that the next step can follow.
+    /// Returns the time at which every design has completed every step, so that the next step can follow.
     pub(super) fn now_ms(scenario: &Scenario, runs: &[DesignRun]) -> u64 {
         let Some(last_step) = scenario.steps.last() else { return scenario.start_ms() };
         let operations = runs.iter().flat_map(|run| {

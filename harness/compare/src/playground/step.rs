@@ -29,7 +29,7 @@ pub(super) enum Action {
         node: String,
         request: Request,
     },
-    /// Separates these hosts from the others, and ends an earlier partition.
+    /// Separates these hosts from the other hosts, and ends an earlier partition.
     Partition(Vec<String>),
     /// Ends the partition, the slow links and the clock skew.
     Heal,

@@ -76,7 +76,7 @@ impl<'a> ActiveFault<'a> {
 }
 
 impl Timeline {
-    /// Collects what happened during `period_ms`.
+    /// Collects the views and the messages of `period_ms`.
     pub(super) fn new(context: &ReportContext<'_>, faults: &[ActiveFault<'_>], period_ms: &Range<u64>) -> Timeline {
         let arguments = context.operations.iter().map(|operation| &operation.invocation.value);
         let mut timeline = Timeline { values: Vec::new(), hosts: Vec::new(), messages: Vec::new() };
