@@ -1,11 +1,9 @@
-//! Tests the interactive controls of the HTML pages in a real browser. The tests are skipped if Chromium is not
-//! installed.
+//! Tests the interactive controls of the HTML pages in a real browser.
 
-use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::{Child, Stdio};
 
 use crate::chromium::Chromium;
+use crate::page_server::PageServer;
 use crate::program::{netsplit, run_expecting_exit};
 
 /// Runs the buggy variant `redis-stale-cache` and returns its HTML report.
@@ -167,43 +165,14 @@ fn comparison_page_sorts_and_filters_rows() {
     assert_eq!(browser.console_errors, Vec::<String>::new());
 }
 
-/// A running `netsplit view` server for a directory. The server is killed on drop.
-struct ViewServer {
-    process: Child,
-    address: String,
-}
-
-impl ViewServer {
-    fn start(dir: &Path) -> ViewServer {
-        let mut command = netsplit();
-        command.args(["view", "--port", "0"]).arg(dir).stdout(Stdio::piped());
-        let mut process = command.spawn().expect("the program starts");
-        let mut output = BufReader::new(process.stdout.take().expect("the output is piped"));
-        // Create the guard now, so that a later panic also stops the server.
-        let mut server = ViewServer { process, address: String::new() };
-        let mut line = String::new();
-        output.read_line(&mut line).expect("the server prints its address");
-        let address = line.split_whitespace().find(|word| word.starts_with("http://")).expect("the line has a URL");
-        address.trim_end_matches('/').clone_into(&mut server.address);
-        server
-    }
-}
-
-impl Drop for ViewServer {
-    fn drop(&mut self) {
-        let _ignored_result = self.process.kill();
-        let _ignored_result = self.process.wait();
-    }
-}
-
 #[test]
 fn index_sorts_filters_and_links_to_a_report_with_and_without_scripts() {
     let mut browser = Chromium::start();
     let out_dir = tempfile::tempdir().unwrap();
     generate_matrix(out_dir.path());
     generate_report(&out_dir.path().join("runs"));
-    let server = ViewServer::start(out_dir.path());
-    browser.open(&format!("{}/", server.address));
+    let server = PageServer::start("view", &[out_dir.path().as_os_str()]);
+    browser.open(&server.start_url);
     let total_rows = visible_column(&mut browser, 0).len();
     assert!(total_rows >= 2);
     browser.click("th:nth-child(4) button");
@@ -213,12 +182,12 @@ fn index_sorts_filters_and_links_to_a_report_with_and_without_scripts() {
     assert_eq!(visible_column(&mut browser, 0).len(), total_rows);
     browser.type_text("input[name=search]", " and nothing else");
     assert!(visible_column(&mut browser, 0).is_empty());
-    browser.open(&format!("{}/?search=register&workload=register&seed=3", server.address));
+    browser.open(&format!("{}?search=register&workload=register&seed=3", server.start_url));
     browser.click("tbody tr:not([hidden]) a");
     browser.wait_for_event("Page.loadEventFired");
     assert!(browser.eval_bool("document.querySelector('.tools') !== null"), "the report's script did not run");
     browser.set_scripts_disabled(true);
-    browser.open(&format!("{}/", server.address));
+    browser.open(&server.start_url);
     browser.type_text("input[name=search]", "nowhere");
     browser.click("form button");
     browser.wait_for_event("Page.loadEventFired");

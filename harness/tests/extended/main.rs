@@ -34,6 +34,7 @@ mod markdown;
 mod matrix;
 mod nightly;
 mod own_server;
+mod page_server;
 mod platforms;
 mod playground;
 mod portable_capsules;

@@ -1,51 +1,10 @@
 //! Uses the playground in a real browser, as a student would.
 
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
-use std::process::{Child, Stdio};
-
 use serde_json::{Value, json};
 
 use crate::chromium::Chromium;
+use crate::page_server::PageServer;
 use crate::program::{netsplit, run_to_completion};
-
-/// A running playground, which is stopped on drop.
-struct Server {
-    process: Child,
-    /// The host and the port.
-    host: String,
-    start_url: String,
-}
-
-impl Server {
-    fn start(arguments: &[&str]) -> Server {
-        let mut command = netsplit();
-        command.args(["playground", "--port", "0"]).args(arguments).stdout(Stdio::piped());
-        let mut process = command.spawn().expect("netsplit starts");
-        let mut line = String::new();
-        BufReader::new(process.stdout.as_mut().expect("it is piped")).read_line(&mut line).expect("it prints a line");
-        let start_url = line.split(' ').find(|word| word.starts_with("http://")).expect("it prints the address");
-        let host = start_url.split('/').nth(2).expect("the address has a host").to_owned();
-        Server { process, host, start_url: start_url.to_owned() }
-    }
-
-    /// Returns the status and the body of a response. `headers` replaces the `Host` header.
-    fn get(&self, path: &str, headers: Option<&str>) -> (String, String) {
-        let mut stream = TcpStream::connect(&self.host).expect("the server listens");
-        let headers = headers.map_or_else(|| format!("Host: {}", self.host), str::to_owned);
-        write!(stream, "GET {path} HTTP/1.0\r\n{headers}\r\n\r\n").expect("the server reads");
-        let mut response = String::new();
-        stream.read_to_string(&mut response).expect("the response is text");
-        (response[9..12].to_owned(), response.split_once("\r\n\r\n").unwrap_or_default().1.to_owned())
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        let _ignored_result = self.process.kill();
-        let _ignored_result = self.process.wait();
-    }
-}
 
 fn wait_until_loaded(browser: &mut Chromium) {
     browser.eval(
@@ -72,7 +31,7 @@ fn attribute(browser: &mut Chromium, selector: &str, name: &str) -> String {
 }
 
 /// Downloads the first design's capsule, and checks that it replays to the verdict on the page.
-fn assert_capsule_replays(browser: &mut Chromium, server: &Server) {
+fn assert_capsule_replays(browser: &mut Chromium, server: &PageServer) {
     let file = tempfile::NamedTempFile::with_suffix(".json").expect("there is a temporary directory");
     std::fs::write(&file, server.get(&attribute(browser, "a.capsule", "href"), None).1).expect("it is writable");
     let output = run_to_completion(netsplit().args(["replay", "--format", "json"]).arg(file.path()));
@@ -94,7 +53,7 @@ fn clicks_solve_every_possible_challenge_and_each_capsule_replays_to_its_verdict
         "do-create host-n3 do-skew node-n3 do-update node-n1 do-update",
         stale_read,
     ];
-    let (server, mut browser) = (Server::start(&[]), Chromium::start());
+    let (server, mut browser) = (PageServer::start("playground", &[]), Chromium::start());
     for (index, clicks) in solutions.iter().enumerate() {
         browser.open(&server.start_url);
         assert_eq!(browser.eval("document.querySelectorAll('.challenges li').length"), solutions.len());
@@ -116,7 +75,7 @@ fn clicks_solve_every_possible_challenge_and_each_capsule_replays_to_its_verdict
 
 #[test]
 fn one_partition_makes_redis_refuse_and_the_crdt_give_an_alias_twice_on_a_phone() {
-    let (server, mut browser) = (Server::start(&[]), Chromium::start());
+    let (server, mut browser) = (PageServer::start("playground", &[]), Chromium::start());
     let screen = json!({ "width": 380, "height": 800, "deviceScaleFactor": 1, "mobile": false });
     browser.send_request("Emulation.setDeviceMetricsOverride", &screen);
     browser.open(&format!("{}?system=redis&versus=crdt", server.start_url));
@@ -150,9 +109,55 @@ fn one_partition_makes_redis_refuse_and_the_crdt_give_an_alias_twice_on_a_phone(
 }
 
 #[test]
+fn a_cache_shows_the_value_that_makes_its_read_stale() {
+    let (server, mut browser) = (PageServer::start("playground", &[]), Chromium::start());
+    browser.open(&format!("{}?system=redis-stale-cache", server.start_url));
+    click(&mut browser, "do-create do-read do-update");
+    // After a click, the player is still on its way to the end of the step.
+    let address = browser.eval("location.href");
+    browser.open(address.as_str().unwrap());
+    assert_eq!(texts(&mut browser, ".value"), json!(["36fBTQ soup", "36fBTQ pizza"]));
+}
+
+#[test]
+fn a_click_during_a_pending_request_is_not_lost() {
+    let (server, mut browser) = (PageServer::start("playground", &[]), Chromium::start());
+    browser.open(&server.start_url);
+    browser.eval("for (const id of ['do-create', 'do-wait', 'do-create']) document.getElementById(id).click()");
+    wait_until_loaded(&mut browser);
+    assert_eq!(browser.eval("document.querySelectorAll('.steps li').length"), 3);
+}
+
+#[test]
+fn hosts_with_the_longest_texts_cover_neither_each_other_nor_a_link() {
+    let claims =
+        "2000.claim.n1.summerwork.strawberry~2200.claim.n1.newsletter.watermelon~2400.claim.n1.conference.restaurant";
+    let faults = "2600.slow.n2~2650.skew.n2~2700.slow.n4~2720.skew.n4~2750.partition.n2.n4";
+    let overlaps = "(boxes => boxes.flatMap((a, index) => boxes.slice(index + 1).filter(b =>
+        a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom)).length)(
+        [...document.querySelectorAll('.host, .results, .pane > .about')].map(found => found.getBoundingClientRect()))";
+    let hidden_links = "[...document.querySelectorAll('.link')].filter(link => {
+        const { x, y } = link.getPointAtLength(link.getTotalLength() / 2).matrixTransform(link.getScreenCTM());
+        const hosts = [...link.closest('.stage').querySelectorAll('.host')].map(host => host.getBoundingClientRect());
+        return hosts.some(box => box.left < x && x < box.right && box.top < y && y < box.bottom);
+    }).length";
+    let (server, mut browser) = (PageServer::start("playground", &[]), Chromium::start());
+    for width in [380, 1280] {
+        let screen = json!({ "width": width, "height": 800, "deviceScaleFactor": 1, "mobile": false });
+        browser.send_request("Emulation.setDeviceMetricsOverride", &screen);
+        let designs = "system=redis-failover&versus=raft&nodes=7";
+        browser.open(&format!("{}?{designs}&steps={claims}~{faults}", server.start_url));
+        assert_eq!(browser.eval("document.querySelectorAll('.host.node').length"), 14);
+        assert_eq!(browser.eval(overlaps), 0, "{width} px");
+        assert_eq!(browser.eval(hidden_links), 0, "{width} px");
+        assert!(browser.eval_bool("document.documentElement.scrollWidth <= innerWidth"), "{width} px");
+    }
+}
+
+#[test]
 fn removing_the_fault_of_a_saved_run_removes_its_anomaly() {
     let capsule = concat!(env!("CARGO_MANIFEST_DIR"), "/../results/lessons/runs/quorum.json");
-    let (server, mut browser) = (Server::start(&[capsule]), Chromium::start());
+    let (server, mut browser) = (PageServer::start("playground", &[capsule.as_ref()]), Chromium::start());
     browser.open(&server.start_url);
     assert_eq!(attribute(&mut browser, ".verdict", "data-verdict"), "invalid");
     click(&mut browser, "saved-0");
@@ -162,7 +167,7 @@ fn removing_the_fault_of_a_saved_run_removes_its_anomaly() {
 
 #[test]
 fn requests_for_another_host_or_from_another_site_are_refused() {
-    let server = Server::start(&[]);
+    let server = PageServer::start("playground", &[]);
     let with_origin = |origin: &str| server.get("/", Some(&format!("Host: {}\r\nOrigin: {origin}", server.host))).0;
     assert_eq!(with_origin(&format!("http://{}", server.host)), "200");
     assert_eq!(with_origin("http://example.com"), "403");

@@ -9,7 +9,7 @@ mod catalog;
 pub(crate) mod parameters;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use ::redis::{Cmd, cmd, pipe};
@@ -23,11 +23,26 @@ use super::{
 #[doc(hidden)]
 pub use crate::compat::in_shortener_redis::*;
 use crate::net::http;
+use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
 pub use catalog::REDIS;
 
 /// The link cache of a node that does not always read from Redis.
-type Cache = Arc<Mutex<BTreeMap<String, String>>>;
+struct Cache {
+    urls: Mutex<BTreeMap<String, String>>,
+    state_log: StateLog,
+}
+
+impl Cache {
+    fn get(&self, code: &str) -> Option<String> {
+        self.urls.lock().expect("the mutex is not poisoned").get(code).cloned()
+    }
+
+    fn insert(&self, code: &str, url: &str) {
+        self.state_log.record_value(code, Some(url.to_owned()));
+        self.urls.lock().expect("the mutex is not poisoned").insert(code.to_owned(), url.to_owned());
+    }
+}
 
 /// The timeout for a call to Redis. It is shorter than the client's timeout.
 const REDIS_TIMEOUT: Duration = Duration::from_millis(500);
@@ -133,15 +148,13 @@ impl Links for RedisLinks {
     }
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        if let Some(cache) = &self.cache
-            && let Some(url) = cache.lock().expect("the mutex is not poisoned").get(code)
-        {
-            return Ok(Some(url.clone().into()));
+        if let Some(url) = self.cache.as_ref().and_then(|cache| cache.get(code)) {
+            return Ok(Some(url.into()));
         }
         let url: Option<String> = self.run_command(cmd("GET").arg(link_key(code))).await?;
         if let Some(url) = &url {
             if let Some(cache) = &self.cache {
-                cache.lock().expect("the mutex is not poisoned").insert(code.to_owned(), url.clone());
+                cache.insert(code, url);
             }
             self.run_command::<u64>(cmd("INCR").arg(redirects_key(code))).await.map_err(as_unknown_outcome)?;
         }
@@ -149,8 +162,7 @@ impl Links for RedisLinks {
     }
 
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        let cache = self.cache.as_ref();
-        let url = match cache.and_then(|cache| cache.lock().expect("the mutex is not poisoned").get(code).cloned()) {
+        let url = match self.cache.as_ref().and_then(|cache| cache.get(code)) {
             Some(url) => Some(url),
             None => self.run_command(cmd("GET").arg(link_key(code))).await?,
         };
@@ -310,7 +322,8 @@ fn start(node: Node, config: VariantConfig) -> NodeFuture {
         // A variant that retries halves the timeout, so that both attempts fit in the same time.
         let timeout = if config.never_retries { REDIS_TIMEOUT } else { REDIS_TIMEOUT / 2 };
         // Deliberate bug in `redis-stale-cache`.
-        let cache = (!config.always_read_redis).then(Cache::default);
+        let cache = (!config.always_read_redis)
+            .then(|| Cache { urls: Mutex::default(), state_log: StateLog::new(&node.id, &node.board) });
         let links = RedisLinks { pool: Pool::new(node.net.clone(), timeout * node.net.timeout_scale()), cache, config };
         http::serve(&node.net, api::router(links)).await
     })

@@ -18,6 +18,7 @@
  */
 function animateStage(stage, { values, hosts, messages }) {
   const boxes = new Map([...stage.querySelectorAll('div')].map(box => [box.dataset.host, box]));
+  const paths = new Map([...stage.querySelectorAll('path')].map(path => [path.dataset.ends, path]));
   /** @type {Map<string, HostView>} */
   const shownViews = new Map();
   /** @type {Map<Message, HTMLElement>} */
@@ -38,6 +39,21 @@ function animateStage(stage, { values, hosts, messages }) {
   const coordinates = name => {
     const style = boxes.get(name)?.style;
     return [parseFloat(style?.left ?? ''), parseFloat(style?.top ?? '')];
+  };
+
+  /**
+   * Returns the point at a share of the way between two hosts. The way follows their link if it is a path.
+   * @type {(from: string, to: string, progress: number) => number[]}
+   */
+  const pointOnWay = (from, to, progress) => {
+    const [forward, backward] = [`${from} ${to}`, `${to} ${from}`].map(ends => paths.get(ends));
+    const path = forward ?? backward;
+    if (path) {
+      const { x, y } = path.getPointAtLength(path.getTotalLength() * (forward ? progress : 1 - progress));
+      return [x, y];
+    }
+    const [[x1, y1], [x2, y2]] = [coordinates(from), coordinates(to)];
+    return [x1 + (x2 - x1) * progress, y1 + (y2 - y1) * progress];
   };
 
   /** @param {number} time */
@@ -75,9 +91,9 @@ function animateStage(stage, { values, hosts, messages }) {
     if (!message.lost) progress = Math.max(progress, 1 - (message.ends - time) / message.takes);
     moving.classList.toggle('stopped', progress === 0.5);
     moving.classList.toggle('lost', message.lost && progress === 0.5);
-    const [[x1, y1], [x2, y2]] = [coordinates(message.from), coordinates(message.to)];
-    moving.style.left = `${x1 + (x2 - x1) * progress}%`;
-    moving.style.top = `${y1 + (y2 - y1) * progress}%`;
+    const [x, y] = pointOnWay(message.from, message.to, progress);
+    moving.style.left = `${x}%`;
+    moving.style.top = `${y}%`;
   };
 
   return time => {

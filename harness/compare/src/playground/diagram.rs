@@ -12,6 +12,16 @@ const CLIENTS_HEIGHT: f64 = 4.0;
 const ROW_HEIGHT: f64 = 7.0;
 const VALUE_HEIGHT: f64 = 2.4;
 
+/// Returns the SVG path of a link. A link that skips a row bends into the gap between the columns, so that it does not seem
+/// to end at a host of that row.
+fn link_path((x1, y1): (f64, f64), (x2, y2): (f64, f64), skips_row: bool) -> String {
+    if !skips_row {
+        return format!("M{x1} {y1:.2}L{x2} {y2:.2}");
+    }
+    let bend = 50.0 + 0.3 * (50.0 - x1.midpoint(x2));
+    format!("M{x1} {y1:.2}C{bend:.2} {y1:.2} {bend:.2} {y2:.2} {x2} {y2:.2}")
+}
+
 /// Renders the diagram. Each pair of hosts has a line, and a second, dashed line for each fault that separates them.
 pub(super) fn render(hosts: &[String], faults: &[ActiveFault<'_>], value_count: usize) -> Markup {
     let row_height = ROW_HEIGHT + VALUE_HEIGHT * to_f64(value_count.max(1) as u64);
@@ -26,11 +36,12 @@ pub(super) fn render(hosts: &[String], faults: &[ActiveFault<'_>], value_count: 
     html! {
         div.stage style=(format!("height:{height}rem")) {
             svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true" {
-                @for (index, (a, (x1, y1))) in placed.iter().enumerate() {
-                    @for (b, (x2, y2)) in &placed[index + 1..] {
-                        line.link x1=(x1) y1=(y1) x2=(x2) y2=(y2) {}
+                @for (first, (a, start)) in placed.iter().enumerate() {
+                    @for (second, (b, end)) in placed.iter().enumerate().skip(first + 1) {
+                        @let path = link_path(*start, *end, second / 2 > first / 2 + 1);
+                        path.link data-ends=(format!("{} {}", display_name(a), display_name(b))) d=(path) {}
                         @for fault in faults.iter().filter(|fault| fault.separates(a, b)) {
-                            line.wall data-from=(fault.period_ms.start) data-to=(fault.period_ms.end) x1=(x1) y1=(y1) x2=(x2) y2=(y2) {}
+                            path.wall data-from=(fault.period_ms.start) data-to=(fault.period_ms.end) d=(path) {}
                         }
                     }
                 }

@@ -91,7 +91,7 @@ fn render_operation(scenario: &Scenario, operation: &Operation<'_>, is_evidence:
             small { (wording::seconds(sent_ms)) } " " (invocation.node.as_deref().unwrap_or_default()) ": " (request) " "
             b.response .(formatting::outcome_class(operation)) { "→ " (wording::describe_response(operation)) }
             @if let Some(error) = operation.completion.and_then(|completion| completion.error.as_deref()) {
-                " " small.response { "(" (error.trim_end_matches([':', ' '])) ")" }
+                " " small.response { "(" (wording::describe_error(error)) ")" }
             }
         }
     }

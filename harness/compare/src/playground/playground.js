@@ -9,6 +9,11 @@
   const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)');
   let frame = 0;
   let isLoading = false;
+  /**
+   * The IDs of the controls that were pressed while a request was pending. A step needs the result of the previous one.
+   * @type {string[]}
+   */
+  const waitingClicks = [];
 
   /** @type {(selector: string) => HTMLElement[]} */
   const findAll = selector => [...document.querySelectorAll(selector)].filter(found => found instanceof HTMLElement);
@@ -105,9 +110,12 @@
     (focused ?? document.getElementById('undo') ?? document.getElementById('node-n1'))?.focus({ preventScroll: true });
   };
 
-  /** @type {(address: string, addsStep: boolean) => Promise<void>} */
-  const load = async (address, addsStep) => {
-    if (isLoading) return;
+  /** @type {(address: string, control: Element | null, addsStep: boolean) => Promise<void>} */
+  const load = async (address, control, addsStep) => {
+    if (isLoading) {
+      if (control?.id) waitingClicks.push(control.id);
+      return;
+    }
     isLoading = true;
     document.body.setAttribute('aria-busy', 'true');
     try {
@@ -125,6 +133,7 @@
     } finally {
       isLoading = false;
       document.body.removeAttribute('aria-busy');
+      for (const id of waitingClicks.splice(0)) document.getElementById(id)?.click();
     }
   };
 
@@ -133,13 +142,13 @@
     if (!(form instanceof HTMLFormElement)) return;
     event.preventDefault();
     const fields = [...new FormData(form, event.submitter)].map(([name, value]) => [name, String(value)]);
-    load(`/?${new URLSearchParams(fields)}`, form.matches('.actions'));
+    load(`/?${new URLSearchParams(fields)}`, event.submitter, form.matches('.actions'));
   });
   document.addEventListener('click', event => {
     const link = event.target instanceof Element ? event.target.closest('.side a, #solve') : null;
     if (!(link instanceof HTMLAnchorElement) || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
-    load(link.href, false);
+    load(link.href, link, false);
   });
   document.addEventListener('change', event => {
     const select = event.target;

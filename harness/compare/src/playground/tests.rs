@@ -112,6 +112,13 @@ fn a_bad_address_gets_its_reason_as_text() {
 }
 
 #[test]
+fn a_failed_request_shows_only_its_reason() {
+    let query = fields("system=redis&steps=2000.partition.n3~2050.claim.n3.lunch.soup");
+    let Ok(Reply::Page(page)) = playground().respond(&query) else { panic!("the address is valid") };
+    assert!(page.contains("(Redis is not reached: no connection to redis)"), "{page}");
+}
+
+#[test]
 fn the_students_own_stale_read_is_highlighted() {
     let steps =
         "2000.create.n1.soup~2300.read.n2.36fBTQ~2500.partition.n2~2600.update.n1.36fBTQ.rice~2900.read.n2.36fBTQ";

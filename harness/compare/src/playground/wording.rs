@@ -75,6 +75,16 @@ pub(super) fn describe_response(operation: &Operation<'_>) -> String {
     }
 }
 
+/// Removes the parts of a client's error that repeat the outcome or describe the transport.
+pub(super) fn describe_error(error: &str) -> String {
+    let is_noise = |part: &&str| {
+        ["", "refused", "not sent", "no effect", "connection refused"].contains(part) || part.parse::<u16>().is_ok()
+    };
+    let parts = error.trim_end_matches([':', ' ']).split(": ").flat_map(|part| part.split("; "));
+    let parts: Vec<&str> = parts.filter(|part| !is_noise(part)).collect();
+    if parts.is_empty() { error.trim_end_matches([':', ' ']).to_owned() } else { parts.join(": ") }
+}
+
 /// Returns the name of an anomaly, and its definition.
 pub(super) fn describe_anomaly(run: &DesignRun, anomaly: &Anomaly) -> (String, &'static str) {
     let is_ping = run.trial.case.workload.name == netsplit_workloads::ping::PING.name;
