@@ -48,7 +48,7 @@ jobs:
         if: matrix.runner != 'ubuntu-24.04'
         run: >-
           cargo test --release --workspace --locked --no-fail-fast --test 'extended*'
-          -- --skip redis:: --skip browser:: --skip lessons::
+          -- --skip redis:: --skip browser:: --skip lessons:: --skip playground::
       - run: cargo test --release --locked --no-fail-fast -p netsplit-processes --lib
 
   static:
