@@ -125,18 +125,20 @@ fn describe_other_requests(profile: &Profile, profiles: &[Profile]) -> Option<St
     {
         return None;
     }
-    Some(if profile.compared_system.is_real() && profile.settings.traffic.is_some() {
+    if !profile.compared_system.is_real() {
+        let has_other_service = profiles.iter().any(|other| rows::service(other) != rows::service(profile));
+        return has_other_service.then(|| format!("{label} is a different service, so it gets different requests."));
+    }
+    Some(if profile.settings.traffic.is_some() {
         format!(
             "{label} is a real program. Under faults, it gets the requests of its config, so its counts are not directly comparable."
         )
-    } else if profile.compared_system.is_real() {
+    } else {
         format!(
             "{label} is a real program. It gets the requests of its config ({}) and its own random faults, so its counts \
              are not directly comparable.",
             rows::service(profile)
         )
-    } else {
-        format!("{label} is a different service, so it gets different requests.")
     })
 }
 
