@@ -58,6 +58,15 @@ settle_time = "3s"
 timeouts = []
 "#;
 
+/// No workload updates a link that does not exist.
+const SHORTENER_RULES: &str = r#"
+[eventually."a missing link cannot be updated"]
+put = "/missing"
+form.url = "https://example.com/"
+status = 404
+within = "10s"
+"#;
+
 /// The keys of the student's config that a stage keeps. They only say how to start the server.
 const KEPT_KEYS: [&str; 14] = [
     "api",
@@ -156,7 +165,8 @@ impl Stage {
         let mut config = student_config.clone();
         config.retain(|key, _| KEPT_KEYS.contains(&key));
         let names = format!("api = '{}'\nenvironment.STAGE = '{}'", exercise.name(), self.name);
-        for text in [COMMON_CONFIG, &names, self.config] {
+        let rules = if exercise == Exercise::Shortener { SHORTENER_RULES } else { "" };
+        for text in [COMMON_CONFIG, &names, rules, self.config] {
             for (key, value) in text.parse::<Table>().expect("the stages are valid TOML") {
                 match (config.get_mut(&key), value) {
                     (Some(Value::Table(table)), Value::Table(entries)) => table.extend(entries),

@@ -2,6 +2,7 @@
 //! scenario.
 
 use std::path::Path;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use quick_junit::{NonSuccessKind, Report, TestCaseStatus, TestSuite};
@@ -35,7 +36,10 @@ pub fn render_stages(exercise: Exercise, results: &[StageResult]) -> String {
         output: result.stage.goal.to_owned(),
         status: match &result.status {
             StageStatus::Passed => TestStatus::Passed,
-            StageStatus::Failed(reason) => TestStatus::Failure(reason.clone(), String::new()),
+            StageStatus::Failed(reason) => {
+                let to_report = |dir: &PathBuf| format!("Report: {}/{}/report.html", result.stage.name, dir.display());
+                TestStatus::Failure(reason.clone(), result.run_dir.as_ref().map(to_report).unwrap_or_default())
+            }
             StageStatus::NotRun(reason) => TestStatus::Error(reason.clone(), String::new()),
         },
         simulated_ms: 0,

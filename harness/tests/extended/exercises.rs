@@ -6,7 +6,7 @@ use std::path::Path;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::program::{netsplit, run_expecting_exit};
+use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 
 const SHORTENER: (&str, &str) = ("shortener", include_str!("../../examples/exercises/shortener.py"));
 const PING_PONG: (&str, &str) = ("ping-pong", include_str!("../../examples/exercises/ping_pong.py"));
@@ -38,6 +38,8 @@ fn assert_fails((exercise, solution): (&str, &str), stage: &str, (right, wrong):
     assert!(signatures.contains(&format!("/{checker}")), "{stage} with `{wrong}`: {}", results[0]);
     let junit = fs::read_to_string(dir.path().join("project/results/grade/junit.xml")).expect("it was written");
     assert!(junit.contains("failures=\"1\"") && junit.contains(&format!("name=\"{stage}\"")), "{junit}");
+    let report = junit.split_once("Report: ").and_then(|(_, rest)| rest.split_once('<')).expect("it names a report").0;
+    assert!(dir.path().join("project/results/grade").join(report).is_file(), "{report}");
 }
 
 #[test]
@@ -51,6 +53,12 @@ fn the_reference_solutions_pass_every_stage() {
 #[test]
 fn a_claim_that_replaces_an_alias_fails_the_first_stage() {
     assert_fails(SHORTENER, "memory", ("if code not in self.links:", "if True:"), "linearizable");
+}
+
+#[test]
+fn an_update_that_creates_a_link_fails_the_first_stage() {
+    let (signature, upsert) = ("url: str) -> bool:", "url: str) -> bool:\n        self.create(code, url)");
+    assert_fails(SHORTENER, "memory", (signature, upsert), "eventually");
 }
 
 #[test]
@@ -117,4 +125,12 @@ fn a_server_with_the_api_is_compared_like_an_example_system() {
     );
     let table = fs::read_to_string(project.join("results/compare/metrics.csv")).unwrap();
     assert!(table.contains("my-shortener,,duplicate_aliases,share,0.000000,"), "{table}");
+}
+
+#[test]
+fn a_ping_counter_with_the_api_is_the_same_service_as_the_example() {
+    let dir = create_project(PING_PONG.0, PING_PONG.1);
+    let arguments = "compare ./netsplit.toml ping-pong --nemeses none --duration 2s --seeds 1".split(' ');
+    let output = run_to_completion(netsplit().args(arguments).current_dir(dir.path().join("project"))).stdout;
+    assert!(output.contains("is a real program") && !output.contains("different service"), "{output}");
 }
