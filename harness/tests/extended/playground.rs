@@ -120,6 +120,18 @@ fn a_cache_shows_the_value_that_makes_its_read_stale() {
 }
 
 #[test]
+fn arrow_keys_pass_over_a_design_without_choosing_it() {
+    let (server, mut browser) = (PageServer::start("playground", &[]), Chromium::start());
+    browser.open(&format!("{}?system=tables-majority&steps=2000.create.n1.soup", server.start_url));
+    browser.eval("document.getElementById('first').focus()");
+    let arrow_down = json!({ "type": "rawKeyDown", "key": "ArrowDown", "windowsVirtualKeyCode": 40 });
+    browser.send_request("Input.dispatchKeyEvent", &arrow_down);
+    wait_until_loaded(&mut browser);
+    assert_eq!(browser.eval("document.getElementById('first').value"), "ping-pong");
+    assert_eq!(browser.eval("document.querySelectorAll('.steps li').length"), 1);
+}
+
+#[test]
 fn a_click_during_a_pending_request_is_not_lost() {
     let (server, mut browser) = (PageServer::start("playground", &[]), Chromium::start());
     browser.open(&server.start_url);

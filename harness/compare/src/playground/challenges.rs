@@ -28,6 +28,11 @@ impl Challenge {
         self.only_family.is_some_and(|allowed| families.any(|family| family != allowed))
     }
 
+    /// Returns the rule that a student must know to keep a solution, if the challenge has one.
+    pub(super) fn caveat(&self) -> Option<&'static str> {
+        (self.anomaly == LOST_WRITE).then_some("Only the final reads show a loss, so a later write can hide it again.")
+    }
+
     pub(super) fn is_solved_by(&self, run: &DesignRun) -> bool {
         !self.is_cheated_by(run)
             && run.anomalies.iter().any(|anomaly| anomaly.name == self.anomaly && anomaly.key.is_some())

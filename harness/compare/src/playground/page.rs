@@ -82,7 +82,7 @@ fn render_challenge(scenario: &Scenario, challenge: &Challenge, run: &DesignRun)
     html! {
         section.challenge {
             h2 { "Challenge: " (challenge.title) }
-            p { (challenge.task) }
+            p { (challenge.task) " " (challenge.caveat().unwrap_or_default()) }
             @if challenge.is_cheated_by(run) { p { strong { "One of your faults is not allowed here." } " Remove its step." } }
             @if is_solved { p #solved { strong { "✓ Solved." } " The checkers found the anomaly." } }
             details.kept id=(format!("hint-{}", challenge.name)) { summary { "Hint" } p { (challenge.hint) } }
@@ -112,7 +112,8 @@ fn describe_latest(scenario: &Scenario, runs: &[DesignRun]) -> String {
         let response = operations
             .iter()
             .rfind(|operation| !run.is_final(operation) && to_millis(operation.invocation.time) >= step.at_ms);
-        let anomalies = run.anomalies.iter().map(|anomaly| format!("⚠ {}", wording::describe_anomaly(run, anomaly).0));
+        let anomalies =
+            run.distinct_anomalies().map(|(_, anomaly)| format!("⚠ {}", wording::describe_anomaly(run, anomaly).0));
         let results: Vec<String> = response.map(wording::describe_response).into_iter().chain(anomalies).collect();
         if !results.is_empty() {
             sentences.push(format!("{} → {}.", run.trial.case.system.name, results.join(". ")));

@@ -37,10 +37,10 @@ pub(super) fn render(scenario: &Scenario, position: usize, run: &DesignRun, peri
             p.about { (render_inline_code(case.system.about)) }
             (diagram::render(&case.cluster().hosts(), &faults, timeline.max_shown_values()))
             div.results {
-                @for (index, anomaly) in run.anomalies.iter().enumerate() {
+                @for (index, anomaly) in run.distinct_anomalies() {
                     @let (name, definition) = wording::describe_anomaly(run, anomaly);
                     p.anomaly data-anomaly=(anomaly.name) {
-                        strong { "⚠ " (name) "." } " " (definition) " " (wording::describe_status(run, anomaly)) " "
+                        strong { "⚠ " (name) "." } " " (definition) " " (wording::describe_keys(run, anomaly)) (wording::describe_status(run, anomaly)) " "
                         a href=(format!("{}&anomaly={index}", link("/report"))) target="_blank" { "Read the report" }
                     }
                 }
@@ -68,16 +68,20 @@ pub(super) fn render(scenario: &Scenario, position: usize, run: &DesignRun, peri
     }
 }
 
-fn explain_verdict(run: &DesignRun) -> &'static str {
-    match run.trial.results.overall {
-        Overall::Valid if !run.anomalies.is_empty() => ", because the design allows what happened.",
-        Overall::Invalid if run.anomalies.iter().all(|anomaly| anomaly.status != AnomalyStatus::Violation) => {
+fn explain_verdict(run: &DesignRun) -> String {
+    let results = &run.trial.results;
+    let explanation = match (results.overall, &results.vacuous) {
+        (Overall::Valid, _) if !run.anomalies.is_empty() => ", because the design allows what happened.",
+        (Overall::Invalid, _) if run.anomalies.iter().all(|anomaly| anomaly.status != AnomalyStatus::Violation) => {
             ", but outside the design's guarantees."
         }
-        Overall::Invalid => ", because a checker rejects the history.",
-        Overall::Vacuous => ", because the requests or the faults have tested nothing yet.",
+        (Overall::Invalid, _) => ", because a checker rejects the history.",
+        (Overall::Vacuous, Some(reason)) => {
+            return format!(". No guarantee was violated, but the steps leave something untested ({reason}).");
+        }
         _ => ".",
-    }
+    };
+    explanation.to_owned()
 }
 
 fn render_operation(scenario: &Scenario, operation: &Operation<'_>, is_evidence: bool) -> Markup {

@@ -14,6 +14,7 @@
    * @type {string[]}
    */
   const waitingClicks = [];
+  let usesKeyboard = false;
 
   /** @type {(selector: string) => HTMLElement[]} */
   const findAll = selector => [...document.querySelectorAll(selector)].filter(found => found instanceof HTMLElement);
@@ -156,8 +157,11 @@
     // The parameters belong to the previous design.
     const parameters = document.getElementById(`${select.id}-parameters`);
     if (parameters instanceof HTMLInputElement) parameters.value = '';
-    select.form.requestSubmit(document.getElementById('do-choose'));
+    // Arrow keys select each design on their way, and a design of another service would clear the steps.
+    if (!usesKeyboard) select.form.requestSubmit(document.getElementById('do-choose'));
   });
+  document.addEventListener('keydown', () => (usesKeyboard = true));
+  document.addEventListener('pointerdown', () => (usesKeyboard = false));
   addEventListener('popstate', () => location.reload());
   startPlayer(false);
 })();

@@ -2,18 +2,20 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_checker::Operation;
+use netsplit_checker::{Operation, Outcome, Value};
+use netsplit_runtime::system::Level;
 
 use super::scenario::Scenario;
 use super::step::{Action, WAIT_MS};
 use super::{BadRequest, Playground, plan};
 use crate::judge::check_run;
 use crate::lessons::playback::to_millis;
-use crate::measure::anomaly::{self, Anomaly, DUPLICATE_ALIAS, LOST_WRITE};
+use crate::measure::anomaly::{self, Anomaly, AnomalyStatus, DUPLICATE_ALIAS, LOST_WRITE};
+use crate::measure::claim::tests_safety;
 use crate::measure::example::{put_evidence_first, with_strict_checker};
 use crate::measure::metrics::aliases::count_duplicates;
 use crate::measure::metrics::freshness::ObjectKind;
-use crate::measure::metrics::is_acknowledged;
+use crate::measure::metrics::{group_by_key, is_acknowledged};
 use crate::measure::observation::measure_freshness;
 use crate::measure::scenario::{self, Run};
 use crate::pipeline::Trial;
@@ -23,8 +25,12 @@ use crate::report::Report;
 /// The least time between two steps. It lets the messages of a request arrive at the other nodes.
 const PAUSE_MS: u64 = 50;
 
+/// The name of an allowed anomaly that no metric counts, such as an update that is rejected although its link exists.
+pub(super) const NOT_LINEARIZABLE: &str = "not-linearizable";
+
 pub(super) struct DesignRun {
     pub(super) trial: Trial,
+    /// One entry for each key of an anomaly.
     pub(super) anomalies: Vec<Anomaly>,
 }
 
@@ -38,15 +44,33 @@ impl DesignRun {
         let operations = trial.recording.history.operations().unwrap_or_default();
         let scenario = scenario::Scenario::RandomFaults { nemesis: trial.case.nemesis.clone() };
         let run = Run { scenario, workload: trial.case.workload.name.into(), seed: 0, plan_seed: trial.case.seed };
-        let freshness = measure_freshness(&trial, &operations);
         let mut anomalies: Vec<Anomaly> = Vec::new();
+        // A comparison needs only one example of each anomaly, but a student must see every link that has it.
+        for operations in group_by_key(&operations) {
+            let (freshness, duplicates) = (measure_freshness(&trial, &operations), count_duplicates(&operations));
+            let found = anomaly::find_all(&run, &trial, &freshness, &duplicates);
+            anomalies.extend(found.into_iter().filter(|anomaly| anomaly.key.is_some()));
+        }
+        let freshness = measure_freshness(&trial, &operations);
         for anomaly in anomaly::find_all(&run, &trial, &freshness, &count_duplicates(&operations)) {
             // A checker's finding is already listed under the name of the anomaly that caused it.
-            if anomaly.key.is_some() || anomalies.iter().all(|listed| listed.signature != anomaly.signature) {
+            if anomaly.key.is_none() && anomalies.iter().all(|listed| listed.signature != anomaly.signature) {
                 anomalies.push(anomaly);
             }
         }
+        for key in non_linearizable_keys(&trial, &operations) {
+            if anomalies.iter().all(|listed| listed.key.as_ref().is_some_and(|listed_key| *listed_key != key)) {
+                let (name, status) = (NOT_LINEARIZABLE.to_owned(), AnomalyStatus::Allowed);
+                anomalies.push(Anomaly { name, status, run: run.clone(), signature: None, key: Some(key) });
+            }
+        }
         Ok(DesignRun { trial, anomalies })
+    }
+
+    /// Returns the first anomaly of each name, with its position in [`DesignRun::anomalies`].
+    pub(super) fn distinct_anomalies(&self) -> impl Iterator<Item = (usize, &Anomaly)> {
+        let mut names = BTreeSet::new();
+        self.anomalies.iter().enumerate().filter(move |(_, anomaly)| names.insert(&anomaly.name))
     }
 
     /// Returns the time at which every design has completed every step, so that the next step can follow.
@@ -106,7 +130,9 @@ impl DesignRun {
                 .collect();
         }
         let trial = self.with_evidence(anomaly);
-        let first_evidence = trial.results.evidence().next();
+        let key = anomaly.key.as_ref().map(Value::to_string);
+        let first_evidence =
+            trial.results.evidence().next().filter(|(_, evidence)| key.is_none_or(|key| key == evidence.key));
         let mut indexes: BTreeSet<u64> =
             first_evidence.iter().flat_map(|(_, evidence)| evidence.operations.iter().copied()).collect();
         // One read is enough for a checker, but every read with the same result after the same writes is as wrong.
@@ -116,10 +142,27 @@ impl DesignRun {
         let is_wrong = |read: &&Operation<'_>| {
             let repeats_result =
                 last_write.is_some_and(|end| end < read.invoked_at) && Some(read.outcome()) == wrong_result;
-            read.f() == "read" && (repeats_result || anomaly.name == LOST_WRITE && self.is_final(read))
+            let is_served_read = read.f() == "read" && matches!(read.outcome(), Outcome::Ok(_));
+            is_served_read && (repeats_result || anomaly.name == LOST_WRITE && self.is_final(read))
         };
-        indexes.extend(on_key.filter(is_wrong).map(Operation::index));
+        indexes.extend(on_key.clone().filter(is_wrong).map(Operation::index));
+        if anomaly.name == LOST_WRITE
+            && ObjectKind::from_workload(self.trial.case.workload.name) == Some(ObjectKind::Register)
+        {
+            indexes.extend(self.lost_updates(&on_key.copied().collect::<Vec<_>>()));
+        }
         indexes
+    }
+
+    /// Returns the history indexes of one link's acknowledged writes that began after every write that a final read returns.
+    fn lost_updates(&self, operations: &[Operation<'_>]) -> Vec<u64> {
+        let writes = || operations.iter().filter(|operation| operation.f() != "read");
+        let is_kept = |write: &&Operation<'_>| {
+            operations.iter().any(|read| self.is_final(read) && read.outcome() == Outcome::Ok(&write.invocation.value))
+        };
+        let kept_until = writes().filter(is_kept).map(|write| write.completed_at.unwrap_or(usize::MAX)).max();
+        let is_lost = |write: &&Operation<'_>| is_acknowledged(write) && kept_until < Some(write.invoked_at);
+        writes().filter(is_lost).map(Operation::index).collect()
     }
 
     /// Renders the ordinary report, which starts with the anomaly at this position in [`DesignRun::anomalies`].
@@ -136,4 +179,19 @@ impl DesignRun {
             None => report.html(),
         }
     }
+}
+
+/// Returns the links that a linearizability checker rejects, if the design's own checkers are less strict.
+fn non_linearizable_keys(trial: &Trial, operations: &[Operation<'_>]) -> BTreeSet<Value> {
+    let is_weak = trial.case.applicable_claim().level != Level::Linearizable;
+    let object =
+        ObjectKind::from_workload(trial.case.workload.name).filter(|kind| is_weak && *kind == ObjectKind::Register);
+    let Some(case) = object.and_then(|kind| with_strict_checker(trial.case.clone(), kind).ok()) else {
+        return BTreeSet::new();
+    };
+    let results = check_run(&case, &trial.recording);
+    let findings = results.evidence().filter(|(checker, _)| tests_safety(checker));
+    let rejected: BTreeSet<&String> = findings.map(|(_, evidence)| &evidence.key).collect();
+    let keys = operations.iter().map(|operation| &operation.invocation.key);
+    keys.filter(|key| rejected.contains(&key.to_string())).cloned().collect()
 }

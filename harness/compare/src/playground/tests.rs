@@ -1,6 +1,6 @@
 //! Tests the playground without a browser.
 
-use netsplit_checker::Event;
+use netsplit_checker::{Event, Operation, Outcome};
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -116,6 +116,53 @@ fn a_failed_request_shows_only_its_reason() {
     let query = fields("system=redis&steps=2000.partition.n3~2050.claim.n3.lunch.soup");
     let Ok(Reply::Page(page)) = playground().respond(&query) else { panic!("the address is valid") };
     assert!(page.contains("(Redis is not reached: no connection to redis)"), "{page}");
+}
+
+/// Returns the anomalies of a scenario, and the operations that the page marks, each as its function and its key.
+fn anomalies_and_marks(address: &str) -> (Vec<String>, Vec<String>) {
+    let scenario = Scenario::parse(&playground(), Query(&fields(address))).unwrap();
+    let run = DesignRun::all(&playground(), &scenario).unwrap().remove(0);
+    let evidence: Vec<u64> = run.anomalies.iter().flat_map(|anomaly| run.evidence(anomaly)).collect();
+    let mut operations = run.operations();
+    operations.retain(|operation| evidence.contains(&operation.index()));
+    assert!(operations.iter().all(|operation| matches!(operation.outcome(), Outcome::Ok(_))), "{address}");
+    let describe =
+        |operation: &Operation<'_>| format!("{} {}", operation.f(), operation.invocation.key).replace('"', "");
+    (run.anomalies.iter().map(|anomaly| anomaly.name.clone()).collect(), operations.iter().map(describe).collect())
+}
+
+#[test]
+fn every_link_with_an_anomaly_is_marked() {
+    let claims =
+        "2050.claim.n1.a.soup~2150.claim.n3.a.pizza~2250.claim.n1.b.rice~2350.claim.n3.b.cake~2450.claim.n1.c.tea";
+    let (anomalies, marks) = anomalies_and_marks(&format!("system=crdt&steps=2000.partition.n3~{claims}"));
+    assert_eq!(anomalies, ["double-claim"; 2]);
+    assert_eq!(marks, ["claim a", "claim a", "claim b", "claim b"]);
+
+    let steps = "2000.claim.n1.a.soup~2150.claim.n1.b.rice~2250.update.n1.b.tea~2400.crash.redis~2450.power-off.redis";
+    let (_, marks) = anomalies_and_marks(&format!("system=redis-everysec&steps={steps}"));
+    assert!(
+        ["claim a", "claim b", "write b", "read a", "read b"].iter().all(|mark| marks.contains(&(*mark).to_owned())),
+        "{marks:?}"
+    );
+}
+
+#[test]
+fn a_write_that_misses_an_earlier_write_is_an_anomaly_too() {
+    for (system, request) in [("quorum:r=1:w=1", "update"), ("crdt", "claim")] {
+        let steps = format!("2000.partition.n3~2050.create.n1.soup~2150.{request}.n3.36fBTQ.pizza");
+        let (anomalies, marks) = anomalies_and_marks(&format!("system={system}&steps={steps}"));
+        assert!(anomalies == ["not-linearizable"] && marks.len() >= 2, "{system}: {anomalies:?} {marks:?}");
+        let connected = steps.replace("2000.partition.n3~", "").replace("2150", "4000");
+        assert_eq!(anomalies_and_marks(&format!("system={system}&steps={connected}")), (vec![], vec![]), "{system}");
+    }
+}
+
+#[test]
+fn an_inconclusive_verdict_names_what_was_not_tested() {
+    let query = fields("system=ping-pong&steps=2000.partition.n1~2050.ping.n1~2150.crash.n1");
+    let Ok(Reply::Page(page)) = playground().respond(&query) else { panic!("the address is valid") };
+    assert!(page.contains("something untested (monotonic"), "{}", &page[page.find("Verdict").unwrap()..][..300]);
 }
 
 #[test]

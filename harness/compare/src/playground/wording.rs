@@ -4,7 +4,7 @@ use netsplit_checker::{Operation, Outcome, Value};
 use netsplit_workloads::Op;
 
 use super::plan::{SKEW_MS, SLOW_MS};
-use super::run::DesignRun;
+use super::run::{DesignRun, NOT_LINEARIZABLE};
 use super::step::{Action, HostFault, URL_PREFIX};
 use crate::lessons::playback::display_name;
 use crate::measure::anomaly::{Anomaly, AnomalyStatus, DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
@@ -71,6 +71,7 @@ pub(super) fn describe_response(operation: &Operation<'_>) -> String {
             None => details,
         },
         Outcome::Fail => "failed".to_owned(),
+        Outcome::Info if operation.f() == "read" => "no answer".to_owned(),
         Outcome::Info => "no clear answer, so it may still take effect".to_owned(),
     }
 }
@@ -78,7 +79,8 @@ pub(super) fn describe_response(operation: &Operation<'_>) -> String {
 /// Removes the parts of a client's error that repeat the outcome or describe the transport.
 pub(super) fn describe_error(error: &str) -> String {
     let is_noise = |part: &&str| {
-        ["", "refused", "not sent", "no effect", "connection refused"].contains(part) || part.parse::<u16>().is_ok()
+        ["", "refused", "not sent", "lost", "no effect", "connection refused"].contains(part)
+            || part.parse::<u16>().is_ok()
     };
     let parts = error.trim_end_matches([':', ' ']).split(": ").flat_map(|part| part.split("; "));
     let parts: Vec<&str> = parts.filter(|part| !is_noise(part)).collect();
@@ -94,11 +96,21 @@ pub(super) fn describe_anomaly(run: &DesignRun, anomaly: &Anomaly) -> (String, &
         Some(LOST_WRITE) if is_ping => {
             ("Lost ping", "In the final reads, no node counts a ping that was acknowledged.")
         }
-        Some(LOST_WRITE) => ("Lost write", "One acknowledged write is missing from the final reads at every node."),
+        Some(LOST_WRITE) => ("Lost write", "An acknowledged write is missing from the final reads at every node."),
         Some(DUPLICATE_ALIAS) => ("Alias given twice", "Two users were both told that the alias is theirs."),
+        Some(NOT_LINEARIZABLE) => {
+            ("Not linearizable", "A single copy of the link could not have given these responses.")
+        }
         _ => return (run.summary(anomaly), ""),
     };
     (name.to_owned(), definition)
+}
+
+/// Lists the keys that have an anomaly of this name, if there are several.
+pub(super) fn describe_keys(run: &DesignRun, anomaly: &Anomaly) -> String {
+    let keys = run.anomalies.iter().filter(|other| other.name == anomaly.name).filter_map(|other| other.key.as_ref());
+    let keys: Vec<String> = keys.map(|key| without_urls(&key.to_string())).collect();
+    if keys.len() > 1 { format!("This happened to {}. ", format_list(&keys)) } else { String::new() }
 }
 
 /// Says whether the design allows an anomaly.

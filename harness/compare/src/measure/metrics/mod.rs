@@ -47,7 +47,7 @@ pub(crate) fn is_acknowledged(write: &Operation<'_>) -> bool {
 }
 
 /// Groups operations by key. Each group keeps the order of the invocations.
-fn group_by_key<'h>(operations: &[Operation<'h>]) -> Vec<Vec<Operation<'h>>> {
+pub(crate) fn group_by_key<'h>(operations: &[Operation<'h>]) -> Vec<Vec<Operation<'h>>> {
     let mut operations = operations.to_vec();
     operations.sort_by_key(|operation| &operation.invocation.key);
     operations.chunk_by(|a, b| a.invocation.key == b.invocation.key).map(<[_]>::to_vec).collect()
