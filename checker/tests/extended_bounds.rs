@@ -89,13 +89,14 @@ fn checkers_return_unknown_without_exceeding_their_limits() {
         let min_cpu_time = cpu_time.min().expect("three");
         assert!(min_cpu_time <= time_limit * 6 / 5, "{name} took {min_cpu_time:?}");
     }
-    assert_evidence_takes_less_than_a_second();
+    assert_evidence_takes_limited_effort();
 }
 
 /// Repeated values make a counterexample expensive to minimize. The checker must then settle for a counterexample that
-/// is not minimal.
-fn assert_evidence_takes_less_than_a_second() {
-    for (operations, clients) in [(1_000, 16), (1_000, 5), (10_000, 8)] {
+/// is not minimal. Each search allocates its states anew, so the total of all allocations measures the effort. Unlike the
+/// CPU time, it does not depend on the speed of the machine.
+fn assert_evidence_takes_limited_effort() {
+    for (operations, clients, max_megabytes) in [(1_000, 16, 50), (1_000, 5, 3), (10_000, 8, 90)] {
         let config = HistoryConfig {
             operations,
             clients,
@@ -104,8 +105,10 @@ fn assert_evidence_takes_less_than_a_second() {
             ..BASE_CONFIG
         };
         let (checker, history) = (linearizability_checker(Engine::Own, Limits::default()), config.generate());
-        let (verdict, cpu_time) = check_with_cpu_time(&*checker, &history);
+        let initial_bytes = ALLOCATOR.total_allocated();
+        let verdict = checker.check(&history);
+        let megabytes = (ALLOCATOR.total_allocated() - initial_bytes) >> 20;
         assert!(verdict.is_invalid(), "{verdict:?}");
-        assert!(cpu_time < Duration::from_secs(1), "{operations} operations of {clients} clients took {cpu_time:?}");
+        assert!(megabytes <= max_megabytes, "{operations} operations of {clients} clients allocated {megabytes} MB");
     }
 }
