@@ -93,7 +93,7 @@ fn checkers_return_unknown_without_exceeding_their_limits() {
 }
 
 /// Repeated values make a counterexample expensive to minimize. The checker must then settle for a counterexample that
-/// is not minimal. Each search allocates its states anew, so the total of all allocations measures the effort. Unlike the
+/// is not minimal. Each search allocates its own states, so the total of all allocations measures the effort. Unlike the
 /// CPU time, it does not depend on the speed of the machine.
 fn assert_evidence_takes_limited_effort() {
     for (operations, clients, max_megabytes) in [(1_000, 16, 50), (1_000, 5, 3), (10_000, 8, 90)] {

@@ -141,7 +141,7 @@ fn a_click_during_a_pending_request_is_not_lost() {
 }
 
 #[test]
-fn hosts_with_the_longest_texts_cover_neither_each_other_nor_a_link() {
+fn hosts_with_long_texts_cover_neither_each_other_nor_a_link() {
     let claims =
         "2000.claim.n1.summerwork.strawberry~2200.claim.n1.newsletter.watermelon~2400.claim.n1.conference.restaurant";
     let faults = "2600.slow.n2~2650.skew.n2~2700.slow.n4~2720.skew.n4~2750.partition.n2.n4";

@@ -71,7 +71,7 @@ pub(super) fn render(scenario: &Scenario, position: usize, run: &DesignRun, peri
 fn explain_verdict(run: &DesignRun) -> String {
     let results = &run.trial.results;
     let explanation = match (results.overall, &results.vacuous) {
-        (Overall::Valid, _) if !run.anomalies.is_empty() => ", because the design allows what happened.",
+        (Overall::Valid, _) if !run.anomalies.is_empty() => ", because the design allows this anomaly.",
         (Overall::Invalid, _) if run.anomalies.iter().all(|anomaly| anomaly.status != AnomalyStatus::Violation) => {
             ", but outside the design's guarantees."
         }
