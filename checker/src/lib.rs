@@ -38,6 +38,7 @@
 //! **Architecture invariant:** a checker knows nothing about simulations, networks, seeds or files. Its resources are
 //! bounded. If it exceeds a limit, it returns unknown, never valid or invalid.
 
+mod collect_map;
 mod compat;
 #[doc(hidden)]
 pub mod escape;

@@ -121,7 +121,7 @@ pub(super) fn has_clock_regression(events: &[Event], timestamp_of: impl Fn(&Even
 ///
 /// Operations that share an endpoint are concurrent. Invocations therefore come first among equal timestamps, as far as
 /// the order within each process allows.
-pub(crate) fn sort_by_clock(events: &[Event], timestamp_of: impl Fn(&Event) -> u128) -> (Vec<usize>, bool) {
+pub(crate) fn sort_by_clock(events: &[Event], timestamp_of: &dyn Fn(&Event) -> u128) -> (Vec<usize>, bool) {
     let mut positions: Vec<usize> = (0..events.len()).collect();
     positions.sort_by_key(|position| timestamp_of(&events[*position]));
     let (mut order, mut is_ambiguous) = (Vec::with_capacity(positions.len()), false);

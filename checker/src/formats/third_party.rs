@@ -259,7 +259,7 @@ impl Importer {
                 let reason = "no operation has an `end`, so no operation ever completed".to_owned();
                 return Err(FormatError { line: self.line_map.line_of(0), reason });
             }
-            let (order, is_ambiguous) = order::sort_by_clock(&self.events, time_of);
+            let (order, is_ambiguous) = order::sort_by_clock(&self.events, &time_of);
             if is_ambiguous {
                 let warning = "some operations end exactly when others start; assuming that they ended first";
                 self.warnings.push(warning.to_owned());

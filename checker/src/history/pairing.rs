@@ -65,7 +65,7 @@ impl Default for OperationScratch {
 
 impl Span {
     /// Returns the operation, decoding its events into `scratch` if necessary.
-    pub(crate) fn operation<'e>(self, events: &'e impl Events, scratch: &'e mut OperationScratch) -> Operation<'e> {
+    pub(crate) fn operation<'e>(self, events: &'e dyn Events, scratch: &'e mut OperationScratch) -> Operation<'e> {
         let (invoked_at, completed_at) = (self.invoked_at as usize, self.completed_at as usize);
         let is_completed = self.completed_at != NO_POSITION;
         Operation {
@@ -79,7 +79,7 @@ impl Span {
 
 /// Returns the spans of the client operations in invocation order. The error identifies the first event that cannot be
 /// paired.
-pub(crate) fn operation_spans(events: &impl Events) -> Result<Vec<Span>, PairingError> {
+pub(crate) fn operation_spans(events: &dyn Events) -> Result<Vec<Span>, PairingError> {
     let to_u32 = |position: usize| u32::try_from(position).expect("a history in memory has fewer than 2^32 events");
     let mut spans: Vec<Span> = Vec::with_capacity(events.event_count() / 2);
     let mut open_operations = OpenOperations::default();

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use crate::collect_map::CollectMap;
 use crate::history::{Operation, PairingError};
 use crate::{Checker, Evidence, History, Outcome, Verdict};
 
@@ -132,7 +133,7 @@ fn summarize_by<'a, 'h: 'a>(
             counters.entry(group_name).or_default().add(operation);
         }
     }
-    counters.into_iter().map(|(group_name, tally)| (group_name.to_owned(), tally.summary())).collect()
+    counters.into_iter().map(|(group_name, tally)| (group_name.to_owned(), tally.summary())).collect_map()
 }
 
 fn node_name<'h>(operation: &Operation<'h>) -> Option<&'h str> {

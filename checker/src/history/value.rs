@@ -1,5 +1,6 @@
 //! The arguments and results of operations, as plain data that every history format can represent.
 
+use crate::collect_map::CollectMap;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
@@ -38,7 +39,7 @@ impl Value {
 
     /// Creates a map value.
     pub fn map(entries: impl IntoIterator<Item = (Value, Value)>) -> Value {
-        Value::Map(Arc::new(entries.into_iter().collect()))
+        Value::Map(Arc::new(entries.into_iter().collect_map()))
     }
 
     /// Creates the result of an operation that the system refused while reporting its state as `current`. A refusal

@@ -133,7 +133,7 @@ impl<'h> ClockConstraints<'h> {
             let offset_ns = u64::try_from(offsets[self.machine_by_process[&event.process]]).unwrap_or(u64::MAX);
             event.time = event.time.saturating_add(Duration::from_nanos(offset_ns));
         }
-        let (order, _) = sort_by_clock(&events, |event| event.time.as_nanos());
+        let (order, _) = sort_by_clock(&events, &|event| event.time.as_nanos());
         History { events: order.into_iter().map(|position| events[position].clone()).collect() }
     }
 

@@ -13,6 +13,7 @@ mod registry;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use crate::collect_map::CollectMap;
 use crate::formats::independent::{is_independent, reads_return_tuples, split};
 use crate::formats::spreadsheet::is_truncated_number;
 use crate::linearizable::{self, Options, UnknownModel};
@@ -389,7 +390,7 @@ fn unwritten_value_policy(model: &str, init: Option<&str>) -> UnwrittenValuePoli
 
 fn check_transactions(model: &str, unwritten_policy: UnwrittenValuePolicy, history: &History) -> Option<Judgement> {
     let for_all_levels = |verdict: &dyn Fn(Model) -> Verdict| -> BTreeMap<&'static str, Verdict> {
-        Model::ALL.iter().map(|isolation_level| (isolation_level.name(), verdict(*isolation_level))).collect()
+        Model::ALL.iter().map(|isolation_level| (isolation_level.name(), verdict(*isolation_level))).collect_map()
     };
     let (workload, level, required_level) = parse_txn_model(model);
     let required_level = required_level?;
@@ -439,7 +440,7 @@ pub fn check_plain_sessions(model: &str, init: Option<&str>, sessions: &CompactS
 
 fn session_judgement(mut levels: BTreeMap<Model, Verdict>, required_level: Model) -> Option<Judgement> {
     let levels_by_name: BTreeMap<_, _> =
-        levels.iter().map(|(level, verdict)| (level.name(), verdict.clone())).collect();
+        levels.iter().map(|(level, verdict)| (level.name(), verdict.clone())).collect_map();
     let mut proven_levels = levels_by_name.clone();
     // In this model, a snapshot respects the order of its process, so it includes everything that happened before.
     if levels.get(&Model::SnapshotIsolation) == Some(&Verdict::VALID) {

@@ -1,6 +1,6 @@
 //! Decodes the operations of a history into calls, which are the input to a model.
 
-use crate::history::{Events, OperationScratch};
+use crate::history::OperationScratch;
 use crate::models::{Call, Model, PENDING, Specification, Undecodable};
 
 use super::split::ObjectHistory;
@@ -9,18 +9,18 @@ use super::split::ObjectHistory;
 pub(crate) type DecodedCalls<M> = Vec<Call<<M as Model>::Op, <M as Model>::Ret>>;
 
 /// Decodes the calls on one object, in invocation order.
-pub(crate) fn decode_calls<S: Specification, E: Events>(
+pub(crate) fn decode_calls<S: Specification>(
     specification: &S,
-    object_history: &ObjectHistory<'_, E>,
+    object_history: &ObjectHistory<'_>,
 ) -> Result<DecodedCalls<S::Model>, Undecodable> {
-    decode_calls_where(specification, object_history, |_| true)
+    decode_calls_where(specification, object_history, &|_| true)
 }
 
 /// Like `decode_calls`, but only decodes the operations whose invocation position satisfies `should_include`.
-pub(crate) fn decode_calls_where<S: Specification, E: Events>(
+pub(crate) fn decode_calls_where<S: Specification>(
     specification: &S,
-    object_history: &ObjectHistory<'_, E>,
-    should_include: impl Fn(usize) -> bool,
+    object_history: &ObjectHistory<'_>,
+    should_include: &dyn Fn(usize) -> bool,
 ) -> Result<DecodedCalls<S::Model>, Undecodable> {
     let (mut calls, mut scratch) = (Vec::new(), OperationScratch::default());
     for &span in object_history.pairs.iter().filter(|span| should_include(span.invoked_at as usize)) {

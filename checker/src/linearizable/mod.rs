@@ -41,7 +41,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::finding::Finding;
 use crate::finding::order::NoValidOrder;
-use crate::history::{Events, OperationScratch};
+use crate::history::Events;
 use crate::limits::Budget;
 use crate::models::{Calls, KnownObject, Specification, Undecodable};
 use crate::{Cause, Checker, CompactHistory, Evidence, History, Operation, Verdict};
@@ -119,9 +119,9 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         self
     }
 
-    fn check_with_configured_engine<E: Events>(
+    fn check_with_configured_engine(
         &self,
-        object_history: &ObjectHistory<'_, E>,
+        object_history: &ObjectHistory<'_>,
         budget: &Budget,
     ) -> Result<ObjectResult, Undecodable> {
         let mut result = match self.engine {
@@ -151,17 +151,12 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
     }
 
     /// Replaces the summary of a small counterexample with the description of its anomaly.
-    fn summarize<E: Events>(&self, object_history: &ObjectHistory<'_, E>, evidence: &mut Evidence) {
+    fn summarize(&self, object_history: &ObjectHistory<'_>, evidence: &mut Evidence) {
         if evidence.operations.len() > evidence::MAX_LISTED_OPS {
             return;
         }
-        let pairs: Vec<_> = evidence.operations.iter().filter_map(|index| object_history.find_pair(*index)).collect();
-        let mut scratch_buffers: Vec<OperationScratch> = pairs.iter().map(|_| OperationScratch::default()).collect();
-        let operations: Vec<_> = pairs
-            .iter()
-            .zip(&mut scratch_buffers)
-            .map(|(pair, scratch)| object_history.operation(*pair, scratch))
-            .collect();
+        let mut scratch_buffers = Vec::new();
+        let operations = object_history.find_operations(&evidence.operations, &mut scratch_buffers);
         if let Some(finding) = self.to_finding(&operations, evidence) {
             evidence.summary = finding.summary();
         }
@@ -181,9 +176,9 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         })
     }
 
-    fn check_with_best_engine<E: Events>(
+    fn check_with_best_engine(
         &self,
-        object_history: &ObjectHistory<'_, E>,
+        object_history: &ObjectHistory<'_>,
         budget: &Budget,
     ) -> Result<ObjectResult, Undecodable> {
         if let Some(cause) = budget
@@ -212,34 +207,33 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
 
     /// Builds the evidence for a violation that the zone check found among the calls at `positions`. Falls back to all
     /// of the object's calls if those calls are not contradictory on their own.
-    fn zone_evidence<E: Events>(
+    fn zone_evidence(
         &self,
-        object_history: &ObjectHistory<'_, E>,
+        object_history: &ObjectHistory<'_>,
         violation: ZoneViolation,
         positions: &[usize],
         budget: &Budget,
     ) -> Result<Evidence, Undecodable> {
-        let suspect_calls = call::decode_calls_where(&self.specification, object_history, |position| {
+        let suspect_calls = call::decode_calls_where(&self.specification, object_history, &|position| {
             positions.binary_search(&position).is_ok()
         })?;
-        self.evidence_from_suspects(&suspect_calls, violation.name(), budget, || {
-            call::decode_calls(&self.specification, object_history)
-        })
+        self.evidence_from_suspects(object_history, &suspect_calls, violation.name(), budget)
     }
 
-    /// Builds evidence from the calls in `suspect_calls`. Falls back to the calls that `all_calls` returns if
-    /// `suspect_calls` yields no explanation.
+    /// Builds evidence from the calls in `suspect_calls`. Falls back to all of the object's calls if `suspect_calls`
+    /// yields no explanation.
     fn evidence_from_suspects(
         &self,
+        object_history: &ObjectHistory<'_>,
         suspect_calls: &Calls<S::Model>,
         anomaly: &str,
         budget: &Budget,
-        all_calls: impl FnOnce() -> Result<call::DecodedCalls<S::Model>, Undecodable>,
     ) -> Result<Evidence, Undecodable> {
         let mut evidence_budget = evidence::EvidenceBudget::for_object(budget);
         let mut explanation = evidence::explain(&self.specification, suspect_calls, &mut evidence_budget);
         if explanation.is_none() {
-            explanation = evidence::explain(&self.specification, &all_calls()?, &mut evidence_budget);
+            let all_calls = call::decode_calls(&self.specification, object_history)?;
+            explanation = evidence::explain(&self.specification, &all_calls, &mut evidence_budget);
         }
         let mut explanation = explanation.unwrap_or_else(|| Evidence {
             summary: "These operations have no valid order".to_owned(),
@@ -251,9 +245,9 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         Ok(explanation)
     }
 
-    fn check_decoded_calls<E: Events>(
+    fn check_decoded_calls(
         &self,
-        object_history: &ObjectHistory<'_, E>,
+        object_history: &ObjectHistory<'_>,
         budget: &Budget,
     ) -> Result<ObjectResult, Undecodable> {
         if let Some(cause) =
@@ -270,7 +264,8 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
             Some(Decision::Linearizable) => return Ok(ObjectResult { verdict: Verdict::VALID, is_nonvacuous }),
             Some(Decision::Not { why: anomaly, calls: suspect_positions }) => {
                 let suspect_calls: Vec<_> = suspect_positions.iter().map(|&position| calls[position].clone()).collect();
-                let evidence = self.evidence_from_suspects(&suspect_calls, anomaly, budget, || Ok(calls))?;
+                drop(calls);
+                let evidence = self.evidence_from_suspects(object_history, &suspect_calls, anomaly, budget)?;
                 return Ok(ObjectResult { verdict: Verdict::Invalid(vec![evidence]), is_nonvacuous });
             }
             None => {}
@@ -294,9 +289,9 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
 
     /// Checks one object and returns its verdict, or `None` if it is valid. Sets `is_nonvacuous` if the check was not
     /// vacuous.
-    fn check_object<E: Events>(
+    fn check_object(
         &self,
-        object_history: &ObjectHistory<'_, E>,
+        object_history: &ObjectHistory<'_>,
         budget: &Budget,
         is_nonvacuous: &AtomicBool,
     ) -> Option<Verdict> {
@@ -357,7 +352,7 @@ impl<S: Specification<Model: 'static>> Checker for Linearizable<S> {
 }
 
 impl<S: Specification<Model: 'static>> Linearizable<S> {
-    fn check_events(&self, events: &impl Events) -> Verdict {
+    fn check_events(&self, events: &dyn Events) -> Verdict {
         let budget = Budget::start(self.limits);
         let split = match SplitHistory::new(events, &self.specification, &budget) {
             Ok(split) => split,

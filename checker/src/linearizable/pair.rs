@@ -8,8 +8,30 @@ use super::objects::ObjectIds;
 use super::value_ids::{UNDECODED, ValueIds};
 use crate::history::{Events, NO_POSITION, OpenOperations, OperationScratch, PairingError, Span};
 use crate::limits::Budget;
-use crate::models::Specification;
-use crate::{Kind, Verdict};
+use crate::models::{RegisterStep, Specification};
+use crate::{Kind, Operation, Value, Verdict};
+
+/// The methods of a [`Specification`] that do not involve its model. Through this trait, all models share one compiled
+/// copy of the pairing code.
+pub(crate) trait PairingRules: Sync {
+    fn key<'h>(&self, operation: &Operation<'h>) -> &'h Value;
+    fn register_step_of<'h>(&self, operation: &Operation<'h>) -> Option<RegisterStep<'h>>;
+    fn register_initial(&self) -> Value;
+}
+
+impl<S: Specification> PairingRules for S {
+    fn key<'h>(&self, operation: &Operation<'h>) -> &'h Value {
+        Specification::key(self, operation)
+    }
+
+    fn register_step_of<'h>(&self, operation: &Operation<'h>) -> Option<RegisterStep<'h>> {
+        Specification::register_step_of(self, operation)
+    }
+
+    fn register_initial(&self) -> Value {
+        Specification::register_initial(self)
+    }
+}
 
 /// The positions of an operation's invocation and completion, and the register values that the operation accessed.
 #[derive(Clone, Copy, Debug)]
@@ -50,9 +72,9 @@ pub(crate) struct PairedHistory {
 ///
 /// Objects are normally numbered in the same pass. A large history with several objects uses a second thread for
 /// numbering, because lookups in the object table cause cache misses.
-pub(crate) fn pair_events<S: Specification>(
-    events: &impl Events,
-    specification: &S,
+pub(crate) fn pair_events(
+    events: &dyn Events,
+    specification: &dyn PairingRules,
     budget: &Budget,
 ) -> Result<PairedHistory, Verdict> {
     /// The minimum number of events that justifies a second thread.
@@ -76,7 +98,7 @@ pub(crate) fn pair_events<S: Specification>(
 }
 
 /// Estimates from the first few invocations whether the history uses only one object.
-fn has_one_object<S: Specification>(events: &impl Events, specification: &S) -> bool {
+fn has_one_object(events: &dyn Events, specification: &dyn PairingRules) -> bool {
     const SAMPLE_SIZE: usize = 64;
     let mut keys = invocations(events)
         .take(SAMPLE_SIZE)
@@ -85,14 +107,14 @@ fn has_one_object<S: Specification>(events: &impl Events, specification: &S) -> 
     keys.all(|key| Some(key) == first_key)
 }
 
-fn invocations(events: &impl Events) -> impl Iterator<Item = Pair> {
+fn invocations(events: &dyn Events) -> impl Iterator<Item = Pair> {
     let is_invocation =
         |event_pos: &usize| events.process_and_kind(*event_pos).is_some_and(|(_, kind)| kind == Kind::Invoke);
     (0..events.event_count()).filter(is_invocation).map(|event_pos| Pair::from_invocation(to_u32(event_pos)))
 }
 
 /// Numbers the objects without pairing the events.
-fn number_objects<S: Specification>(events: &impl Events, specification: &S) -> ObjectIds {
+fn number_objects(events: &dyn Events, specification: &dyn PairingRules) -> ObjectIds {
     let (mut objects, mut scratch) = (ObjectIds::default(), OperationScratch::default());
     for (op_index, pair) in invocations(events).enumerate() {
         objects.add(specification.key(&pair.span().operation(events, &mut scratch)), op_index);
@@ -102,9 +124,9 @@ fn number_objects<S: Specification>(events: &impl Events, specification: &S) -> 
 
 /// Pairs the events, and numbers the objects if `objects` is given. Failed operations stay in the list, with
 /// `invoked_at` set to [`NO_POSITION`].
-fn collect_pairs<S: Specification>(
-    events: &impl Events,
-    specification: &S,
+fn collect_pairs(
+    events: &dyn Events,
+    specification: &dyn PairingRules,
     budget: &Budget,
     mut objects: Option<&mut ObjectIds>,
 ) -> Result<PairedHistory, Verdict> {

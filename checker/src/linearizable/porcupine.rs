@@ -3,8 +3,9 @@
 //! porcupine-rs runs on a separate thread, which is abandoned when the time limit expires. Only `check_operations` is
 //! used, because the library's event and info APIs return wrong results on a timeout.
 
+use std::any::Any;
 use std::fmt;
-use std::marker::PhantomData;
+use std::hash::{Hash, Hasher};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
@@ -12,51 +13,98 @@ use porcupine_rs as porcupine;
 
 use super::split::ObjectHistory;
 use super::{DISAGREEMENT_PREFIX, Linearizable, ObjectResult, call, evidence};
-use crate::history::Events;
 use crate::limits::Budget;
 use crate::models::{Call, Calls, Model, Specification, Undecodable};
 use crate::{Cause, Evidence, Verdict};
 
-/// Adapts a [`Model`] to the porcupine-rs model trait. That trait's `init` takes no arguments, so a synthetic first
-/// operation supplies the initial state.
-#[derive(Clone)]
-struct Adapter<M>(PhantomData<M>);
-
-/// A call, or the synthetic operation that sets the initial state.
-#[derive(Clone)]
-enum Input<M: Model> {
-    Init(M),
-    Call(Arc<Call<M::Op, M::Ret>>),
+/// A state of a [`Model`], together with the calls of the history. The model's type is erased, so that all models share
+/// one compiled copy of porcupine-rs.
+trait State: Any + Send + Sync {
+    /// Returns the state after the call at this position, or `None` if the call is not legal in this state.
+    fn step(&self, position: usize) -> Option<Arc<dyn State>>;
+    fn is_equal(&self, other: &dyn State) -> bool;
+    fn write_hash(&self, hasher: &mut dyn Hasher);
+    fn model(&self) -> &dyn fmt::Debug;
 }
 
-impl<M: Model> fmt::Debug for Input<M> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Input::Init(state) => write!(f, "begin {state:?}"),
-            Input::Call(call) => write!(f, "#{}", call.index),
-        }
+struct ModelState<M: Model> {
+    model: M,
+    calls: Arc<Calls<M>>,
+}
+
+impl<M: Model + 'static> State for ModelState<M> {
+    fn step(&self, position: usize) -> Option<Arc<dyn State>> {
+        let call = &self.calls[position];
+        let model = match self.model.step(&call.op, call.ret_value.as_ref()) {
+            Some(next_model) => next_model,
+            // A pending call has no effect in a state where it is not legal.
+            None if call.is_pending() => self.model.clone(),
+            None => return None,
+        };
+        Some(Arc::new(ModelState { model, calls: self.calls.clone() }))
+    }
+
+    fn is_equal(&self, other: &dyn State) -> bool {
+        (other as &dyn Any).downcast_ref::<Self>().is_some_and(|other| self.model == other.model)
+    }
+
+    fn write_hash(&self, mut hasher: &mut dyn Hasher) {
+        self.model.hash(&mut hasher);
+    }
+
+    fn model(&self) -> &dyn fmt::Debug {
+        &self.model
     }
 }
 
-impl<M: Model + 'static> porcupine::Model for Adapter<M> {
-    type State = Option<M>;
-    type Op = Input<M>;
+impl PartialEq for dyn State {
+    fn eq(&self, other: &dyn State) -> bool {
+        self.is_equal(other)
+    }
+}
+
+impl Eq for dyn State {}
+
+impl Hash for dyn State {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.write_hash(hasher);
+    }
+}
+
+impl fmt::Debug for dyn State {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.model().fmt(f)
+    }
+}
+
+/// Adapts a [`State`] to the porcupine-rs model trait. That trait's `init` takes no arguments, so a synthetic first
+/// operation supplies the initial state.
+#[derive(Clone)]
+struct Adapter;
+
+/// The position of a call, or the synthetic operation that sets the initial state.
+#[derive(Clone, Debug)]
+enum Input {
+    Init(Arc<dyn State>),
+    Call(usize),
+}
+
+impl porcupine::Model for Adapter {
+    type State = Option<Arc<dyn State>>;
+    type Op = Input;
     type Metadata = ();
 
-    fn init() -> Option<M> {
+    fn init() -> Self::State {
         None
     }
 
-    fn step(state: &Option<M>, op: &Input<M>) -> (bool, Option<M>) {
-        match (state, op) {
-            (None, Input::Init(initial)) => (true, Some(initial.clone())),
-            (Some(state), Input::Call(call)) => match state.step(&call.op, call.ret_value.as_ref()) {
-                Some(next_state) => (true, Some(next_state)),
-                // A pending call has no effect in a state where it is not legal.
-                None => (call.is_pending(), Some(state.clone())),
-            },
-            _ => (false, state.clone()),
-        }
+    fn step(state: &Self::State, op: &Input) -> (bool, Self::State) {
+        let next_state = match (state, op) {
+            (None, Input::Init(initial)) => Some(initial.clone()),
+            (Some(state), Input::Call(position)) => state.step(*position),
+            _ => None,
+        };
+        (next_state.is_some(), next_state)
     }
 }
 
@@ -70,29 +118,35 @@ pub(crate) fn run_porcupine<M: Model + 'static>(
     timeout: Duration,
 ) -> Result<bool, Cause> {
     let last_event_time =
-        calls.iter().flat_map(|call| [call.call, if call.is_pending() { 0 } else { call.ret }]).max().unwrap_or(0);
-    let init_operation = porcupine::Operation {
+        calls.iter().map(|call| if call.is_pending() { call.call } else { call.ret }).max().unwrap_or(0);
+    let mut operations = vec![porcupine::Operation {
         client_id: Some(0),
         call_time: -2,
         return_time: -1,
-        op: Input::Init(initial.clone()),
+        op: Input::Init(Arc::new(ModelState { model: initial.clone(), calls: calls.into() })),
         metadata: None,
-    };
+    }];
+
     // A call must precede a return with the same time, so double all times and add 1 to the return times.
     let scaled_time =
         |timestamp: u64, offset: i64| i64::try_from(timestamp).unwrap_or(i64::MAX / 4).min(i64::MAX / 4) * 2 + offset;
-    let call_operations = calls.iter().filter(|call| !(call.is_pending() && M::is_read(&call.op, None))).map(|call| {
+    for (position, call) in calls.iter().enumerate() {
+        if call.is_pending() && M::is_read(&call.op, None) {
+            continue;
+        }
         let return_time = if call.is_pending() { last_event_time + 1 } else { call.ret };
-        porcupine::Operation {
+        operations.push(porcupine::Operation {
             client_id: Some(u32::try_from(call.process).unwrap_or(u32::MAX)),
             call_time: scaled_time(call.call, 0),
             return_time: scaled_time(return_time, 1),
-            op: Input::Call(Arc::new(call.clone())),
+            op: Input::Call(position),
             metadata: None,
-        }
-    });
-    let operations: Vec<porcupine::Operation<Adapter<M>>> =
-        std::iter::once(init_operation).chain(call_operations).collect();
+        });
+    }
+    check_with_timeout(operations, timeout)
+}
+
+fn check_with_timeout(operations: Vec<porcupine::Operation<Adapter>>, timeout: Duration) -> Result<bool, Cause> {
     let (sender, receiver) = mpsc::channel();
     std::thread::spawn(move || sender.send(porcupine::check_operations(&operations)));
     match receiver.recv_timeout(timeout) {
@@ -104,9 +158,9 @@ pub(crate) fn run_porcupine<M: Model + 'static>(
 
 impl<S: Specification<Model: 'static>> Linearizable<S> {
     /// Checks one object with porcupine-rs.
-    pub(super) fn check_with_porcupine<E: Events>(
+    pub(super) fn check_with_porcupine(
         &self,
-        object_history: &ObjectHistory<'_, E>,
+        object_history: &ObjectHistory<'_>,
         budget: &Budget,
     ) -> Result<ObjectResult, Undecodable> {
         let calls = call::decode_calls(&self.specification, object_history)?;

@@ -8,7 +8,7 @@ use super::split::ObjectHistory;
 use super::value_ids::{UNDECODED, ValueIds};
 use crate::Value;
 use crate::hash::BuildWordHasher;
-use crate::history::{Events, OperationScratch};
+use crate::history::OperationScratch;
 use crate::models::{Model, Specification, Undecodable};
 
 /// One object's operations, converted to register steps.
@@ -33,7 +33,7 @@ struct LocalIds<'s> {
 }
 
 impl<'s> LocalIds<'s> {
-    fn new<E: Events>(object_history: &ObjectHistory<'s, E>) -> LocalIds<'s> {
+    fn new(object_history: &ObjectHistory<'s>) -> LocalIds<'s> {
         let dense = vec![0; 2 * object_history.pairs.len() + 2];
         let (sparse, decoded_ids) = (HashMap::default(), HashMap::default());
         LocalIds {
@@ -80,9 +80,9 @@ impl<'s> LocalIds<'s> {
 
 /// Converts the operations in `object_history` to register steps. Returns `Ok(None)` if any operation is not a register
 /// operation.
-pub(crate) fn register_steps<S: Specification, E: Events>(
+pub(crate) fn register_steps<S: Specification>(
     specification: &S,
-    object_history: &ObjectHistory<'_, E>,
+    object_history: &ObjectHistory<'_>,
 ) -> Result<Option<RegisterSteps>, Undecodable> {
     let mut local_ids = LocalIds::new(object_history);
     let mut steps = Vec::with_capacity(object_history.pairs.len());

@@ -3,16 +3,15 @@
 
 use super::index::to_u32;
 use super::objects::ObjectIds;
-use super::pair::{Pair, PairedHistory, pair_events};
+use super::pair::{Pair, PairedHistory, PairingRules, pair_events};
 use super::value_ids::ValueIds;
 use crate::history::{Events, OperationScratch};
 use crate::limits::Budget;
-use crate::models::Specification;
 use crate::{Operation, Value, Verdict};
 
 /// The operations of a history that did not fail, grouped by object.
-pub(crate) struct SplitHistory<'h, E> {
-    events: &'h E,
+pub(crate) struct SplitHistory<'h> {
+    events: &'h dyn Events,
     pairs: Vec<Pair>,
     value_ids: ValueIds,
     keys: Vec<Value>,
@@ -21,17 +20,28 @@ pub(crate) struct SplitHistory<'h, E> {
 }
 
 /// The operations on one object, in invocation order.
-pub(crate) struct ObjectHistory<'s, E> {
-    events: &'s E,
+pub(crate) struct ObjectHistory<'s> {
+    events: &'s dyn Events,
     pub(crate) pairs: &'s [Pair],
     /// The global IDs of the values.
     pub(crate) value_ids: &'s ValueIds,
     pub(crate) key: &'s Value,
 }
 
-impl<E: Events> ObjectHistory<'_, E> {
+impl ObjectHistory<'_> {
+    /// Returns the operations whose invocations have these event indices.
+    pub(crate) fn find_operations<'p>(
+        &'p self,
+        indices: &[u64],
+        scratch_buffers: &'p mut Vec<OperationScratch>,
+    ) -> Vec<Operation<'p>> {
+        scratch_buffers.resize_with(indices.len(), OperationScratch::default);
+        let pairs = indices.iter().filter_map(|index| self.find_pair(*index));
+        pairs.zip(scratch_buffers).map(|(pair, scratch)| self.operation(pair, scratch)).collect()
+    }
+
     /// Returns the pair whose invocation has this event index.
-    pub(crate) fn find_pair(&self, index: u64) -> Option<Pair> {
+    fn find_pair(&self, index: u64) -> Option<Pair> {
         let position = self.pairs.binary_search_by_key(&index, |pair| self.events.index(pair.invoked_at as usize));
         position.ok().map(|position| self.pairs[position])
     }
@@ -48,14 +58,14 @@ fn memory_bytes(event_count: usize) -> usize {
     event_count / 2 * (2 * size_of::<Pair>() + size_of::<u32>())
 }
 
-impl<'h, E: Events> SplitHistory<'h, E> {
+impl<'h> SplitHistory<'h> {
     /// Pairs the events and groups them by object. Returns the verdict as an error if the history is malformed or a
     /// limit is exceeded.
-    pub(crate) fn new<S: Specification>(
-        events: &'h E,
-        specification: &S,
+    pub(crate) fn new(
+        events: &'h dyn Events,
+        specification: &dyn PairingRules,
         budget: &Budget,
-    ) -> Result<SplitHistory<'h, E>, Verdict> {
+    ) -> Result<SplitHistory<'h>, Verdict> {
         if let Some(cause) = budget.memory_limit_cause(memory_bytes(events.event_count())) {
             return Err(Verdict::Unknown(cause));
         }
@@ -81,7 +91,7 @@ impl<'h, E: Events> SplitHistory<'h, E> {
     }
 
     /// Returns the operations on the object with index `index`. Objects are numbered in order of first appearance.
-    pub(crate) fn object_history(&self, index: usize) -> ObjectHistory<'_, E> {
+    pub(crate) fn object_history(&self, index: usize) -> ObjectHistory<'_> {
         let pairs = &self.pairs[self.start_offsets[index] as usize..self.start_offsets[index + 1] as usize];
         ObjectHistory { events: self.events, pairs, value_ids: &self.value_ids, key: &self.keys[index] }
     }

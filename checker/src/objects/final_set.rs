@@ -16,7 +16,7 @@ pub struct FinalSet;
 
 /// Returns the history with only the last successful read of each key. Returns `None` if there is no such read at all,
 /// or if a key with adds has none.
-fn with_final_reads(events: &impl Events) -> Result<Option<History>, PairingError> {
+fn with_final_reads(events: &dyn Events) -> Result<Option<History>, PairingError> {
     let spans = operation_spans(events)?;
     let mut final_reads = BTreeMap::<Value, Span>::new();
     let mut keys_with_adds: BTreeSet<Value> = BTreeSet::new();
@@ -67,7 +67,7 @@ impl Checker for FinalSet {
     }
 }
 
-fn check_events(events: &impl Events) -> Verdict {
+fn check_events(events: &dyn Events) -> Verdict {
     let filtered_history = match with_final_reads(events) {
         Ok(Some(filtered_history)) => filtered_history,
         Ok(None) => return Verdict::Unknown(Cause::Undecided("the set was never read".to_owned())),

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::collect_map::CollectMap;
 #[doc(hidden)]
 pub use crate::compat::in_objects_mailbox::*;
 use crate::finding::processes::MailboxAnomaly;
@@ -36,7 +37,7 @@ type SendIndex<'h> = BTreeMap<(&'h str, &'h Value), Operation<'h>>;
 fn index_sends<'h>(operations: &[Operation<'h>]) -> SendIndex<'h> {
     let sends = operations.iter().filter(|operation| operation.f() == "send");
     let receiver_of = |send: &Operation<'h>| send.invocation.key.as_text().unwrap_or_default();
-    sends.map(|send| ((receiver_of(send), &send.invocation.value), *send)).collect()
+    sends.map(|send| ((receiver_of(send), &send.invocation.value), *send)).collect_map()
 }
 
 /// Returns the node whose mailbox is read.

@@ -126,7 +126,7 @@ impl SetFull {
         self.report_from_events(history)
     }
 
-    fn report_from_events(&self, events: &impl Events) -> Result<Report, PairingError> {
+    fn report_from_events(&self, events: &dyn Events) -> Result<Report, PairingError> {
         let mut report = Report::default();
         let spans = operation_spans(events)?;
         let (mut sets, mut scratch) = (collect_adds(events, &spans), OperationScratch::default());
@@ -162,7 +162,7 @@ impl SetFull {
         (key, element): (&Value, &Value),
         stats: &ElementStats,
         reads: &[Span],
-        events: &impl Events,
+        events: &dyn Events,
     ) -> Element {
         let index_at = |position: u32| (position != ABSENT_INDEX).then(|| events.index(position as usize));
         let time_at = |position: u32| events.event_at(position as usize, &mut Event::placeholder()).time;
@@ -217,7 +217,7 @@ impl SetFull {
 }
 
 /// Returns one set per key, with all adds recorded.
-fn collect_adds(events: &impl Events, spans: &[Span]) -> BTreeMap<Value, SetState> {
+fn collect_adds(events: &dyn Events, spans: &[Span]) -> BTreeMap<Value, SetState> {
     let (mut sets, mut event_buffer, mut scratch) =
         (BTreeMap::new(), Event::placeholder(), OperationScratch::default());
     for span in spans {

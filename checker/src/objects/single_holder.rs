@@ -8,6 +8,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::collect_map::CollectMap;
 use crate::finding::processes::{HoldingPeriod, NameAnomaly};
 use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
@@ -172,7 +173,7 @@ impl Checker for SingleHolder {
         let stops_by_node = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
         let claims = operations.iter().filter(|operation| operation.f() == "claim").map(|claim| claim.invocation);
         let home_nodes =
-            claims.filter_map(|claim| Some(((&claim.key, &claim.value), claim.node.as_deref()?))).collect();
+            claims.filter_map(|claim| Some(((&claim.key, &claim.value), claim.node.as_deref()?))).collect_map();
         for (name, observations) in &observations_by_name {
             violations.extend(find_overlapping_holders(observations).map(|holders| two_holders_finding(name, holders)));
             violations.extend(find_dead_holder(&home_nodes, &stops_by_node, (name, observations)));

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::collect_map::CollectMap;
 use crate::finding::processes::WordCountAnomaly;
 use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
@@ -103,7 +104,7 @@ impl Checker for WordCount {
         };
         let ops_named = |f: &'static str| operations.iter().filter(move |operation| operation.f() == f);
         let submits: BTreeMap<&Value, &Operation<'_>> =
-            ops_named("submit").map(|op| (&op.invocation.key, op)).collect();
+            ops_named("submit").map(|op| (&op.invocation.key, op)).collect_map();
         if submits.len() < ops_named("submit").count() {
             return Verdict::Unknown(Cause::Undecided("a job was submitted twice; job names must be unique".into()));
         }

@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::collect_map::CollectMap;
 use crate::finding::data::CounterAnomaly;
 use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
@@ -50,7 +51,7 @@ impl Monotonic {
     ) -> BTreeMap<&'h str, Vec<usize>> {
         let nodes: BTreeSet<&str> =
             operations.iter().filter_map(|operation| operation.invocation.node.as_deref()).collect();
-        nodes.into_iter().map(|node| (node, self.stop_positions(history, node))).collect()
+        nodes.into_iter().map(|node| (node, self.stop_positions(history, node))).collect_map()
     }
 }
 

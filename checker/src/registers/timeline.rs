@@ -14,6 +14,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::collect_map::CollectMap;
 use crate::finding::replicas::ReplicaAnomaly;
 use crate::finding::{Finding, append_findings};
 use crate::history::Operation;
@@ -67,7 +68,7 @@ impl Checker for Timeline {
         let completion_positions = operations
             .iter()
             .filter_map(|operation| Some((operation.completion?.index, operation.completed_at?)))
-            .collect();
+            .collect_map();
         let (mut observations, thin_air_reads) = self.early_observations(&accesses, &completion_positions);
         let mut operations_by_key: BTreeMap<&Value, Vec<&Operation<'_>>> = BTreeMap::new();
         let must_linearize =
@@ -171,7 +172,7 @@ fn check_combinations(operations: &[&Operation<'_>], observations: &[EarlyObserv
         let unambiguous = observations.iter().filter(|observation| observation.candidate_writes.len() == 1);
         let verdict = check_linearizable(
             operations,
-            &unambiguous.map(|observation| (observation.candidate_writes[0], observation)).collect(),
+            &unambiguous.map(|observation| (observation.candidate_writes[0], observation)).collect_map(),
         );
         return verdict.worst(Verdict::Unknown(Cause::States(MAX_COMBINATIONS as u64)));
     };

@@ -10,6 +10,7 @@ use super::decode::{Mop, TxnOutcome, Txns};
 use super::graph::{GraphBuilder, PROCESS, REALTIME, RW, Traversal, WR, WW};
 use super::model::{Model, Scope};
 use super::observations::Observations;
+use crate::collect_map::CollectMap;
 use crate::finding::Finding;
 use crate::finding::transactions::TransactionAnomaly;
 use crate::{Checker, Evidence, History, Value, Verdict};
@@ -231,7 +232,7 @@ impl<'t, 'h> Lists<'t, 'h> {
                 ),
             ))
         };
-        (0..).zip(self.by_key.iter().enumerate()).filter_map(find_duplicate).collect()
+        (0..).zip(self.by_key.iter().enumerate()).filter_map(find_duplicate).collect_map()
     }
 
     /// Describes two transactions in the same strongly connected component that both made unread appends to one list,

@@ -11,6 +11,7 @@ use super::definitions::{Dependencies, Read, Subhistory, Violation};
 use super::graph::{Graph, PROCESS, REALTIME, RW, Traversal, WR, WW};
 use super::model::{Model, Scope};
 use super::observations::Observations;
+use crate::collect_map::CollectMap;
 use crate::{Cause, Evidence, Verdict};
 
 /// The maximum number of transactions in a component. Larger components are left to the cycle search.
@@ -33,7 +34,7 @@ impl Observations {
         for (scope, order_edge_kind) in [(Scope::Data, 0), (Scope::Process, PROCESS), (Scope::Realtime, REALTIME)] {
             let levels: Vec<Model> = Model::ALL.iter().copied().filter(|level| level.scope() == scope).collect();
             let mut scope_verdicts: BTreeMap<Model, Verdict> =
-                levels.into_iter().map(|level| (level, Verdict::VALID)).collect();
+                levels.into_iter().map(|level| (level, Verdict::VALID)).collect_map();
             for members in self.components(graph, WW | WR | RW | order_edge_kind) {
                 let version_orders = if members.len() > MAX_COMPONENT_TXNS {
                     None
@@ -61,7 +62,7 @@ impl Observations {
     pub(crate) fn own_write_violations(&self) -> LevelVerdicts {
         let affected_levels = Model::ALL.iter().copied().filter(|level| level.requires_read_own_writes());
         let to_verdicts = |evidence: &Evidence| {
-            affected_levels.map(|level| (level, Verdict::Invalid(vec![evidence.clone()]))).collect()
+            affected_levels.map(|level| (level, Verdict::Invalid(vec![evidence.clone()]))).collect_map()
         };
         self.missed_own_write.as_ref().map_or_else(LevelVerdicts::new, to_verdicts)
     }

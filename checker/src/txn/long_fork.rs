@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::collect_map::CollectMap;
 use crate::{Cause, Checker, Evidence, History, Kind, Operation, Value, Verdict};
 
 /// Checks for long forks. A `read` or `txn` operation returns a list of `[r key value]` entries. Other events are
@@ -41,8 +42,10 @@ impl Checker for LongFork {
         // Also check fragments whose events cannot be paired. Their evidence refers to completions instead of
         // invocations.
         let operations = history.operations().unwrap_or_default();
-        let invocation_indices: BTreeMap<u64, u64> =
-            operations.iter().filter_map(|operation| Some((operation.completion?.index, operation.index()))).collect();
+        let invocation_indices: BTreeMap<u64, u64> = operations
+            .iter()
+            .filter_map(|operation| Some((operation.completion?.index, operation.index())))
+            .collect_map();
         let completed_reads =
             history.events.iter().filter(|event| event.kind == Kind::Ok && matches!(&*event.f, "read" | "txn"));
         for event in completed_reads {

@@ -10,6 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Model;
+use crate::collect_map::CollectMap;
 use crate::{Cause, Event, History, Kind, Operation, Outcome, Value, Verdict};
 
 /// The condition that a predicate read applies to each key's value.
@@ -146,7 +147,7 @@ pub(crate) fn decide_levels(
 /// Returns an unknown verdict for every level. This is used when the versions that a predicate observed cannot be
 /// determined.
 pub(crate) fn unknown_verdicts(reason: &str) -> BTreeMap<Model, Verdict> {
-    Model::ALL.iter().map(|level| (*level, Verdict::Unknown(Cause::Undecided(reason.to_owned())))).collect()
+    Model::ALL.iter().map(|level| (*level, Verdict::Unknown(Cause::Undecided(reason.to_owned())))).collect_map()
 }
 
 /// A marker key that `init` writes and that every committed transaction reads. The resulting dependency orders `init`

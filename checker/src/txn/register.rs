@@ -14,6 +14,7 @@ use super::decode::{Mop, TxnOutcome, Txns};
 use super::graph::{GraphBuilder, RW, WR, WW};
 use super::model::{Anomaly, Model};
 use super::versions::{Versions, external_accesses};
+use crate::collect_map::CollectMap;
 use crate::hash::BuildWordHasher;
 use crate::{Checker, History, Value, Verdict};
 
@@ -243,7 +244,7 @@ impl<'h> Writes<'h> {
             [value] if !value.is_nil() => Some((key, value)),
             _ => None,
         };
-        unwritten_values.into_iter().filter_map(single_value).collect()
+        unwritten_values.into_iter().filter_map(single_value).collect_map()
     }
 
     fn check_reads(&self, txns: &Txns, initial_values: &BTreeMap<u32, &Value>, analysis: &mut Analysis) {

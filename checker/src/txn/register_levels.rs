@@ -12,6 +12,7 @@ use super::graph::GraphBuilder;
 use super::model::Model;
 use super::observations::Observations;
 use super::register::{Assumptions, UnwrittenValuePolicy, Writes, analyze};
+use crate::collect_map::CollectMap;
 use crate::{Cause, History, Value, Verdict};
 
 /// Returns a verdict for every level.
@@ -48,7 +49,7 @@ pub(crate) fn levels_with_unwritten_policy(
     let strict_verdict = needs_search(&cached_analyses[0].1.verdict(Model::StrictSerializable))
         .then(|| search_level(Model::StrictSerializable));
     if strict_verdict == Some(Some(Verdict::VALID)) {
-        return Model::ALL.iter().map(|model| (*model, Verdict::VALID)).collect();
+        return Model::ALL.iter().map(|model| (*model, Verdict::VALID)).collect_map();
     }
     let definition_verdicts =
         if is_level_named { decide_by_definition(history, unwritten_policy) } else { LevelVerdicts::new() };

@@ -14,6 +14,7 @@ use super::order_search;
 use super::register::Writes;
 use super::rows::Rows;
 use super::versions::external_accesses;
+use crate::collect_map::CollectMap;
 use crate::{Cause, Evidence, History, Value, Verdict};
 
 /// The levels that [`check_session_levels`] decides, from weakest to strongest.
@@ -59,7 +60,7 @@ pub fn levels_up_to(history: &History, strongest: Model) -> BTreeMap<Model, Verd
     let unknown_verdict = |problem: String| Verdict::Unknown(Cause::Undecided(problem));
     match Txns::decode(history, "w") {
         Ok(txns) => check_levels(&txns, strongest),
-        Err(problem) => SESSION_LEVELS.iter().map(|level| (*level, unknown_verdict(problem.clone()))).collect(),
+        Err(problem) => SESSION_LEVELS.iter().map(|level| (*level, unknown_verdict(problem.clone()))).collect_map(),
     }
 }
 
@@ -75,7 +76,8 @@ pub(super) fn levels_to_check(strongest: Model, txns: &Txns) -> &'static [Model]
 /// Like [`levels_up_to`], but for decoded transactions.
 pub(super) fn check_levels(txns: &Txns, strongest: Model) -> BTreeMap<Model, Verdict> {
     let requested_levels = levels_to_check(strongest, txns);
-    let for_all_levels = |verdict: &Verdict| requested_levels.iter().map(|level| (*level, verdict.clone())).collect();
+    let for_all_levels =
+        |verdict: &Verdict| requested_levels.iter().map(|level| (*level, verdict.clone())).collect_map();
     let unknown_verdict = |problem| Verdict::Unknown(Cause::Undecided(problem));
     let writes = Writes::new(txns);
     if let Some((_, problem)) = writes.duplicate_writes(txns).pop_first() {

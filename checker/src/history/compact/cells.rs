@@ -12,6 +12,7 @@ use std::sync::Arc;
 use hashbrown::HashMap;
 
 use crate::Value;
+use crate::collect_map::CollectMap;
 use crate::hash::BuildWordHasher;
 
 /// An encoded value. [`NIL`] is 0.
@@ -253,7 +254,7 @@ impl CellStore {
             HEADER_LIST => Value::List((0..count).map(|_| self.read_item(offset)).collect()),
             HEADER_MAP => {
                 let entries: BTreeMap<Value, Value> =
-                    (0..count).map(|_| (self.read_item(offset), self.read_item(offset))).collect();
+                    (0..count).map(|_| (self.read_item(offset), self.read_item(offset))).collect_map();
                 Value::Map(Arc::new(entries))
             }
             _ => {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::view::RequiredWrite;
+use crate::collect_map::CollectMap;
 
 /// The reason that one write is older than another. Accesses are identified by their positions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,7 +47,7 @@ pub(super) fn shortest_cycle(edges: &[Edge]) -> Option<Vec<Edge>> {
 /// Repeatedly removes the writes that have no predecessor (Kahn 1962). Returns the remaining writes with their
 /// in-degrees.
 fn remove_acyclic_writes(edges: &[Edge], outgoing: &BTreeMap<usize, Vec<&Edge>>) -> BTreeMap<usize, usize> {
-    let mut in_degree: BTreeMap<usize, usize> = edges.iter().map(|edge| (edge.from, 0)).collect();
+    let mut in_degree: BTreeMap<usize, usize> = edges.iter().map(|edge| (edge.from, 0)).collect_map();
     for edge in edges {
         *in_degree.entry(edge.to).or_default() += 1;
     }

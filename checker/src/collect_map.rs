@@ -1,0 +1,17 @@
+//! Builds a `BTreeMap` from an iterator without compiling a sort.
+//!
+//! `collect` sorts the entries first, and that sort is compiled again for every call site. A map that is filled by
+//! insertion compiles about three times as fast.
+
+use std::collections::BTreeMap;
+
+pub(crate) trait CollectMap<K: Ord, V>: Iterator<Item = (K, V)> + Sized {
+    /// Collects the entries like `collect`. The last value of a repeated key wins.
+    fn collect_map(self) -> BTreeMap<K, V> {
+        let mut map = BTreeMap::new();
+        map.extend(self);
+        map
+    }
+}
+
+impl<K: Ord, V, I: Iterator<Item = (K, V)>> CollectMap<K, V> for I {}
