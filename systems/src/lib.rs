@@ -45,6 +45,7 @@ pub mod membership;
 pub mod ping_pong;
 pub mod raft;
 pub mod registry;
+mod routes;
 pub mod shortener;
 pub mod supervisor;
 pub mod system;

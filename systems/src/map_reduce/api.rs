@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use axum::Router;
-use axum::extract::{Path, State as Of};
+use axum::extract::{Extension, Path};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::put;
@@ -15,19 +15,18 @@ use super::{JobStatus, MapReduceNode, REQUEST_TIMEOUT, Reply, Request};
 use crate::net::call::CallError;
 use crate::net::call::Unavailable;
 use crate::net::json;
+use crate::routes::with_service;
 
 /// The time that a job takes on a local network.
 const LOCAL_JOB_TIME: Duration = Duration::from_millis(200);
 
 /// Builds a node's HTTP router.
 pub(super) fn router(node: MapReduceNode) -> Router {
-    Router::new()
-        .route("/jobs/{name}", put(submit).get(get_result))
-        .fallback(|| async { (StatusCode::NOT_FOUND, "oops") })
-        .with_state(node)
+    let routes = Router::new().route("/jobs/{name}", put(submit).get(get_result));
+    with_service(routes, node)
 }
 
-async fn submit(Of(node): Of<MapReduceNode>, Path(job): Path<String>, text: String) -> Response {
+async fn submit(Extension(node): Extension<MapReduceNode>, Path(job): Path<String>, text: String) -> Response {
     let coordinator_id = node.coordinator_for(&job).clone();
     match node.send_request(&coordinator_id, Request::Submit { job, text }, REQUEST_TIMEOUT).await {
         Ok(Reply::Done) => (StatusCode::ACCEPTED, "true").into_response(),
@@ -40,7 +39,7 @@ async fn submit(Of(node): Of<MapReduceNode>, Path(job): Path<String>, text: Stri
 
 /// Responds with the word counts, with `null` for an unknown job, or with status 503 for an unfinished job. On a
 /// slow network, the request waits for as long as the network delays a job.
-async fn get_result(Of(node): Of<MapReduceNode>, Path(job): Path<String>) -> Response {
+async fn get_result(Extension(node): Extension<MapReduceNode>, Path(job): Path<String>) -> Response {
     let coordinator_id = node.coordinator_for(&job).clone();
     let deadline = Instant::now() + LOCAL_JOB_TIME * (node.peers.timeout_scale() - 1);
     let reply = loop {

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::{Path, State};
-use axum::http::StatusCode;
+use axum::extract::{Extension, Path};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use futures::future::join_all;
@@ -16,21 +15,21 @@ use crate::net::call::Unavailable;
 use crate::net::json;
 use crate::node::disk::DiskError;
 use crate::node::spawn;
+use crate::routes::with_service;
 
 /// Builds a node's HTTP router.
 pub(super) fn router(pinger: PingPongNode) -> Router {
-    Router::new()
+    let routes = Router::new()
         .route("/ping", post(ping))
         .route("/total", get(get_total))
         .route("/count/{producer}", get(get_producer_count))
-        .route("/counts", get(get_all_totals))
-        .fallback(|| async { (StatusCode::NOT_FOUND, "oops") })
-        .with_state(pinger)
+        .route("/counts", get(get_all_totals));
+    with_service(routes, pinger)
 }
 
 /// Counts a ping and responds with the new count once the local consumer has recorded it. Peers are notified in the
 /// background.
-async fn ping(State(pinger): State<PingPongNode>) -> Response {
+async fn ping(Extension(pinger): Extension<PingPongNode>) -> Response {
     let result = record_ping(&pinger).await;
     for peer in pinger.members.live_peers() {
         spawn(pinger.clone().send_count(peer));
@@ -49,16 +48,16 @@ async fn record_ping(pinger: &PingPongNode) -> Result<u64, DiskError> {
     Ok(count)
 }
 
-async fn get_total(State(pinger): State<PingPongNode>) -> String {
+async fn get_total(Extension(pinger): Extension<PingPongNode>) -> String {
     pinger.consumer.total().to_string()
 }
 
-async fn get_producer_count(State(pinger): State<PingPongNode>, Path(producer): Path<String>) -> String {
+async fn get_producer_count(Extension(pinger): Extension<PingPongNode>, Path(producer): Path<String>) -> String {
     pinger.consumer.count(&producer).to_string()
 }
 
 /// Queries every consumer for its current total. The total is `null` for a consumer that does not respond.
-async fn get_all_totals(State(pinger): State<PingPongNode>) -> Response {
+async fn get_all_totals(Extension(pinger): Extension<PingPongNode>) -> Response {
     let requests = pinger.members.known_nodes().into_iter().map(|peer| fetch_total(pinger.clone(), peer));
     let totals: BTreeMap<Arc<str>, Option<u64>> = join_all(requests).await.into_iter().collect();
     json::response(&totals)

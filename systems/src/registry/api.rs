@@ -2,25 +2,28 @@
 //! `GET /names/{name}` calls the process.
 
 use axum::Router;
-use axum::extract::{Path, State};
+use axum::extract::{Extension, Path};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::put;
 
 use super::{NameRegistry, RegistrationOutcome};
 use crate::net::json;
+use crate::routes::with_service;
 
 /// Builds a node's HTTP router.
 pub(super) fn router<N: NameRegistry>(registry: N) -> Router {
-    Router::new()
-        .route("/names/{name}", put(register::<N>).get(call::<N>))
-        .fallback(|| async { (StatusCode::NOT_FOUND, "oops") })
-        .with_state(registry)
+    let routes = Router::new().route("/names/{name}", put(register::<N>).get(call::<N>));
+    with_service(routes, registry)
 }
 
 /// Registers a process and responds with the name's holder. The status is 409 if another process already holds the
 /// name.
-async fn register<N: NameRegistry>(State(registry): State<N>, Path(name): Path<String>, process: String) -> Response {
+async fn register<N: NameRegistry>(
+    Extension(registry): Extension<N>,
+    Path(name): Path<String>,
+    process: String,
+) -> Response {
     match registry.register(&name, &process).await {
         Ok(RegistrationOutcome::Granted) => json::response(&process),
         Ok(RegistrationOutcome::AlreadyHeld(holder)) => (StatusCode::CONFLICT, json::response(&holder)).into_response(),
@@ -29,7 +32,7 @@ async fn register<N: NameRegistry>(State(registry): State<N>, Path(name): Path<S
 }
 
 /// Calls the named process and responds with its identity, or with `null` if the name is not registered.
-async fn call<N: NameRegistry>(State(registry): State<N>, Path(name): Path<String>) -> Response {
+async fn call<N: NameRegistry>(Extension(registry): Extension<N>, Path(name): Path<String>) -> Response {
     match registry.call(&name).await {
         Ok(process) => json::response(&process),
         Err(error) => error.into_response(),

@@ -33,7 +33,10 @@ type SharedLinks = Arc<dyn Links>;
 
 /// Builds the HTTP router on top of a variant's link store.
 pub fn router(links: impl Links) -> Router {
-    let links: SharedLinks = Arc::new(links);
+    shared_router(Arc::new(links))
+}
+
+fn shared_router(links: SharedLinks) -> Router {
     Router::new()
         .route("/", post(create_link))
         .route("/txn", post(run_transaction))

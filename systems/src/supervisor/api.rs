@@ -8,7 +8,7 @@
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::{Path, State};
+use axum::extract::{Extension, Path};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, put};
@@ -17,37 +17,41 @@ use super::{Reply, Request, Supervisor};
 use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::net::call::{CallError, Unavailable};
 use crate::net::json;
+use crate::routes::with_service;
 
 /// Builds a node's HTTP router.
 pub(super) fn router(supervisor: Supervisor) -> Router {
-    Router::new()
+    let routes = Router::new()
         .route("/children/{child}", put(start_child))
         .route("/children/{child}/jobs", get(list_completed_jobs).post(submit_job))
-        .route("/children/{child}/nodes", get(list_nodes))
-        .fallback(|| async { (StatusCode::NOT_FOUND, "oops") })
-        .with_state(supervisor)
+        .route("/children/{child}/nodes", get(list_nodes));
+    with_service(routes, supervisor)
 }
 
 /// Starts the child on its assigned node, unless it is already running.
-async fn start_child(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
+async fn start_child(Extension(supervisor): Extension<Supervisor>, Path(child): Path<String>) -> Response {
     let view = supervisor.cluster_view();
     let node = view.locate_child(&child).unwrap_or_else(|| view.assigned_node(&child));
     to_response(supervisor.forward(node, Request::Start(child)).await)
 }
 
-async fn submit_job(State(supervisor): State<Supervisor>, Path(child): Path<String>, job_id: String) -> Response {
+async fn submit_job(
+    Extension(supervisor): Extension<Supervisor>,
+    Path(child): Path<String>,
+    job_id: String,
+) -> Response {
     let Ok(job_id) = job_id.parse() else {
         return (StatusCode::UNPROCESSABLE_ENTITY, "a job is a whole number").into_response();
     };
     to_response(supervisor.forward_to_child(&child, Request::Work(child.clone(), job_id)).await)
 }
 
-async fn list_completed_jobs(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
+async fn list_completed_jobs(Extension(supervisor): Extension<Supervisor>, Path(child): Path<String>) -> Response {
     to_response(supervisor.forward_to_child(&child, Request::Done(child.clone())).await)
 }
 
 /// Lists the reachable nodes that report running the child.
-async fn list_nodes(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
+async fn list_nodes(Extension(supervisor): Extension<Supervisor>, Path(child): Path<String>) -> Response {
     let view = supervisor.cluster_view();
     json::response(&view.nodes_running(&child))
 }
