@@ -5,7 +5,7 @@ pub use crate::compat::in_jobs::*;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::mpsc;
+use std::sync::{Mutex, mpsc};
 
 /// Controls the parallelism, cancellation and progress reporting of a sweep. These settings never affect the results.
 #[derive(Clone, Copy)]
@@ -83,32 +83,63 @@ impl Jobs<'_> {
         work: impl Fn(u64) -> T + Sync,
         mut on_result: impl FnMut(u64, T) -> bool,
     ) {
-        let (next_offset, is_stopped) = (AtomicU64::new(0), AtomicBool::new(false));
+        let results = Mutex::new(BTreeMap::new());
+        let lock_results = || results.lock().expect("no thread panics while it holds the lock");
+        let store_result = |number| {
+            let result = work(number);
+            lock_results().insert(number, result);
+        };
+
+        let is_stopped = AtomicBool::new(false);
+        let mut next_expected = numbers.start;
+        let take_result = |number| lock_results().remove(&number);
+        let mut deliver_results = || {
+            while let Some(result) = take_result(next_expected) {
+                if !on_result(next_expected, result) {
+                    is_stopped.store(true, Ordering::Relaxed);
+                }
+                next_expected += 1;
+            }
+        };
+        self.run_workers(numbers, &is_stopped, &store_result, &mut deliver_results);
+    }
+
+    /// Calls `work` for every number on the worker threads, and `on_done` on this thread after each of those calls.
+    ///
+    /// This function is not generic, so the threading code is compiled only once.
+    fn run_workers(
+        &self,
+        numbers: Range<u64>,
+        is_stopped: &AtomicBool,
+        work: &(dyn Fn(u64) + Sync),
+        on_done: &mut dyn FnMut(),
+    ) {
+        let next_offset = AtomicU64::new(0);
+        let should_stop = self.stop;
+        let next_number = || {
+            if should_stop() || is_stopped.load(Ordering::Relaxed) {
+                return None;
+            }
+            let number = numbers.start.checked_add(next_offset.fetch_add(1, Ordering::Relaxed))?;
+            (number < numbers.end).then_some(number)
+        };
+
         let (sender, receiver) = mpsc::sync_channel(self.at_a_time);
         std::thread::scope(|scope| {
             for _ in 0..self.at_a_time {
-                let (sender, next_offset, is_stopped, work, should_stop) =
-                    (sender.clone(), &next_offset, &is_stopped, &work, self.stop);
-                let Range { start, end } = numbers;
+                let sender = sender.clone();
                 scope.spawn(move || {
-                    while !should_stop()
-                        && !is_stopped.load(Ordering::Relaxed)
-                        && let Some(number) = start.checked_add(next_offset.fetch_add(1, Ordering::Relaxed))
-                        && number < end
-                        && sender.send((number, work(number))).is_ok()
-                    {}
+                    while let Some(number) = next_number() {
+                        work(number);
+                        if sender.send(()).is_err() {
+                            break;
+                        }
+                    }
                 });
             }
             drop(sender);
-            let (mut out_of_order_results, mut next_expected) = (BTreeMap::new(), numbers.start);
-            for (number, result) in receiver {
-                out_of_order_results.insert(number, result);
-                while let Some(result) = out_of_order_results.remove(&next_expected) {
-                    if !on_result(next_expected, result) {
-                        is_stopped.store(true, Ordering::Relaxed);
-                    }
-                    next_expected += 1;
-                }
+            for () in receiver {
+                on_done();
             }
         });
     }

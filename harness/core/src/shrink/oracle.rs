@@ -322,7 +322,8 @@ impl<'a> Oracle<'a> {
 }
 
 fn plan_digest(plan: &Plan) -> [u8; 32] {
-    Sha256::digest(serde_json::to_vec(plan).expect("plans serialize to JSON")).into()
+    // Capsules are pretty-printed too, so both share one compiled serializer.
+    Sha256::digest(serde_json::to_vec_pretty(plan).expect("plans serialize to JSON")).into()
 }
 
 #[expect(clippy::disallowed_methods, reason = "the time budget is measured in real time")]

@@ -22,6 +22,7 @@ use crate::config::EVIDENCE_FORMAT;
 use crate::config::application::action_record::ActionRecord;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
+use crate::simulate::tasks::spawn_task;
 use final_phase::RecoveryPhase;
 
 /// The delay before a client retries a setup operation or a final read.
@@ -108,7 +109,7 @@ pub(crate) fn start_clients(
             start_time = programs.wait_for_services(&plan, start_time).await;
         }
         if let Some(leader_tracker) = leader_tracker.clone().filter(|_| case.system.leads) {
-            tokio::task::spawn_local(leader_tracker.poll_for_leader(case.clone(), net.clone()));
+            spawn_task(leader_tracker.poll_for_leader(case.clone(), net.clone()));
         }
         let (mut tasks, test_run) = (Vec::new(), TestRun::new(&plan, start_time));
         for client_index in 0..plan.scripts.len() {

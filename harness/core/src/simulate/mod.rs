@@ -46,6 +46,7 @@ pub mod panics;
 pub(crate) mod shared_history;
 mod startup_probe;
 mod supervisor;
+mod tasks;
 mod test_commands;
 pub mod timeouts;
 pub mod topology;

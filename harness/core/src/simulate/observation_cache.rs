@@ -17,7 +17,7 @@ pub(super) fn load(cluster: &ProgramCluster) -> Option<ProgramCluster> {
 
 /// Stores the result of observing `cluster` in a run that read the host files `files_read`.
 pub(super) fn store(cluster: &ProgramCluster, observed_cluster: &ProgramCluster, files_read: &[PathBuf]) {
-    let (Some(key), Ok(data)) = (cache_key(cluster), serde_json::to_vec(observed_cluster)) else { return };
+    let (Some(key), Ok(data)) = (cache_key(cluster), serde_json::to_vec_pretty(observed_cluster)) else { return };
     // A new file, such as a migration, changes the time of its directory.
     let Ok(project_dir) = cluster.config_dir().canonicalize() else { return };
     let parent_dirs: BTreeSet<&Path> =
@@ -33,5 +33,10 @@ fn cache_key(cluster: &ProgramCluster) -> Option<CacheKey> {
     }
     // These variables decide which installed programs the services run.
     let search_paths = ["PATH", "VIRTUAL_ENV"].map(std::env::var_os);
-    Some(CacheKey::new(&("observation", serde_json::to_string(cluster).ok()?, cluster.config_dir(), search_paths)))
+    Some(CacheKey::new(&(
+        "observation",
+        serde_json::to_string_pretty(cluster).ok()?,
+        cluster.config_dir(),
+        search_paths,
+    )))
 }

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_runtime::net::Net;
-use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep};
 
 use super::ProgramError;
 use super::engine::Programs;
 use crate::config::ProgramCluster;
 use crate::plan::case::Case;
+use crate::simulate::tasks::spawn_task;
 
 /// The delay before a failed health check is retried.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
@@ -25,12 +25,12 @@ impl Programs {
             // Services have their own detection of crash loops.
             if case.settings().checks_exits && case.plan.cluster.as_ref().is_none_or(ProgramCluster::has_command_nodes)
             {
-                spawn_local(self.clone().watch_startup_loops(Duration::from_millis(case.start_ms)));
+                spawn_task(self.clone().watch_startup_loops(Duration::from_millis(case.start_ms)));
             }
             self.start_test_setup(case);
             for node in nodes_to_poll(case) {
                 self.0.borrow_mut().services.pending_request_checks += 1;
-                spawn_local(self.clone().wait_until_ready(case.clone(), net.clone(), node));
+                spawn_task(self.clone().wait_until_ready(case.clone(), net.clone(), node));
             }
         }
     }

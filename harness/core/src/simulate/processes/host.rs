@@ -12,10 +12,10 @@ use netsplit_processes::Refusal;
 use netsplit_runtime::net::{Net, Stream};
 use netsplit_runtime::node::NodeError;
 use tokio::sync::mpsc::UnboundedReceiver;
-use tokio::task::spawn_local;
 use tokio::time::sleep;
 
 use super::engine::Programs;
+use crate::simulate::tasks::spawn_task;
 use crate::stdio_protocol::StdioSession;
 
 /// A command from a program to its host task.
@@ -63,7 +63,7 @@ impl Programs {
         while let Some(command) = commands.recv().await {
             match command {
                 HostCommand::Listen(port) if listening_ports.insert(port) => {
-                    spawn_local(self.clone().accept_loop(node_index, net.clone(), port));
+                    spawn_task(self.clone().accept_loop(node_index, net.clone(), port));
                 }
                 HostCommand::Listen(_) => {}
                 HostCommand::Printed(bytes) => {
@@ -91,8 +91,8 @@ impl Programs {
         };
         while let Ok(stream) = listener.accept().await {
             match self.accept_connection(node_index, port, &stream) {
-                Ok((endpoint, events)) => drop(spawn_local(self.clone().forward_connection(endpoint, stream, events))),
-                Err(Refusal::TimedOut) => drop(spawn_local(self.clone().retry_connection(node_index, port, stream))),
+                Ok((endpoint, events)) => spawn_task(self.clone().forward_connection(endpoint, stream, events)),
+                Err(Refusal::TimedOut) => spawn_task(self.clone().retry_connection(node_index, port, stream)),
                 // Dropping the stream closes the connection for the client.
                 Err(_) => {}
             }

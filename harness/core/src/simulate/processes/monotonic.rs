@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use netsplit_runtime::net::Net;
-use tokio::task::spawn_local;
 use tokio::time::sleep;
 
 use super::engine::Programs;
 use crate::config::plugin::{self, NumberReader};
 use crate::plan::case::Case;
 use crate::recording::{MonotonicReading, log};
+use crate::simulate::tasks::spawn_task;
 
 /// The delay between a response and the next request. A decrease that lasts less than this may be missed.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -29,7 +29,7 @@ impl Programs {
                     request.clone(),
                     request_timeout,
                 );
-                spawn_local(self.clone().poll_counter(name.clone(), node.clone(), main_phase_start, reader));
+                spawn_task(self.clone().poll_counter(name.clone(), node.clone(), main_phase_start, reader));
             }
         }
     }

@@ -4,13 +4,13 @@
 
 use std::time::Duration;
 
-use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep};
 
 use super::ProgramError;
 use super::engine::Programs;
 use crate::plan::case::Case;
 use crate::simulate::exec::ExecError;
+use crate::simulate::tasks::spawn_task;
 use crate::simulate::test_commands::Template;
 use crate::untrusted::sanitize;
 
@@ -34,7 +34,7 @@ impl Programs {
         self.0.borrow_mut().services.pending_request_checks += 1;
         let deadline = Instant::now() + Duration::from_millis(case.start_ms).saturating_sub(DEADLINE_MARGIN);
         let programs = self.clone();
-        spawn_local(async move {
+        spawn_task(async move {
             let result = programs.run_test_setup(waits_for_signal, template, deadline).await;
             let state = &mut *programs.0.borrow_mut();
             match result {

@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep};
 
 use super::{MIN_UPTIME, POLL_INTERVAL, Phase, Services};
@@ -17,6 +16,7 @@ use crate::recording::log::with_host;
 use crate::simulate::exec::{self, ExecError, ExecRequest};
 use crate::simulate::processes::engine::{Programs, ProgramsState};
 use crate::simulate::startup_probe::{self, MeasuredStartup};
+use crate::simulate::tasks::spawn_task;
 use crate::untrusted::sanitize;
 
 /// In a probe run, a service that does not listen on a port is ready once it has logged nothing for this long.
@@ -68,7 +68,7 @@ impl Programs {
             return run_start;
         }
         for node_index in node_indices {
-            spawn_local(self.clone().watch_service(node_index));
+            spawn_task(self.clone().watch_service(node_index));
         }
         while !self.0.borrow().are_services_ready(0) {
             if run_start.elapsed() + DEADLINE_MARGIN >= planned_start {
