@@ -395,11 +395,11 @@ fn delivery_suffix(message: &TracedMessage<'_>) -> String {
 mod tests {
     use super::*;
     use crate::Report;
-    use crate::tests::failing_run::find_failing_run;
+    use crate::tests::shared_runs::LOST_WRITES;
 
     #[test]
     fn events_for_a_lost_value_extend_to_the_end_of_the_run() {
-        let (trial, _) = find_failing_run("redis-everysec", "set", "power-loss");
+        let trial = &*LOST_WRITES;
         let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
         // A queue checker names only the enqueue of a lost job.
@@ -417,7 +417,7 @@ mod tests {
 
     #[test]
     fn an_operation_outside_the_evidence_is_listed_once() {
-        let (mut trial, _) = find_failing_run("redis-everysec", "set", "power-loss");
+        let mut trial = LOST_WRITES.clone();
         // Only a small run lists supporting operations.
         trial.case.plan.scripts.clear();
         let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
@@ -432,7 +432,7 @@ mod tests {
 
     #[test]
     fn each_node_gets_the_rows_of_its_own_faults_log_lines_and_messages() {
-        let (trial, _) = find_failing_run("redis-everysec", "set", "power-loss");
+        let trial = &*LOST_WRITES;
         let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
         let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
         let step = &case.schedule[0];

@@ -6,7 +6,6 @@ mod beam;
 mod bids;
 mod browser;
 mod campaign;
-mod canary;
 #[path = "../support/cases.rs"]
 mod cases;
 mod chromium;
@@ -53,6 +52,7 @@ mod schema;
 mod scripts;
 mod serve;
 mod shrink;
+mod slow_networks;
 mod study;
 mod successive_campaigns;
 mod traces;

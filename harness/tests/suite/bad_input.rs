@@ -91,7 +91,7 @@ fn rejects_a_foreign_truncated_or_incompatible_capsule_in_one_line() {
 #[test]
 fn diverging_replay_is_a_harness_error_that_reports_the_first_difference() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
-    let arguments = ["run", "--time-limit", "2s", "--nemesis", "none", "--out"];
+    let arguments = ["run", "--time-limit", "2s", "--rate", "5", "--nemesis", "none", "--out"];
     run_expecting_exit(0, netsplit().args(arguments).arg(dir.path()));
     let capsule_path = resolve_latest(&dir.path().join("latest/capsule.json"));
     let valid_capsule = fs::read_to_string(&capsule_path).expect("a capsule was written");

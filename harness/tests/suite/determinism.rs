@@ -91,10 +91,9 @@ fn power_loss_loses_writes_only_without_fsync() {
     for seed in 0..3 {
         assert_eq!(run_and_check("redis", seed).overall, Overall::Valid, "redis, seed {seed}");
     }
-    let everysec_results: Vec<_> = (0..3).map(|seed| run_and_check("redis-everysec", seed)).collect();
     let has_lost_write =
-        everysec_results.iter().flat_map(judge::Results::evidence).any(|(_, evidence)| evidence.anomaly == "lost");
-    assert!(has_lost_write, "no seed of 0..3 showed a lost write");
+        |seed| run_and_check("redis-everysec", seed).evidence().any(|(_, evidence)| evidence.anomaly == "lost");
+    assert!((0..3).any(has_lost_write), "no seed of 0..3 showed a lost write");
 }
 
 #[test]

@@ -41,7 +41,6 @@ mod schedule;
 #[path = "../support/schema.rs"]
 mod schema;
 mod shell;
-mod slow_networks;
 mod turmoil_sockets;
 
 use cases::generate_builtin_case;

@@ -83,14 +83,10 @@ fn a_child_runs_on_both_sides_of_a_partition_and_merges_after_it_heals() {
         )
     };
     let (statuses_during_partition, statuses_after_heal) =
-        cluster.run_client_with_hook(client_script, |cluster, now_ms| {
-            for peer in other_nodes() {
-                match now_ms {
-                    FAULT_START_MS => cluster.sim.partition(assigned_node(), peer),
-                    FAULT_END_MS => cluster.sim.repair(assigned_node(), peer),
-                    _ => {}
-                }
-            }
+        cluster.run_client_with_hook(client_script, |cluster, now_ms| match now_ms {
+            FAULT_START_MS => other_nodes().into_iter().for_each(|peer| cluster.sim.partition(assigned_node(), peer)),
+            FAULT_END_MS => other_nodes().into_iter().for_each(|peer| cluster.sim.repair(assigned_node(), peer)),
+            _ => {}
         });
     assert_eq!(
         statuses_during_partition.clone().map(|(jobs, _)| jobs),

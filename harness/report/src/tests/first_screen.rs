@@ -6,11 +6,10 @@ use netsplit_runtime::catalog::{Catalog, DeliberateBug};
 
 use super::*;
 use crate::attribution::Attribution;
-use crate::capsule::Capsule;
 use crate::context::ReportContext;
 use crate::pipeline::Trial;
 use crate::tests::failing_run::find_failing_run;
-use crate::untrusted;
+use crate::tests::shared_runs::GALLERY;
 
 const REPO_ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const MAX_WORDS: usize = 600;
@@ -49,11 +48,8 @@ fn assert_is_short_and_complete(trial: &Trial) {
 
 #[test]
 fn every_gallery_report_has_a_short_and_complete_summary() {
-    let entries = Path::new(REPO_ROOT).join("results/gallery").read_dir().expect("the repository contains the gallery");
-    for run_dir in entries.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()) {
-        let capsule: Capsule = untrusted::read_json(&run_dir.join("capsule.json")).unwrap();
-        let trial = Trial::run(Case::from_plan(capsule.plan, &Registry::builtin()).unwrap()).unwrap();
-        assert_is_short_and_complete(&trial);
+    for (_, trial) in &*GALLERY {
+        assert_is_short_and_complete(trial);
     }
 }
 

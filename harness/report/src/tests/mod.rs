@@ -9,6 +9,7 @@ mod observed;
 mod orders;
 mod protocol_steps;
 mod rejected_operations;
+pub(crate) mod shared_runs;
 mod statements;
 mod summary;
 mod terminal;

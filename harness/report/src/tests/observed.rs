@@ -4,6 +4,7 @@ use std::path::Path;
 
 use netsplit_checker::{Operation, Outcome};
 
+use super::shared_runs::GALLERY;
 use crate::capsule::Capsule;
 use crate::context::ReportContext;
 use crate::document::{TextFragment, split_references};
@@ -16,16 +17,9 @@ use crate::{Report, counterexample, headline};
 /// Counterexamples with at most this many operations must be described completely.
 const MAX_FULLY_DESCRIBED_OPERATIONS: usize = 6;
 
-/// Runs `case`, checks its Observed line, and returns the title and that line. Returns `None` if the run is valid.
-fn run_and_check(case: Case) -> Option<(String, String)> {
-    let Trial { case, recording, results } = Trial::run(case).expect("the run needs no external program");
-    let context = ReportContext::new(&Report {
-        case: &case,
-        recording: &recording,
-        results: &results,
-        replay: "",
-        frequency: None,
-    });
+/// Checks the Observed line of a run, and returns the title and that line. Returns `None` if the run is valid.
+fn check_observed_line(Trial { case, recording, results }: &Trial) -> Option<(String, String)> {
+    let context = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
     let (_, evidence) = context.counterexample()?;
     let (title, observed_line) = (headline::heading(&context), headline::observed_line(&context));
     assert!(!title.ends_with("failed a check"), "{title}");
@@ -101,21 +95,13 @@ fn check_sentence(context: &ReportContext<'_>, mentioned_ops: &[Operation<'_>], 
 fn check_seeded_run(system: &str, workload: &str, nemesis: &str, seed: u64) -> (String, String) {
     let config =
         Config { system: system.into(), workload: workload.into(), nemesis: nemesis.into(), ..Config::default() };
-    run_and_check(Case::generate(seed, &config, &Registry::builtin()).expect("the config is valid"))
-        .expect("the run is invalid")
+    let case = Case::generate(seed, &config, &Registry::builtin()).expect("the config is valid");
+    check_observed_line(&Trial::run(case).expect("the run needs no external program")).expect("the run is invalid")
 }
 
 #[test]
 fn every_gallery_run_is_described_completely_and_accurately() {
-    let entries = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/gallery"))
-        .read_dir()
-        .expect("the repository contains the gallery");
-    let capsules = entries.map(|entry| entry.expect("the gallery is readable").path().join("capsule.json"));
-    let cases = capsules.filter(|path| path.is_file()).map(|path| {
-        let (_, case) = Capsule::read(&path, &Registry::builtin()).expect("the capsule is valid");
-        case
-    });
-    let described_count = cases.filter_map(run_and_check).count();
+    let described_count = GALLERY.iter().filter_map(|(_, trial)| check_observed_line(trial)).count();
     assert!(described_count >= 30, "only {described_count} runs of the gallery are invalid");
 }
 
@@ -143,7 +129,7 @@ fn a_missing_fence_is_reported_as_two_leaders() {
     // This is the shrunk run of `netsplit run leader-no-fence --seed 833`.
     let path = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/two_leaders.json"));
     let (_, case) = Capsule::read(path, &Registry::builtin()).expect("the capsule is valid");
-    let (title, observed_line) = run_and_check(case).expect("the run is invalid");
+    let (title, observed_line) = check_observed_line(&Trial::run(case).unwrap()).expect("the run is invalid");
     assert!(title.starts_with("Two leaders: leader-no-fence "), "{title}");
     assert!(observed_line.starts_with("Two leaders ran the job: "), "{observed_line}");
 }

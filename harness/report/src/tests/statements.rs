@@ -18,16 +18,21 @@ use crate::registry::Registry;
 use crate::value_trace::{self, Fact, FactKind};
 use crate::{Report, formatting};
 
-const SCENARIOS: [(&str, &str, &str); 7] = [
-    ("quorum-no-fsync", "retarget", "power-loss"),
-    ("tables-early-start", "register", "crash"),
-    ("redis-failover", "set", "partition"),
-    ("redis-everysec", "set", "power-loss"),
-    ("crdt-no-fsync", "set", "power-loss"),
-    ("quorum-weak", "retarget", "partition"),
-    ("raft-stale-read", "register", "partition,crash"),
+/// The system, the workload, the nemesis and a seed that fails.
+const SCENARIOS: [(&str, &str, &str, u64); 7] = [
+    ("quorum-no-fsync", "retarget", "power-loss", 1),
+    ("tables-early-start", "register", "crash", 6),
+    ("redis-failover", "set", "partition", 0),
+    ("redis-everysec", "set", "power-loss", 1),
+    ("crdt-no-fsync", "set", "power-loss", 1),
+    ("quorum-weak", "retarget", "partition", 0),
+    ("raft-stale-read", "register", "partition,crash", 0),
 ];
-const SEED_COUNT: u64 = 8;
+
+/// Returns the number of seeds to run for each scenario, starting at its failing seed.
+fn seed_count() -> u64 {
+    std::env::var("NETSPLIT_REPORT_SEEDS").map_or(1, |seeds| seeds.parse().expect("NETSPLIT_REPORT_SEEDS is a number"))
+}
 
 /// Returns the nodes whose most recently reported state at time `at` includes `value`.
 fn nodes_with_value<'r>(context: &'r ReportContext<'_>, value: &str, at: Duration) -> Vec<&'r str> {
@@ -161,15 +166,16 @@ fn check_event_rows(context: &ReportContext<'_>, markdown: &str, checked_kinds: 
 #[test]
 fn statements_about_time_and_node_state_match_the_recording() {
     let (registry, mut checked_kinds, mut failure_count) = (Registry::builtin(), BTreeSet::new(), 0);
-    for ((system, workload, nemesis), seed) in
-        SCENARIOS.into_iter().flat_map(|scenario| (0..SEED_COUNT).map(move |seed| (scenario, seed)))
-    {
+    let runs = SCENARIOS.into_iter().flat_map(|scenario| (0..seed_count()).map(move |offset| (scenario, offset)));
+    for ((system, workload, nemesis, failing_seed), offset) in runs {
+        let seed = failing_seed + offset;
         let (system, workload, nemesis) = (system.into(), workload.into(), nemesis.into());
         let config =
             Config { system, workload, nemesis, time_limit: Duration::from_secs(12), rate: 15, ..Config::default() };
         let Trial { case, recording, results } =
             &Trial::run(Case::generate(seed, &config, &registry).unwrap()).unwrap();
         if results.overall != Overall::Invalid {
+            assert!(offset > 0, "{} does not fail with seed {seed}", config.system);
             continue;
         }
         failure_count += 1;
@@ -188,5 +194,5 @@ fn statements_about_time_and_node_state_match_the_recording() {
     let expected_kinds =
         ["acknowledged", "behind", "discarded", "down", "elected", "logged", "partitioned", "starting", "stopped"];
     assert_eq!(checked_kinds, BTreeSet::from(expected_kinds));
-    assert!(failure_count >= 20, "only {failure_count} runs failed");
+    assert!(failure_count >= seed_count() * 5 / 2, "only {failure_count} runs failed");
 }

@@ -19,7 +19,7 @@ fn default_faults_stay_within_each_systems_claims() {
     for system in SYSTEMS {
         for seed in 0..20 {
             let (workload, nemesis) = choose_workload_and_nemeses(&registry, system, seed, (None, None));
-            let config = Config { system: system.name.into(), workload, nemesis, ..Config::default() };
+            let config = Config { system: system.name.into(), workload, nemesis, rate: 1, ..Config::default() };
             let case = Case::generate(seed, &config, &registry);
             let case = case.unwrap_or_else(|error| panic!("{}, seed {seed}: {error}", system.name));
             assert!(!case.has_unclaimed_faults(), "{}, seed {seed}: {:?}", system.name, case.unclaimed_families());

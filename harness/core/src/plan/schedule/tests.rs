@@ -193,7 +193,7 @@ proptest! {
         let rust_node_nemeses = rust_node_nemeses.filter(|nemesis| nemesis.name != crate::builtin::APPLICATION.name);
         let alternate_nemeses = rust_node_nemeses.skip((seed % 2) as usize).step_by(2);
         let nemesis = alternate_nemeses.map(|nemesis| nemesis.name).collect::<Vec<_>>().join(",");
-        let config = Config { nemesis, ..Config::default() };
+        let config = Config { nemesis, rate: 1, ..Config::default() };
         let case = Case::generate(seed, &config, &Registry::builtin()).expect("the names are known");
         prop_assert!(!case.schedule.is_empty());
         let schedule_file = ScheduleFile { schedule: case.schedule.clone(), syncs_ms: case.syncs_ms.clone() };
