@@ -1,7 +1,7 @@
 //! Tests that each system meets its claimed guarantees under each fault family, and that each buggy variant is caught
 //! with its expected anomaly. Both tests cover the systems in the registry.
 //!
-//! `NETSPLIT_CLAIM_SEEDS` sets the number of seeds (default: 3). `NETSPLIT_CLAIM_SYSTEMS` selects the systems, for
+//! `NETSPLIT_CLAIM_SEEDS` sets the number of seeds for each claim (default: 3). `NETSPLIT_CLAIM_SYSTEMS` selects the systems, for
 //! example `redis,raft` (default: all).
 
 use std::time::Duration;
@@ -13,6 +13,8 @@ use netsplit::plan::default_mix;
 use netsplit::registry::Registry;
 use netsplit::simulate;
 use netsplit::sweep::planted_bugs::bugs::{BUGS, Bug};
+use netsplit_compare::planted_bugs::describe::is_row_for;
+use netsplit_report::table::Table;
 use netsplit_systems::system::System;
 
 use crate::generate_builtin_case;
@@ -40,28 +42,26 @@ fn every_claimed_guarantee_holds() {
     check_in_parallel(&claims, |(system, family)| check_claim(system, family));
 }
 
-/// The minimum seed budget for each bug. The rarest bug appears in about one of 50 runs. The search stops at the first
-/// detection, so a large budget costs nothing for the other bugs.
-const SEEDS_PER_BUG: u64 = 100;
+/// Returns the seed that `results/zoo.csv` lists as the first one that shows `bug`.
+fn known_failing_seed(bug: &Bug) -> Option<u64> {
+    let table = Table::from_csv(include_str!("../../../results/zoo.csv")).expect("netsplit wrote the table");
+    let row = table.rows().find(|row| is_row_for(*row, bug))?;
+    row.text("first_seed").parse().ok()
+}
 
 #[test]
 fn every_buggy_variant_is_caught_with_its_expected_anomaly() {
     let bugs: Vec<&Bug> = BUGS.iter().filter(|bug| is_selected(bug.system)).collect();
-    check_in_parallel(&bugs, |Bug { system, workload, nemesis, anomalies, .. }| {
-        let detects_bug = |seed: &u64| {
-            let results = run_and_check(&generate_case(system, workload, nemesis, *seed));
-            results.evidence().any(|(_, evidence)| anomalies.contains(&evidence.anomaly.as_str()))
-        };
-        let max_seeds = SEEDS_PER_BUG.max(10 * seed_count());
-        let first_detecting_seed = (0..max_seeds).find(detects_bug);
-        let missed_message = || {
-            format!("{system} was not caught: {}", repro_command(system, workload, nemesis, &format!("0..{max_seeds}")))
-        };
-        eprintln!(
-            "{system}, {workload}, {nemesis}: caught by seed {}",
-            first_detecting_seed.ok_or_else(missed_message)?
-        );
-        Ok(())
+    check_in_parallel(&bugs, |bug| {
+        let Bug { system, workload, nemesis, anomalies, .. } = bug;
+        let advice = format!("if the runs changed on purpose, run `netsplit planted-bugs --bugs {system}`");
+        let seed = known_failing_seed(bug).ok_or_else(|| format!("{system} has no known failing seed; {advice}"))?;
+        let results = run_and_check(&generate_case(system, workload, nemesis, seed));
+        if results.evidence().any(|(_, evidence)| anomalies.contains(&evidence.anomaly.as_str())) {
+            return Ok(());
+        }
+        let command = repro_command(system, workload, nemesis, &seed.to_string());
+        Err(format!("{system} was not caught by `{command}`; {advice}"))
     });
 }
 

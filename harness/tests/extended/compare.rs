@@ -9,8 +9,11 @@ use serde_json::Value;
 
 use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 
-/// Reads `compare.csv` as a map from `(system, column)` to the cell.
-fn read_csv(out_dir: &Path) -> BTreeMap<(String, String), String> {
+/// The cells of a table, by the system and the name of the figure.
+type Cells = BTreeMap<(String, String), String>;
+
+/// Reads `compare.csv`.
+fn read_csv(out_dir: &Path) -> Cells {
     let mut cells = BTreeMap::new();
     for row in oracle::read_rows(&out_dir.join("compare.csv")) {
         cells.extend(row.iter().map(|(column, cell)| ((row["system"].clone(), column.clone()), cell.clone())));
@@ -26,7 +29,7 @@ fn run_printed_command(command: &str, dir: &Path) -> String {
 }
 
 #[test]
-fn the_default_comparison_shows_the_textbook_trade_offs_in_80_columns() {
+fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trade_offs() {
     let dir = tempfile::tempdir().unwrap();
     let output = run_expecting_exit(0, netsplit().arg("compare").current_dir(&dir));
     assert!(output.stdout.lines().all(|line| line.chars().count() <= 80), "{}", output.stdout);
@@ -40,7 +43,10 @@ fn the_default_comparison_shows_the_textbook_trade_offs_in_80_columns() {
         );
     }
 
-    let cells = read_csv(&dir.path().join("results/compare"));
+    let out_dir = dir.path().join("results/compare");
+    assert_matches_oracle(&out_dir, &parse_table(&output.stdout));
+
+    let cells = read_csv(&out_dir);
     let column_values =
         |column: &str| ["ping-pong", "redis", "quorum", "crdt"].map(|system| &*cells[&(system.into(), column.into())]);
     assert_eq!(column_values("consistency"), ["eventual", "linearizable", "linearizable", "eventual"]);
@@ -61,7 +67,6 @@ fn the_default_comparison_shows_the_textbook_trade_offs_in_80_columns() {
     for (command, anomaly) in commands.into_iter().zip(["below-lower-bound", "stale-read", "lost-update"]) {
         assert!(run_printed_command(command, dir.path()).contains(anomaly), "{command}");
     }
-    let out_dir = dir.path().join("results/compare");
     let page = std::fs::read_to_string(out_dir.join("compare.html")).unwrap();
     for name in ["ping-pong-stale-read", "crdt-stale-read", "crdt-double-claim"] {
         assert!(
@@ -72,16 +77,20 @@ fn the_default_comparison_shows_the_textbook_trade_offs_in_80_columns() {
     }
 }
 
-/// Runs `compare`, and returns its directory and the text of each `(system, row)` of the printed table.
-fn compare(arguments: &str) -> (tempfile::TempDir, BTreeMap<(String, String), String>) {
+/// Runs `compare`, and returns its directory and its printed table.
+fn compare(arguments: &str) -> (tempfile::TempDir, Cells) {
     let dir = tempfile::tempdir().expect("there is a temporary directory");
     let output =
         run_expecting_exit(0, netsplit().args(["compare", "--out", "."]).args(arguments.split(' ')).current_dir(&dir));
+    (dir, parse_table(&output.stdout))
+}
+
+fn parse_table(stdout: &str) -> Cells {
     let split = |line: &str| {
         line.split("  ").map(|cell| cell.trim().to_owned()).filter(|cell| !cell.is_empty()).collect::<Vec<_>>()
     };
     let mut cells = BTreeMap::new();
-    for block in output.stdout.split("\n\n").filter(|block| block.contains("\nValid runs")) {
+    for block in stdout.split("\n\n").filter(|block| block.contains("\nValid runs")) {
         let rows: Vec<Vec<String>> = block.lines().map(split).collect();
         for row in &rows[1..] {
             cells.extend(
@@ -89,16 +98,15 @@ fn compare(arguments: &str) -> (tempfile::TempDir, BTreeMap<(String, String), St
             );
         }
     }
-    (dir, cells)
+    cells
 }
 
 /// Checks every measured cell of the table, and the figures of the CSV file, against the oracle.
-fn assert_matches_oracle(arguments: &str) {
-    let (dir, cells) = compare(arguments);
-    for row in oracle::read_rows(&dir.path().join("compare.csv")) {
+fn assert_matches_oracle(out_dir: &Path, cells: &Cells) {
+    for row in oracle::read_rows(&out_dir.join("compare.csv")) {
         let system = &row["system"];
         let counts_clicks = row["service"] == "shortener" && !system.starts_with("quorum");
-        let expected = oracle::recompute(&dir.path().join("compare-runs"), system, counts_clicks);
+        let expected = oracle::recompute(&out_dir.join("compare-runs"), system, counts_clicks);
         let is_measured = |label: &str| !["Service", "Deliberate bug", "Claimed guarantee"].contains(&label);
         let column: Vec<_> = cells.iter().filter(|((name, label), _)| name == system && is_measured(label)).collect();
         assert!(column.len() >= 11, "{system}: {cells:?}");
@@ -127,30 +135,41 @@ fn assert_matches_oracle(arguments: &str) {
 }
 
 #[test]
-fn every_cell_of_the_default_table_equals_a_brute_force_count() {
-    assert_matches_oracle("ping-pong redis quorum crdt");
-}
-
-#[test]
 fn every_cell_of_a_table_with_failures_equals_a_brute_force_count() {
     for systems in ["redis-failover quorum-weak quorum-lww", "ping-pong-volatile two-phase-commit raft redis-cache"] {
-        assert_matches_oracle(&format!("{systems} --nemeses skew+crash"));
+        let (dir, cells) = compare(&format!("{systems} --nemeses skew+crash --seeds 1"));
+        assert!(cells.values().any(|cell| cell == "refuted"), "{cells:?}");
+        assert_matches_oracle(dir.path(), &cells);
     }
 }
 
+/// Compares a buggy quorum with the correct quorum, and checks that only the buggy quorum is refuted. Returns the table.
+fn assert_only_the_bug_is_refuted(system: &str, flags: &str) -> Cells {
+    let (dir, cells) = compare(&format!("quorum {system} {flags}"));
+    let row = |label: &str| ["quorum", system].map(|system| &*cells[&(system.into(), label.into())]);
+    assert_eq!(row("Claimed guarantee"), ["linearizable"; 2]);
+    assert_eq!(row("Observed"), ["not refuted", "refuted"]);
+    assert_eq!(row("Deliberate bug"), ["–", "yes"]);
+    assert_eq!(row("Stale reads").map(|cell| cell.starts_with("0 of")), [true, false]);
+    assert_matches_oracle(dir.path(), &cells);
+    cells
+}
+
 #[test]
-fn subtle_quorum_bugs_are_refuted_and_the_correct_quorum_is_not() {
-    for (system, nemesis) in
-        [("quorum-off-by-one", "flapping"), ("quorum-no-write-back", "loss"), ("quorum-lww", "skew")]
-    {
-        let (_, cells) = compare(&format!("quorum {system} --nemeses {nemesis} --seeds 6"));
-        let row = |label: &str| ["quorum", system].map(|system| &*cells[&(system.into(), label.into())]);
-        assert_eq!(row("Claimed guarantee"), ["linearizable"; 2]);
-        assert_eq!(row("Observed"), ["not refuted", "refuted"], "{system}");
-        assert_eq!(row("Deliberate bug"), ["–", "yes"]);
-        assert_eq!(row("Stale reads").map(|cell| cell.starts_with("0 of")), [true, false], "{system}");
-        assert!(nemesis != "skew" || row("Lost writes")[1].starts_with(|digit| ('1'..='9').contains(&digit)));
-    }
+fn a_quorum_that_is_one_node_too_small_is_refuted() {
+    assert_only_the_bug_is_refuted("quorum-off-by-one", "--nemeses flapping --seeds 6");
+}
+
+#[test]
+fn a_quorum_with_timestamps_is_refuted_and_loses_writes() {
+    let cells = assert_only_the_bug_is_refuted("quorum-lww", "--nemeses skew --seeds 2");
+    assert!(cells[&("quorum-lww".into(), "Lost writes".into())].starts_with(|digit| ('1'..='9').contains(&digit)));
+}
+
+#[test]
+fn an_anomaly_that_only_a_stress_run_shows_is_not_counted_as_zero() {
+    let cells = assert_only_the_bug_is_refuted("quorum-no-write-back", "--nemeses loss --seeds 2");
+    assert_eq!(cells[&("quorum-no-write-back".into(), "Stale reads".into())], "seen");
 }
 
 #[test]
@@ -174,11 +193,6 @@ fn lost_writes_are_counted_and_their_reports_show_a_loss() {
 fn the_majority_of_etcd_is_fully_available_if_it_has_the_leader() {
     let (_, cells) = compare("etcd --nemeses none --duration 4s");
     assert!(cells[&("etcd".into(), "Majority availability".into())].ends_with("100%"), "{cells:?}");
-}
-
-#[test]
-fn an_anomaly_that_only_a_stress_run_shows_is_not_counted_as_zero() {
-    assert_matches_oracle("quorum-no-write-back --nemeses loss --seeds 6");
 }
 
 #[test]
@@ -213,7 +227,8 @@ fn the_sentence_about_a_design_omits_no_cost() {
 
 #[test]
 fn requests_on_slow_links_are_timed_throughout_the_faults() {
-    assert_matches_oracle("redis --latency 100ms --nodes 3 --seeds 1");
+    let (dir, cells) = compare("redis --latency 100ms --nodes 3 --seeds 1");
+    assert_matches_oracle(dir.path(), &cells);
 }
 
 #[test]
