@@ -23,11 +23,6 @@ jobs:
           fetch-depth: 0
       - name: Check that the tag matches the crate version
         run: grep -qx "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
-      - name: Install the servers that the tests run
-        run: |
-          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/mongodb" --override-channels --channel conda-forge mongodb
-          sudo ln -s "$RUNNER_TEMP/mongodb/bin/mongod" /usr/local/bin/mongod
-          sudo .ci/install
       - run: .ci/release
 
   release:

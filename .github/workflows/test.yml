@@ -24,7 +24,6 @@ jobs:
     env:
       # Pinned because each release of clippy adds lints.
       RUSTUP_TOOLCHAIN: 1.95.0
-      NETSPLIT_RANDOM_HISTORIES: 20000
     defaults:
       run:
         shell: bash
@@ -35,21 +34,18 @@ jobs:
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy --no-self-update
       - name: Install the servers that the tests run
         if: matrix.runner == 'ubuntu-24.04'
-        run: |
-          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/mongodb" --override-channels --channel conda-forge mongodb
-          sudo ln -s "$RUNNER_TEMP/mongodb/bin/mongod" /usr/local/bin/mongod
-          sudo .ci/install
+        run: .ci/install
       - run: cargo clippy --workspace --all-targets --locked -- -D warnings
       - run: cargo test --workspace --locked --no-fail-fast
       - name: Run the extended suite
         if: matrix.runner == 'ubuntu-24.04'
-        run: cargo test --release --workspace --locked --no-fail-fast --test 'extended*'
+        run: cargo test --profile extended --workspace --locked --no-fail-fast --test 'extended*'
       - name: Run the extended tests that need neither Redis nor Chromium
         if: matrix.runner != 'ubuntu-24.04'
         run: >-
-          cargo test --release --workspace --locked --no-fail-fast --test 'extended*'
+          cargo test --profile extended --workspace --locked --no-fail-fast --test 'extended*'
           -- --skip redis:: --skip browser:: --skip lessons:: --skip playground::
-      - run: cargo test --release --locked --no-fail-fast -p netsplit-processes --lib
+      - run: cargo test --profile extended --locked --no-fail-fast -p netsplit-checker -p netsplit-processes --lib
 
   static:
     runs-on: ubuntu-24.04

@@ -1,7 +1,7 @@
 //! Generates small random register histories, for comparing the checkers with a brute-force search.
 //!
-//! `NETSPLIT_RANDOM_HISTORIES` sets the number of histories per test. The default is 20,000 in the release profile,
-//! which CI uses, and 2,000 in the dev profile.
+//! `NETSPLIT_RANDOM_HISTORIES` sets the number of histories per test. The default is 2,000 in the dev profile, and
+//! 20,000 in an optimized profile.
 
 use std::fmt::Write;
 

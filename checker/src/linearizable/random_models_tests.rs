@@ -1,7 +1,7 @@
 //! Compares each model's engines with brute force on small random histories.
 //!
 //! Each history is generated from a legal order, and half of the histories then have one response replaced.
-//! `NETSPLIT_RANDOM_HISTORIES` sets the total number of histories across all models (default 20,000).
+//! `NETSPLIT_RANDOM_HISTORIES` sets the total number of histories across all models.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,6 +1,5 @@
 //! Compares all engines with brute force on small random register histories. The histories include equal timestamps,
-//! pending writes, compare-and-set operations and refusals. `NETSPLIT_RANDOM_HISTORIES` sets the number of histories
-//! (default 20,000).
+//! pending writes, compare-and-set operations and refusals. `NETSPLIT_RANDOM_HISTORIES` sets the number of histories.
 
 use std::time::Duration;
 
