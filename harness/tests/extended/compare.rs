@@ -134,13 +134,22 @@ fn assert_matches_oracle(out_dir: &Path, cells: &Cells) {
     }
 }
 
-#[test]
-fn every_cell_of_a_table_with_failures_equals_a_brute_force_count() {
+fn assert_tables_with_failures_match_oracle(seed_count: u64) {
     for systems in ["redis-failover quorum-weak quorum-lww", "ping-pong-volatile two-phase-commit raft redis-cache"] {
-        let (dir, cells) = compare(&format!("{systems} --nemeses skew+crash --seeds 1"));
+        let (dir, cells) = compare(&format!("{systems} --nemeses skew+crash --seeds {seed_count}"));
         assert!(cells.values().any(|cell| cell == "refuted"), "{cells:?}");
         assert_matches_oracle(dir.path(), &cells);
     }
+}
+
+#[test]
+fn every_cell_of_a_table_with_failures_equals_a_brute_force_count() {
+    assert_tables_with_failures_match_oracle(1);
+}
+
+#[test]
+fn failures_of_several_seeds_add_up_to_a_brute_force_count() {
+    assert_tables_with_failures_match_oracle(2);
 }
 
 /// Compares a buggy quorum with the correct quorum, and checks that only the buggy quorum is refuted. Returns the table.
@@ -164,6 +173,12 @@ fn a_quorum_that_is_one_node_too_small_is_refuted() {
 fn a_quorum_with_timestamps_is_refuted_and_loses_writes() {
     let cells = assert_only_the_bug_is_refuted("quorum-lww", "--nemeses skew --seeds 2");
     assert!(cells[&("quorum-lww".into(), "Lost writes".into())].starts_with(|digit| ('1'..='9').contains(&digit)));
+}
+
+#[test]
+fn six_seeds_refute_only_the_buggy_quorums() {
+    assert_only_the_bug_is_refuted("quorum-no-write-back", "--nemeses loss --seeds 6");
+    assert_only_the_bug_is_refuted("quorum-lww", "--nemeses skew --seeds 6");
 }
 
 #[test]
