@@ -1,7 +1,6 @@
 //! Builds a `BTreeMap` from an iterator without compiling a sort.
 //!
-//! `collect` sorts the entries first, and that sort is compiled again for every call site. A map that is filled by
-//! insertion compiles about three times as fast.
+//! `collect` sorts the entries first, and that sort is compiled again for every call site.
 
 use std::collections::BTreeMap;
 

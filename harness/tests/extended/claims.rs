@@ -1,8 +1,8 @@
 //! Tests that each system meets its claimed guarantees under each fault family, and that each buggy variant is caught
 //! with its expected anomaly. Both tests cover the systems in the registry.
 //!
-//! `NETSPLIT_CLAIM_SEEDS` sets the number of seeds for each claim (default: 3). `NETSPLIT_CLAIM_SYSTEMS` selects the systems, for
-//! example `redis,raft` (default: all).
+//! `NETSPLIT_CLAIM_SEEDS` sets the number of seeds for each claim (default: 3). `NETSPLIT_CLAIM_SYSTEMS` selects the
+//! systems, for example `redis,raft` (default: all).
 
 use std::time::Duration;
 

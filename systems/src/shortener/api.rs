@@ -36,6 +36,7 @@ pub fn router(links: impl Links) -> Router {
     shared_router(Arc::new(links))
 }
 
+/// Builds the router. This function is not generic, so the routes are compiled only once.
 fn shared_router(links: SharedLinks) -> Router {
     Router::new()
         .route("/", post(create_link))

@@ -1,4 +1,6 @@
 //! Caches the result of an application's observation run, so that the next command does not repeat the run.
+//!
+//! Configs are pretty-printed here, so that this module shares the compiled serializer of capsules.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
