@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use netsplit_processes::Platform;
 
@@ -16,6 +17,9 @@ use serde_json::json;
 
 /// The browser executables that the report tests search for.
 const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
+
+/// The length of the run that is repeated to check determinism.
+const RUN_LENGTH: Duration = Duration::from_secs(3);
 
 /// Arguments of `doctor`.
 #[derive(clap::Args)]
@@ -69,12 +73,9 @@ pub(super) fn doctor(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     };
     if let Some(cluster) = registry.cluster() {
         print_check("config", &format!("runs {}", cluster.all_nodes().join(", ")));
-        config = Config {
-            nemesis: "none".into(),
-            time_limit: std::time::Duration::from_secs(3),
-            ..config.with_default_load(0, registry)
-        };
+        config = Config { nemesis: "none".into(), ..config.with_default_load(0, registry) };
     }
+    config.time_limit = RUN_LENGTH;
     let case = Case::generate(0, &config, registry).map_err(CliError::usage)?;
     match check_determinism::run_twice(&case)? {
         Ok(line_count) => {
