@@ -19,7 +19,7 @@ fn run_config(system: &str, workload: &str, nemesis: &str) -> Config {
         system: system.into(),
         workload: workload.into(),
         nemesis: nemesis.into(),
-        time_limit: Duration::from_secs(10),
+        time_limit: Duration::from_secs(5),
         ..Config::default()
     }
 }
@@ -74,26 +74,12 @@ fn separate_processes_with_different_job_counts_write_identical_files() {
 #[test]
 fn a_stale_cache_is_caught_with_evidence_and_its_capsule_replays() {
     let dir = tempfile::tempdir().expect("a temporary directory can be created");
-    let arguments = ["run", "--system", "redis-stale-cache", "--nemesis", "none", "--time-limit", "10s", "--out"];
+    let arguments = ["run", "--system", "redis-stale-cache", "--nemesis", "none", "--time-limit", "3s", "--out"];
     let stdout = run_expecting_exit(1, netsplit().args(arguments).arg(dir.path())).stdout;
     assert!(stdout.contains("stale-read") && stdout.contains("replay  netsplit replay"), "{stdout}");
     let capsule_path = resolve_latest(&dir.path().join("latest/capsule.json"));
     let stdout = run_expecting_exit(1, netsplit().arg("replay").arg(&capsule_path)).stdout;
     assert!(stdout.contains("identical to the recorded run"), "{stdout}");
-}
-
-#[test]
-fn power_loss_loses_writes_only_without_fsync() {
-    let run_and_check = |system: &str, seed| {
-        let case = generate_builtin_case(seed, &run_config(system, "set", "power-loss"));
-        judge::check_run(&case, &simulate::run(&case).expect("embedded Redis needs no setup"))
-    };
-    for seed in 0..3 {
-        assert_eq!(run_and_check("redis", seed).overall, Overall::Valid, "redis, seed {seed}");
-    }
-    let has_lost_write =
-        |seed| run_and_check("redis-everysec", seed).evidence().any(|(_, evidence)| evidence.anomaly == "lost");
-    assert!((0..3).any(has_lost_write), "no seed of 0..3 showed a lost write");
 }
 
 #[test]

@@ -227,7 +227,7 @@ mod tests {
     #[test]
     fn variations_are_valid_and_keep_faults_and_operations() {
         for (system, nemesis) in [("redis", "partition,crash"), ("raft", "swarm"), ("two-phase-commit", "power-loss")] {
-            let config = Config { system: system.into(), nemesis: nemesis.into(), ..Config::default() };
+            let config = Config { system: system.into(), nemesis: nemesis.into(), rate: 10, ..Config::default() };
             let case = Case::generate(3, &config, &Registry::builtin()).expect("the names are known");
             for variation_number in 0..MAX_VARIATIONS {
                 let variation =

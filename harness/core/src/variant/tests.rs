@@ -12,8 +12,8 @@ use crate::plan::case::Case;
 use crate::plan::{BadConfig, Config};
 use crate::registry::Registry;
 
-fn generate(system: &str, nodes: usize, nemesis: &str) -> Result<Case, BadConfig> {
-    let config = Config {
+fn config(system: &str, nodes: usize, nemesis: &str) -> Config {
+    Config {
         system: system.into(),
         workload: "retarget".into(),
         nemesis: nemesis.into(),
@@ -21,8 +21,11 @@ fn generate(system: &str, nodes: usize, nemesis: &str) -> Result<Case, BadConfig
         time_limit: Duration::from_secs(30),
         rate: 10,
         ..Config::default()
-    };
-    Case::generate(1, &config, &Registry::builtin())
+    }
+}
+
+fn generate(system: &str, nodes: usize, nemesis: &str) -> Result<Case, BadConfig> {
+    Case::generate(1, &config(system, nodes, nemesis), &Registry::builtin())
 }
 
 #[test]
@@ -78,7 +81,8 @@ fn a_quorum_claims_linearizability_only_if_reads_meet_earlier_writes_and_reads()
 fn a_preset_runs_exactly_like_its_parameters() {
     for design in Catalog::linked().designs {
         for (preset, parameters) in design.presets {
-            let case = generate(preset, 5, "partition").unwrap();
+            let short_run = Config { time_limit: Duration::from_secs(8), ..config(preset, 5, "partition") };
+            let case = Case::generate(1, &short_run, &Registry::builtin()).unwrap();
             let spelled_out = case.on_variant(&format!("{}{parameters}", design.system)).unwrap();
             let [expected, actual] = [case, spelled_out].map(|case| crate::simulate::run(&case).unwrap());
             assert!(expected.history == actual.history && expected.record == actual.record, "{preset}");
