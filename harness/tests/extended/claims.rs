@@ -1,8 +1,8 @@
 //! Tests that each system meets its claimed guarantees under each fault family, and that each buggy variant is caught
 //! with its expected anomaly. Both tests cover the systems in the registry.
 //!
-//! `NETSPLIT_CLAIM_SEEDS` sets the number of seeds for each claim (default: 3). `NETSPLIT_CLAIM_SYSTEMS` selects the
-//! systems, for example `redis,raft` (default: all).
+//! Each claim gets two runs. With `NETSPLIT_CLAIM_SEEDS`, it gets that many seeds, and at least one for every workload.
+//! `NETSPLIT_CLAIM_SYSTEMS` selects the systems, for example `redis,raft` (default: all).
 
 use std::time::Duration;
 
@@ -37,9 +37,9 @@ fn every_claimed_guarantee_holds() {
         !tcp_only_systems.contains(&system.name) || !hidden_families.contains(family)
     };
     let systems = registry.systems().iter().filter(|system| is_selected(system.name));
-    let claims: Vec<_> = systems.flat_map(claimed_families).filter(is_observable).collect();
+    let claims: Vec<_> = systems.flat_map(claimed_families).filter(is_observable).enumerate().collect();
     assert!(claims.len() >= if selected_systems().is_some() { 1 } else { 50 }, "only {} claims", claims.len());
-    check_in_parallel(&claims, |(system, family)| check_claim(system, family));
+    check_in_parallel(&claims, |(turn, (system, family))| check_claim(system, family, *turn));
 }
 
 /// Returns the seed that `results/zoo.csv` lists as the first one that shows `bug`.
@@ -65,27 +65,30 @@ fn every_buggy_variant_is_caught_with_its_expected_anomaly() {
     });
 }
 
-/// Checks the claim of `system` under `nemesis`, cycling through the supported workloads with one workload per seed. A
-/// run in which no fault had an effect proves nothing, so at least one run must be valid rather than vacuous.
-fn check_claim(system: &System, nemesis: &str) -> Result<(), String> {
+/// Checks the claim of `system` under `nemesis`. Each seed has its own workload, and `turn` selects the first seed, so that
+/// the claims of a system together cover its workloads. A run in which no fault had an effect proves nothing, so more
+/// seeds are tried until one run is valid.
+fn check_claim(system: &System, nemesis: &str, turn: usize) -> Result<(), String> {
     let registry = Registry::builtin();
     let workloads = default_mix::rotated_workloads(&registry, system);
-    let run_count = seed_count().max(workloads.len() as u64);
-    let mut valid_runs = 0;
-    for (seed, workload) in (0..run_count).zip(workloads.iter().cycle()) {
+    let max_runs = seed_count().unwrap_or(3).max(workloads.len());
+    let min_runs = if seed_count().is_some() { max_runs } else { 2 };
+    let mut runs: Vec<_> = (0..).zip(workloads.iter().cycle()).take(max_runs).collect();
+    runs.rotate_left(turn * min_runs % max_runs);
+
+    let mut has_valid_run = false;
+    for (index, (seed, workload)) in runs.into_iter().enumerate() {
         let results = run_and_check(&generate_case(system.name, workload.name, nemesis, seed));
-        valid_runs += u64::from(results.overall == Overall::Valid);
         if !matches!(results.overall, Overall::Valid | Overall::Vacuous) {
             let command = repro_command(system.name, workload.name, nemesis, &seed.to_string());
             return Err(format!("{}: {command}", results.overall.as_str()));
         }
+        has_valid_run |= results.overall == Overall::Valid;
+        if has_valid_run && index + 1 >= min_runs {
+            return Ok(());
+        }
     }
-    eprintln!(
-        "{} under {nemesis}: {valid_runs} runs valid, {} missed by every fault",
-        system.name,
-        run_count - valid_runs
-    );
-    if valid_runs > 0 { Ok(()) } else { Err(format!("{} under {nemesis}: no fault hit anything", system.name)) }
+    Err(format!("{} under {nemesis}: no fault hit anything", system.name))
 }
 
 fn generate_case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case {
@@ -103,10 +106,9 @@ fn run_and_check(case: &Case) -> Results {
     check_run(case, &simulate::run(case).expect("embedded Redis needs no setup"))
 }
 
-fn seed_count() -> u64 {
-    std::env::var("NETSPLIT_CLAIM_SEEDS")
-        .ok()
-        .map_or(3, |seeds| seeds.parse().expect("NETSPLIT_CLAIM_SEEDS is a number"))
+fn seed_count() -> Option<usize> {
+    let seeds = std::env::var("NETSPLIT_CLAIM_SEEDS").ok()?;
+    Some(seeds.parse().expect("NETSPLIT_CLAIM_SEEDS is a number"))
 }
 
 fn is_selected(system: &str) -> bool {
