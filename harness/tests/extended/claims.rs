@@ -1,7 +1,7 @@
 //! Tests that each system meets its claimed guarantees under each fault family, and that each buggy variant is caught
 //! with its expected anomaly. Both tests cover the systems in the registry.
 //!
-//! Each claim gets two runs. With `NETSPLIT_CLAIM_SEEDS`, it gets that many seeds, and at least one for every workload.
+//! Most claims get two runs. With `NETSPLIT_CLAIM_SEEDS`, each gets that many seeds, and at least one for every workload.
 //! `NETSPLIT_CLAIM_SYSTEMS` selects the systems, for example `redis,raft` (default: all).
 
 use std::time::Duration;
@@ -26,20 +26,30 @@ const HIDDEN_BY_TCP: (&[&str], &[&str]) = (&["redis"], &["duplication", "reorder
 #[test]
 fn every_claimed_guarantee_holds() {
     let registry = Registry::builtin();
-    let claimed_families = |system: &&'static System| {
-        let system = *system;
-        let nemesis_names = registry.nemeses().iter().map(|nemesis| nemesis.name);
-        let is_claimed = |family: &&str| system.claim_under(&[family]).is_some_and(|claim| !claim.weakened);
-        nemesis_names.filter(is_claimed).map(move |family| (system, family))
-    };
-    let (tcp_only_systems, hidden_families) = HIDDEN_BY_TCP;
-    let is_observable = |(system, family): &(&System, &str)| {
-        !tcp_only_systems.contains(&system.name) || !hidden_families.contains(family)
-    };
-    let systems = registry.systems().iter().filter(|system| is_selected(system.name));
-    let claims: Vec<_> = systems.flat_map(claimed_families).filter(is_observable).enumerate().collect();
+    let mut claims = Vec::new();
+    for &system in registry.systems().iter().filter(|system| is_selected(system.name)) {
+        let families = claimed_families(&registry, system);
+        claims.extend(families.iter().enumerate().map(|(turn, family)| (system, *family, turn, families.len())));
+    }
     assert!(claims.len() >= if selected_systems().is_some() { 1 } else { 50 }, "only {} claims", claims.len());
-    check_in_parallel(&claims, |(turn, (system, family))| check_claim(system, family, *turn));
+    check_in_parallel(&claims, |&(system, family, turn, turn_count)| check_claim(system, family, turn, turn_count));
+}
+
+/// Returns the fault families under which `system` claims a guarantee, except for those that it cannot observe.
+fn claimed_families(registry: &Registry, system: &System) -> Vec<&'static str> {
+    let (tcp_only_systems, hidden_families) = HIDDEN_BY_TCP;
+    let is_hidden = |family: &str| tcp_only_systems.contains(&system.name) && hidden_families.contains(&family);
+    let is_claimed = |family: &str| system.claim_under(&[family]).is_some_and(|claim| !claim.weakened);
+    let families = registry.nemeses().iter().map(|nemesis| nemesis.name);
+    families.filter(|family| is_claimed(family) && !is_hidden(family)).collect()
+}
+
+#[test]
+fn a_redis_that_always_syncs_keeps_every_write_after_a_power_loss() {
+    for seed in 0..3 {
+        let results = run_and_check(&generate_case("redis", "set", "power-loss", seed));
+        assert_eq!(results.overall, Overall::Valid, "seed {seed}");
+    }
 }
 
 /// Returns the seed that `results/zoo.csv` lists as the first one that shows `bug`.
@@ -65,14 +75,14 @@ fn every_buggy_variant_is_caught_with_its_expected_anomaly() {
     });
 }
 
-/// Checks the claim of `system` under `nemesis`. Each seed has its own workload, and `turn` selects the first seed, so that
-/// the claims of a system together cover its workloads. A run in which no fault had an effect proves nothing, so more
-/// seeds are tried until one run is valid.
-fn check_claim(system: &System, nemesis: &str, turn: usize) -> Result<(), String> {
+/// Checks the claim of `system` under `nemesis`. Each seed has its own workload. The `turn_count` claims of a system take
+/// turns with the seeds, so that together they cover its workloads. A run in which no fault had an effect proves nothing,
+/// so more seeds are tried until one run is valid.
+fn check_claim(system: &System, nemesis: &str, turn: usize, turn_count: usize) -> Result<(), String> {
     let registry = Registry::builtin();
     let workloads = default_mix::rotated_workloads(&registry, system);
     let max_runs = seed_count().unwrap_or(3).max(workloads.len());
-    let min_runs = if seed_count().is_some() { max_runs } else { 2 };
+    let min_runs = if seed_count().is_some() { max_runs } else { workloads.len().div_ceil(turn_count).max(2) };
     let mut runs: Vec<_> = (0..).zip(workloads.iter().cycle()).take(max_runs).collect();
     runs.rotate_left(turn * min_runs % max_runs);
 
