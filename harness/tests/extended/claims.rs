@@ -1,5 +1,5 @@
 //! Tests that each system meets its claimed guarantees under each fault family, and that each buggy variant is caught
-//! with its expected anomaly. Both tests cover the systems in the registry.
+//! with its expected anomaly. The systems come from the registry.
 //!
 //! Most claims get two runs. With `NETSPLIT_CLAIM_SEEDS`, each gets that many seeds, and at least one for every workload.
 //! `NETSPLIT_CLAIM_SYSTEMS` selects the systems, for example `redis,raft` (default: all).
