@@ -19,6 +19,7 @@ use netsplit_workloads::{Client, ConsistencyGuarantee, PlannedOp, Workload, Work
 
 use crate::config::{PROGRAMS_FORMAT, ProgramCluster};
 use crate::deployment::{self, ActionPhases, ClientRun, Deployment, Settings};
+use crate::plan::disks::NormalDisks;
 use crate::plan::faults::GeneratedFaults;
 use crate::plan::latency::{required_timeout_scale, scale_for_timeout};
 use crate::plan::limits::{self, MAX_CLIENTS, MAX_LENGTH_MS, MAX_MICRO_OPS, MAX_NODES, MAX_OPERATIONS, check_range};
@@ -287,7 +288,8 @@ impl Case {
     #[doc(hidden)]
     pub fn families_in_plan(&self) -> Vec<&str> {
         let crash_family = (!self.dead.is_empty()).then_some("crash");
-        let disk_families = if self.syncs_ms.is_empty() { &[][..] } else { UNEVEN_DISKS.families };
+        let has_slow_disks = !NormalDisks::of(self).slow_hosts(self).is_empty();
+        let disk_families = if has_slow_disks { UNEVEN_DISKS.families } else { &[] };
         let scheduled_families = self.schedule.iter().map(|step| step.fault.family());
         scheduled_families
             .chain(crash_family)
@@ -322,14 +324,14 @@ impl Case {
         self.syncs_ms.get(host).map_or(DEFAULT_SYNC_LATENCY, |ms| Duration::from_millis(*ms))
     }
 
-    /// Describes the disks that are slower than the default, or returns `None` if there are none.
+    /// Describes the disks that are slower than normal, or returns `None` if there are none.
     #[doc(hidden)]
     pub fn describe_slow_disks(&self) -> Option<String> {
+        let normal_disks = NormalDisks::of(self);
         let disk_descriptions: Vec<String> =
-            self.syncs_ms.iter().map(|(node, ms)| format!("{ms} ms on {node}")).collect();
-        let default_ms = DEFAULT_SYNC_LATENCY.as_millis();
+            normal_disks.slow_hosts(self).iter().map(|host| format!("{} ms on {host}", self.syncs_ms[host])).collect();
         let others_suffix = if disk_descriptions.len() < self.nodes.len() {
-            format!(", {default_ms} ms on the other nodes")
+            format!(", {} ms on the other nodes", normal_disks.sync_ms())
         } else {
             String::new()
         };

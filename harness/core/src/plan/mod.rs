@@ -6,6 +6,7 @@ mod backoff;
 mod call_faults;
 pub mod case;
 pub mod default_mix;
+pub(crate) mod disks;
 pub(crate) mod faults;
 pub mod latency;
 pub(crate) mod limits;
@@ -199,7 +200,8 @@ pub struct Plan {
     pub tick_ms: u64,
     /// The latency of every link. If a link has several entries, each message gets a random one of them.
     pub latencies: Vec<Latency>,
-    /// The fsync latency of each host whose disk is slower than the default.
+    /// The fsync latency of each host whose disk differs from the default. These disks count as slow, unless every host
+    /// has an entry and the lowest is below 30 ms. The lowest entry is then the normal latency.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub syncs_ms: BTreeMap<String, u64>,
     /// The time at which the main phase ends.

@@ -3,7 +3,7 @@
 //! The experiments remove each fault, use the default disks, shorten a fault, or deliver a message that a partition
 //! blocked.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use netsplit_nemesis::{CutKind, Fault, Step};
 use netsplit_runtime::net::message_log::MessageEvent;
@@ -13,6 +13,7 @@ use super::oracle::ExperimentSpec;
 use crate::judge::experiment::{Change, Experiment};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
+use crate::plan::disks::NormalDisks;
 use crate::simulate::redis_kind::NoRedis;
 
 /// The maximum number of faults to examine. A shrunk run normally has fewer.
@@ -34,10 +35,12 @@ pub(super) fn run_experiments(search: &Search<'_>) -> Result<Vec<Experiment>, No
     let plan = search.plan();
     let fault_removals =
         plan.schedule.iter().take(MAX_FAULTS).map(|step| (Some(step.id), Change::Without, without_fault(plan, step)));
-    let default_disks = || (None, Change::UsualDisks, Plan { syncs_ms: BTreeMap::new(), ..plan.clone() });
+    let normal_disks = NormalDisks::of(&search.trial.case);
+    let slow_hosts = normal_disks.slow_hosts(plan);
+    let disk_reset = || (None, Change::UsualDisks, normal_disks.restore(plan, &slow_hosts));
     let mut experiments = search
         .oracle
-        .run_experiment_batch(fault_removals.chain((!plan.syncs_ms.is_empty()).then(default_disks)).collect())?;
+        .run_experiment_batch(fault_removals.chain((!slow_hosts.is_empty()).then(disk_reset)).collect())?;
     let required_fault_ids: BTreeSet<u32> =
         experiments.iter().filter(|experiment| !experiment.shows).filter_map(|experiment| experiment.step).collect();
     for step in plan.schedule.iter().filter(|step| required_fault_ids.contains(&step.id)) {

@@ -5,6 +5,7 @@ use netsplit_workloads::Workload;
 use super::Search;
 use super::passes::truncate_plan;
 use crate::plan::Plan;
+use crate::plan::disks::NormalDisks;
 use crate::simulate::redis_kind::NoRedis;
 
 /// Gaps are shortened by multiples of this duration, so that round times stay round.
@@ -131,16 +132,13 @@ fn reset_latencies(search: &mut Search<'_>) -> Result<(), NoRedis> {
     )
 }
 
-/// Resets as many disks as possible to the default sync time.
+/// Resets as many slow disks as possible to the normal sync time.
 fn reset_disks(search: &mut Search<'_>) -> Result<(), NoRedis> {
+    let normal_disks = NormalDisks::of(&search.trial.case);
     super::ddmin::ddmin(
         search,
-        |plan| plan.syncs_ms.keys().cloned().collect(),
-        |plan, nodes: &[String]| {
-            let mut plan = plan.clone();
-            plan.syncs_ms.retain(|node, _| !nodes.contains(node));
-            plan
-        },
+        |plan| normal_disks.slow_hosts(plan),
+        |plan, hosts: &[String]| normal_disks.restore(plan, hosts),
     )
 }
 
