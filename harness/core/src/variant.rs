@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::{
-    self, Consequences, Design, Domain, NODES, Parameter, Parameters, TIMEOUT, Value,
+    self, Consequences, Design, Domain, NODES, Parameter, Parameters, REGIONS, TIMEOUT, Value, parse_region_sizes,
 };
 
 use crate::config::MAX_NODES;
@@ -53,10 +53,18 @@ pub fn declared_parameters(design: Option<&Design>) -> Vec<Parameter> {
 }
 
 /// Describes the valid values of a parameter.
+pub fn describe_values(parameter: &Parameter) -> String {
+    if parameter.name == REGIONS.name {
+        return "sizes that add up to N, joined by hyphens".to_owned();
+    }
+    describe_domain(parameter.domain)
+}
+
+/// Describes the values of a domain.
 pub fn describe_domain(domain: Domain) -> String {
     match domain {
         Domain::Nodes => format!("1 to {MAX_NODES}"),
-        Domain::Quorum => "1 to N, majority or all".to_owned(),
+        Domain::Quorum => "1 to N, majority, all, local or each".to_owned(),
         Domain::OtherReplicas => "0 to N-1, majority or all".to_owned(),
         Domain::Duration(min, max) => format!("{} to {}", Value::Duration(min), Value::Duration(max)),
         Domain::Switch => "true or false".to_owned(),
@@ -80,6 +88,8 @@ pub fn parse_value(parameter: &Parameter, text: &str) -> Result<Value, String> {
     let value = match (parameter.domain, text) {
         (Domain::Quorum | Domain::OtherReplicas, "majority") => Some(Value::Majority),
         (Domain::Quorum | Domain::OtherReplicas, "all") => Some(Value::All),
+        (Domain::Quorum, "local") => Some(Value::Word("local")),
+        (Domain::Quorum, "each") => Some(Value::Word("each")),
         (Domain::Nodes | Domain::Quorum, _) => count(1),
         (Domain::OtherReplicas, _) => count(0),
         (Domain::Duration(min, max), _) => {
@@ -91,11 +101,14 @@ pub fn parse_value(parameter: &Parameter, text: &str) -> Result<Value, String> {
         (Domain::Switch, "false" | "off") => Some(Value::Switch(false)),
         (Domain::Switch, _) => None,
         (Domain::Choice(words), _) => words.iter().find(|word| **word == text).map(|word| Value::Word(word)),
+        (Domain::Region, _) if parameter.name == REGIONS.name => parse_region_sizes(text)
+            .filter(|sizes| sizes.iter().sum::<usize>() as u64 <= MAX_NODES)
+            .map(|sizes| Value::Word(sizes.iter().map(usize::to_string).collect::<Vec<_>>().join("-").leak())),
         (Domain::Region, _) => is_region_name(text).then(|| Value::Word(text.to_owned().leak())),
     };
     value.ok_or_else(|| {
         let text: String = text.escape_debug().take(40).collect();
-        format!("`{text}` is not a value of `{}`; valid values: {}", parameter.name, describe_domain(parameter.domain))
+        format!("`{text}` is not a value of `{}`; valid values: {}", parameter.name, describe_values(parameter))
     })
 }
 
@@ -111,10 +124,7 @@ fn parse_assignments(declared: &[Parameter], assignments: &[&str]) -> Result<Vec
         };
         let parameter = &declared[index];
         if text.is_empty() {
-            return Err(format!(
-                "`{name}` needs a value; write `{name}=VALUE` with {}",
-                describe_domain(parameter.domain)
-            ));
+            return Err(format!("`{name}` needs a value; write `{name}=VALUE` with {}", describe_values(parameter)));
         }
         if values.insert(index, (parameter.name, parse_value(parameter, text)?)).is_some() {
             return Err(format!("`{name}` is given twice"));
@@ -160,7 +170,14 @@ impl Variant {
         if let Some((given, actual)) = given_count.zip(node_count).filter(|(given, actual)| given != actual) {
             return Err(format!("the cluster has {actual} nodes instead of {given}"));
         }
-        let node_count = given_count.or(node_count);
+        let region_total = parameters.region_sizes().map(|sizes| sizes.iter().sum());
+        let node_count = given_count.or(node_count).or(region_total);
+        if let Some((total, actual)) = region_total.zip(node_count).filter(|(total, actual)| total != actual) {
+            return Err(format!(
+                "the sizes in `regions` add up to {total}, but the number of nodes is {actual}; change the sizes, or set \
+                 `nodes={total}`"
+            ));
+        }
         if let Some((design, node_count)) = design.zip(node_count) {
             design.parameters.iter().try_for_each(|parameter| check_replicas(parameter, parameters, node_count))?;
         }

@@ -4,7 +4,7 @@ use std::iter;
 
 use clap::ValueEnum;
 use netsplit_checker::judge;
-use netsplit_core::variant::{declared_parameters, describe_domain, split_name};
+use netsplit_core::variant::{declared_parameters, describe_values, split_name};
 use netsplit_runtime::system::parameters::Parameter;
 use netsplit_systems::system::{BASELINE_FAULTS, Claim, System};
 use textwrap::{Options, WordSplitter, fill};
@@ -141,7 +141,10 @@ fn to_json(registry: &Registry) -> serde_json::Value {
     let claim =
         |claim: &Claim| json!({ "level": claim.level.description(), "under": claim.under, "weakened": claim.weakened });
     let offers_to_json = |system: &System| system.offers.iter().map(|offer| offer.description()).collect::<Vec<_>>();
-    let parameter = |Parameter { name, about, domain, default }| json!({ "name": name, "about": about, "values": describe_domain(domain), "default": default });
+    let parameter = |parameter: Parameter| {
+        let Parameter { name, about, default, .. } = parameter;
+        json!({ "name": name, "about": about, "values": describe_values(&parameter), "default": default })
+    };
     let system = |system: &&System| {
         json!({
             "name": system.name, "about": system.about, "gives_up": system.gives_up, "source": system.source,
@@ -194,8 +197,9 @@ fn print_parameters(system: &System, registry: &Registry) {
     if let Some(variant) = registry.preset(system.name) {
         print_property("preset for", &variant);
     }
-    for Parameter { name, about, domain, default } in parameters_of(system, registry) {
-        print_property("parameter", &format!("{name} ({}; default: {default}). {about}", describe_domain(domain)));
+    for parameter in parameters_of(system, registry) {
+        let Parameter { name, about, default, .. } = parameter;
+        print_property("parameter", &format!("{name} ({}; default: {default}). {about}", describe_values(&parameter)));
     }
 }
 
@@ -206,7 +210,7 @@ fn parameters_of(system: &System, registry: &Registry) -> Vec<Parameter> {
 /// Lists parameters with their valid values and defaults.
 fn summarize_parameters(parameters: &[Parameter]) -> String {
     let summarize = |parameter: &Parameter| {
-        format!("{} ({}; default: {})", parameter.name, describe_domain(parameter.domain), parameter.default)
+        format!("{} ({}; default: {})", parameter.name, describe_values(parameter), parameter.default)
     };
     parameters.iter().map(summarize).collect::<Vec<_>>().join(", ")
 }

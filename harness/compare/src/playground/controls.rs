@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
-use netsplit_core::variant::{describe_domain, split_name};
+use netsplit_core::variant::{describe_values, split_name};
 use netsplit_runtime::system::parameters::{REGION, TIMEOUT};
 use netsplit_runtime::system::{Offer, System};
 use netsplit_workloads::ping::PING;
@@ -64,7 +64,7 @@ pub(super) fn render_designs(playground: &Playground, scenario: &Scenario) -> Ma
                 @let parameters = designs.flat_map(|design| design.parameters).filter(|parameter| parameter.name != REGION.name);
                 @for parameter in parameters.chain([&TIMEOUT]) {
                     dt { (parameter.name) }
-                    dd { (parameter.about.replace('`', "")) " Values: " (describe_domain(parameter.domain)) ". Default: " (parameter.default) "." }
+                    dd { (parameter.about.replace('`', "")) " Values: " (describe_values(parameter)) ". Default: " (parameter.default) "." }
                 }
             }
         }

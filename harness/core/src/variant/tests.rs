@@ -40,7 +40,10 @@ fn equal_values_give_one_name_that_is_safe_as_a_directory() {
 fn a_mistake_names_the_parameter_and_the_fix() {
     for (system, expected) in [
         ("quorum:read-repare=off", "did you mean `read-repair`"),
-        ("quorum:r=0", "valid values: 1 to N, majority or all"),
+        ("quorum:r=0", "valid values: 1 to N, majority, all, local or each"),
+        ("quorum:regions=2-2", "add up to 4, but the number of nodes is 3"),
+        ("quorum:regions=3-0", "sizes that add up to N"),
+        ("quorum:regions=east", "sizes that add up to N"),
         ("quorum:r=4", "at most 3"),
         ("redis-failover:wait=3", "at most 2"),
         ("quorum:r=1:r=2", "given twice"),
@@ -59,20 +62,53 @@ fn a_mistake_names_the_parameter_and_the_fix() {
     assert!(generate("quorum:r=3", 3, "none").is_ok() && generate("redis-failover:wait=2", 3, "none").is_ok());
 }
 
-/// Returns whether every set of `a` out of `n` replicas intersects every set of `b`.
-fn always_intersect(a: u32, b: u32, n: u32) -> bool {
-    let sets = |size| (0..1_u32 << n).filter(move |set| set.count_ones() == size);
-    sets(a).all(|first| sets(b).all(|second| first & second != 0))
+#[test]
+fn regions_fit_any_cluster_of_their_total_size() {
+    assert_eq!(generate("quorum:regions=02-1:r=local", 3, "none").unwrap().plan.system, "quorum:r=local:regions=2-1");
+    assert!(generate("quorum:r=7:regions=4-3", 7, "none").is_ok());
+}
+
+/// Returns every way to divide `n` nodes into consecutive regions. A set of nodes is a bit mask.
+fn divisions(n: u32) -> Vec<Vec<u32>> {
+    if n == 0 {
+        return vec![Vec::new()];
+    }
+    let with_last_region =
+        |rest: u32| divisions(rest).into_iter().map(move |regions| [regions, vec![(1 << n) - (1 << rest)]].concat());
+    (0..n).flat_map(with_last_region).collect()
+}
+
+/// Returns every set of nodes that satisfies a value of `r` or `w` for some coordinator.
+fn quorums(rule: &str, regions: &[u32]) -> Vec<u32> {
+    let is_quorum = |set: &u32| {
+        let has_majority = |region: &u32| 2 * (set & region).count_ones() > region.count_ones();
+        match rule {
+            "local" => regions.iter().any(has_majority),
+            "each" => regions.iter().all(has_majority),
+            count => set.count_ones() >= count.parse().unwrap(),
+        }
+    };
+    (0..=regions.iter().sum()).filter(is_quorum).collect()
 }
 
 #[test]
 fn a_quorum_claims_linearizability_only_if_reads_meet_earlier_writes_and_reads() {
-    for (n, r, w) in (1..=5).flat_map(|n| (1..=n).flat_map(move |r| (1..=n).map(move |w| (n, r, w)))) {
-        for (repair, holders) in [("always", vec![w]), ("mismatch", vec![w, r]), ("off", vec![w, 1])] {
-            let name = format!("quorum:r={r}:w={w}:read-repair={repair}");
-            let level = Registry::builtin().variant(&name, Some(n as usize)).unwrap().system.claims[0].level;
-            let is_atomic = holders.iter().all(|holders| always_intersect(r, *holders, n));
-            assert_eq!(level, if is_atomic { Level::Linearizable } else { Level::Eventual }, "{name} on {n} nodes");
+    let registry = Registry::builtin();
+    for (n, regions) in (1..=6).flat_map(|n| divisions(n).into_iter().map(move |regions| (n, regions))) {
+        let sizes = regions.iter().map(|region| region.count_ones().to_string()).collect::<Vec<_>>().join("-");
+        let rules: Vec<String> =
+            (1..=n).map(|count| count.to_string()).chain(["local".into(), "each".into()]).collect();
+        for (r, w) in rules.iter().flat_map(|r| rules.iter().map(move |w| (r.as_str(), w.as_str()))) {
+            let read_quorums = quorums(r, &regions);
+            let reads_meet = |rule: &&str| {
+                quorums(rule, &regions).iter().all(|holders| read_quorums.iter().all(|read| read & holders != 0))
+            };
+            for (repair, holders) in [("always", vec![w]), ("mismatch", vec![w, r]), ("off", vec![w, "1"])] {
+                let name = format!("quorum:r={r}:w={w}:read-repair={repair}:regions={sizes}");
+                let level = registry.variant(&name, Some(n as usize)).unwrap().system.claims[0].level;
+                let is_atomic = holders.iter().all(reads_meet);
+                assert_eq!(level, if is_atomic { Level::Linearizable } else { Level::Eventual }, "{name}");
+            }
         }
     }
 }

@@ -3,7 +3,7 @@
 
 use netsplit_checker::judge;
 use netsplit_compare::planted_bugs::bugs::BUGS;
-use netsplit_core::variant::{declared_parameters, describe_domain};
+use netsplit_core::variant::{declared_parameters, describe_values};
 use netsplit_nemesis::Nemesis;
 use netsplit_nemesis::family::Family;
 use netsplit_runtime::system::parameters::{Design, Parameter};
@@ -56,15 +56,17 @@ fn nemesis_entry(nemesis: &Nemesis) -> String {
 
 fn parameters(registry: &Registry) -> String {
     let designs: Vec<&Design> = registry.systems().iter().filter_map(|system| registry.design(system.name)).collect();
+    // Two designs can give the same name to parameters with different values.
+    let key = |parameter: &Parameter| (parameter.name, parameter.about);
     let owners =
-        designs.iter().flat_map(|design| design.parameters.iter().map(|parameter| (parameter.name, design.system)));
+        designs.iter().flat_map(|design| design.parameters.iter().map(|parameter| (key(parameter), design.system)));
     let common = declared_parameters(None);
     let entry = |parameter: &Parameter, systems: String| {
-        let Parameter { name, about, domain, default } = parameter;
-        format!("`{name}` ({systems}): {about} Values: {}. Default: {default}.", describe_domain(*domain))
+        let Parameter { name, about, default, .. } = parameter;
+        format!("`{name}` ({systems}): {about} Values: {}. Default: {default}.", describe_values(parameter))
     };
-    let design_entries = group(owners).into_iter().map(|(name, systems)| {
-        let parameter = designs.iter().flat_map(|design| design.parameters).find(|parameter| parameter.name == name);
+    let design_entries = group(owners).into_iter().map(|(wanted, systems)| {
+        let parameter = designs.iter().flat_map(|design| design.parameters).find(|parameter| key(parameter) == wanted);
         entry(parameter.expect("a design has the parameter"), code_list(systems))
     });
     let entries = common.iter().map(|parameter| entry(parameter, "all systems".to_owned())).chain(design_entries);

@@ -4,6 +4,7 @@
 //! *preset* is a variant with a name and a catalog entry of its own.
 
 use std::fmt;
+use std::num::NonZeroU8;
 use std::time::Duration;
 
 use super::System;
@@ -27,7 +28,7 @@ pub struct Parameter {
 pub enum Domain {
     /// A number of nodes in the cluster.
     Nodes,
-    /// A number of replicas from 1 to the number of nodes, `majority` or `all`.
+    /// A number of replicas from 1 to the number of nodes, `majority`, `all`, or the word `local` or `each`.
     Quorum,
     /// A number of replicas besides the primary, `majority` or `all`.
     OtherReplicas,
@@ -37,7 +38,7 @@ pub enum Domain {
     Switch,
     /// One of these words.
     Choice(&'static [&'static str]),
-    /// The name of a region of a study.
+    /// The name of a region of a study, or the sizes of all regions for [`REGIONS`].
     Region,
 }
 
@@ -54,7 +55,7 @@ pub enum Value {
     Duration(Duration),
     /// `true` or `false`.
     Switch(bool),
-    /// A choice or a region.
+    /// A choice, a region, the sizes of the regions, or a quorum that depends on them.
     Word(&'static str),
 }
 
@@ -96,6 +97,19 @@ pub const REGION: Parameter = Parameter {
     domain: Domain::Region,
     default: "the first region, except that Raft elects any node",
 };
+
+/// The division of the nodes into regions.
+pub const REGIONS: Parameter = Parameter {
+    name: "regions",
+    about: "The number of nodes in each region. `2-1` separates n1 and n2 from n3.",
+    domain: Domain::Region,
+    default: "one region",
+};
+
+/// Parses a value of [`REGIONS`], such as `2-2-1`. Returns `None` unless every size is a positive number.
+pub fn parse_region_sizes(text: &str) -> Option<Vec<usize>> {
+    text.split('-').map(|size| size.parse::<NonZeroU8>().ok().map(|size| usize::from(size.get()))).collect()
+}
 
 /// The values that were given for some parameters, by name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -139,6 +153,11 @@ impl Parameters {
     /// Returns the choice or the region that was given for `parameter`.
     pub fn word(self, parameter: &Parameter) -> Option<&'static str> {
         if let Value::Word(word) = self.get(parameter)? { Some(word) } else { None }
+    }
+
+    /// Returns the sizes that were given for [`REGIONS`].
+    pub fn region_sizes(self) -> Option<Vec<usize>> {
+        parse_region_sizes(self.word(&REGIONS)?)
     }
 }
 

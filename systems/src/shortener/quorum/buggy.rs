@@ -4,7 +4,7 @@
 use netsplit_runtime::system::parameters::Parameters;
 
 use super::version::VersionSource;
-use super::{HandoffPolicy, QUORUM, parameters, start, start_altered};
+use super::{HandoffPolicy, QUORUM, QuorumRule, parameters, start, start_altered};
 use crate::system::description::{FailureMode, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without};
 
@@ -184,7 +184,7 @@ pub const QUORUM_OFF_BY_ONE: System = System {
     // Deliberate bug in `quorum-off-by-one`.
     start: |node| {
         let minority = (node.all_nodes().len() - node.majority()).max(1);
-        start_altered(node, Parameters::DEFAULTS, |variant| variant.write_quorum = minority)
+        start_altered(node, Parameters::DEFAULTS, |variant| variant.write_quorum = QuorumRule::Any(minority))
     },
     ..QUORUM
 };

@@ -6,6 +6,7 @@ use std::time::Duration;
 use netsplit_runtime::annotations::ProtocolStep;
 
 use super::hints::HintStore;
+use super::quorums::Quorum;
 use super::replica::{LINK_VERSION_LABEL, Replica};
 use super::{HandoffPolicy, Reply, Request};
 use crate::net::peers::{Peers, request_all};
@@ -22,7 +23,7 @@ const HANDOFF_INTERVAL: Duration = Duration::from_millis(100);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{replied} of {needed} replicas replied")]
 pub(super) struct NoQuorumError {
-    /// The number of replicas that replied.
+    /// The number of replies that count toward the quorum.
     replied: usize,
     /// The quorum size.
     needed: usize,
@@ -54,23 +55,30 @@ impl Coordinator {
         Coordinator { node_id, all_nodes: node.all_nodes(), peers, replica, hints, is_sloppy, monitor }
     }
 
-    /// Sends `request` to all replicas and returns the first `quorum_size` replies. The remaining replicas still
-    /// receive the request.
+    /// Sends `request` to the replicas, and returns the first replies that form a quorum, each with its sender. The
+    /// remaining replicas still receive the request, except that a query skips the replicas that cannot count.
     pub(super) async fn request_quorum(
         &self,
         request: &Request,
-        quorum_size: usize,
-    ) -> Result<Vec<Reply>, NoQuorumError> {
-        let mut reply_rx = request_all(&self.all_nodes, |replica_id| {
+        quorum: &Quorum,
+    ) -> Result<Vec<(Arc<str>, Reply)>, NoQuorumError> {
+        let is_recipient = |replica_id: &&Arc<str>| matches!(request, Request::Store(_)) || quorum.includes(replica_id);
+        let recipients: Vec<Arc<str>> = self.all_nodes.iter().filter(is_recipient).cloned().collect();
+        let mut reply_rx = request_all(&recipients, |replica_id| {
             let (coordinator, request) = (self.clone(), request.clone());
-            async move { coordinator.call_replica(&replica_id, request).await }
+            async move { coordinator.call_replica(&replica_id, request).await.map(|reply| (replica_id, reply)) }
         });
+
+        let mut senders = Vec::new();
         let mut replies = Vec::new();
-        while replies.len() < quorum_size {
-            let reply = reply_rx.recv().await;
-            replies.push(reply.ok_or(NoQuorumError { replied: replies.len(), needed: quorum_size })?);
+        while !quorum.is_met_by(&senders) {
+            let Some((sender, reply)) = reply_rx.recv().await else {
+                return Err(NoQuorumError { replied: quorum.count(&senders), needed: quorum.size() });
+            };
+            senders.push(sender);
+            replies.push(reply);
         }
-        Ok(replies)
+        Ok(senders.into_iter().zip(replies).collect())
     }
 
     /// Sends a request to one replica. If the replica fails and hints are enabled, this node keeps a hint, and in a

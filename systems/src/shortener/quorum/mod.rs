@@ -10,6 +10,7 @@
 //! | `version` | Versioned values and version generation |
 //! | `replica` | A node's durable copy of every link |
 //! | `coordinator` | Sends a request to all replicas and waits for a quorum |
+//! | `quorums` | The sets of replicas that a request can wait for |
 //! | `hints` | Hinted handoff |
 //! | `parameters` | The parameters, the presets and the guarantee that follows from them |
 //! | [`buggy`] | Buggy variants |
@@ -27,6 +28,7 @@ mod catalog;
 mod coordinator;
 mod hints;
 pub(crate) mod parameters;
+mod quorums;
 mod register;
 mod replica;
 mod version;
@@ -50,6 +52,7 @@ use crate::node::{Node, NodeFuture};
 pub use catalog::QUORUM;
 use coordinator::{Coordinator, NoQuorumError};
 use hints::HintStore;
+use quorums::{Quorum, QuorumRule};
 use register::Register;
 use replica::{Record, Replica};
 use version::{VersionGenerator, VersionSource, Versioned};
@@ -103,10 +106,10 @@ fn unknown_outcome_error(error: NoQuorumError) -> Unavailable {
 /// The settings that distinguish the variants.
 #[derive(Clone, Copy, Debug)]
 struct VariantConfig {
-    /// The quorum size for a read or for the first phase of a write.
-    read_quorum: usize,
-    /// The quorum size for a write.
-    write_quorum: usize,
+    /// The quorum for a read or for the first phase of a write.
+    read_quorum: QuorumRule,
+    /// The quorum for a write.
+    write_quorum: QuorumRule,
     read_repair: ReadRepair,
     /// The source of version numbers.
     version_source: VersionSource,
@@ -164,11 +167,14 @@ fn start(node: Node, parameters: Parameters) -> NodeFuture {
 
 /// Like [`start`], but `alter` introduces a bug that no parameter can express.
 fn start_altered(node: Node, parameters: Parameters, alter: impl FnOnce(&mut VariantConfig)) -> NodeFuture {
-    let mut variant = VariantConfig::new(parameters, node.peers.len() + 1);
+    let region_sizes = parameters::region_sizes(parameters, node.peers.len() + 1);
+    let mut variant = VariantConfig::new(parameters, &region_sizes);
     alter(&mut variant);
     Box::pin(async move {
         let version_generator = VersionGenerator::begin_incarnation(&node, variant.version_source).await?;
-        node.board.report_quorum_sizes(variant.read_quorum, variant.write_quorum);
+        if let (QuorumRule::Any(read_size), QuorumRule::Any(write_size)) = (variant.read_quorum, variant.write_quorum) {
+            node.board.report_quorum_sizes(read_size, write_size);
+        }
         let fail_stop = FailStop::new();
         let state_log = StateLog::new(&node.id, &node.board);
         let replica = Replica::open(&node.disk, variant.sync_before_ack, fail_stop.clone())?.with_state_log(state_log);
@@ -185,7 +191,9 @@ fn start_altered(node: Node, parameters: Parameters, alter: impl FnOnce(&mut Var
             let replica = replica.clone();
             async move { replica.handle_request(request).await }
         });
-        let links = Register::new(coordinator, version_generator, variant);
+        let read_quorum = Quorum::new(variant.read_quorum, &node, &region_sizes);
+        let write_quorum = Quorum::new(variant.write_quorum, &node, &region_sizes);
+        let links = Register { coordinator, version_generator, variant, read_quorum, write_quorum };
         let http_server = http::serve(&node.net, api::router(links));
         fail_stop.run_until_disk_failure(async { try_join(peer_server, http_server).await.map(|_| ()) }).await
     })

@@ -3,16 +3,22 @@
 //! Sources: Gifford, "Weighted voting for replicated data" (1979), for the overlap of quorums, and `DeCandia` et al. 2007
 //! (Dynamo) for timestamps, hints and sloppy quorums.
 
-use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, Value};
+use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, REGIONS, Value};
 
+use super::quorums::QuorumRule;
 use super::version::VersionSource;
 use super::{HandoffPolicy, QUORUM, ReadRepair, VariantConfig};
 use crate::node::majority;
 use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{BASELINE_FAULTS, Claim, Level, System, baseline_faults_without};
 
-const R: Parameter =
-    Parameter { name: "r", about: "The replicas that a read waits for.", domain: Domain::Quorum, default: "majority" };
+const R: Parameter = Parameter {
+    name: "r",
+    about: "The replicas that a read waits for. `local` is a majority of the coordinator's region (Cassandra's \
+            `LOCAL_QUORUM`), and `each` is a majority of every region (`EACH_QUORUM`).",
+    domain: Domain::Quorum,
+    default: "majority",
+};
 
 const W: Parameter = Parameter {
     name: "w",
@@ -64,7 +70,7 @@ pub(super) const SLOPPY_LWW: Parameters = Parameters(&[LAST_WRITE_WINS, IS_SLOPP
 
 pub(crate) const DESIGN: Design = Design {
     system: QUORUM.name,
-    parameters: &[R, W, READ_REPAIR, VERSIONS, SLOPPY, HANDOFF],
+    parameters: &[R, W, READ_REPAIR, VERSIONS, SLOPPY, HANDOFF, REGIONS],
     presets: &[
         ("quorum-no-write-back", NO_WRITE_BACK),
         ("quorum-weak", WEAK),
@@ -75,13 +81,23 @@ pub(crate) const DESIGN: Design = Design {
     derive,
 };
 
+/// Returns the number of nodes in each region of a cluster of `replica_count` nodes.
+pub(super) fn region_sizes(parameters: Parameters, replica_count: usize) -> Vec<usize> {
+    parameters.region_sizes().unwrap_or_else(|| vec![replica_count])
+}
+
 impl VariantConfig {
-    /// Returns the settings for a cluster of `replica_count` nodes.
-    pub(super) fn new(parameters: Parameters, replica_count: usize) -> VariantConfig {
-        let quorum_size = |parameter| parameters.count(parameter, replica_count).unwrap_or(majority(replica_count));
+    /// Returns the settings for a cluster with these regions.
+    pub(super) fn new(parameters: Parameters, region_sizes: &[usize]) -> VariantConfig {
+        let replica_count = region_sizes.iter().sum();
+        let quorum_rule = |parameter| match parameters.word(parameter) {
+            Some("local") => QuorumRule::Local,
+            Some("each") => QuorumRule::Each,
+            _ => QuorumRule::Any(parameters.count(parameter, replica_count).unwrap_or(majority(replica_count))),
+        };
         let config = VariantConfig {
-            read_quorum: quorum_size(&R),
-            write_quorum: quorum_size(&W),
+            read_quorum: quorum_rule(&R),
+            write_quorum: quorum_rule(&W),
             read_repair: match parameters.word(&READ_REPAIR) {
                 Some("off") => ReadRepair::Off,
                 Some("always") => ReadRepair::Always,
@@ -97,19 +113,20 @@ impl VariantConfig {
             hinted_handoff: None,
         };
         // Without overlapping quorums and read repair, nothing else brings a replica up to date after a fault.
-        let needs_hints = config.is_sloppy || !config.has_atomic_reads(replica_count);
+        let needs_hints = config.is_sloppy || !config.has_atomic_reads(region_sizes);
         let uses_hints = parameters.switch(&HANDOFF).unwrap_or(needs_hints);
         VariantConfig { hinted_handoff: uses_hints.then_some(HandoffPolicy::UntilStored), ..config }
     }
 
     /// Returns whether a read sees every value that was acknowledged or read before, as long as quorums are strict.
-    fn has_atomic_reads(&self, replica_count: usize) -> bool {
-        let holders_after_read = match self.read_repair {
-            ReadRepair::Off => 1,
-            ReadRepair::OnMismatch => self.read_quorum.min(self.write_quorum),
+    fn has_atomic_reads(&self, region_sizes: &[usize]) -> bool {
+        let reads_overlap = |holders| self.read_quorum.overlaps(holders, region_sizes);
+        let holders_without_repair = match self.read_repair {
+            ReadRepair::Off => QuorumRule::Any(1),
+            ReadRepair::OnMismatch => self.read_quorum,
             ReadRepair::Always => self.write_quorum,
         };
-        self.read_quorum + holders_after_read > replica_count
+        reads_overlap(self.write_quorum) && reads_overlap(holders_without_repair)
     }
 }
 
@@ -137,12 +154,13 @@ const WEAK_STORY: SystemDescription = SystemDescription {
 };
 
 fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, &'static str> {
-    let config = VariantConfig::new(parameters, replica_count);
+    let region_sizes = region_sizes(parameters, replica_count);
+    let config = VariantConfig::new(parameters, &region_sizes);
     if config.is_sloppy && config.hinted_handoff.is_none() {
         return Err("a sloppy quorum needs hints; remove `handoff=false`");
     }
     let needs_clocks = config.version_source != VersionSource::Counter;
-    if config.has_atomic_reads(replica_count) && !config.is_sloppy {
+    if config.has_atomic_reads(&region_sizes) && !config.is_sloppy {
         let claims = if needs_clocks { const { &[claim(Level::Linearizable, WITHOUT_SKEW)] } } else { QUORUM.claims };
         let story = SystemDescription { failures: &[], ..WEAK_STORY };
         let gives_up = "availability without its quorums, and operations that need consensus";
@@ -153,7 +171,7 @@ fn derive(parameters: Parameters, replica_count: usize) -> Result<Consequences, 
         (Some(_), true) => const { &[claim(Level::Eventual, WITHOUT_SKEW)] },
         (Some(_), false) => const { &[claim(Level::Eventual, BASELINE_FAULTS)] },
     };
-    let gives_up = if config.is_sloppy || config.read_quorum + config.write_quorum <= replica_count {
+    let gives_up = if config.is_sloppy || !config.read_quorum.overlaps(config.write_quorum, &region_sizes) {
         "fresh reads, and an update can lose to an earlier one that it did not see"
     } else {
         "linearizability: while a write is in progress, a read can return the old URL after another returned the new one"

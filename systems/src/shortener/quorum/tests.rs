@@ -4,18 +4,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt;
+use netsplit_runtime::system::parameters::Value;
 
+use super::quorums::{Quorum, QuorumRule};
 use super::replica::{Record, Replica};
 use super::version::{Version, Versioned};
 use super::{Parameters, Reply, Request, parameters, start};
 use crate::net::Net;
 use crate::net::call::CallError;
 use crate::net::http::Client;
+use crate::node::Node;
 use crate::node::disk::{DiskFault, SimulatedDisk};
 use crate::node::fail_stop::FailStop;
 use crate::shortener::client::LinkClient;
 use crate::shortener::{WriteResult, short_code};
-use crate::test_cluster::Cluster;
+use crate::test_cluster::{Cluster, standalone_node};
 
 const ABD: Parameters = Parameters::DEFAULTS;
 const URL: &str = "https://example.com";
@@ -203,4 +206,47 @@ fn without_write_back_a_later_read_can_return_the_old_target() {
         read_inversions.iter().all(|reads| *reads == [Some("https://new.org".into()), Some(URL.into())]),
         "{read_inversions:?}"
     );
+}
+
+#[test]
+fn regions_take_the_nodes_in_the_order_of_their_numbers() {
+    let names =
+        |numbers: &[usize]| -> Vec<Arc<str>> { numbers.iter().map(|number| format!("n{number}").into()).collect() };
+    let peers = names(&[1, 2, 3, 4, 5, 6, 7, 8, 9, 11]);
+    let n10 = Node { peers, ..standalone_node("n10", &SimulatedDisk::default()) };
+    let quorum = Quorum::new(QuorumRule::Local, &n10, &[8, 3]);
+    assert!(quorum.is_met_by(&names(&[9, 11])));
+    assert!(!quorum.is_met_by(&names(&[1, 2, 3, 4, 5, 6, 7, 8, 10])));
+}
+
+/// Isolates some nodes of the regions `n1 n2 n3 | n4 n5`, and returns whether `n1` and `n4` can create a link.
+fn creates_succeed(rule: &'static str, isolated_nodes: &[&str]) -> [bool; 2] {
+    let values = vec![("r", Value::Word("local")), ("w", Value::Word(rule)), ("regions", Value::Word("3-2"))];
+    let variant = Parameters(values.leak());
+    let mut cluster = Cluster::start_node(5, move |node| start(node, variant));
+    for other in ["n1", "n2", "n3", "n4", "n5"].into_iter().filter(|node| !isolated_nodes.contains(node)) {
+        for isolated in isolated_nodes {
+            cluster.sim.partition(*isolated, other);
+        }
+    }
+    cluster.run_client(|net: Net| async move {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+        let mut http_client = Client::new(net, Duration::from_secs(1));
+        let mut client = LinkClient::new(&mut http_client);
+        let first = client.create(&"n1".into(), "https://one.org").await;
+        let second = client.create(&"n4".into(), "https://two.org").await;
+        [first.is_ok(), second.is_ok()]
+    })
+}
+
+#[test]
+fn a_local_quorum_needs_a_majority_of_its_own_region_only() {
+    assert_eq!(creates_succeed("local", &["n4", "n5"]), [true, true]);
+    assert_eq!(creates_succeed("local", &["n2", "n3"]), [false, true]);
+}
+
+#[test]
+fn an_each_quorum_needs_a_majority_of_every_region() {
+    assert_eq!(creates_succeed("each", &["n3"]), [true, true]);
+    assert_eq!(creates_succeed("each", &["n5"]), [false, false]);
 }
