@@ -7,11 +7,14 @@ use bytes::Bytes;
 use futures::FutureExt;
 use http_body_util::Full;
 use hyper::Request;
+use netsplit_runtime::system::parameters::{Parameters, Value};
 
 use super::{SafetyRule, SafetyRules, node};
 use crate::net::Net;
 use crate::net::conditions::Conditions;
 use crate::net::http::Client;
+use crate::node::Node;
+use crate::node::clock::Clock;
 use crate::node::disk::SimulatedDisk;
 use crate::shortener::WriteResult;
 use crate::shortener::client::LinkClient;
@@ -164,4 +167,40 @@ fn a_node_with_a_damaged_journal_does_not_start() {
         .now_or_never()
         .expect("startup should fail without waiting");
     assert!(result.expect_err("the journal is damaged").to_string().contains("damaged"));
+}
+
+/// Isolates the leader `n1` and moves its clock by `jump_ms`. Updates a link through the next leader, and returns what
+/// `n1` then reads, or `None` if the read fails.
+fn lease_read_after_failover(jump_ms: i64) -> Option<String> {
+    const LEASE: Parameters = Parameters(&[
+        ("election-timeout", Value::Duration(Duration::from_secs(1))),
+        ("reads", Value::Word("lease")),
+        ("region", Value::Word("first")),
+    ]);
+    let leader_clock = Clock::default();
+    let shared_clock = leader_clock.clone();
+    let mut cluster = Cluster::start_node(3, move |node| {
+        let clock = if node.id == node_id(1) { shared_clock.clone() } else { Clock::default() };
+        node::start(Node { net: node.net.clone().with_parameters(LEASE), clock, ..node }, SafetyRules::ALL)
+    });
+    cluster.run_client(|net| async move {
+        let mut http = client_after_election(net).await;
+        while LinkClient::new(&mut http).claim(&node_id(1), "a", FIRST_URL).await.is_err() {}
+    });
+
+    cluster.sim.partition("n1", "n2");
+    cluster.sim.partition("n1", "n3");
+    leader_clock.jump(jump_ms);
+    cluster.run_client(|net| async move {
+        let mut http = Client::new(net, Duration::from_secs(1));
+        let mut link_client = LinkClient::new(&mut http);
+        while link_client.retarget(&node_id(2), "a", SECOND_URL).await.is_err() {}
+        link_client.look(&node_id(1), "a").await.ok().flatten()
+    })
+}
+
+#[test]
+fn a_deposed_leader_serves_a_stale_read_only_if_its_clock_falls_behind() {
+    assert_eq!(lease_read_after_failover(0), None);
+    assert_eq!(lease_read_after_failover(-5000).as_deref(), Some(FIRST_URL));
 }

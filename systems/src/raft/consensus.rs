@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use super::SafetyRules;
 use super::durable::{Ballot, PersistentState, Record};
 use super::log::{Entry, Log, LogPosition};
+use super::parameters::ReadKind;
 use super::replication::LeaderState;
 use crate::node::majority;
 
@@ -106,6 +107,8 @@ pub(super) struct Raft<C> {
     pub(super) leader: Option<Arc<str>>,
     /// The current time, measured from the start of this incarnation.
     pub(super) now: Duration,
+    /// The time on the node's clock, which can be skewed. Only leases use it.
+    pub(super) clock_time: Duration,
     /// The time at which the node starts an election unless it hears from a leader.
     pub(super) election_deadline: Duration,
     /// The time of the last message from a leader.
@@ -115,6 +118,7 @@ pub(super) struct Raft<C> {
     /// The safety rules that the node follows. Buggy variants disable a rule.
     pub(super) rules: SafetyRules,
     pub(super) election_timeout: ElectionTimeout,
+    pub(super) read_kind: ReadKind,
 }
 
 impl<C> Raft<C> {
@@ -136,15 +140,27 @@ impl<C> Raft<C> {
             role: Role::Follower,
             leader: None,
             now: Duration::ZERO,
+            clock_time: Duration::ZERO,
             election_deadline: Duration::ZERO,
             last_leader_contact: None,
             rng,
             effects: Effects::default(),
             rules: SafetyRules::ALL,
             election_timeout,
+            read_kind: ReadKind::Log,
         };
         raft.reset_election_timer();
         raft
+    }
+
+    /// Configures a node that has just started for this kind of read.
+    pub(super) fn with_reads(mut self, read_kind: ReadKind) -> Raft<C> {
+        self.read_kind = read_kind;
+        if read_kind == ReadKind::Lease {
+            // The previous incarnation may have extended a lease just before it crashed.
+            self.last_leader_contact = Some(self.now);
+        }
+        self
     }
 
     /// Returns the current term.

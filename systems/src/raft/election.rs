@@ -11,6 +11,7 @@ use super::SafetyRule;
 use super::consensus::{Raft, Reply, Request, Role};
 use super::durable::Ballot;
 use super::log::LogPosition;
+use super::parameters::ReadKind;
 
 impl<C> Raft<C> {
     /// Requests votes from all peers for the next term. A pre-vote does not increment the node's term.
@@ -47,6 +48,10 @@ impl<C> Raft<C> {
         candidate_last_entry: LogPosition,
         is_pre_vote: bool,
     ) -> Reply {
+        // The candidate may have won its pre-vote before this node extended the leader's lease.
+        if self.read_kind == ReadKind::Lease && self.has_active_leader() {
+            return Reply::Vote { term: self.ballot.term, asked: term, trial: is_pre_vote, granted: false };
+        }
         if !is_pre_vote {
             self.observe_term(term);
         }

@@ -5,6 +5,7 @@
 //! | `log` | The log | Section 5.3 of the paper |
 //! | `election` | Leader election | Sections 5.2, 5.4.1 |
 //! | `replication` | Log replication and reads | Sections 5.3, 5.4.2, 8 |
+//! | `lease` | Reads without a round trip | Dissertation, section 6.4.1 |
 //! | `consensus` | One node's state machine, without I/O | Figure 2 |
 //! | `durable` | The state that survives a crash | Figure 2 |
 //! | `super::state_machine` | Applies the commands in the log | Section 2; dissertation, section 6.3 |
@@ -22,6 +23,7 @@ mod cluster_tests;
 mod consensus;
 mod durable;
 mod election;
+mod lease;
 mod log;
 mod node;
 pub(crate) mod parameters;

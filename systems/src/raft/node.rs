@@ -20,6 +20,7 @@ use super::{SafetyRule, SafetyRules};
 use crate::annotations::Role;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
+use crate::node::clock::Clock;
 use crate::node::disk::DiskError;
 use crate::node::journal::Journal;
 use crate::node::monitor::InvariantMonitor;
@@ -124,13 +125,15 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             node.rng.clone(),
             recovered_state,
             parameters::election_timeout(&node),
-        );
+        )
+        .with_reads(read_kind);
         if incarnation == 1 && parameters::yields_first_election(&node) {
             raft.election_deadline += 2 * raft.election_timeout.minimum();
         }
         node.board.check_log(&node.id, raft.term(), raft.log.last_position().index, |index| raft.log.term_at(index));
         let replica = Replica {
             raft: Raft { rules, ..raft },
+            clock: node.clock.clone(),
             journal: journal.clone(),
             peers,
             event_sender: event_sender.clone(),
@@ -193,6 +196,7 @@ struct PendingRequests {
 /// The state of the event loop.
 struct Replica {
     raft: Raft<Proposal>,
+    clock: Clock,
     journal: Journal<Record<Proposal>>,
     peers: Peers<Request, Reply>,
     event_sender: EventSender,
@@ -223,6 +227,7 @@ impl Replica {
                 () = tokio::time::sleep(idle_timeout) => {}
             }
             let previous_leader_term = self.raft.is_leader().then(|| self.raft.term());
+            self.raft.clock_time = self.clock.now();
             // Handle events before checking timeouts, so that messages that queued up during a pause still count as
             // contact with peers.
             for event in batch.drain(..) {

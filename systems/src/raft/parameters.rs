@@ -8,7 +8,8 @@ use super::RAFT;
 use super::buggy::RAFT_STALE_READ;
 use super::consensus::ElectionTimeout;
 use crate::node::Node;
-use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System};
+use crate::system::description::{FailureMode, STALE_READ_ANOMALIES, SystemDescription};
+use crate::system::{BASELINE_FAULTS, Claim, Level, Offer, System, baseline_faults_without};
 
 const ELECTION_TIMEOUT: Parameter = Parameter {
     name: "election-timeout",
@@ -21,8 +22,9 @@ const ELECTION_TIMEOUT: Parameter = Parameter {
 const READS: Parameter = Parameter {
     name: "reads",
     about: "How a link is read. `log` appends the read to the log. With `read-index`, the leader confirms its term with a \
-            majority and syncs nothing, unless the read counts a click. With `local`, any node responds from its own state.",
-    domain: Domain::Choice(&["log", "read-index", "local"]),
+            majority and syncs nothing, unless the read counts a click. With `lease`, the leader skips that \
+            confirmation while its clock shows a valid lease. With `local`, any node responds from its own state.",
+    domain: Domain::Choice(&["log", "read-index", "lease", "local"]),
     default: "log",
 };
 
@@ -37,6 +39,28 @@ const WITH_LOCAL_READS: System = System {
     ..RAFT_STALE_READ
 };
 
+/// A pause does not break the lease, because the clock keeps running and the leader reads it after the request arrives.
+const WITH_LEASE_READS: System = System {
+    gives_up: "availability without a majority and during an election, and fresh reads if the leader's clock falls behind",
+    claims: &[Claim { level: Level::Linearizable, under: &baseline_faults_without("skew"), weakened: false }],
+    story: SystemDescription {
+        mechanism: "This variant is Raft with a leader lease. Each heartbeat that a majority acknowledges extends the \
+                    lease. While its clock shows a valid lease, the leader serves reads from its own state.",
+        failures: &[FailureMode {
+            anomalies: STALE_READ_ANOMALIES,
+            steps: &[
+                "[if skew] The leader loses contact with the majority, and its clock falls behind.",
+                "[if failover] The majority elects a new leader, which commits a write.",
+                "The old leader's clock still shows a valid lease, so the old leader serves the previous value.",
+            ],
+            remedy: "Confirm the leadership with a majority before each read (`reads=read-index`).",
+            variant: Some("raft"),
+            cost: "One round trip to a majority per batch of reads.",
+        }],
+    },
+    ..RAFT
+};
+
 pub(crate) const DESIGN: Design = Design {
     system: RAFT.name,
     parameters: &[ELECTION_TIMEOUT, READS, REGION],
@@ -48,6 +72,7 @@ pub(crate) const DESIGN: Design = Design {
             ReadKind::Local => {
                 Consequences { system: WITH_LOCAL_READS, convergence_time: CATCH_UP_TIME, election_time }
             }
+            ReadKind::Lease => Consequences { election_time, ..Consequences::new(WITH_LEASE_READS) },
             _ => Consequences { election_time, ..Consequences::new(system) },
         })
     },
@@ -59,6 +84,8 @@ pub(super) enum ReadKind {
     Log,
     /// The protocol of section 6.4 of Ongaro's dissertation.
     ReadIndex,
+    /// Like `ReadIndex`, but a leader with a valid lease skips the confirmation.
+    Lease,
     Local,
     /// The read is appended to the log, but the response comes from the local state. Only a buggy variant does this.
     BeforeLog,
@@ -68,6 +95,7 @@ impl ReadKind {
     pub(super) fn new(parameters: Parameters) -> ReadKind {
         match parameters.word(&READS) {
             Some("read-index") => ReadKind::ReadIndex,
+            Some("lease") => ReadKind::Lease,
             Some("local") => ReadKind::Local,
             _ => ReadKind::Log,
         }

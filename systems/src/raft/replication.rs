@@ -11,7 +11,9 @@ use std::time::Duration;
 
 use super::SafetyRule;
 use super::consensus::{ElectionTimeout, Raft, Reply, Request, Role};
+use super::lease::Lease;
 use super::log::{Entry, LogPosition};
+use super::parameters::ReadKind;
 
 /// The maximum number of entries in one message.
 const MAX_ENTRIES_PER_MESSAGE: usize = 256;
@@ -22,12 +24,14 @@ pub(super) struct LeaderState {
     followers: BTreeMap<Arc<str>, FollowerProgress>,
     /// The index of the first entry in the leader's term.
     term_start_index: u64,
-    /// The current round of leadership confirmation. Each read starts a new round.
+    /// The current round of leadership confirmation. Each read or lease renewal starts a new round.
     round: u64,
     /// The reads that are waiting for confirmation, in arrival order.
     pending_reads: VecDeque<PendingRead>,
     /// The IDs of the reads that can now be served from committed state.
     ready_read_ids: Vec<u64>,
+    /// The lease, if reads use one.
+    lease: Option<Lease>,
 }
 
 /// The leader's view of one follower's replication progress.
@@ -39,6 +43,8 @@ struct FollowerProgress {
     match_index: u64,
     /// The round of the last message that was sent to the follower.
     sent_round: u64,
+    /// The commit index in the last message that was sent to the follower.
+    sent_commit_index: u64,
     /// The highest round that the follower has acknowledged.
     acked_round: u64,
     /// The time of the last message to the follower.
@@ -61,7 +67,8 @@ impl LeaderState {
     pub(super) fn next_heartbeat_at(&self, timeout: ElectionTimeout) -> Duration {
         let earliest_due =
             self.followers.values().map(|follower| follower.last_sent_at + timeout.heartbeat_interval()).min();
-        earliest_due.unwrap_or(Duration::MAX)
+        let renewal_due = self.lease.as_ref().map(|lease| lease.renew_at);
+        earliest_due.into_iter().chain(renewal_due).min().unwrap_or(Duration::MAX)
     }
 
     /// Returns `true` if fewer than a majority of nodes have replied recently, so another leader may already have been
@@ -81,6 +88,7 @@ impl<C> Raft<C> {
             next_index: term_start_index,
             match_index: 0,
             sent_round: 0,
+            sent_commit_index: 0,
             acked_round: 0,
             last_sent_at: self.now,
             last_reply_at: self.now,
@@ -93,6 +101,7 @@ impl<C> Raft<C> {
             round: 0,
             pending_reads: VecDeque::new(),
             ready_read_ids: Vec::new(),
+            lease: (self.read_kind == ReadKind::Lease).then(Lease::default),
         });
         self.leader = Some(self.node_id.clone());
         self.record_entry(term_start_index, Arc::new(Entry { term: self.ballot.term, command: None }));
@@ -112,9 +121,16 @@ impl<C> Raft<C> {
     /// if this node is not the leader.
     ///
     /// The read waits for a majority to acknowledge a round that started after the read arrived. A deposed leader
-    /// cannot complete such a round (section 8).
+    /// cannot complete such a round (section 8). A valid lease replaces the round, once the leader has committed an
+    /// entry in its term.
     pub(super) fn start_read(&mut self, read_id: u64) -> bool {
         let Role::Leader(leadership) = &mut self.role else { return false };
+        let has_lease = leadership.lease.as_ref().is_some_and(|lease| lease.is_valid_at(self.clock_time));
+        if has_lease && self.commit_index >= leadership.term_start_index {
+            leadership.ready_read_ids.push(read_id);
+            return true;
+        }
+
         leadership.round += 1;
         let read_index = self.commit_index.max(leadership.term_start_index);
         leadership.pending_reads.push_back(PendingRead { id: read_id, round: leadership.round, read_index });
@@ -129,13 +145,26 @@ impl<C> Raft<C> {
         }
     }
 
-    /// Sends each follower its unsent entries, or a heartbeat if one is due or a read needs confirmation.
+    /// Sends each follower its unsent entries, or a heartbeat if one is due or a read needs confirmation. If
+    /// followers serve reads, they also get each new commit index at once, as in etcd.
     pub(super) fn replicate(&mut self) {
         let Role::Leader(leadership) = &mut self.role else { return };
+        if let Some(lease) = &mut leadership.lease
+            && self.now >= lease.renew_at
+        {
+            leadership.round += 1;
+            lease.start_renewal(leadership.round, self.clock_time, self.election_timeout);
+            lease.renew_at = self.now + self.election_timeout.heartbeat_interval();
+        }
+
         for (peer, follower) in &mut leadership.followers {
             let has_new_entries = !follower.is_unresponsive && follower.next_index <= self.log.last_position().index;
             let needs_confirmation = follower.sent_round < leadership.round;
+            let needs_commit_index = self.read_kind == ReadKind::Local
+                && !follower.is_unresponsive
+                && follower.sent_commit_index < self.commit_index;
             if !has_new_entries
+                && !needs_commit_index
                 && !needs_confirmation
                 && self.now < follower.last_sent_at + self.election_timeout.heartbeat_interval()
             {
@@ -151,6 +180,7 @@ impl<C> Raft<C> {
                 self.log.term_at(previous_index).expect("a follower is never sent what the leader does not have");
             follower.next_index += entries.len() as u64;
             follower.sent_round = leadership.round;
+            follower.sent_commit_index = self.commit_index;
             follower.last_sent_at = self.now;
             let append_request = Request::Append {
                 term: self.ballot.term,
@@ -256,6 +286,9 @@ impl<C> Raft<C> {
         }
         let confirmed_round =
             quorum_value(followers.map(|follower| follower.acked_round).chain([leadership.round]), majority);
+        if let Some(lease) = &mut leadership.lease {
+            lease.confirm(confirmed_round);
+        }
         while let Some(read) = leadership.pending_reads.front()
             && read.round <= confirmed_round
             && read.read_index <= self.commit_index

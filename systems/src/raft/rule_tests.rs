@@ -6,6 +6,7 @@ use std::time::Duration;
 use super::consensus::{Raft, Reply, Request, Role};
 use super::durable::{Ballot, PersistentState, Record};
 use super::log::{Entry, LogPosition};
+use super::parameters::ReadKind;
 use crate::node::rng::labeled_rng;
 
 /// Creates node `n1` in a cluster of `cluster_size` nodes. `entry_terms` lists the term of each entry in its log.
@@ -32,7 +33,11 @@ fn log_terms(raft: &Raft<u64>) -> Vec<u64> {
 
 /// Creates a leader that has won the next term with a bare majority and has persisted its log.
 fn new_leader(cluster_size: usize, term: u64, entry_terms: &[u64]) -> Raft<u64> {
-    let mut raft = new_follower(cluster_size, term, entry_terms);
+    elect(new_follower(cluster_size, term, entry_terms))
+}
+
+fn elect(mut raft: Raft<u64>) -> Raft<u64> {
+    let term = raft.term();
     raft.tick(Duration::from_secs(1));
     for is_pre_vote in [true, false] {
         for voter in 2..=raft.majority() {
@@ -272,4 +277,65 @@ fn leader_steps_down_after_losing_its_quorum() {
     assert!(raft.is_leader(), "a slow follower must not depose the leader");
     raft.tick(Duration::from_millis(1700));
     assert!(!raft.is_leader());
+}
+
+#[test]
+fn followers_that_serve_reads_get_each_commit_index_once_and_at_once() {
+    for (read_kind, expected_messages) in [(ReadKind::Local, [2, 0]), (ReadKind::Log, [0, 0])] {
+        let mut raft = elect(new_follower(3, 1, &[]).with_reads(read_kind));
+        raft.replicate();
+        raft.take_effects();
+        acknowledge(&mut raft, 2, 0, 1);
+        for expected in expected_messages {
+            raft.replicate();
+            assert_eq!(raft.take_effects().requests.len(), expected, "{read_kind:?}");
+        }
+    }
+}
+
+/// Creates a leader of five nodes that started its first lease renewal when its clock showed zero.
+fn new_renewing_leader() -> Raft<u64> {
+    let mut raft = elect(new_follower(5, 1, &[]).with_reads(ReadKind::Lease));
+    raft.replicate();
+    raft
+}
+
+fn reads_at_once(raft: &mut Raft<u64>, clock_ms: u64) -> bool {
+    raft.clock_time = Duration::from_millis(clock_ms);
+    raft.start_read(7) && raft.take_ready_reads() == [7]
+}
+
+#[test]
+fn a_lease_needs_a_majority_and_runs_from_the_start_of_its_round() {
+    let mut raft = new_renewing_leader();
+    raft.clock_time = Duration::from_millis(200);
+    acknowledge(&mut raft, 2, 1, 1);
+    acknowledge(&mut raft, 3, 0, 1);
+    assert!(!reads_at_once(&mut raft, 200));
+    acknowledge(&mut raft, 3, 1, 1);
+    assert!(reads_at_once(&mut raft, 269));
+    assert!(!reads_at_once(&mut raft, 270));
+}
+
+#[test]
+fn a_lease_serves_no_read_before_the_first_commit_of_the_term() {
+    let mut raft = new_renewing_leader();
+    acknowledge(&mut raft, 2, 1, 0);
+    acknowledge(&mut raft, 3, 1, 0);
+    assert!(!reads_at_once(&mut raft, 0));
+}
+
+#[test]
+fn a_node_does_not_vote_while_it_may_be_backing_a_lease() {
+    for (contact_ms, vote_ms, is_granted) in
+        [(None, 299, false), (None, 300, true), (Some(1000), 1299, false), (Some(1000), 1300, true)]
+    {
+        let mut raft = new_follower(3, 1, &[]).with_reads(ReadKind::Lease);
+        if let Some(contact_ms) = contact_ms {
+            raft.now = Duration::from_millis(contact_ms);
+            send_append_request(&mut raft, 1, position(0, 0), &[], 0);
+        }
+        raft.now = Duration::from_millis(vote_ms);
+        assert_eq!(request_vote(&mut raft, 3, 2, position(1, 9)), is_granted, "{contact_ms:?}, {vote_ms}");
+    }
 }

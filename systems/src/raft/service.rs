@@ -162,7 +162,7 @@ impl CommandExecutor for RaftLinks {
         let local_target =
             |code| Outcome::Target(self.local_state.lock().expect("the mutex is not poisoned").target(code));
         match (self.read_kind, &command) {
-            (ReadKind::ReadIndex, Command::Look { code }) => {
+            (ReadKind::ReadIndex | ReadKind::Lease, Command::Look { code }) => {
                 self.service.forward_to_leader(ClientRequest::Target(code.clone())).await
             }
             (ReadKind::Local, Command::Look { code }) => Ok(local_target(code)),
