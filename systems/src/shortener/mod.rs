@@ -112,13 +112,7 @@ pub trait Links: Send + Sync + 'static {
 
     /// Returns the target of a link without counting a redirect.
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        // A target is never empty, so this compare-and-set is always rejected and returns the current target.
-        match self.compare_and_set(code, "", "").await {
-            Ok(WriteResult::Refused(current_url)) => Ok(current_url.map(Target::from)),
-            Ok(WriteResult::Absent | WriteResult::Done) => Ok(None),
-            Err(Unavailable::MayTakeEffect(reason)) => Err(Unavailable::NoEffect(reason)),
-            Err(error) => Err(error),
-        }
+        look_with_compare_and_set(self, code).await
     }
 
     /// Creates a link from `alias` to `url`. The write is rejected if the alias exists, regardless of its target.
@@ -164,6 +158,17 @@ pub trait Links: Send + Sync + 'static {
     /// Changes the target of an existing link, unless an earlier write used a newer fencing token.
     async fn retarget_fenced(&self, code: &str, token: u64, url: &str) -> Result<FencedWriteResult, Unavailable> {
         unsupported("a fencing token")
+    }
+}
+
+/// Reads the target of a link from a store that has no operation for it.
+async fn look_with_compare_and_set(links: &(impl Links + ?Sized), code: &str) -> Result<Option<Target>, Unavailable> {
+    // A target is never empty, so this compare-and-set is always rejected and returns the current target.
+    match links.compare_and_set(code, "", "").await {
+        Ok(WriteResult::Refused(current_url)) => Ok(current_url.map(Target::from)),
+        Ok(WriteResult::Absent | WriteResult::Done) => Ok(None),
+        Err(Unavailable::MayTakeEffect(reason)) => Err(Unavailable::NoEffect(reason)),
+        Err(error) => Err(error),
     }
 }
 

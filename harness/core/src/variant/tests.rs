@@ -46,6 +46,7 @@ fn a_mistake_names_the_parameter_and_the_fix() {
         ("quorum:regions=east", "sizes that add up to N"),
         ("quorum:r=4", "at most 3"),
         ("redis-failover:wait=3", "at most 2"),
+        ("redis-failover:min-replicas-to-write=1:replication=batch", "remove `replication=batch`"),
         ("quorum:r=1:r=2", "given twice"),
         ("quorum:r", "write `r=VALUE`"),
         ("quorum:", "unknown parameter"),
@@ -132,5 +133,14 @@ fn a_weak_or_slow_variant_keeps_its_own_guarantee() {
         let trial = Trial::run(generate(system, 3, "partition").unwrap()).unwrap();
         assert!(!trial.case.has_unclaimed_faults(), "{system}");
         assert_eq!(trial.results.overall, Overall::Valid, "{system}: {:?}", trial.signatures());
+    }
+}
+
+#[test]
+fn a_run_is_long_enough_for_a_slow_failover() {
+    for (system, failover_ms) in
+        [("redis-failover:down-after=60s", 60_000), ("redis-failover:min-replicas-to-write=1", 10_000)]
+    {
+        assert!(generate(system, 3, "partition").unwrap().quiet_ms > failover_ms, "{system}");
     }
 }

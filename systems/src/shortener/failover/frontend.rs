@@ -1,5 +1,5 @@
 //! The link shortener's frontend, which forwards each operation to the node that it believes is the primary. Each
-//! operation is one request, and requests are never retried.
+//! operation is one request, and requests are never retried. With `reads=replica`, reads stay on the node.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use super::operation::{Operation, Outcome};
 use super::server::Server;
 use super::{Reply, Request};
 use crate::net::peers::Peers;
-use crate::shortener::{Links, Target, Unavailable, WriteResult};
+use crate::shortener::{Links, Target, Unavailable, WriteResult, look_with_compare_and_set, unsupported};
 
 /// The timeout for a request to the primary, which may itself wait for its replicas. This is shorter than the client's
 /// timeout.
@@ -39,6 +39,9 @@ impl Frontend {
             Reply::Executed(outcome) => Ok(outcome),
             Reply::NotPrimary(current_primary) => {
                 Err(Unavailable::NoEffect(format!("{primary} is not the primary any more: {current_primary} is")))
+            }
+            Reply::NoReplicas => {
+                Err(Unavailable::NoEffect(format!("{primary} has too few replicas to accept a write")))
             }
             Reply::Uncertain(reason) => Err(Unavailable::MayTakeEffect(reason)),
             reply => Err(unexpected_reply(&reply)),
@@ -81,13 +84,27 @@ impl Links for Frontend {
     }
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
+        if self.server.variant.reads_from_replicas {
+            return self.look(code).await;
+        }
         match self.execute_on_primary(Operation::Follow { code: code.into() }).await? {
             Outcome::Leads(url) => Ok(url.map(Target::from)),
             outcome => Err(unexpected_reply(&outcome)),
         }
     }
 
+    async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
+        if !self.server.variant.reads_from_replicas {
+            return look_with_compare_and_set(self, code).await;
+        }
+        let url = self.server.read_locally(code).await.map_err(|error| Unavailable::NoEffect(error.to_string()))?;
+        Ok(url.map(Target::from))
+    }
+
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
+        if self.server.variant.reads_from_replicas {
+            return unsupported("counting redirects");
+        }
         match self.execute_on_primary(Operation::Redirects { code: code.into() }).await? {
             Outcome::Followed(count) => Ok(count),
             outcome => Err(unexpected_reply(&outcome)),

@@ -5,7 +5,7 @@
 //! Every node runs a Redis server, a sentinel and an HTTP frontend. The frontend forwards each operation to the node
 //! that it believes is the primary. The primary replicates its write log asynchronously.
 //!
-//! If the primary is silent for one second, a majority of the sentinels agrees that it is down and elects a leader in a
+//! If the primary is silent for `down-after`, a majority of the sentinels agrees that it is down and elects a leader in a
 //! new epoch. The leader promotes the replica with the longest log. A node that learns of a higher epoch follows that
 //! epoch's primary. A log that has diverged from the primary's log is discarded entirely, which is how acknowledged
 //! writes get lost.
@@ -19,6 +19,7 @@
 //! | `store` | A Redis engine and its write log on disk |
 //! | `server` | A node's Redis server and its view of the current primary |
 //! | `primary` | Executes operations, replicates them and waits for acknowledgments |
+//! | `stream` | Replicates each write without waiting for earlier acknowledgments |
 //! | `replica` | Applies the primary's log |
 //! | `sentinel` | Monitors the primary, votes and promotes a replica |
 //! | `parameters` | The parameters, and the guarantee that follows from them |
@@ -32,6 +33,7 @@ mod replica;
 mod sentinel;
 mod server;
 mod store;
+mod stream;
 
 #[cfg(test)]
 mod tests;
@@ -171,6 +173,24 @@ struct VariantConfig {
     /// Whether a primary that meets a primary of a higher epoch compares log lengths instead of stepping down
     /// immediately.
     longest_log_wins: bool,
+    /// Whether every node serves reads from its own Redis server.
+    reads_from_replicas: bool,
+    /// The number of replicas with an acceptable lag that the primary needs in order to accept a write.
+    min_replicas_to_write: usize,
+    /// The longest acceptable time since a replica's last acknowledgment.
+    min_replicas_max_lag: Duration,
+    /// The time after which a silent primary is down, or `None` for a default that grows on slow links.
+    down_after: Option<Duration>,
+    replication: Replication,
+}
+
+/// How the primary sends its log to a replica.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Replication {
+    /// Each write is sent at once, as in Redis.
+    Stream,
+    /// New writes wait until the replica has acknowledged the previous batch.
+    Batch,
 }
 
 /// The timeout for a request to another node.
@@ -221,6 +241,8 @@ enum Reply {
     /// The operation was not executed because this node is not the primary. The value is the node that it believes is
     /// the primary.
     NotPrimary(Arc<str>),
+    /// The write was not executed because too few replicas have an acceptable lag (Redis's `NOREPLICAS` error).
+    NoReplicas,
     /// The operation was executed, but it might not persist.
     Uncertain(String),
     /// The node's view of the current primary, and the end of its log.

@@ -57,7 +57,25 @@ fn redirects_key(code: &str) -> String {
     format!("redirects:{code}")
 }
 
+/// Returns the target of a link without counting a redirect.
+pub(super) fn read_target(engine: &mut Engine, code: &str) -> Option<String> {
+    RecordingEngine { engine, log_record: BytesMut::new() }.run_command(&["GET", &link_key(code)])
+}
+
 impl Operation {
+    /// Returns whether the operation would issue a write command, even if that command changes nothing.
+    pub(super) fn is_write(&self, engine: &mut Engine) -> bool {
+        match self {
+            Operation::Create { .. }
+            | Operation::Claim { .. }
+            | Operation::Retarget { .. }
+            | Operation::Delete { .. } => true,
+            Operation::CompareAndSet { code, old, .. } => read_target(engine, code).as_ref() == Some(old),
+            Operation::Follow { code } => read_target(engine, code).is_some(),
+            Operation::Redirects { .. } => false,
+        }
+    }
+
     /// Executes the operation. Returns its outcome and the log record of its writes, which is empty if nothing was
     /// written.
     pub(super) fn execute(&self, engine: &mut Engine) -> (Outcome, Vec<u8>) {

@@ -1,10 +1,13 @@
 //! The parameters of `redis-failover`, and the guarantee that follows from them.
 
+use std::time::Duration;
+
 use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, REGION, Value};
 
-use super::{CLAIMS, REDIS_FAILOVER, REDIS_WAIT, VariantConfig};
-use crate::system::System;
+use super::sentinel::MAX_CHECK_DELAY;
+use super::{CLAIMS, REDIS_FAILOVER, REDIS_WAIT, Replication, VariantConfig};
 use crate::system::description::SystemDescription;
+use crate::system::{Claim, Level, Offer, System};
 
 const WAIT: Parameter = Parameter {
     name: "wait",
@@ -14,7 +17,48 @@ const WAIT: Parameter = Parameter {
     default: "0",
 };
 
-pub(super) const WAIT_FOR_MAJORITY: Parameters = Parameters(&[(WAIT.name, Value::Majority)]);
+const READS: Parameter = Parameter {
+    name: "reads",
+    about: "With `replica`, every node serves reads from its own copy, and counts no clicks.",
+    domain: Domain::Choice(&["primary", "replica"]),
+    default: "primary",
+};
+
+const MIN_REPLICAS_TO_WRITE: Parameter = Parameter {
+    name: "min-replicas-to-write",
+    about: "The primary rejects writes unless this many replicas are connected and have an acceptable lag.",
+    domain: Domain::OtherReplicas,
+    default: "0",
+};
+
+const MIN_REPLICAS_MAX_LAG: Parameter = Parameter {
+    name: "min-replicas-max-lag",
+    about: "The longest acceptable time since a replica's last acknowledgment.",
+    domain: Domain::Duration(Duration::from_secs(1), Duration::from_mins(1)),
+    default: "10s",
+};
+
+const DEFAULT_MAX_LAG: Duration = Duration::from_secs(10);
+
+const DOWN_AFTER: Parameter = Parameter {
+    name: "down-after",
+    about: "How long the primary must be silent before a failover. Sentinel's default is 30s.",
+    domain: Domain::Duration(Duration::from_secs(1), Duration::from_mins(1)),
+    default: "1s, multiplied like the other timeouts",
+};
+
+const REPLICATION: Parameter = Parameter {
+    name: "replication",
+    about: "`stream` sends each write at once, as Redis does. `batch` first waits for the previous acknowledgment.",
+    domain: Domain::Choice(&["stream", "batch"]),
+    default: "stream with any of the five preceding parameters, otherwise batch",
+};
+
+/// The parameters that describe a Redis deployment, and therefore select Redis's kind of replication.
+const REDIS_SETTINGS: [Parameter; 5] = [WAIT, READS, MIN_REPLICAS_TO_WRITE, MIN_REPLICAS_MAX_LAG, DOWN_AFTER];
+
+pub(super) const WAIT_FOR_MAJORITY: Parameters =
+    Parameters(&[(WAIT.name, Value::Majority), (REPLICATION.name, Value::Word("batch"))]);
 
 const WAITING: System = System {
     story: SystemDescription {
@@ -26,22 +70,62 @@ const WAITING: System = System {
     ..REDIS_WAIT
 };
 
+/// A replica is read-only, so it cannot count a click. `wait=all` does not make its reads linearizable, because the
+/// nodes apply a write at different times.
+const WITH_REPLICA_READS: System = System {
+    gives_up: "fresh reads, and durability: a failover can lose acknowledged writes",
+    offers: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::CompareAndSet, Offer::Delete],
+    claims: &[Claim { level: Level::Timeline, ..CLAIMS[0] }],
+    story: SystemDescription {
+        mechanism: "One primary executes every write immediately and replicates its log. Every node serves reads from \
+                    its own copy. When a majority of the sentinels agree that the primary is down, they promote a \
+                    replica and start a new epoch.",
+        ..REDIS_FAILOVER.story
+    },
+    ..REDIS_FAILOVER
+};
+
 pub(crate) const DESIGN: Design = Design {
     system: REDIS_FAILOVER.name,
-    parameters: &[WAIT, REGION],
+    parameters: &[WAIT, READS, MIN_REPLICAS_TO_WRITE, MIN_REPLICAS_MAX_LAG, DOWN_AFTER, REPLICATION, REGION],
     presets: &[("redis-wait", WAIT_FOR_MAJORITY)],
-    derive: |parameters, node_count| {
-        let waits = VariantConfig::new(parameters, node_count).replicas_to_wait_for > 0;
-        let texts = if waits { WAITING } else { REDIS_FAILOVER };
-        // The catalog entries also make the false claim that a failover is safe.
-        Ok(Consequences::new(System { claims: &CLAIMS[..1], start: REDIS_FAILOVER.start, ..texts }))
-    },
+    derive,
 };
+
+fn derive(parameters: Parameters, node_count: usize) -> Result<Consequences, &'static str> {
+    let config = VariantConfig::new(parameters, node_count);
+    let limits_lag = config.min_replicas_to_write > 0;
+    if limits_lag && config.replication == Replication::Batch {
+        return Err("`min-replicas-to-write` needs streaming replication; remove `replication=batch`");
+    }
+
+    let system = if config.reads_from_replicas {
+        WITH_REPLICA_READS
+    } else {
+        let texts = if config.replicas_to_wait_for > 0 { WAITING } else { REDIS_FAILOVER };
+        // The catalog entries also make the false claim that a failover is safe.
+        System { claims: &CLAIMS[..1], start: REDIS_FAILOVER.start, ..texts }
+    };
+
+    // A failover is complete once a replica has been promoted and the old primary has stopped accepting writes.
+    let promotion_time = config.down_after.map_or(Duration::ZERO, |down_after| down_after + MAX_CHECK_DELAY);
+    let rejection_time = if limits_lag { config.min_replicas_max_lag } else { Duration::ZERO };
+    Ok(Consequences { election_time: promotion_time.max(rejection_time), ..Consequences::new(system) })
+}
 
 impl VariantConfig {
     /// Returns the settings for a cluster of `node_count` nodes.
     pub(super) fn new(parameters: Parameters, node_count: usize) -> VariantConfig {
-        let replicas_to_wait_for = parameters.count(&WAIT, node_count).unwrap_or(0);
-        VariantConfig { replicas_to_wait_for, longest_log_wins: false }
+        let has_redis_setting = REDIS_SETTINGS.iter().any(|parameter| parameters.get(parameter).is_some());
+        let streams = parameters.word(&REPLICATION).map_or(has_redis_setting, |word| word == "stream");
+        VariantConfig {
+            replicas_to_wait_for: parameters.count(&WAIT, node_count).unwrap_or(0),
+            longest_log_wins: false,
+            reads_from_replicas: parameters.word(&READS) == Some("replica"),
+            min_replicas_to_write: parameters.count(&MIN_REPLICAS_TO_WRITE, node_count).unwrap_or(0),
+            min_replicas_max_lag: parameters.duration(&MIN_REPLICAS_MAX_LAG).unwrap_or(DEFAULT_MAX_LAG),
+            down_after: parameters.duration(&DOWN_AFTER),
+            replication: if streams { Replication::Stream } else { Replication::Batch },
+        }
     }
 }

@@ -1,15 +1,16 @@
-//! The primary role. The primary executes operations, streams its log to every replica, and tracks their
+//! The primary role. The primary executes operations, sends its log to every replica, and tracks their
 //! acknowledgments.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::operation::{Operation, Outcome};
-use super::server::Server;
+use super::server::{Server, ServerState};
 use super::store::LogPosition;
-use super::{LogSegment, PEER_TIMEOUT, Reign, Reply, Request};
+use super::stream::ReplicaStream;
+use super::{LogSegment, PEER_TIMEOUT, Reign, Replication, Reply, Request};
 use crate::net::peers::Peers;
 use crate::node::spawn;
 
@@ -17,7 +18,7 @@ use crate::node::spawn;
 const ACK_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The delay before the primary retries an unreachable replica.
-const RETRY_DELAY: Duration = Duration::from_millis(100);
+pub(super) const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 impl Server {
     /// Executes an operation if this node is the primary. Every reply, even for a read, waits until the state that it
@@ -28,6 +29,9 @@ impl Server {
             let Reign { epoch, primary, .. } = state.persistent_state.reign.clone();
             if primary != self.node_id {
                 return Reply::NotPrimary(primary);
+            }
+            if !self.has_enough_replicas(&state) && state.store.is_write(operation) {
+                return Reply::NoReplicas;
             }
             let previous_log_end = state.store.log_end();
             let result = state.store.execute(operation, epoch);
@@ -46,6 +50,13 @@ impl Server {
             Ok((outcome, _)) => Reply::Executed(outcome),
             Err(error) => Reply::Uncertain(error.to_string()),
         }
+    }
+
+    /// Implements Redis's `min-replicas-to-write`. The lag of a replica is the time since its last acknowledgment, so a
+    /// primary that has just been isolated still accepts writes.
+    fn has_enough_replicas(&self, state: &ServerState) -> bool {
+        let is_recent = |ack_time: &&Instant| ack_time.elapsed() <= self.variant.min_replicas_max_lag;
+        state.replica_ack_times.values().filter(is_recent).count() >= self.variant.min_replicas_to_write
     }
 
     /// Implements Redis's WAIT command: acknowledges the write once enough replicas have the log up to `log_end`.
@@ -74,22 +85,28 @@ impl Server {
         (state.persistent_state.reign.epoch == epoch).then_some(replica_ack_count + 1)
     }
 
-    /// Starts tasks that stream the log to every replica whenever this node is the primary.
+    /// Starts tasks that send the log to every replica whenever this node is the primary.
     pub(super) fn start_replication(&self, peers: &Peers<Request, Reply>) {
         for replica in self.peers.clone() {
             let (server, peers) = (self.clone(), peers.clone());
-            spawn(async move {
-                loop {
-                    let notification = server.state_changed.notified();
-                    let Some(segment) = server.segment_for(&replica) else {
-                        notification.await;
-                        continue;
-                    };
-                    if !server.send_segment(&peers, &replica, segment).await {
-                        sleep(RETRY_DELAY).await;
-                    }
-                }
-            });
+            match self.variant.replication {
+                Replication::Stream => spawn(ReplicaStream { server, peers, replica }.run()),
+                Replication::Batch => spawn(server.send_batches(peers, replica)),
+            }
+        }
+    }
+
+    /// Sends the log to a replica, with one batch in flight at a time.
+    async fn send_batches(self, peers: Peers<Request, Reply>, replica: Arc<str>) {
+        loop {
+            let notification = self.state_changed.notified();
+            let Some(segment) = self.segment_for(&replica) else {
+                notification.await;
+                continue;
+            };
+            if !self.send_segment(&peers, &replica, segment).await {
+                sleep(RETRY_DELAY).await;
+            }
         }
     }
 

@@ -2,7 +2,7 @@
 //! log if that log has diverged from the primary's log.
 
 use super::server::Server;
-use super::{LogSegment, Reply};
+use super::{LogSegment, Replication, Reply};
 use crate::node::disk::DiskError;
 
 impl Server {
@@ -10,13 +10,24 @@ impl Server {
     pub(super) async fn handle_replicate(&self, segment: LogSegment) -> Reply {
         self.observe_leadership(segment.reign.clone());
         let result = match self.apply_segment(segment) {
-            Ok(()) => self.sync_log().await.map(drop),
+            Ok(()) => self.sync_log().await,
             Err(error) => Err(error),
         };
         match result {
-            Ok(()) => self.status_reply(),
+            // Later segments of a stream can arrive during the sync, and are not durable yet.
+            Ok(durable_end) if self.variant.replication == Replication::Stream => {
+                Reply::At(self.leadership(), durable_end)
+            }
+            Ok(_) => self.status_reply(),
             Err(error) => Reply::Uncertain(error.to_string()),
         }
+    }
+
+    /// Reads the target of a link from this node's copy, and waits until the state that it observed is durable.
+    pub(super) async fn read_locally(&self, code: &str) -> Result<Option<String>, DiskError> {
+        let target = self.state().store.target(code);
+        self.sync_log().await?;
+        Ok(target)
     }
 
     fn apply_segment(&self, segment: LogSegment) -> Result<(), DiskError> {

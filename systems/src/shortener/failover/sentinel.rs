@@ -1,5 +1,5 @@
 //! A node's sentinel. It pings every node four times per second, which also propagates the identity of the primary. If
-//! the primary has been silent for one second and a majority of the sentinels agrees, a sentinel starts an election.
+//! the primary has been silent for `down-after` and a majority of the sentinels agrees, a sentinel starts an election.
 //! The winner promotes the replica with the longest log.
 
 use std::collections::BTreeMap;
@@ -20,8 +20,14 @@ use crate::node::{Node, spawn};
 /// The interval between pings to each node.
 const PING_INTERVAL: Duration = Duration::from_millis(250);
 
-/// How long the primary must be silent before a sentinel considers it down (`down-after-milliseconds`).
-const DOWN_AFTER: Duration = Duration::from_secs(1);
+/// The longest delay between two checks of the primary, in ping intervals.
+const MAX_CHECK_INTERVALS: u32 = 4;
+
+/// The longest delay between two checks of the primary if `down-after` is given.
+pub(super) const MAX_CHECK_DELAY: Duration = PING_INTERVAL.saturating_mul(MAX_CHECK_INTERVALS);
+
+/// How long the primary must be silent before a sentinel considers it down (`down-after-milliseconds`), by default.
+const DEFAULT_DOWN_AFTER: Duration = Duration::from_secs(1);
 
 /// How long a sentinel that voted for another sentinel waits before starting its own failover (`failover-timeout`).
 const FAILOVER_TIMEOUT: Duration = Duration::from_secs(1);
@@ -58,13 +64,15 @@ impl Sentinel {
                 }
             });
         }
+        // A given detection time also applies on slow links, so the checks must not become less frequent there.
+        let delay_scale = if self.server.variant.down_after.is_some() { 1 } else { self.peers.timeout_scale() };
         let mut sentinel = self.clone();
         spawn(async move {
             loop {
                 // Randomize the delay. Sentinels that always started elections at the same time would split the vote
                 // forever.
-                let delay_intervals = sentinel.rng.random_range(1..=4);
-                sleep(PING_INTERVAL * delay_intervals * sentinel.peers.timeout_scale()).await;
+                let delay_intervals = sentinel.rng.random_range(1..=MAX_CHECK_INTERVALS);
+                sleep(PING_INTERVAL * delay_intervals * delay_scale).await;
                 sentinel.check_primary().await;
             }
         });
@@ -87,9 +95,9 @@ impl Sentinel {
     pub(super) fn considers_down(&self, leadership: &Reign) -> bool {
         let last_reply_time =
             self.last_reply_times.lock().expect("the mutex is not poisoned").get(&leadership.primary).copied();
+        let down_after = self.server.variant.down_after.unwrap_or(DEFAULT_DOWN_AFTER * self.peers.timeout_scale());
         *leadership == self.server.leadership()
-            && last_reply_time
-                .is_some_and(|last_reply_time| last_reply_time.elapsed() > DOWN_AFTER * self.peers.timeout_scale())
+            && last_reply_time.is_some_and(|last_reply_time| last_reply_time.elapsed() > down_after)
     }
 
     /// Grants a vote to the first candidate that requests it in an epoch.

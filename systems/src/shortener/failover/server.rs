@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 use super::store::{LogPosition, Store};
 use super::{Reign, Reply, VariantConfig};
@@ -37,6 +38,8 @@ pub(super) struct ServerState {
     persistent_journal: Journal<Memory>,
     /// The end of each replica's log, as last reported to the primary.
     pub(super) replica_log_ends: BTreeMap<Arc<str>, LogPosition>,
+    /// The time of the last acknowledgment from each replica that is connected to this primary's stream.
+    pub(super) replica_ack_times: BTreeMap<Arc<str>, Instant>,
     /// The epoch in which this node's log is known to be a prefix of the primary's log.
     pub(super) matched_epoch: Option<u64>,
     /// A competing primary with a higher epoch. This node, also a primary, does not step down until their logs have
@@ -76,6 +79,7 @@ impl Server {
             persistent_state: saved_states.into_iter().next_back().unwrap_or(initial_state),
             persistent_journal,
             replica_log_ends: BTreeMap::new(),
+            replica_ack_times: BTreeMap::new(),
             matched_epoch: None,
             competing_primary: None,
         };
@@ -174,6 +178,7 @@ impl Server {
             state.persistent_state.reign = leadership;
             state.persist();
             state.replica_log_ends.clear();
+            state.replica_ack_times.clear();
             state.competing_primary = None;
         }
         self.publish_role();

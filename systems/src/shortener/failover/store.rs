@@ -6,7 +6,7 @@
 use bytes::BytesMut;
 use serde::{Deserialize, Serialize};
 
-use super::operation::{Operation, Outcome};
+use super::operation::{Operation, Outcome, read_target};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
@@ -81,6 +81,16 @@ impl Store {
             self.push_entry(Entry { epoch, record })?;
         }
         Ok(outcome)
+    }
+
+    /// Returns the target of a link without counting a redirect.
+    pub(super) fn target(&mut self, code: &str) -> Option<String> {
+        read_target(&mut self.engine, code)
+    }
+
+    /// Returns whether an operation would issue a write command.
+    pub(super) fn is_write(&mut self, operation: &Operation) -> bool {
+        operation.is_write(&mut self.engine)
     }
 
     /// Applies and appends entries from the primary.

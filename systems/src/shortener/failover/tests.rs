@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use futures::FutureExt;
-use tokio::time::sleep;
+use futures::future::join_all;
+use tokio::time::{Instant, sleep};
 
 use super::operation::{Operation, Outcome};
 use super::store::Store;
-use super::{VariantConfig, start};
+use super::{Replication, VariantConfig, start};
 use crate::net::Net;
 use crate::net::http::Client;
 use crate::node::disk::SimulatedDisk;
@@ -15,7 +16,19 @@ use crate::shortener::client::LinkClient;
 use crate::shortener::{WriteResult, short_code};
 use crate::test_cluster::Cluster;
 
-const FAILOVER: VariantConfig = VariantConfig { replicas_to_wait_for: 0, longest_log_wins: false };
+const FAILOVER: VariantConfig = VariantConfig {
+    replicas_to_wait_for: 0,
+    longest_log_wins: false,
+    reads_from_replicas: false,
+    min_replicas_to_write: 0,
+    min_replicas_max_lag: Duration::from_secs(10),
+    down_after: None,
+    replication: Replication::Batch,
+};
+
+const STREAMING: VariantConfig = VariantConfig { replication: Replication::Stream, ..FAILOVER };
+
+const URL: &str = "https://example.com";
 
 fn load_store(disk: &SimulatedDisk) -> Store {
     Store::load(&disk.disk()).now_or_never().expect("the simulated disk completes immediately").unwrap()
@@ -130,7 +143,115 @@ fn with_wait_a_partitioned_primary_acknowledges_no_writes() {
 #[test]
 fn an_old_primary_with_a_longer_log_wins_and_acknowledged_writes_are_lost() {
     assert_eq!(
-        run_split_brain(VariantConfig { replicas_to_wait_for: 1, longest_log_wins: true }),
+        run_split_brain(VariantConfig { replicas_to_wait_for: 1, longest_log_wins: true, ..FAILOVER }),
         ([false, true], [3, 0])
     );
+}
+
+#[test]
+fn a_stream_replaces_the_log_of_a_deposed_primary() {
+    let mut cluster = start_with_link(VariantConfig { reads_from_replicas: true, ..STREAMING });
+    isolate(&mut cluster, "n1");
+    assert!(can_claim(&mut cluster, 0, "n1", "lost"));
+    assert!(can_claim(&mut cluster, 3000, "n2", "kept"));
+    cluster.sim.repair("n1", "n2");
+    cluster.sim.repair("n1", "n3");
+    assert_eq!(finds(&mut cluster, 2000, "n1", "kept"), Some(true));
+    assert_eq!(finds(&mut cluster, 0, "n1", "lost"), Some(false));
+}
+
+/// Starts three nodes, and replicates the link `first`.
+fn start_with_link(variant: VariantConfig) -> Cluster {
+    let mut cluster = Cluster::start_node(3, move |node| start(node, variant));
+    assert!(can_claim(&mut cluster, 300, "n1", "first"));
+    assert_eq!(finds(&mut cluster, 100, "n3", "first"), Some(true));
+    cluster
+}
+
+fn isolate(cluster: &mut Cluster, node: &str) {
+    for peer in ["n1", "n2", "n3"].into_iter().filter(|peer| *peer != node) {
+        cluster.sim.partition(node, peer);
+    }
+}
+
+/// Returns whether `node` acknowledges a new alias after a delay.
+fn can_claim(cluster: &mut Cluster, delay_ms: u64, node: &'static str, alias: &'static str) -> bool {
+    cluster.run_client(|net| async move {
+        sleep(Duration::from_millis(delay_ms)).await;
+        let mut http_client = Client::new(net, Duration::from_secs(1));
+        LinkClient::new(&mut http_client).claim(&node.into(), alias, URL).await == Ok(WriteResult::Done)
+    })
+}
+
+/// Returns whether `node` finds an alias after a delay, or `None` if the read fails.
+fn finds(cluster: &mut Cluster, delay_ms: u64, node: &'static str, alias: &'static str) -> Option<bool> {
+    cluster.run_client(|net| async move {
+        sleep(Duration::from_millis(delay_ms)).await;
+        let mut http_client = Client::new(net, Duration::from_secs(1));
+        LinkClient::new(&mut http_client).look(&node.into(), alias).await.ok().map(|url| url.is_some())
+    })
+}
+
+#[test]
+fn an_isolated_replica_serves_stale_reads_only_if_replicas_serve_reads() {
+    for (reads_from_replicas, expected) in [(true, Some(false)), (false, None)] {
+        let mut cluster = start_with_link(VariantConfig { reads_from_replicas, ..STREAMING });
+        isolate(&mut cluster, "n3");
+        assert!(can_claim(&mut cluster, 0, "n1", "second"));
+        assert_eq!(finds(&mut cluster, 0, "n3", "second"), expected);
+    }
+}
+
+#[test]
+fn an_isolated_primary_rejects_writes_but_not_reads_after_the_maximum_lag() {
+    let min_replicas_max_lag = Duration::from_secs(2);
+    let mut cluster = start_with_link(VariantConfig { min_replicas_to_write: 1, min_replicas_max_lag, ..STREAMING });
+    assert!(can_claim(&mut cluster, 3000, "n1", "idle"), "an idle replica does not lag");
+    isolate(&mut cluster, "n1");
+    assert!(can_claim(&mut cluster, 1700, "n1", "early"));
+    assert!(!can_claim(&mut cluster, 400, "n1", "late"));
+    assert_eq!(finds(&mut cluster, 0, "n1", "first"), Some(true));
+    assert_eq!(finds(&mut cluster, 0, "n1", "late"), Some(false));
+}
+
+#[test]
+fn a_replica_counts_only_while_it_is_connected() {
+    for (min_replicas_to_write, expected) in [(1, true), (2, false)] {
+        let mut cluster = start_with_link(VariantConfig { min_replicas_to_write, ..STREAMING });
+        cluster.sim.crash("n3");
+        assert_eq!(can_claim(&mut cluster, 700, "n1", "second"), expected);
+        cluster.sim.bounce("n3");
+        assert!(can_claim(&mut cluster, 1000, "n1", "third"));
+    }
+}
+
+#[test]
+fn a_failover_starts_after_the_detection_time() {
+    let mut cluster = start_with_link(VariantConfig { down_after: Some(Duration::from_secs(5)), ..STREAMING });
+    cluster.sim.crash("n1");
+    assert!(!can_claim(&mut cluster, 4000, "n2", "early"));
+    assert!(can_claim(&mut cluster, 3000, "n2", "late"));
+}
+
+/// Returns the latency of the slower of two overlapping writes that wait for a replica with a round trip of 120 ms.
+fn overlapping_write_latency(replication: Replication) -> Duration {
+    let mut cluster = start_with_link(VariantConfig { replicas_to_wait_for: 1, replication, ..FAILOVER });
+    cluster.sim.set_link_latency("n1", "n2", Duration::from_millis(60));
+    cluster.sim.set_link_latency("n1", "n3", Duration::from_millis(60));
+    cluster.run_client(|net| async move {
+        let timed_write = async |(delay_ms, alias)| {
+            sleep(Duration::from_millis(delay_ms)).await;
+            let mut http_client = Client::new(net.clone(), Duration::from_secs(1));
+            let start_time = Instant::now();
+            assert_eq!(LinkClient::new(&mut http_client).claim(&"n1".into(), alias, URL).await, Ok(WriteResult::Done));
+            start_time.elapsed()
+        };
+        join_all([(0, "a"), (20, "b")].map(timed_write)).await.into_iter().max().unwrap()
+    })
+}
+
+#[test]
+fn a_streamed_write_waits_for_one_round_trip() {
+    assert!(overlapping_write_latency(Replication::Stream) < Duration::from_millis(180));
+    assert!(overlapping_write_latency(Replication::Batch) > Duration::from_millis(220));
 }
