@@ -34,6 +34,7 @@ mod matrix;
 mod nightly;
 mod own_server;
 mod page_server;
+mod parameters;
 mod platforms;
 mod playground;
 mod portable_capsules;
