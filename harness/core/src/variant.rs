@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use netsplit_runtime::system::System;
 use netsplit_runtime::system::parameters::{
-    self, Consequences, Design, Domain, NODES, Parameter, Parameters, REGIONS, TIMEOUT, Value, parse_region_sizes,
+    self, BATCHED_REPLICATION, Consequences, Design, Domain, NODES, Parameter, Parameters, REGIONS, TIMEOUT, Value,
+    parse_region_sizes,
 };
 
 use crate::config::MAX_NODES;
@@ -220,6 +221,25 @@ impl Variant {
     /// Returns the region of the central host, if the name gives it.
     pub fn region(&self) -> Option<&'static str> {
         self.parameters.word(&parameters::REGION)
+    }
+
+    /// Returns whether the variant replicates in batches in format 4, and at once in later formats.
+    pub(crate) fn replicates_at_once(&self) -> bool {
+        let value_of =
+            |wanted: &str| self.parameters.0.iter().find(|(name, _)| *name == wanted).map(|(_, value)| *value);
+        match split_name(self.system.name).0 {
+            "raft" => value_of("reads") == Some(Value::Word("local")),
+            "redis-failover" => value_of("wait").is_some() && value_of(BATCHED_REPLICATION.0).is_none(),
+            _ => false,
+        }
+    }
+
+    /// Returns the parameters with which the variant replicates in batches, even if it normally does so at once.
+    pub(crate) fn parameters_with_batches(&self) -> Parameters {
+        if !self.replicates_at_once() {
+            return self.parameters;
+        }
+        Parameters([self.parameters.0, &[BATCHED_REPLICATION]].concat().leak())
     }
 
     /// Lengthens the phases of a run, so that slow gossip or a slow election does not look like a failure.

@@ -41,7 +41,7 @@ fn names_are_listed() {
 
 #[test]
 fn capsules_replay_to_their_verdict() {
-    for files in RELEASES.map(StoredFiles::copy) {
+    for files in RELEASES.into_iter().chain(["21bc792"]).map(StoredFiles::copy) {
         for entry in fs::read_dir(files.path("capsules")).unwrap() {
             let path = entry.unwrap().path();
             let capsule = parse(&fs::read_to_string(&path).unwrap());

@@ -126,7 +126,7 @@ pub(super) fn start_serving(node: Node, rules: SafetyRules, build_router: fn(Raf
             recovered_state,
             parameters::election_timeout(&node),
         )
-        .with_reads(read_kind);
+        .with_reads(if parameters::delays_commit_index(&node) { ReadKind::Log } else { read_kind });
         if incarnation == 1 && parameters::yields_first_election(&node) {
             raft.election_deadline += 2 * raft.election_timeout.minimum();
         }

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, REGION};
+use netsplit_runtime::system::parameters::{
+    BATCHED_REPLICATION, Consequences, Design, Domain, Parameter, Parameters, REGION,
+};
 
 use super::RAFT;
 use super::buggy::RAFT_STALE_READ;
@@ -113,4 +115,9 @@ pub(super) fn election_timeout(node: &Node) -> ElectionTimeout {
 /// that the parameters name.
 pub(super) fn yields_first_election(node: &Node) -> bool {
     node.parameters().get(&REGION).is_some() && node.all_nodes()[0] != node.id
+}
+
+/// Returns whether followers that serve reads learn of a commit only with the next entry or heartbeat.
+pub(super) fn delays_commit_index(node: &Node) -> bool {
+    node.parameters().0.contains(&BATCHED_REPLICATION)
 }

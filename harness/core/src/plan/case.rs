@@ -23,7 +23,7 @@ use crate::plan::disks::NormalDisks;
 use crate::plan::faults::GeneratedFaults;
 use crate::plan::latency::{required_timeout_scale, scale_for_timeout};
 use crate::plan::limits::{self, MAX_CLIENTS, MAX_LENGTH_MS, MAX_MICRO_OPS, MAX_NODES, MAX_OPERATIONS, check_range};
-use crate::plan::{BadConfig, Config, FORMAT, Plan, program_faults};
+use crate::plan::{BadConfig, Config, FORMAT, PROMPT_REPLICATION_FORMAT, Plan, program_faults};
 use crate::plan::{DEFAULT_SYNC_LATENCY, to_millis};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
@@ -131,7 +131,11 @@ impl Case {
             link.ms = fixed_ms.unwrap_or(if is_local && link.b != CLIENTS { 0 } else { link.ms });
         }
         let plan = Plan {
-            format: if registry.cluster().is_some() { PROGRAMS_FORMAT } else { FORMAT },
+            format: match registry.cluster() {
+                Some(_) => PROGRAMS_FORMAT,
+                None if variant.replicates_at_once() => PROMPT_REPLICATION_FORMAT,
+                None => FORMAT,
+            },
             seed,
             system: system.name.into(),
             workload: workload.name.into(),

@@ -34,9 +34,12 @@ use crate::deployment::Settings;
 use crate::registry::{Registry, UnknownNameError, UnsupportedWorkloadError};
 pub use latency::LinkLatency;
 
-/// The format version of plans for simulated systems. Plans for real programs have format 8, or a format from 4 to 7 in
-/// older capsules.
+/// The format version of plans for most simulated systems. Plans for real programs have format 8, or a format from 4 to 7
+/// in older capsules.
 pub const FORMAT: u32 = 4;
+
+/// The format of new plans for the variants that replicate in batches in format 4.
+pub(crate) const PROMPT_REPLICATION_FORMAT: u32 = 5;
 
 /// The nemesis name of a plan with a hand-written schedule. The fault families of such a plan are derived from its
 /// faults.

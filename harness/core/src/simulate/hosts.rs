@@ -24,6 +24,7 @@ use super::SimulationError;
 use super::leader::LeaderTracker;
 use super::processes::Programs;
 use super::supervisor::Supervisor;
+use crate::plan::PROMPT_REPLICATION_FORMAT;
 use crate::plan::case::Case;
 use crate::recording::log;
 use crate::simulate::redis_kind::Redis;
@@ -76,7 +77,11 @@ impl Hosts {
             recorder,
             link_conditions,
             timeout_scale: case.node_timeout_scale(),
-            parameters: case.variant().parameters,
+            parameters: if case.format < PROMPT_REPLICATION_FORMAT {
+                case.variant().parameters_with_batches()
+            } else {
+                case.variant().parameters
+            },
             monitor,
             supervisor,
             programs,
