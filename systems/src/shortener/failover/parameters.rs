@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
-use netsplit_runtime::system::parameters::{Consequences, Design, Domain, Parameter, Parameters, REGION, Value};
+use netsplit_runtime::system::parameters::{
+    BATCHED_REPLICATION, Consequences, Design, Domain, Parameter, Parameters, REGION, Value,
+};
 
-use super::sentinel::MAX_CHECK_DELAY;
+use super::sentinel::MAX_FAILOVER_DELAY;
 use super::{CLAIMS, REDIS_FAILOVER, REDIS_WAIT, Replication, VariantConfig};
 use crate::system::description::SystemDescription;
 use crate::system::{Claim, Level, Offer, System};
@@ -48,7 +50,7 @@ const DOWN_AFTER: Parameter = Parameter {
 };
 
 const REPLICATION: Parameter = Parameter {
-    name: "replication",
+    name: BATCHED_REPLICATION.0,
     about: "`stream` sends each write at once, as Redis does. `batch` first waits for the previous acknowledgment.",
     domain: Domain::Choice(&["stream", "batch"]),
     default: "stream with any of the five preceding parameters, otherwise batch",
@@ -57,8 +59,7 @@ const REPLICATION: Parameter = Parameter {
 /// The parameters that describe a Redis deployment, and therefore select Redis's kind of replication.
 const REDIS_SETTINGS: [Parameter; 5] = [WAIT, READS, MIN_REPLICAS_TO_WRITE, MIN_REPLICAS_MAX_LAG, DOWN_AFTER];
 
-pub(super) const WAIT_FOR_MAJORITY: Parameters =
-    Parameters(&[(WAIT.name, Value::Majority), (REPLICATION.name, Value::Word("batch"))]);
+pub(super) const WAIT_FOR_MAJORITY: Parameters = Parameters(&[(WAIT.name, Value::Majority), BATCHED_REPLICATION]);
 
 const WAITING: System = System {
     story: SystemDescription {
@@ -108,7 +109,7 @@ fn derive(parameters: Parameters, node_count: usize) -> Result<Consequences, &'s
     };
 
     // A failover is complete once a replica has been promoted and the old primary has stopped accepting writes.
-    let promotion_time = config.down_after.map_or(Duration::ZERO, |down_after| down_after + MAX_CHECK_DELAY);
+    let promotion_time = config.down_after.map_or(Duration::ZERO, |down_after| down_after + MAX_FAILOVER_DELAY);
     let rejection_time = if limits_lag { config.min_replicas_max_lag } else { Duration::ZERO };
     Ok(Consequences { election_time: promotion_time.max(rejection_time), ..Consequences::new(system) })
 }

@@ -23,8 +23,16 @@ const PING_INTERVAL: Duration = Duration::from_millis(250);
 /// The longest delay between two checks of the primary, in ping intervals.
 const MAX_CHECK_INTERVALS: u32 = 4;
 
-/// The longest delay between two checks of the primary if `down-after` is given.
-pub(super) const MAX_CHECK_DELAY: Duration = PING_INTERVAL.saturating_mul(MAX_CHECK_INTERVALS);
+/// The mean time until the next ping of Redis Sentinel 7.0, from which it counts `down-after`. This delay and the next
+/// apply only if `down-after` is given.
+const PING_DELAY: Duration = Duration::from_millis(500);
+
+/// The time that Redis Sentinel 7.0 needs to confirm a promotion before it tells the clients.
+const PROMOTION_DELAY: Duration = Duration::from_millis(900);
+
+/// The most that a failover takes in addition to a given `down-after`, apart from its messages.
+pub(super) const MAX_FAILOVER_DELAY: Duration =
+    PING_INTERVAL.saturating_mul(MAX_CHECK_INTERVALS).saturating_add(PING_DELAY).saturating_add(PROMOTION_DELAY);
 
 /// How long the primary must be silent before a sentinel considers it down (`down-after-milliseconds`), by default.
 const DEFAULT_DOWN_AFTER: Duration = Duration::from_secs(1);
@@ -95,7 +103,8 @@ impl Sentinel {
     pub(super) fn considers_down(&self, leadership: &Reign) -> bool {
         let last_reply_time =
             self.last_reply_times.lock().expect("the mutex is not poisoned").get(&leadership.primary).copied();
-        let down_after = self.server.variant.down_after.unwrap_or(DEFAULT_DOWN_AFTER * self.peers.timeout_scale());
+        let default = DEFAULT_DOWN_AFTER * self.peers.timeout_scale();
+        let down_after = self.server.variant.down_after.map_or(default, |down_after| down_after + PING_DELAY);
         *leadership == self.server.leadership()
             && last_reply_time.is_some_and(|last_reply_time| last_reply_time.elapsed() > down_after)
     }
@@ -104,10 +113,15 @@ impl Sentinel {
     pub(super) fn vote(&self, epoch: u64) -> bool {
         let is_granted = self.server.vote(epoch);
         if is_granted {
-            *self.defer_until.lock().expect("the mutex is not poisoned") =
-                Instant::now() + FAILOVER_TIMEOUT * self.peers.timeout_scale();
+            *self.defer_until.lock().expect("the mutex is not poisoned") = Instant::now()
+                + FAILOVER_TIMEOUT * self.peers.timeout_scale()
+                + self.promotion_delay().unwrap_or_default();
         }
         is_granted
+    }
+
+    fn promotion_delay(&self) -> Option<Duration> {
+        self.server.variant.down_after.map(|_| PROMOTION_DELAY)
     }
 
     async fn check_primary(&self) {
@@ -145,6 +159,9 @@ impl Sentinel {
         let epoch = self.server.start_election();
         if !self.majority_agrees(Request::Vote(epoch), failed_primary).await {
             return;
+        }
+        if let Some(delay) = self.promotion_delay() {
+            sleep(delay).await;
         }
         let Some(primary) = self.find_node_with_longest_log(failed_primary).await else { return };
         let leadership = Reign { epoch, primary, settled: failed_primary.is_none() };

@@ -229,7 +229,7 @@ fn a_replica_counts_only_while_it_is_connected() {
 fn a_failover_starts_after_the_detection_time() {
     let mut cluster = start_with_link(VariantConfig { down_after: Some(Duration::from_secs(5)), ..STREAMING });
     cluster.sim.crash("n1");
-    assert!(!can_claim(&mut cluster, 4000, "n2", "early"));
+    assert!(!can_claim(&mut cluster, 5500, "n2", "early"));
     assert!(can_claim(&mut cluster, 3000, "n2", "late"));
 }
 
