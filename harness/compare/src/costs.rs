@@ -65,7 +65,7 @@ fn measure(system: &str, registry: &Registry) -> Option<[Option<String>; 3]> {
     let latency = LinkLatency::default();
     let settings = Settings { duration: 2 * POWER_OFF_DURATION, latency, ..Settings::default() };
     let workload = write_only_workload(&server);
-    let run_of = |scenario| Run { scenario, workload: workload.to_owned(), seed: 0, plan_seed: 0 };
+    let run_of = |scenario| Run::new(scenario, workload, 0, 0);
     let wan_config = Config {
         latency: WAN_LATENCY,
         time_limit: 2 * WARM_UP,
@@ -74,7 +74,7 @@ fn measure(system: &str, registry: &Registry) -> Option<[Option<String>; 3]> {
     };
     let mut wan_case = Case::generate(0, &wan_config, registry).ok()?;
     keep_only_writes(&mut wan_case);
-    let failures = Scenario::host_failures(&wan_case).into_iter();
+    let failures = Scenario::fallible_hosts(&wan_case).into_iter().map(|host| Scenario::WriteOutage { host });
     let gaps: Option<Vec<Duration>> =
         failures.map(|failure| longest_gap(&run_of(failure).plan(&server, &settings).ok()?)).collect();
     Some([

@@ -5,6 +5,7 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | [`measure`] | Plans the runs of a comparison, and defines every metric. |
+//! | `terms`, `cell` | Put the facts about a design into words, for both the tables and the decisions. |
 //! | [`side_by_side`] | Presents the measurements as the table and the page of `netsplit compare`. |
 //! | [`study`] | Reads a study file, decides which designs meet its requirements, and compares with a baseline. |
 //! | [`matrix`] | Runs every system under every fault family, with a counterexample for each anomaly. |
@@ -15,6 +16,7 @@
 //! | [`lessons`] | Generates interactive lessons from runs. |
 //! | [`playground`] | Runs the steps that a student chooses, and renders the page of `netsplit playground`. |
 
+mod cell;
 mod compat;
 pub mod costs;
 pub mod lessons;
@@ -26,6 +28,7 @@ pub mod servers;
 pub mod side_by_side;
 pub mod speed;
 pub mod study;
+mod terms;
 
 #[doc(hidden)]
 pub use {compat::compare, matrix as comparison};

@@ -1,9 +1,11 @@
 //! `netsplit compare`: runs several systems under the same faults and prints one table.
 
 mod examples;
+mod progress;
 mod systems;
 mod terminal;
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -12,7 +14,6 @@ use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
 
 use super::planted_bugs::{emit_json_rows, write_file};
-use super::progress_bar::with_bar;
 use super::{CliError, cpu_count, create_output_dir, interrupt, output, print_info, write_error};
 use crate::plan::LinkLatency;
 use crate::registry::Registry;
@@ -21,16 +22,17 @@ use crate::rerun_command::Launcher;
 use crate::untrusted::shell_quote;
 use netsplit_campaign::jobs::JobsError;
 use netsplit_compare::matrix::counterexamples::dir_name;
-use netsplit_compare::measure::{Experiment, MeasureError, Profile, Regions, Settings};
+use netsplit_compare::measure::{Experiment, MeasureError, Profile, Regions, Scorecard, Settings, Source};
 use netsplit_compare::side_by_side::{self, Conclusions};
 use netsplit_compare::study::{self, Baseline, Direction, MAX_SEEDS, METRICS_FILE, Study};
+use progress::with_progress;
 use systems::Column;
 
 const EXAMPLES: &str = "\
 Examples:
   netsplit compare
-      Compare a ping-pong service and three link shorteners (Redis, quorum
-      and CRDT).
+      Compare a ping-pong service and four link shorteners (Redis, quorum,
+      Raft and CRDT).
   netsplit compare quorum:r=1:w=1 quorum:r=2:w=2 quorum:r=1:w=3 --nodes 3
       Compare three choices of R and W.
   netsplit compare --study study.toml
@@ -45,7 +47,6 @@ misses a requirement of the study or a figure is worse than in the baseline, and
 2 if it is unknown whether any design meets the requirements.";
 
 const DEFAULT_NEMESES: [&str; 2] = ["partition", "crash"];
-const DEFAULT_SEED_COUNT: u64 = 2;
 
 /// The directory for the history of every run, below the output directory.
 const RUNS_DIR: &str = "compare-runs";
@@ -59,7 +60,7 @@ const DEFAULT_REAL_PROGRAM_DURATION: Duration = Duration::from_secs(30);
 #[command(after_help = EXAMPLES)]
 pub(super) struct Arguments {
     /// Systems to compare. Each is a name from `netsplit list systems`, which can have parameters as in
-    /// `quorum:r=1:w=3`, or the path to a config file [default: the study's systems, or ping-pong redis quorum crdt]
+    /// `quorum:r=1:w=3`, or the path to a config file [default: the study's systems, or ping-pong redis quorum raft crdt]
     #[arg(value_name = "SYSTEM")]
     systems: Vec<String>,
     /// A TOML file with systems, regions, round trips, a workload and requirements. Other flags override its keys
@@ -68,15 +69,15 @@ pub(super) struct Arguments {
     /// The output directory of an earlier comparison. Shows the figures that differ from it beyond the noise
     #[arg(long, value_name = "DIR")]
     baseline: Option<PathBuf>,
-    /// Also measure staleness over time, convergence and messages. A study or a system with parameters implies this
+    /// Also print all figures and a command for each anomaly, and measure staleness over time, convergence and messages
     #[arg(long)]
     detailed: bool,
     /// Comma-separated list of faults to inject. Each entry is tested separately. Use `+` to combine faults in the same
     /// run, as in `partition+crash` [default: partition,crash]
     #[arg(long, alias = "nemesis", value_name = "NAMES", value_delimiter = ',')]
     nemeses: Vec<String>,
-    /// Number of times to repeat every measurement, with new requests, link latencies and faults [default: 2, or 1 when
-    /// testing real programs without a study]
+    /// Number of times to repeat every measurement, with new requests, link latencies and faults [default: once,
+    /// and more often where that can change the answer]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
     seeds: Option<u64>,
     /// Length of each run, in simulated time. The faults that measure availability and downtime last half as long,
@@ -112,16 +113,15 @@ impl Arguments {
         let has_real_programs = columns.iter().any(|column| column.system.registry.cluster().is_some());
         let default_duration =
             if has_real_programs { DEFAULT_REAL_PROGRAM_DURATION } else { Settings::DEFAULT_DURATION };
-        // The interval of a worst case needs two seeds.
-        let default_seeds = if has_real_programs && self.study.is_none() { 1 } else { DEFAULT_SEED_COUNT };
         Ok(Settings {
             nemeses: names.into_iter().map(canonical_name).collect::<Result<_, CliError>>()?,
-            seeds: self.seeds.or(study.seeds).unwrap_or(default_seeds),
+            seeds: self.seeds.or(study.seeds).unwrap_or(1),
             duration: self.duration.unwrap_or(default_duration),
             nodes: self.nodes.or(study.nodes),
             latency: study.regions.as_ref().map_or(self.latency, Regions::equivalent_latency),
             regions: study.regions.clone(),
             traffic: study.traffic,
+            disk_sync: study.disk_sync,
             is_detailed: self.detailed
                 || self.study.is_some()
                 || columns.iter().any(|column| column.system.has_parameters()),
@@ -165,7 +165,11 @@ pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     let staging_dir = tempfile::tempdir_in(out_dir).map_err(|error| write_error(out_dir, &error))?;
     let new_runs_dir = staging_dir.path().join(RUNS_DIR);
     create_output_dir(&new_runs_dir)?;
-    let profiles = run_experiments(&experiments, jobs, &new_runs_dir)?;
+    let open_sources = |profile: &Profile| match arguments.seeds.or(study.seeds) {
+        Some(_) => BTreeSet::new(),
+        None => study::open_sources(&Scorecard::new(profile), &study.requirements),
+    };
+    let profiles = run_experiments(&experiments, &open_sources, jobs, &new_runs_dir)?;
     let shrunk_anomalies = examples::shrink_all(&profiles, jobs)?;
     output::print_progress("");
 
@@ -176,13 +180,14 @@ pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     let anomalies = examples::write_all(&shrunk_anomalies, out_dir)?;
     let results_table = side_by_side::results_table(&profiles);
     let metrics_table = study::metrics_table(&profiles, &settings);
-    let decisions = study::decide(&profiles, &study.requirements);
+    let cards: Vec<Scorecard> = profiles.iter().map(Scorecard::new).collect();
+    let decisions = study::decide(&cards, &study.requirements);
     let changes = baseline.map(|baseline| baseline.compare(&metrics_table));
-    let conclusions = Conclusions { anomalies: &anomalies, decisions: &decisions, changes: changes.as_ref() };
+    let conclusions =
+        Conclusions { cards: &cards, anomalies: &anomalies, decisions: &decisions, changes: changes.as_ref() };
     let html_path = out_dir.join("compare.html");
-    let csv_path = out_dir.join("compare.csv");
     write_file(&html_path, &side_by_side::render_html(&profiles, &settings, &conclusions, &arguments.rerun_command()))?;
-    write_file(&csv_path, &results_table.csv())?;
+    write_file(&out_dir.join("compare.csv"), &results_table.csv())?;
     write_file(&out_dir.join(METRICS_FILE), &metrics_table.csv())?;
     write_file(&out_dir.join("staleness.csv"), &side_by_side::staleness_table(&profiles).csv())?;
 
@@ -195,8 +200,8 @@ pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     }
     let changes = changes.iter().flat_map(|changes| &changes.list);
     changes.clone().for_each(|change| output::emit_json("change", change));
-    terminal::print_results(&profiles, &settings, &conclusions);
-    print_info(&format!("\nCharts  {}\nCSV     {}", html_path.display(), csv_path.display()));
+    terminal::print_results(&profiles, &settings, &conclusions, arguments.detailed);
+    print_info(&format!("\nCharts and details: {}", html_path.display()));
     let is_worse = changes.into_iter().any(|change| change.direction == Direction::Worse);
     Ok(if is_worse { 1 } else { study::exit_code(&decisions) })
 }
@@ -206,21 +211,31 @@ fn history_file(column: usize, label: &str, run: usize) -> String {
     format!("{}-{}.jsonl", column + 1, dir_name(label, &format!("{run:03}")))
 }
 
-/// Runs the experiments, and saves all histories in `runs_dir`.
-fn run_experiments(experiments: &[Experiment], jobs: usize, runs_dir: &Path) -> Result<Vec<Profile>, CliError> {
+/// Runs the experiments, and saves all histories in `runs_dir`. `open_sources` chooses the runs that follow the planned ones.
+fn run_experiments(
+    experiments: &[Experiment],
+    open_sources: &dyn Fn(&Profile) -> BTreeSet<Source>,
+    jobs: usize,
+    runs_dir: &Path,
+) -> Result<Vec<Profile>, CliError> {
     let total_runs: usize = experiments.iter().map(Experiment::run_count).sum();
     let mut profiles = Vec::new();
     let mut finished_runs = 0;
     for (column, experiment) in experiments.iter().enumerate() {
         let label = experiment.label();
-        let run_count = format_count(experiment.run_count(), "run");
-        output::print_progress(&format!("[{}/{}] Running {label} ({run_count})", column + 1, experiments.len()));
         let save = |run: usize, history: &History| {
             let mut bytes = Vec::new();
             formats::write(Format::Jsonl, history, &mut bytes)?;
             fs::write(runs_dir.join(history_file(column, label, run)), bytes)
         };
-        let profile = with_bar(jobs, |jobs, _| experiment.run(jobs, &save));
+        let run_count = format_count(experiment.run_count(), "run");
+        let heading = format!("[{}/{}] Running {label} ({run_count})", column + 1, experiments.len());
+        let profile = with_progress(&heading, jobs, |jobs| {
+            let mut profile = experiment.run(jobs, &save)?;
+            let sources = open_sources(&profile);
+            experiment.follow_up(&mut profile, &sources, jobs, &save)?;
+            Ok(profile)
+        });
         profiles.push(profile.map_err(|error| jobs_error(error, label, finished_runs, total_runs))?);
         finished_runs += experiment.run_count();
     }

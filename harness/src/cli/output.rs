@@ -205,6 +205,13 @@ pub(super) fn print_progress(line: &str) {
     }
 }
 
+/// Like [`print_progress`], but leaves the line open.
+pub(super) fn print_progress_part(text: &str) {
+    if !output_mode().is_quiet && !is_json() {
+        let _write_result = write!(std::io::stderr().lock(), "{}", truncate_and_escape(text));
+    }
+}
+
 /// Prints `body` as a JSON document with the given `kind`. Does nothing in text mode.
 pub(super) fn emit_json(kind: &str, body: &impl Serialize) {
     #[derive(Serialize)]

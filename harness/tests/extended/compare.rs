@@ -33,10 +33,11 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
     let dir = tempfile::tempdir().unwrap();
     let output = run_expecting_exit(0, netsplit().arg("compare").current_dir(&dir));
     assert!(output.stdout.lines().all(|line| line.chars().count() <= 80), "{}", output.stdout);
-    assert!(output.stderr.contains("[4/4] Running crdt"), "{}", output.stderr);
+    assert!(output.combined_output().lines().count() <= 30, "{}", output.combined_output());
+    assert!(output.stderr.contains("[5/5] Running crdt"), "{}", output.stderr);
 
     let readme = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../README.md")).unwrap();
-    for line in output.stdout.lines().take_while(|line| !line.starts_with("Anomalies")) {
+    for line in output.stdout.lines().take_while(|line| !line.starts_with("Charts")) {
         assert!(
             readme.lines().any(|readme_line| readme_line == line),
             "README.md lacks this line of the table:\n{line}"
@@ -44,7 +45,17 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
     }
 
     let out_dir = dir.path().join("results/compare");
-    assert_matches_oracle(&out_dir, &parse_table(&output.stdout));
+    assert_matches_oracle(&out_dir, &read_detailed_table(&out_dir));
+    let screen = parse_table(&output.stdout);
+    assert_screen_matches_oracle(&out_dir, &screen);
+    let sides =
+        ["redis", "quorum", "raft", "crdt"].map(|system| &*screen[&(system.into(), "Partition: serves".into())]);
+    assert!(screen[&("crdt".into(), "Lost writes".into())].starts_with("none if clocks"), "{screen:?}");
+    assert_eq!(sides, ["Redis's side", "majority", "majority", "all nodes"]);
+    let runs = oracle::read_rows(&out_dir.join("compare-runs/runs.csv"));
+    let repeats: Vec<_> =
+        runs.iter().filter(|run| run["seed"] != "0").map(|run| [&run["system"], &run["scenario"]]).collect();
+    assert_eq!(repeats, [["raft", "failover"]; 19]);
 
     let cells = read_csv(&out_dir);
     let column_values =
@@ -62,12 +73,12 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
     assert_eq!(column_values("available_minority"), ["1.0000", "0.0000", "0.0000", "1.0000"]);
     assert_eq!(column_values("downtime_ms").map(|ms| ms.parse::<u64>().unwrap() > 4500), [false, true, false, false]);
 
-    let commands: Vec<&str> = output.stdout.lines().filter(|line| line.starts_with("    netsplit ")).collect();
-    assert_eq!(commands.len(), 3, "{}", output.stdout);
+    let page = std::fs::read_to_string(out_dir.join("compare.html")).unwrap();
+    let commands: Vec<&str> = page.split(['<', '>']).filter(|text| text.starts_with("netsplit check ")).collect();
+    assert_eq!(commands.len(), 3, "{commands:?}");
     for (command, anomaly) in commands.into_iter().zip(["below-lower-bound", "stale-read", "lost-update"]) {
         assert!(run_printed_command(command, dir.path()).contains(anomaly), "{command}");
     }
-    let page = std::fs::read_to_string(out_dir.join("compare.html")).unwrap();
     for name in ["ping-pong-stale-read", "crdt-stale-read", "crdt-double-claim"] {
         assert!(
             page.contains(&format!("href=\"{name}/report.html\"")) && out_dir.join(name).join("report.html").is_file()
@@ -77,28 +88,67 @@ fn the_default_comparison_equals_a_brute_force_count_and_shows_the_textbook_trad
     }
 }
 
-/// Runs `compare`, and returns its directory and its printed table.
+/// Runs `compare`, and returns its directory and its detailed table.
 fn compare(arguments: &str) -> (tempfile::TempDir, Cells) {
     let dir = tempfile::tempdir().expect("there is a temporary directory");
-    let output =
-        run_expecting_exit(0, netsplit().args(["compare", "--out", "."]).args(arguments.split(' ')).current_dir(&dir));
-    (dir, parse_table(&output.stdout))
+    run_expecting_exit(0, netsplit().args(["compare", "--out", "."]).args(arguments.split(' ')).current_dir(&dir));
+    let cells = read_detailed_table(dir.path());
+    (dir, cells)
 }
 
+/// Reads the table that `--detailed` prints from the page, which has it without the further runs of that flag.
+fn read_detailed_table(out_dir: &Path) -> Cells {
+    let page = std::fs::read_to_string(out_dir.join("compare.html")).expect("the page exists");
+    let details = page.split_once("id=\"figures\"").and_then(|(_, rest)| rest.split_once("</table>"));
+    let text = |cell: &str| cell.split(['>', '<']).nth(1).unwrap_or_default().to_owned();
+    let to_cells = |row: &str| row.split("<t").skip(1).filter(|tag| !tag.starts_with("body")).map(text).collect();
+    to_cells_by_system(
+        &details.expect("the page has the table").0.split("<tr>").skip(1).map(to_cells).collect::<Vec<_>>(),
+    )
+}
+
+/// Reads the first table of `stdout`, without the lines that continue a cell.
 fn parse_table(stdout: &str) -> Cells {
-    let split = |line: &str| {
-        line.split("  ").map(|cell| cell.trim().to_owned()).filter(|cell| !cell.is_empty()).collect::<Vec<_>>()
-    };
+    let split =
+        |line: &str| line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).map(str::to_owned).collect();
+    let mut rows: Vec<Vec<String>> =
+        stdout.split("\n\n").nth(1).expect("there is a table").lines().map(split).collect();
+    rows[0].insert(0, String::new());
+    let column_count = rows[0].len();
+    rows.retain(|row| row.len() == column_count);
+    to_cells_by_system(&rows)
+}
+
+fn to_cells_by_system(rows: &[Vec<String>]) -> Cells {
     let mut cells = BTreeMap::new();
-    for block in stdout.split("\n\n").filter(|block| block.contains("\nValid runs")) {
-        let rows: Vec<Vec<String>> = block.lines().map(split).collect();
-        for row in &rows[1..] {
-            cells.extend(
-                rows[0].iter().zip(&row[1..]).map(|(system, cell)| ((system.clone(), row[0].clone()), cell.clone())),
-            );
-        }
+    for row in &rows[1..] {
+        let entries = rows[0].iter().zip(row).skip(1);
+        cells.extend(entries.map(|(system, cell)| ((system.clone(), row[0].clone()), cell.clone())));
     }
     cells
+}
+
+/// Checks the numbers of the default screen against the oracle.
+fn assert_screen_matches_oracle(out_dir: &Path, screen: &Cells) {
+    for system in ["redis", "quorum", "raft", "crdt"] {
+        let expected = oracle::recompute(&out_dir.join("compare-runs"), system, system != "quorum");
+        let cell = |label: &str| &*screen[&(system.into(), label.into())];
+        let percent =
+            |label: &str| cell(label).strip_suffix('%').map_or(0.0, |text| text.parse().expect("it is a number"));
+        let number = |column: &str| expected.numbers.get(column).copied();
+        let duplicates =
+            number("aliases_duplicated").zip(number("aliases_contested")).map_or(0.0, |(hits, all)| hits / all);
+        assert!((percent("Stale reads") - 100.0 * expected.stale_without_faults).abs() <= 0.5, "{system}");
+        assert!((percent("Alias given twice") - 100.0 * duplicates).abs() <= 0.5, "{system}");
+        assert_eq!(without_stop_details(cell("One host fails")), expected.cells["One host fails"], "{system}");
+        for (label, column) in [("Read (median)", "read_p50_ms"), ("Write (median)", "write_p50_ms")] {
+            assert_eq!(cell(label), format!("{} ms", expected.numbers[column]), "{system}");
+        }
+    }
+}
+
+fn without_stop_details(cell: &str) -> &str {
+    if ["down", "no writes", "no reads"].iter().any(|state| cell.starts_with(state)) { oracle::STOPS } else { cell }
 }
 
 /// Checks every measured cell of the table, and the figures of the CSV file, against the oracle.
@@ -113,13 +163,14 @@ fn assert_matches_oracle(out_dir: &Path, cells: &Cells) {
         for ((_, label), cell) in column {
             match expected.cells.get(&**label) {
                 Some(text) if cell == "seen" => assert!(text.starts_with("0 of") && row["runs_failed"] != "0"),
-                Some(text) => assert_eq!(cell.replace(',', ""), *text, "{system}: {label}"),
+                Some(text) => assert_eq!(without_stop_details(cell).replace(',', ""), *text, "{system}: {label}"),
                 None => assert!(cell == "–" || cell == "not supported", "{system}: {label}: {cell}"),
             }
         }
+        assert_eq!(row["downtime"], expected.downtime_label, "{system}");
         for (column, number) in expected.numbers {
             let cell = &row[&column];
-            let label = [("writes_lost", "Lost writes"), ("reads_stale", "Stale reads")]
+            let label = [("writes_lost", "Lost writes"), ("reads_stale", "Stale reads, all runs")]
                 .into_iter()
                 .find_map(|(name, label)| (name == column).then_some(label));
             if label.is_some_and(|label| cells[&(system.clone(), label.into())] == "seen") {
@@ -159,7 +210,7 @@ fn assert_only_the_bug_is_refuted(system: &str, flags: &str) -> Cells {
     assert_eq!(row("Claimed guarantee"), ["linearizable"; 2]);
     assert_eq!(row("Observed"), ["not refuted", "refuted"]);
     assert_eq!(row("Deliberate bug"), ["–", "yes"]);
-    assert_eq!(row("Stale reads").map(|cell| cell.starts_with("0 of")), [true, false]);
+    assert_eq!(row("Stale reads, all runs").map(|cell| cell.starts_with("0 of")), [true, false]);
     assert_matches_oracle(dir.path(), &cells);
     cells
 }
@@ -184,7 +235,7 @@ fn six_seeds_refute_only_the_buggy_quorums() {
 #[test]
 fn an_anomaly_that_only_a_stress_run_shows_is_not_counted_as_zero() {
     let cells = assert_only_the_bug_is_refuted("quorum-no-write-back", "--nemeses loss --seeds 2");
-    assert_eq!(cells[&("quorum-no-write-back".into(), "Stale reads".into())], "seen");
+    assert_eq!(cells[&("quorum-no-write-back".into(), "Stale reads, all runs".into())], "seen");
 }
 
 #[test]
@@ -233,11 +284,22 @@ fn the_sentence_about_a_design_omits_no_cost() {
     let dir = tempfile::tempdir().unwrap();
     let arguments = "compare redis redis-ring registry --nemeses none --seeds 1".split(' ');
     let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout.replace("\n  ", " ");
-    let sentence = |system: &str| output.lines().find(|line| line.starts_with(&format!("{system} gives up"))).unwrap();
-    for cost in ["some at other nodes", "some while any other host"] {
+    let sentence = |system: &str| output.lines().find(|line| line.starts_with(&format!("{system} "))).unwrap();
+    for cost in ["on both sides of a partition", "partly if another host does"] {
         assert_eq!(["redis", "redis-ring"].map(|system| sentence(system).contains(cost)), [false, true], "{output}");
     }
-    assert!(sentence("registry").contains("strong consistency"), "{output}");
+    assert!(sentence("registry").contains("allows stale reads"), "{output}");
+}
+
+#[test]
+fn the_detailed_output_adds_the_counts_and_the_commands_to_the_screen() {
+    let dir = tempfile::tempdir().unwrap();
+    let arguments = "compare redis-failover --nodes 3 --nemeses none --seeds 1 --detailed --out .".split(' ');
+    let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout;
+    assert_eq!(parse_table(&output), read_detailed_table(dir.path()));
+    assert!(output.contains("** REFUTED **") && output.contains("netsplit explain "), "{output}");
+    let page = std::fs::read_to_string(dir.path().join("compare.html")).unwrap();
+    assert!(page.matches("class=\"mark lost-write\" d=\"M").count() > 1, "only the legend has a lost write");
 }
 
 #[test]
@@ -261,9 +323,9 @@ fn the_example_of_a_duplicate_alias_has_its_claims() {
 
 #[test]
 fn a_deposed_primary_that_waits_for_replicas_serves_stale_reads_but_no_writes() {
-    let (_, cells) = compare("redis-wait --nemeses none");
+    let (_, cells) = compare("redis-wait --nemeses none --seeds 2");
     let cell = |label: &str| &*cells[&("redis-wait".into(), label.into())];
-    assert!(cell("Stale reads").starts_with(|digit| ('1'..='9').contains(&digit)), "{cells:?}");
+    assert!(cell("Stale reads, all runs").starts_with(|digit| ('1'..='9').contains(&digit)), "{cells:?}");
     assert_eq!(cell("Minority, writes only"), "0%");
 }
 
@@ -305,7 +367,7 @@ fn latencies_on_a_slow_network_equal_the_round_trips_of_each_design() {
 #[test]
 fn every_printed_command_shows_its_violation() {
     let dir = tempfile::tempdir().unwrap();
-    let arguments = ["compare", "redis-failover,quorum-weak", "ping-pong-volatile", "--format", "json"];
+    let arguments = ["compare", "redis-failover,quorum-weak", "ping-pong-volatile", "--seeds", "2", "--format", "json"];
     let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout;
     let documents: Vec<Value> = output.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let documents_of_kind =
@@ -334,7 +396,12 @@ fn every_printed_command_shows_its_violation() {
 fn the_number_of_jobs_does_not_change_the_results() {
     let run_compare = |jobs: &str| {
         let dir = tempfile::tempdir().unwrap();
-        run_expecting_exit(0, netsplit().args(["compare", "ping-pong", "--jobs", jobs]).current_dir(&dir));
+        run_expecting_exit(
+            0,
+            netsplit()
+                .args(["compare", "ping-pong", "raft", "--nodes", "3", "--nemeses", "crash", "--jobs", jobs])
+                .current_dir(&dir),
+        );
         ["compare.html", "compare.csv"]
             .map(|name| std::fs::read(dir.path().join("results/compare").join(name)).unwrap())
     };
@@ -377,7 +444,7 @@ fn invalid_arguments_are_reported_before_anything_runs() {
 fn a_config_file_is_compared_next_to_a_built_in_system() {
     let dir = tempfile::tempdir().unwrap();
     let config = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/python-store/netsplit.toml");
-    let arguments = ["compare", "ping-pong", config, "--nemeses", "partition", "--duration", "8s"];
+    let arguments = ["compare", "ping-pong", config, "--nemeses", "partition", "--duration", "8s", "--detailed"];
     let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&dir)).stdout;
     let cells = read_csv(&dir.path().join("results/compare"));
     let cell_value = |column: &str| &*cells[&("store".into(), column.into())];

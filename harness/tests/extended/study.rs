@@ -1,5 +1,6 @@
 //! Tests `netsplit compare --study` against figures that are computed on paper.
 
+mod decisions;
 mod limits;
 mod quorums;
 mod staleness;
@@ -189,11 +190,10 @@ fn the_example_about_durability_picks_raft() {
 fn the_examples_match_the_schema() {
     let schema: Value = serde_json::from_str(include_str!("../../schema/study.schema.json")).unwrap();
     let errors = |text: &str| crate::schema::validation_errors(&toml::from_str(text).unwrap(), &schema);
-    let examples: Vec<_> = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/studies")).unwrap().collect();
-    assert_eq!(examples.len(), 3);
-    for text in
-        examples.into_iter().map(|file| fs::read_to_string(file.unwrap().path()).unwrap()).chain([DEPLOYMENT.into()])
-    {
+    let entries = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/examples/studies")).unwrap();
+    let examples: Vec<_> = entries.map(|entry| entry.unwrap().path()).filter(|path| path.is_file()).collect();
+    assert_eq!(examples.len(), 4);
+    for text in examples.into_iter().map(|path| fs::read_to_string(path).unwrap()).chain([DEPLOYMENT.into()]) {
         assert_eq!(errors(&text), Vec::<String>::new());
     }
     assert_ne!(errors("[workload]\nread = '1%'"), Vec::<String>::new());

@@ -101,6 +101,10 @@ fn convert(profile: &measure::Profile, anomaly: &measure::Anomaly) -> Result<Ano
     Ok(Anomaly { name: anomaly.name.clone(), nemesis, status: anomaly.status, source })
 }
 
+fn scorecards(profiles: &[Profile]) -> Vec<measure::Scorecard> {
+    profiles.iter().map(|profile| measure::Scorecard::new(&profile.measured)).collect()
+}
+
 fn unwrap_profiles(profiles: &[Profile]) -> Vec<measure::Profile> {
     let unwrap = |profile: &Profile| {
         let mut measured = profile.measured.clone();
@@ -147,7 +151,7 @@ pub mod tables {
     }
 
     pub fn title(profiles: &[Profile], settings: &Settings) -> String {
-        side_by_side::title(&unwrap_profiles(profiles), &settings.convert())
+        side_by_side::title(&unwrap_profiles(profiles), &super::scorecards(profiles), &settings.convert())
     }
 
     pub fn describe_anomaly(profile: &Profile, anomaly: &Anomaly) -> String {
@@ -188,7 +192,8 @@ pub mod page {
         let convert =
             |example: &AnomalyExample| ListedAnomaly::new(example.description.clone(), example.command.clone(), None);
         let anomalies: Vec<ListedAnomaly> = examples.iter().map(convert).collect();
-        let conclusions = Conclusions { anomalies: &anomalies, decisions: &[], changes: None };
+        let cards = super::scorecards(profiles);
+        let conclusions = Conclusions { cards: &cards, anomalies: &anomalies, decisions: &[], changes: None };
         side_by_side::render_html(&unwrap_profiles(profiles), &settings.convert(), &conclusions, command)
     }
 }

@@ -9,6 +9,8 @@ use super::design_table::Designs;
 use super::literature::check_expectations;
 use super::measure::Ratio;
 use super::stored::sample_size;
+pub use crate::cell::to_ms;
+use crate::cell::{TableCell, format_number};
 #[doc(hidden)]
 pub use crate::compat::in_comparison_describe::*;
 use crate::measure::metrics::{availability, freshness};
@@ -16,8 +18,6 @@ use crate::measure::statistics::Share;
 pub use crate::measure::statistics::fraction;
 use crate::registry::Registry;
 use crate::report::escaped_for_markdown;
-pub use crate::side_by_side::cell::to_ms;
-use crate::side_by_side::cell::{TableCell, format_number};
 use netsplit_report::table::Table;
 use netsplit_report::table::sortable::Column;
 

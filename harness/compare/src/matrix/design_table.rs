@@ -9,6 +9,7 @@ use netsplit_runtime::system::{BASELINE_FAULTS, Offer};
 
 use super::Scope;
 use super::aggregate::Aggregate;
+use crate::cell::TableCell;
 #[doc(hidden)]
 pub use crate::compat::in_comparison_choice::*;
 use crate::costs::WAN_LATENCY;
@@ -17,7 +18,6 @@ use crate::measure::scenario::{PLACEMENT_DEFINITION, Scenario};
 use crate::measure::statistics::Share;
 use crate::measure::{ComparedSystem, Experiment, MeasureError, Profile, Settings};
 use crate::registry::Registry;
-use crate::side_by_side::cell::TableCell;
 use crate::side_by_side::figure_cells::{CONVERGENCE_ROW, to_cell};
 use crate::side_by_side::rows;
 use crate::side_by_side::summary::{Metric, Summary};
@@ -236,7 +236,9 @@ impl Designs {
                 unimplemented_features: design.map_or(&[], |design| design.unimplemented_features),
                 choose_if: design.map_or(TableCell::NOT_MEASURED, |design| design.choose_if),
                 profile: measure(&settings, |scenario| {
-                    !matches!(scenario, Scenario::Stress { .. } | Scenario::Blackout)
+                    *scenario == Scenario::NoFaults
+                        || scenario.is_failure()
+                        || matches!(scenario, Scenario::Partition { .. })
                 })?,
                 wan_profile: measure(&wan_settings, |scenario| *scenario == Scenario::NoFaults)?,
                 convergence_profile: measure(&probe_settings, |scenario| {

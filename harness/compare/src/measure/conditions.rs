@@ -66,6 +66,21 @@ fn copy_timing(plan: &mut Plan, reference: &Plan, variant: &Variant) {
     }
 }
 
+/// Starts the main phase earlier. A setup normally leaves time for faults and retries, but in a comparison it needs only a
+/// few round trips, and perhaps an election.
+pub(super) fn shorten_setup(case: &mut Case) {
+    let second_ms = 1000 * u64::from(case.timeout_scale());
+    if case.start_ms < 3 * second_ms {
+        return;
+    }
+    let saved_ms = if case.system.leads { second_ms } else { 2 * second_ms };
+    let plan = &mut case.plan;
+    plan.start_ms -= saved_ms;
+    plan.length_ms -= saved_ms;
+    plan.scripts.iter_mut().flatten().for_each(|request| request.at_ms -= saved_ms);
+    plan.schedule.iter_mut().for_each(|step| step.at_ms -= saved_ms);
+}
+
 fn adapt_targets(targets: &[Target], system: &System, first_node: &str) -> Vec<Target> {
     let exists = |target: &&Target| match target {
         Target::Leader | Target::NextLeader => system.leads,

@@ -6,7 +6,7 @@ use crate::report::format_count;
 use crate::report::formatting::{format_duration, format_list};
 
 /// The limits of the simulation, which every study states.
-pub(crate) const LIMITS: &str = "Time is simulated, and an fsync takes 6 ms. CPU, bandwidth and throughput limits are not \
+pub(crate) const LIMITS: &str = "Time is simulated. CPU, bandwidth and throughput limits are not \
     modeled, so latency does not grow with the load.";
 
 /// Returns sentences about the network, the workload and the faults. The number of seeds is not a condition.
@@ -35,6 +35,7 @@ pub(crate) fn describe_conditions(settings: &Settings) -> Vec<String> {
             (traffic.reads * 1e6).round() / 1e4
         )
     }));
+    sentences.extend(settings.sync_ms().map(|ms| format!("A disk sync takes {ms} ms.")));
     let faults = format_list(&settings.nemeses);
     sentences.push(format!("The runs with random faults ({faults}) last {}.", format_duration(settings.duration)));
     if settings.is_detailed {

@@ -12,6 +12,9 @@ use super::statistics::{Distribution, Ratio, fraction, student_t, to_f64, to_u64
 /// With this many requests, the slowest one exceeds the 99th percentile with a probability of 95%.
 const REQUESTS_FOR_MAXIMUM: usize = 300;
 
+/// One more sample exceeds the worst of this many with a probability below 5%, whatever their distribution.
+pub(crate) const SAMPLES_FOR_WORST_CASE: usize = 20;
+
 /// A figure and the bounds of its noise. An infinite time means “never”, and an infinite upper bound is unknown.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Estimate {
@@ -44,6 +47,15 @@ impl Estimate {
     /// Allows for a true value that is up to `error` below the measured one.
     pub(crate) fn with_overestimate(self, error: f64) -> Estimate {
         Estimate { low: (self.low - error).max(0.0), at_least: (self.at_least - error).max(0.0), ..self }
+    }
+
+    /// Moves each bound twice as far from a finite value.
+    pub(crate) fn with_double_margins(self) -> Estimate {
+        if self.value.is_infinite() {
+            return self;
+        }
+        let [low, high, at_least] = [self.low, self.high, self.at_least].map(|bound| 2.0 * bound - self.value);
+        Estimate { low, high, at_least, ..self }
     }
 
     /// Estimates the larger of two figures.
@@ -101,7 +113,7 @@ impl Estimate {
     pub(crate) fn worst_case(seeds: &[Estimate]) -> Option<Estimate> {
         let worst = seeds.iter().copied().reduce(Estimate::max)?;
         let best = seeds.iter().copied().reduce(Estimate::min)?;
-        if worst.value.is_infinite() || worst.value <= 0.0 {
+        if worst.value.is_infinite() || worst.value <= 0.0 || seeds.len() >= SAMPLES_FOR_WORST_CASE {
             return Some(Estimate { low: best.low, ..worst });
         }
         let values: Vec<f64> = seeds.iter().map(|seed| seed.value).collect();

@@ -100,7 +100,7 @@ fn with_all_final_reads(Trial { mut case, results, .. }: Trial) -> Option<Trial>
 /// Returns whether a checker rejects `trial`, and the metric that counted `anomaly` still counts it.
 fn shows(trial: &Trial, anomaly: &Anomaly) -> bool {
     let operations = trial.recording.history.operations().unwrap_or_default();
-    let Freshness { stale_reads, lost_writes, unreplicated_writes } = measure_freshness(trial, &operations);
+    let Freshness { stale_reads, lost_writes, unreplicated_writes, .. } = measure_freshness(trial, &operations);
     let count = match anomaly.name.as_str() {
         LOST_WRITE => lost_writes.ratio.hits,
         DUPLICATE_ALIAS => count_duplicates(&operations).ratio.hits,

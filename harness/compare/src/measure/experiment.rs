@@ -5,15 +5,16 @@ use std::io;
 
 use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_checker::History;
-use netsplit_nemesis::NONE;
 use netsplit_nemesis::power::POWER_LOSS;
 use netsplit_nemesis::uneven_disks::{BUSY_DISKS, UNEVEN_DISKS};
+use netsplit_nemesis::{Fault, NONE, Target};
 use netsplit_workloads::crowd::CROWD;
 use netsplit_workloads::retarget::RETARGET;
 
+use super::follow_up::{self, FollowUp, Source};
 use super::metrics::freshness::ObjectKind;
 use super::observation::{CompletedRun, Observation};
-use super::probes::session_regions;
+use super::probes::{session_regions, set_faults};
 use super::profile::Profile;
 use super::regions::Placement;
 use super::requests;
@@ -24,7 +25,7 @@ use crate::pipeline::Trial;
 use crate::plan::BadConfig;
 use crate::plan::case::Case;
 use crate::plan::default_mix::choose_workload_and_nemeses;
-use crate::simulate::SimulationError;
+use crate::simulate::{self, SimulationError};
 
 /// The number of runs without faults for each seed. Latency depends mostly on the links, which differ from run to run.
 const LATENCY_RUNS: u64 = 4;
@@ -37,9 +38,12 @@ impl Run {
     pub(crate) fn under_first_nemesis(nemesis: &str, workload: &str, seed: u64) -> Run {
         // The runs without faults, the partitions and the host failures have the earlier plan seeds.
         let plan_seed = seed * PLAN_SEED_STRIDE + LATENCY_RUNS + 2;
-        Run { scenario: Scenario::RandomFaults { nemesis: nemesis.into() }, workload: workload.into(), seed, plan_seed }
+        Run::new(Scenario::RandomFaults { nemesis: nemesis.into() }, workload, seed, plan_seed)
     }
 }
+
+/// Stores the history of the run with this number.
+type Save<'a> = &'a (dyn Fn(usize, &History) -> io::Result<()> + Sync);
 
 /// The reason why a run could not be measured.
 #[derive(Debug, thiserror::Error)]
@@ -63,6 +67,8 @@ pub struct Experiment {
     /// A run without faults, which shows the hosts of the cluster.
     sample: Case,
     placement: Placement,
+    /// The workloads of the system. The first one measures latency and availability.
+    workloads: Vec<&'static str>,
     runs: Vec<Run>,
 }
 
@@ -84,14 +90,14 @@ impl Experiment {
             return Err(BadConfig::Inconsistent(reason.to_owned()));
         }
         let settings = &settings.for_variant(&compared_system.registry.variant(compared_system.system.name, None)?);
-        let sample_run = Run { scenario: Scenario::NoFaults, workload: main_workload.into(), seed: 0, plan_seed: 0 };
+        let sample_run = Run::new(Scenario::NoFaults, main_workload, 0, 0);
         let sample = sample_run.plan(&compared_system, settings)?;
         let placement = Placement::new(&sample, settings.regions.as_ref())?;
         // A claim can depend on the number of nodes.
-        let compared_system = ComparedSystem { system: sample.system, ..compared_system };
+        let compared_system = ComparedSystem { system: sample.system, ..compared_system }.with_regions(&placement)?;
         let mut experiment =
-            Experiment { compared_system, settings: settings.clone(), sample, placement, runs: Vec::new() };
-        experiment.runs = (0..settings.seeds).flat_map(|seed| experiment.runs_of_seed(seed, &workloads)).collect();
+            Experiment { compared_system, settings: settings.clone(), sample, placement, workloads, runs: Vec::new() };
+        experiment.runs = (0..settings.seeds).flat_map(|seed| experiment.runs_of_seed(seed)).collect();
         experiment.validate(1)?;
         Ok(experiment)
     }
@@ -102,14 +108,15 @@ impl Experiment {
         runs.try_for_each(|run| run.plan(&self.compared_system, &self.settings).map(drop))
     }
 
-    fn runs_of_seed(&self, seed: u64, workloads: &[&str]) -> Vec<Run> {
+    fn runs_of_seed(&self, seed: u64) -> Vec<Run> {
+        let workloads = &self.workloads;
         let mut runs = Vec::new();
         let mut plan_seed = seed * PLAN_SEED_STRIDE;
         // The scenarios of one group share a plan seed. They are identical until their faults begin, and therefore
         // have the same leader.
         let mut add_group = |scenarios: &[Scenario], workloads: &[&str]| {
             for &workload in workloads {
-                let new_run = |scenario| Run { scenario, workload: workload.to_owned(), seed, plan_seed };
+                let new_run = |scenario| Run::new(scenario, workload, seed, plan_seed);
                 runs.extend(scenarios.iter().cloned().map(new_run));
             }
             plan_seed += 1;
@@ -118,7 +125,14 @@ impl Experiment {
             add_group(&[Scenario::NoFaults], &workloads[..1]);
         }
         add_group(&self.partitions(), workloads);
-        add_group(&Scenario::host_failures(&self.sample), &[write_only_workload(&self.compared_system)]);
+        let hosts = Scenario::fallible_hosts(&self.sample).into_iter();
+        if has_registers(workloads[0]) {
+            let failures: Vec<Scenario> = hosts.map(|host| Scenario::HostFailure { host }).collect();
+            add_group(&failures, &workloads[..1]);
+        } else {
+            let outages: Vec<Scenario> = hosts.map(|host| Scenario::WriteOutage { host }).collect();
+            add_group(&outages, &[write_only_workload(&self.compared_system)]);
+        }
         for nemesis in &self.settings.nemeses {
             add_group(&[Scenario::RandomFaults { nemesis: nemesis.clone() }], workloads);
         }
@@ -139,11 +153,11 @@ impl Experiment {
         let has_blackout = self.is_claimed(POWER_LOSS.name) || self.compared_system.has_parameters();
         if has_blackout && ObjectKind::from_workload(workload).is_some() {
             let plan_seed = (seed + 1) * PLAN_SEED_STRIDE - 1;
-            runs.push(Run { scenario: Scenario::Blackout, workload: workload.to_owned(), seed, plan_seed });
+            runs.push(Run::new(Scenario::Blackout, workload, seed, plan_seed));
         }
         for (scenario, group) in self.probes().into_iter().filter(|_| has_registers(workloads[0])) {
             let plan_seed = (seed + 1) * PLAN_SEED_STRIDE - 2 - group;
-            runs.push(Run { scenario, workload: workloads[0].to_owned(), seed, plan_seed });
+            runs.push(Run::new(scenario, workloads[0], seed, plan_seed));
         }
         runs
     }
@@ -157,17 +171,21 @@ impl Experiment {
         sites.into_iter().map(|minority| Scenario::Partition { minority }).collect()
     }
 
-    /// Returns the scenarios of a detailed comparison, each with the number of its group.
+    /// Returns the scenarios that read and update keys at planned times, each with the number of its group.
     fn probes(&self) -> Vec<(Scenario, u64)> {
-        if !self.settings.is_detailed {
-            return Vec::new();
+        let mut probes = vec![(Scenario::Overwrites, 4)];
+        if self.sample.deployment().unsupported_reason("skew").is_none() {
+            probes.push((Scenario::SkewedOverwrites, 4));
         }
-        let mut probes = vec![(Scenario::Staleness, 0)];
+        if !self.settings.is_detailed {
+            return probes;
+        }
+        probes.push((Scenario::Staleness, 0));
         let groups: BTreeSet<_> = session_regions(&self.placement).map(|(_, distant_region)| distant_region).collect();
         probes.extend(groups.into_iter().map(|distant_region| (Scenario::OwnWrites { distant_region }, 1)));
         let minorities = self.partitions().into_iter().map(|partition| partition.hosts().to_vec());
         probes.extend(minorities.map(|minority| (Scenario::Convergence { minority }, 2)));
-        if self.placement.regions.list.len() > 1 && !Scenario::host_failures(&self.sample).is_empty() {
+        if self.placement.regions.list.len() > 1 && !Scenario::fallible_hosts(&self.sample).is_empty() {
             probes.extend(self.placement.sites().into_iter().map(|hosts| (Scenario::RegionLoss { hosts }, 3)));
         }
         probes
@@ -203,21 +221,8 @@ impl Experiment {
     }
 
     /// Executes the runs, and passes the number and the history of each run to `save`.
-    pub fn run(
-        &self,
-        jobs: &Jobs<'_>,
-        save: &(dyn Fn(usize, &History) -> io::Result<()> + Sync),
-    ) -> Result<Profile, JobsError<MeasureError>> {
-        let numbered_runs: Vec<(usize, &Run)> = self.runs.iter().enumerate().collect();
-        let observations = jobs.try_map(&numbered_runs, |&(number, run)| -> Result<_, MeasureError> {
-            let (case, clients) = run.plan_with_clients(&self.compared_system, &self.settings)?;
-            let trial = Trial::run(case)?;
-            let (placement, settings) = (&self.placement, &self.settings);
-            let completed_run = CompletedRun { run, trial: &trial, placement, settings, clients: &clients };
-            let history = completed_run.history();
-            save(number, &history)?;
-            Ok(Observation::new(&completed_run, &history))
-        })?;
+    pub fn run(&self, jobs: &Jobs<'_>, save: Save<'_>) -> Result<Profile, JobsError<MeasureError>> {
+        let observations = self.observe_all(&self.runs, 0, jobs, save)?;
         Ok(Profile {
             compared_system: self.compared_system.clone(),
             settings: self.settings.clone(),
@@ -227,6 +232,85 @@ impl Experiment {
             placement: self.placement.clone(),
             observations,
         })
+    }
+
+    /// Adds the runs of further seeds to the `profile` of the first seed, for the figures that come from `sources`.
+    pub fn follow_up(
+        &self,
+        profile: &mut Profile,
+        sources: &BTreeSet<Source>,
+        jobs: &Jobs<'_>,
+        save: Save<'_>,
+    ) -> Result<(), JobsError<MeasureError>> {
+        let follow_up = FollowUp::new(profile, sources);
+        if follow_up.is_empty() {
+            return Ok(());
+        }
+        let seeds: Vec<u64> = follow_up::SEEDS.collect();
+        let runs =
+            Jobs { progress: &|_, _| (), ..*jobs }.try_map(&seeds, |seed| -> Result<Vec<Run>, MeasureError> {
+                let mut selected_runs = Vec::new();
+                // The runs of one plan seed have the same leader.
+                for group in self.runs_of_seed(*seed).chunk_by(|a, b| a.plan_seed == b.plan_seed) {
+                    let may_repeat = |run: &Run| follow_up.select(run.clone(), None).is_some();
+                    let needs_leader =
+                        follow_up.needs_leader() && group[0].scenario.is_failure() && may_repeat(&group[0]);
+                    let leader = if needs_leader { self.find_leader(&group[0])? } else { None };
+                    selected_runs.extend(group.iter().filter_map(|run| follow_up.select(run.clone(), leader.as_ref())));
+                }
+                Ok(selected_runs)
+            })?;
+        let observations = self.observe_all(&runs.concat(), profile.observations.len(), jobs, save)?;
+        profile.observations.extend(observations);
+        Ok(())
+    }
+
+    /// Simulates the beginning of a run without its requests, and returns the node that then leads.
+    fn find_leader(&self, run: &Run) -> Result<Option<String>, MeasureError> {
+        const LENGTH_MS: u64 = 100;
+        let mut case = run.plan(&self.compared_system, &self.settings)?;
+        set_faults(&mut case, vec![Fault::PowerLoss { hosts: vec![Target::Leader], torn_permille: 0 }], 0, LENGTH_MS);
+        case.plan.length_ms = case.start_ms + LENGTH_MS;
+        case.plan.setup.clear();
+        case.plan.scripts = vec![Vec::new()];
+        let recording = simulate::run(&Case::from_plan(case.plan, &case.registry)?)?;
+        Ok(recording.impacts.values().find_map(|impact| impact.hosts.first().cloned()))
+    }
+
+    fn observe_all(
+        &self,
+        runs: &[Run],
+        first_number: usize,
+        jobs: &Jobs<'_>,
+        save: Save<'_>,
+    ) -> Result<Vec<Observation>, JobsError<MeasureError>> {
+        let numbered_runs: Vec<(usize, &Run)> = (first_number..).zip(runs).collect();
+        jobs.try_map(&numbered_runs, |&(number, run)| {
+            let observation = self.observe(run, number, save)?;
+            if follow_up::was_cut_short(&observation) {
+                return self.observe(
+                    &Run { short_fault: Some(self.settings.fault_length()), ..run.clone() },
+                    number,
+                    save,
+                );
+            }
+            Ok(observation)
+        })
+    }
+
+    fn observe(&self, run: &Run, number: usize, save: Save<'_>) -> Result<Observation, MeasureError> {
+        let (case, clients) = run.plan_with_clients(&self.compared_system, &self.settings)?;
+        let trial = Trial::run(case)?;
+        let completed_run = CompletedRun {
+            run,
+            trial: &trial,
+            placement: &self.placement,
+            settings: &self.settings,
+            clients: &clients,
+        };
+        let history = completed_run.history();
+        save(number, &history)?;
+        Ok(Observation::new(&completed_run, &history))
     }
 }
 

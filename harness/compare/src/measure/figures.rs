@@ -4,8 +4,9 @@ use netsplit_runtime::system::Level;
 
 use super::claim::Observed;
 use super::estimate::{Estimate, to_ms};
+use super::follow_up::Source;
 use super::metrics::latency::{Latencies, RequestKind};
-use super::metrics::outage::{Downtime, RESOLUTION};
+use super::metrics::pause::Pause;
 use super::metrics::region_fault::Served;
 use super::observation::Observation;
 use super::profile::Profile;
@@ -16,6 +17,9 @@ use crate::judge::Overall;
 /// An availability below this percentage is a weakness. A short failover stays above it.
 pub(crate) const AVAILABLE_PERCENT: u8 = 90;
 pub(crate) const AVAILABLE_SHARE: f64 = AVAILABLE_PERCENT as f64 / 100.0;
+
+/// The most disk syncs that one request waits for in a row: one at a leader, and one at its replicas.
+pub(crate) const MAX_SYNCS: f64 = 2.0;
 
 /// The kind of a figure's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +56,7 @@ pub(crate) struct Figure {
     pub(crate) key: &'static str,
     pub(crate) unit: Unit,
     pub(crate) scope: Scope,
+    pub(crate) source: Source,
     estimate: fn(&Profile, Option<usize>) -> Option<Estimate>,
 }
 
@@ -60,9 +65,10 @@ impl Figure {
         key: &'static str,
         unit: Unit,
         scope: Scope,
+        source: Source,
         estimate: fn(&Profile, Option<usize>) -> Option<Estimate>,
     ) -> Figure {
-        Figure { key, unit, scope, estimate }
+        Figure { key, unit, scope, source, estimate }
     }
 
     /// Returns the figure of a region or of the whole system, or `None` if it was not measured.
@@ -71,9 +77,9 @@ impl Figure {
         match (self.scope, region) {
             (Scope::System | Scope::BetweenRegions, Some(_)) => None,
             (Scope::BetweenRegions, None) if region_count == 0 => None,
-            (Scope::Region, None) => (0..region_count)
-                .filter_map(|region| (self.estimate)(profile, Some(region)))
-                .reduce(if self.unit == Unit::Availability { Estimate::min } else { Estimate::max }),
+            (Scope::Region, None) if self.unit == Unit::Availability => {
+                (0..region_count).filter_map(|region| (self.estimate)(profile, Some(region))).reduce(Estimate::min)
+            }
             // In another run, the lost region could have had the leader.
             (Scope::Region, Some(_)) if self.unit == Unit::Time && profile.compared_system.can_lead_anywhere() => {
                 let high = self.estimate(profile, None)?.high;
@@ -84,97 +90,116 @@ impl Figure {
     }
 }
 
-pub(crate) const READ_P50: Figure = Figure::new("read_p50", Unit::Time, Scope::Clients, |profile, region| {
-    latency(profile, region, RequestKind::Read, 50)
-});
-pub(crate) const READ_P99: Figure = Figure::new("read_p99", Unit::Time, Scope::Clients, |profile, region| {
-    latency(profile, region, RequestKind::Read, 99)
-});
-pub(crate) const WRITE_P50: Figure = Figure::new("write_p50", Unit::Time, Scope::Clients, |profile, region| {
-    latency(profile, region, RequestKind::Write, 50)
-});
-pub(crate) const WRITE_P99: Figure = Figure::new("write_p99", Unit::Time, Scope::Clients, |profile, region| {
-    latency(profile, region, RequestKind::Write, 99)
-});
-pub(crate) const MEAN_LATENCY: Figure = Figure::new("mean_latency", Unit::Time, Scope::Clients, mean_latency);
+pub(crate) const READ_P50: Figure =
+    Figure::new("read_p50", Unit::Time, Scope::Clients, Source::Workload, |profile, region| {
+        latency(profile, region, RequestKind::Read, 50)
+    });
+pub(crate) const READ_P99: Figure =
+    Figure::new("read_p99", Unit::Time, Scope::Clients, Source::Workload, |profile, region| {
+        latency(profile, region, RequestKind::Read, 99)
+    });
+pub(crate) const WRITE_P50: Figure =
+    Figure::new("write_p50", Unit::Time, Scope::Clients, Source::Workload, |profile, region| {
+        latency(profile, region, RequestKind::Write, 50)
+    });
+pub(crate) const WRITE_P99: Figure =
+    Figure::new("write_p99", Unit::Time, Scope::Clients, Source::Workload, |profile, region| {
+        latency(profile, region, RequestKind::Write, 99)
+    });
+pub(crate) const MEAN_LATENCY: Figure =
+    Figure::new("mean_latency", Unit::Time, Scope::Clients, Source::Workload, mean_latency);
 
-pub(crate) const STALE_READS: Figure = Figure::new("stale_reads", Unit::Share, Scope::System, |profile, _| {
-    let runs = profile.runs_without_faults().map(|run| run.freshness.stale_reads.ratio);
-    Estimate::share(runs).map(|estimate| unless_ruled_out(profile, estimate))
-});
-pub(crate) const FRESH_AFTER: Figure = Figure::new("fresh_after", Unit::Time, Scope::System, |profile, _| {
-    profile.staleness().fresh_after().map(|estimate| unless_ruled_out(profile, estimate))
-});
+pub(crate) const STALE_READS: Figure =
+    Figure::new("stale_reads", Unit::Share, Scope::System, Source::Workload, |profile, _| {
+        let runs = profile.runs_without_faults().map(|run| run.freshness.stale_reads.ratio);
+        Estimate::share(runs).map(|estimate| unless_ruled_out(profile, estimate))
+    });
+pub(crate) const FRESH_AFTER: Figure =
+    Figure::new("fresh_after", Unit::Time, Scope::System, Source::Staleness, |profile, _| {
+        profile.staleness().fresh_after().map(|estimate| unless_ruled_out(profile, estimate))
+    });
 pub(crate) const MISSED_OWN_WRITES: Figure =
-    Figure::new("missed_own_writes", Unit::Share, Scope::System, |profile, _| {
+    Figure::new("missed_own_writes", Unit::Share, Scope::System, Source::OwnWrites, |profile, _| {
         let runs = profile.observations.iter().map(|run| run.probes.missed_own_writes);
         Estimate::share(runs).map(|estimate| unless_ruled_out(profile, estimate))
     });
-pub(crate) const CONVERGENCE: Figure = Figure::new("convergence", Unit::Time, Scope::System, |profile, _| {
-    worst_case(profile, |run| run.probes.convergence)
-});
+pub(crate) const CONVERGENCE: Figure =
+    Figure::new("convergence", Unit::Time, Scope::System, Source::Convergence, |profile, _| {
+        worst_case(profile, |run| run.probes.convergence)
+    });
 
-pub(crate) const LOST_WRITES: Figure = Figure::new("lost_writes", Unit::Anomalies, Scope::System, |profile, _| {
-    Estimate::share(profile.observations.iter().map(|run| run.freshness.lost_writes.ratio))
-});
-const DUPLICATE_ALIASES: Figure = Figure::new("duplicate_aliases", Unit::Anomalies, Scope::System, |profile, _| {
-    Estimate::share(profile.observations.iter().map(|run| run.duplicate_aliases.ratio))
-});
-const FAILED_RUNS: Figure = Figure::new("failed_runs", Unit::Anomalies, Scope::System, |profile, _| {
-    Estimate::share(std::iter::once(profile.runs_with(&[Overall::Invalid, Overall::Liveness])))
-});
+pub(crate) const LOST_WRITES: Figure =
+    Figure::new("lost_writes", Unit::Anomalies, Scope::System, Source::Faults, |profile, _| {
+        Estimate::share(profile.observations.iter().map(|run| run.freshness.lost_writes.ratio))
+    });
+pub(crate) const DUPLICATE_ALIASES: Figure =
+    Figure::new("duplicate_aliases", Unit::Anomalies, Scope::System, Source::Faults, |profile, _| {
+        Estimate::share(profile.observations.iter().map(|run| run.duplicate_aliases.ratio))
+    });
+pub(crate) const FAILED_RUNS: Figure =
+    Figure::new("failed_runs", Unit::Anomalies, Scope::System, Source::Faults, |profile, _| {
+        Estimate::share(std::iter::once(profile.runs_with(&[Overall::Invalid, Overall::Liveness])))
+    });
 
 const MAJORITY_AVAILABILITY: Figure =
-    Figure::new("majority_availability", Unit::Availability, Scope::System, |profile, _| {
+    Figure::new("majority_availability", Unit::Availability, Scope::System, Source::Partitions, |profile, _| {
         availability(profile, |run| (run.run.workload == profile.workload).then_some(run.availability.majority))
     });
 const MINORITY_AVAILABILITY: Figure =
-    Figure::new("minority_availability", Unit::Availability, Scope::System, |profile, _| {
+    Figure::new("minority_availability", Unit::Availability, Scope::System, Source::Partitions, |profile, _| {
         availability(profile, |run| (run.run.workload == profile.workload).then_some(run.availability.minority))
     });
-pub(crate) const DOWNTIME: Figure = Figure::new("downtime", Unit::Time, Scope::System, |profile, _| {
-    let to_estimate = |downtime: &Downtime| match *downtime {
-        Downtime::Recovered(length) if length < RESOLUTION => Estimate::new(0.0, 0.0, to_ms(RESOLUTION)),
-        Downtime::Recovered(length) => Estimate::exact(to_ms(length)),
-        Downtime::PartlyUntilRestart | Downtime::UntilRestart => Estimate::exact(f64::INFINITY),
-    };
-    Estimate::worst_case(&profile.downtimes().iter().map(to_estimate).collect::<Vec<_>>())
-});
+pub(crate) const DOWNTIME: Figure =
+    Figure::new("downtime", Unit::Time, Scope::System, Source::HostFailovers, |profile, _| {
+        worst_pause(&profile.worst_pauses(profile.host_failures()))
+    });
 
 pub(crate) const ISOLATED_READS: Figure =
-    Figure::new("isolated_reads", Unit::Availability, Scope::Region, |profile, region| {
+    Figure::new("isolated_reads", Unit::Availability, Scope::Region, Source::Partitions, |profile, region| {
         served(profile, region?, Clients::Isolated, |served| served.reads)
     });
 pub(crate) const ISOLATED_WRITES: Figure =
-    Figure::new("isolated_writes", Unit::Availability, Scope::Region, |profile, region| {
+    Figure::new("isolated_writes", Unit::Availability, Scope::Region, Source::Partitions, |profile, region| {
         served(profile, region?, Clients::Isolated, |served| served.writes)
     });
+pub(crate) const READS_ELSEWHERE: Figure =
+    Figure::new("reads_elsewhere", Unit::Availability, Scope::Region, Source::Partitions, |profile, region| {
+        served(profile, region?, Clients::NotIsolated, |served| served.reads)
+    });
 pub(crate) const WRITES_ELSEWHERE: Figure =
-    Figure::new("writes_elsewhere", Unit::Availability, Scope::Region, |profile, region| {
+    Figure::new("writes_elsewhere", Unit::Availability, Scope::Region, Source::Partitions, |profile, region| {
         served(profile, region?, Clients::NotIsolated, |served| served.writes)
     });
 pub(crate) const READS_AFTER_LOSS: Figure =
-    Figure::new("reads_after_loss", Unit::Availability, Scope::Region, |profile, region| {
+    Figure::new("reads_after_loss", Unit::Availability, Scope::Region, Source::RegionLosses, |profile, region| {
         served(profile, region?, Clients::AfterLoss, |served| served.reads)
     });
 pub(crate) const WRITES_AFTER_LOSS: Figure =
-    Figure::new("writes_after_loss", Unit::Availability, Scope::Region, |profile, region| {
+    Figure::new("writes_after_loss", Unit::Availability, Scope::Region, Source::RegionLosses, |profile, region| {
         served(profile, region?, Clients::AfterLoss, |served| served.writes)
     });
-pub(crate) const RTO: Figure = Figure::new("rto", Unit::Time, Scope::Region, |profile, region| {
-    worst_case(profile, |run| run.probes.recovery_time.filter(|_| profile.faulty_region(run) == region))
-});
-pub(crate) const RPO: Figure = Figure::new("rpo", Unit::Time, Scope::Region, |profile, region| {
-    worst_case(profile, |run| {
-        Some(run.probes.data_loss.filter(|_| profile.faulty_region(run) == region)?.recovery_point())
-    })
-});
+pub(crate) const RTO: Figure =
+    Figure::new("rto", Unit::Time, Scope::Region, Source::RegionFailovers, |profile, region| {
+        worst_pause(&profile.worst_pauses(profile.region_failures(region)))
+    });
+pub(crate) const RPO: Figure =
+    Figure::new("rpo", Unit::Time, Scope::Region, Source::RegionFailovers, |profile, region| {
+        worst_case(profile, |run| {
+            Some(
+                run.probes
+                    .data_loss
+                    .filter(|_| region.is_none() || profile.faulty_region(run) == region)?
+                    .recovery_point(),
+            )
+        })
+    });
 
-pub(crate) const MESSAGES: Figure = Figure::new("messages", Unit::PerRequest, Scope::System, |profile, _| {
-    per_request(profile, |run| run.probes.cost.messages)
-});
+pub(crate) const MESSAGES: Figure =
+    Figure::new("messages", Unit::PerRequest, Scope::System, Source::Workload, |profile, _| {
+        per_request(profile, |run| run.probes.cost.messages)
+    });
 pub(crate) const CROSS_REGION_BYTES: Figure =
-    Figure::new("cross_region_bytes", Unit::PerRequest, Scope::BetweenRegions, |profile, _| {
+    Figure::new("cross_region_bytes", Unit::PerRequest, Scope::BetweenRegions, Source::Workload, |profile, _| {
         per_request(profile, |run| run.probes.cost.cross_region_bytes)
     });
 
@@ -196,6 +221,7 @@ pub(crate) const FIGURES: &[Figure] = &[
     DOWNTIME,
     ISOLATED_READS,
     ISOLATED_WRITES,
+    READS_ELSEWHERE,
     WRITES_ELSEWHERE,
     READS_AFTER_LOSS,
     WRITES_AFTER_LOSS,
@@ -213,18 +239,21 @@ fn latencies_by_run(profile: &Profile, region: Option<usize>) -> impl Iterator<I
 /// Estimates a percentile of all requests. A failed request takes forever, so that a short timeout cannot improve it.
 fn latency(profile: &Profile, region: Option<usize>, kind: RequestKind, percent: usize) -> Option<Estimate> {
     let runs = latencies_by_run(profile, region).map(|latencies| latencies.with_failures(kind));
-    let estimate = allow_for_rounding(profile, Estimate::percentile(&Distribution::from_runs(runs), percent)?);
-    // Real Redis streams its log, so it would not wait for the round trip of an earlier batch.
-    let has_batches = kind == RequestKind::Write && profile.compared_system.waits_for_batches();
-    let batch_ms = if has_batches { 2 * profile.placement.regions.slowest_ms() } else { 0 };
-    Some(estimate.with_overestimate(to_f64(batch_ms)))
+    Some(allow_for_rounding(profile, Estimate::percentile(&Distribution::from_runs(runs), percent)?))
 }
 
-/// Widens a latency by what the rounding of the round trips can have added.
+/// Widens a latency by what the rounding of the round trips and of the disk syncs can have added.
 fn allow_for_rounding(profile: &Profile, latency: Estimate) -> Estimate {
+    latency.with_overestimate(rounding_ms(profile))
+}
+
+pub(super) fn rounding_ms(profile: &Profile) -> f64 {
     // One leads to the node, one to the leader, and two to a quorum.
     const MAX_ROUND_TRIPS: f64 = 4.0;
-    latency.with_overestimate(MAX_ROUND_TRIPS * to_ms(profile.placement.regions.rounding))
+    let settings = &profile.settings;
+    let sync_rounding_ms =
+        settings.sync_ms().zip(settings.disk_sync).map_or(0.0, |(ms, time)| to_f64(ms) - to_ms(time));
+    MAX_ROUND_TRIPS * to_ms(profile.placement.regions.rounding) + MAX_SYNCS * sync_rounding_ms
 }
 
 fn mean_latency(profile: &Profile, region: Option<usize>) -> Option<Estimate> {
@@ -248,6 +277,10 @@ fn unless_ruled_out(profile: &Profile, estimate: Estimate) -> Estimate {
         profile.claim().is_some_and(|claim| claim.level == Level::Linearizable && !claim.is_disclaimed);
     let is_ruled_out = is_linearizable && profile.observed() != Observed::Refuted && !profile.has_deliberate_bug();
     if is_ruled_out && estimate.value <= 0.0 { Estimate::exact(0.0) } else { estimate }
+}
+
+fn worst_pause(seeds: &[Pause]) -> Option<Estimate> {
+    Estimate::worst_case(&seeds.iter().map(|pause| pause.estimate()).collect::<Vec<_>>())
 }
 
 fn worst_case(profile: &Profile, of_run: impl Fn(&Observation) -> Option<Estimate>) -> Option<Estimate> {
@@ -281,7 +314,7 @@ fn served(profile: &Profile, region: usize, clients: Clients, kind: fn(&Served) 
         let is_counted = |client_region: usize| match (clients, &run.run.scenario) {
             (Clients::Isolated, Scenario::Partition { .. }) => client_region == region,
             (Clients::NotIsolated, Scenario::Partition { .. }) => client_region != region,
-            (Clients::AfterLoss, Scenario::RegionLoss { .. }) => true,
+            (Clients::AfterLoss, Scenario::RegionLoss { .. }) => run.run.short_fault.is_none(),
             _ => false,
         };
         let counted = run.probes.served.iter().enumerate().filter(|(client_region, _)| is_counted(*client_region));

@@ -1,15 +1,16 @@
 //! Measures systems for `netsplit compare` and `netsplit matrix`.
 //!
 //! ```text
-//! settings ─▶ scenarios ─▶ plans ─▶ histories ─▶ observations ─▶ profile
+//! settings ─▶ scenarios ─▶ plans ─▶ histories ─▶ observations ─▶ profile ─▶ scorecard
 //! ```
 //!
 //! | Module | Purpose |
 //! |---|---|
 //! | `experiment` | Lists the runs of one system and executes them. |
+//! | `follow_up` | Chooses further runs for the figures that need more evidence. |
 //! | `scenario` | Defines the kinds of runs, and generates their plans. |
 //! | `requests`, `conditions` | Give every system the same requests, link latencies and faults. |
-//! | `regions`, `traffic`, `probes` | Place the hosts and clients of a study, and plan its requests. |
+//! | `regions`, `traffic`, `probes`, `failures` | Place the hosts and clients of a study, and plan its requests. |
 //! | `client_view` | Adds the distance between a client and its node to a history. |
 //! | `metrics` | Defines each metric as a pure function of a recorded run. |
 //! | `observation`, `probe_results` | Apply the metrics to one run. |
@@ -17,6 +18,7 @@
 //! | `profile`, `claim` | Combine the runs of one system. |
 //! | `statistics`, `estimate` | Compute confidence intervals over runs. |
 //! | `figures` | Lists the figures that requirements and baselines use. |
+//! | `scorecard`, `service` | Reduce a profile to the facts from which every statement is derived. |
 //! | `figure_text`, `description` | Put the figures and the conditions of a comparison into words. |
 //!
 //! The results of a system depend neither on the other systems in a comparison nor on the number of jobs.
@@ -29,8 +31,10 @@ pub(crate) mod description;
 pub(crate) mod estimate;
 pub(crate) mod example;
 mod experiment;
+mod failures;
 pub(crate) mod figure_text;
 pub(crate) mod figures;
+pub(crate) mod follow_up;
 pub(crate) mod metrics;
 pub(crate) mod observation;
 mod probe_results;
@@ -39,6 +43,8 @@ pub(crate) mod profile;
 pub(crate) mod regions;
 pub(crate) mod requests;
 pub(crate) mod scenario;
+pub(crate) mod scorecard;
+pub(crate) mod service;
 mod settings;
 pub(crate) mod statistics;
 pub(crate) mod traffic;
@@ -46,7 +52,9 @@ pub(crate) mod traffic;
 pub use anomaly::{Anomaly, AnomalyStatus};
 pub use example::Example;
 pub use experiment::{Experiment, MeasureError};
+pub use follow_up::Source;
 pub use profile::Profile;
 pub use regions::Regions;
+pub use scorecard::Scorecard;
 pub use settings::{ComparedSystem, Settings};
 pub use traffic::Traffic;

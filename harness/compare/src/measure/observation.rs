@@ -14,7 +14,8 @@ use super::client_view::{ClientRegions, RegionFault, as_seen_by_clients};
 use super::metrics::availability::{self, Availability};
 use super::metrics::freshness::{self, Freshness, ObjectKind};
 use super::metrics::latency::{self, Latencies, RequestKind};
-use super::metrics::outage::{self, Outage};
+use super::metrics::pause::Pause;
+use super::metrics::region_fault::missed_existing_link;
 use super::metrics::{Tally, aliases, served_at};
 use super::probe_results::ProbeResults;
 use super::regions::Placement;
@@ -35,8 +36,9 @@ pub(crate) struct Observation {
     pub(crate) freshness: Freshness,
     pub(crate) duplicate_aliases: Tally,
     pub(crate) availability: Availability,
+    pub(crate) read_availability: Availability,
     pub(crate) write_availability: Availability,
-    pub(crate) outage: Option<Outage>,
+    pub(crate) pause: Option<Pause>,
     pub(crate) latencies: Latencies,
     pub(crate) anomalies: Vec<Anomaly>,
     pub(crate) probes: ProbeResults,
@@ -73,6 +75,40 @@ impl<'a> CompletedRun<'a> {
         Cow::Owned(as_seen_by_clients(&recording.history, case, self.placement, self.clients, fault.as_ref()))
     }
 
+    /// Returns whether the run measures the availability on each side of a partition. Simulated clients reach every
+    /// region, so a client that discovers its node would never notice that this node is in an isolated region.
+    pub(super) fn shows_partition_sides(&self) -> bool {
+        let discovers_nodes = self.trial.case.cluster.as_ref().is_some_and(|cluster| cluster.discover.is_some());
+        let has_regions = self.placement.sites().len() > 1;
+        matches!(self.run.scenario, Scenario::Partition { .. }) && !(discovers_nodes && has_regions)
+    }
+
+    /// Returns the measured part of a failure. The hosts of a lost region stay down for the reads that follow it.
+    pub(super) fn failure_period(&self) -> Range<Duration> {
+        let start = self.fault_period().start;
+        start..start + self.run.fault_length(self.settings)
+    }
+
+    fn measure_pause(&self, operations: &[Operation<'_>]) -> Option<Pause> {
+        let failure = self.failure_period();
+        match self.run.scenario {
+            Scenario::WriteOutage { .. } => return Pause::of_random_writes(operations, &failure),
+            Scenario::HostFailure { .. } | Scenario::RegionLoss { .. } => {}
+            _ => return None,
+        }
+        let requests_of = |region| {
+            let is_selected = |request: &&Operation<'_>| {
+                request.f() != "create" && self.clients.of(request.process()) == Some(region)
+            };
+            operations.iter().filter(is_selected).copied().collect()
+        };
+        let regions: Vec<_> = self.placement.regions.with_clients().into_iter().map(requests_of).collect();
+        let is_useless =
+            |request: &Operation<'_>| request.f() == "read" && missed_existing_link(request, &self.trial.case.setup);
+        let pause = Pause::of_steady_requests(&regions, &failure, self.settings.request_interval(), &is_useless)?;
+        Some(pause.for_read_share(self.settings.traffic.unwrap_or_default().reads))
+    }
+
     /// Returns the planned period of the first fault.
     pub(super) fn fault_period(&self) -> Range<Duration> {
         let period_ms = self.trial.case.schedule.first().map_or(0..0, |step| step.at_ms..step.at_ms + step.lasts_ms);
@@ -87,7 +123,7 @@ pub(crate) struct Timeline {
     pub(crate) final_reads_from: Duration,
     /// The period and the description of each fault.
     pub(crate) faults: Vec<(Range<Duration>, String)>,
-    /// The requests of the main phase. They are kept only for the first seed, which the charts show.
+    /// The requests of the main phase. They are kept only for the first seed and the failovers, which the charts show.
     pub(crate) requests: Vec<Request>,
 }
 
@@ -97,6 +133,11 @@ pub(crate) struct Request {
     pub(crate) sent_at: Duration,
     pub(crate) latency: Duration,
     pub(crate) outcome: Kind,
+    pub(crate) is_read: bool,
+    /// Whether the request is a stale read or a lost write.
+    pub(crate) is_anomaly: bool,
+    /// The position of the completion in the history.
+    position: usize,
 }
 
 impl Observation {
@@ -106,26 +147,24 @@ impl Observation {
         let operations = history.operations().unwrap_or_default();
         let mut observation = Observation {
             run: run.clone(),
-            timeline: Timeline::new(trial, if run.seed == 0 { &operations } else { &[] }),
+            timeline: Timeline::new(trial, if run.seed == 0 || run.short_fault.is_some() { &operations } else { &[] }),
             verdict: None,
             inconclusive_reason: None,
             claim: None,
             freshness: Freshness::default(),
             duplicate_aliases: Tally::default(),
             availability: Availability::default(),
+            read_availability: Availability::default(),
             write_availability: Availability::default(),
-            outage: None,
+            pause: None,
             latencies: Latencies::default(),
             anomalies: Vec::new(),
             probes: ProbeResults::default(),
             clients: if settings.regions.is_some() { clients.clone() } else { ClientRegions::default() },
         };
-        if let Scenario::RegionLoss { .. } = run.scenario {
+        if run.scenario.is_failure() || run.scenario == Scenario::SkewedOverwrites {
+            observation.pause = completed_run.measure_pause(&operations);
             observation.probes = ProbeResults::new(completed_run, &operations);
-            return observation;
-        }
-        if let Scenario::HostFailure { .. } = run.scenario {
-            observation.outage = outage::measure(&operations, &observation.timeline.faults[0].0);
             return observation;
         }
         observation.verdict = Some(results.overall);
@@ -142,21 +181,24 @@ impl Observation {
             if case.workload.name == RETARGET.name {
                 observation.duplicate_aliases = aliases::count_duplicates(&operations);
             }
-            if let Scenario::Partition { .. } = run.scenario {
+            if completed_run.shows_partition_sides() {
                 observation.availability = availability::by_side(case, recording, &operations);
-                let mut writes = operations.clone();
-                writes.retain(|request| {
-                    matches!(requests::kind_of(case, request), RequestKind::Write | RequestKind::Claim)
-                });
-                // A refusal, such as "this alias is taken", needs only a read.
-                writes.retain(|write| write.completion.is_none_or(|response| response.value.as_refused().is_none()));
-                observation.write_availability = availability::by_side(case, recording, &writes);
+                let availability_of = |kind| {
+                    let mut requests = operations.clone();
+                    requests.retain(|request| requests::kind_of(case, request) == kind);
+                    // A refusal, such as "there is no such link", needs only a read.
+                    requests.retain(|request| request.completion.is_none_or(|end| end.value.as_refused().is_none()));
+                    availability::by_side(case, recording, &requests)
+                };
+                observation.read_availability = availability_of(RequestKind::Read);
+                observation.write_availability = availability_of(RequestKind::Write);
             }
             if matches!(run.scenario, Scenario::NoFaults | Scenario::RandomFaults { .. }) {
                 observation.latencies = latency::measure(case, &operations);
             }
         }
         observation.anomalies = anomaly::find_all(run, trial, &observation.freshness, &observation.duplicate_aliases);
+        observation.timeline.mark_anomalies(&observation.freshness);
         if is_uncounted {
             observation.freshness = Freshness::default();
         }
@@ -179,7 +221,14 @@ impl Timeline {
             let sent_at = operation.invocation.time;
             let completion = operation.completion?;
             let outcome = if served_at(operation).is_some() { Kind::Ok } else { completion.kind };
-            Some(Request { sent_at, latency: completion.time.saturating_sub(sent_at), outcome })
+            Some(Request {
+                sent_at,
+                latency: completion.time.saturating_sub(sent_at),
+                outcome,
+                is_read: operation.f() == "read",
+                is_anomaly: false,
+                position: operation.completed_at?,
+            })
         };
         Timeline {
             final_reads_from: Duration::from_millis(case.settled_ms()),
@@ -190,6 +239,12 @@ impl Timeline {
                 .filter(|request| main_phase.contains(&request.sent_at))
                 .collect(),
             main_phase,
+        }
+    }
+
+    fn mark_anomalies(&mut self, freshness: &Freshness) {
+        for request in &mut self.requests {
+            request.is_anomaly = freshness.positions.contains(&request.position);
         }
     }
 }

@@ -1,6 +1,5 @@
 //! Applies the metrics of a study to one run: those of the probes, of the regions and of the cost.
 
-use std::ops::Range;
 use std::time::Duration;
 
 use netsplit_checker::Operation;
@@ -12,7 +11,7 @@ use super::metrics::cost::{self, Cost};
 use super::metrics::latency::{self, Latencies, RequestKind};
 use super::metrics::region_fault::{self, DataLoss, Served};
 use super::metrics::staleness::{self, AgedRead};
-use super::observation::CompletedRun;
+use super::observation::{CompletedRun, measure_freshness};
 use super::requests;
 use super::scenario::Scenario;
 use super::statistics::Ratio;
@@ -29,8 +28,8 @@ pub(crate) struct ProbeResults {
     pub(crate) latencies: Vec<Latencies>,
     /// The successful requests of each region's clients, while a region is isolated or lost.
     pub(crate) served: Vec<Served>,
-    /// The time until the writes of every region had resumed after a loss.
-    pub(crate) recovery_time: Option<Estimate>,
+    /// Whether an update was lost while a clock was ahead.
+    pub(crate) is_lost_to_skew: bool,
     pub(crate) data_loss: Option<DataLoss>,
 }
 
@@ -53,7 +52,7 @@ impl ProbeResults {
                 results.cost = cost::measure(case, &recording.record, placement);
                 results.latencies = by_region().map(|requests| latency::measure(case, &requests)).collect();
             }
-            Scenario::Partition { .. } => {
+            Scenario::Partition { .. } if completed_run.shows_partition_sides() => {
                 results.served =
                     by_region().map(|requests| region_fault::served(&requests, &fault, &case.setup)).collect();
             }
@@ -64,14 +63,13 @@ impl ProbeResults {
             Scenario::Convergence { .. } => {
                 results.convergence = convergence::measure(operations, fault.end, placement.nodes.len());
             }
+            Scenario::SkewedOverwrites => {
+                results.is_lost_to_skew = measure_freshness(completed_run.trial, operations).lost_writes.ratio.hits > 0;
+            }
             Scenario::RegionLoss { hosts } => {
-                let loss: Range<Duration> = fault.start..fault.start + settings.fault_length();
+                let loss = completed_run.failure_period();
                 results.served =
                     by_region().map(|requests| region_fault::served(&requests, &loss, &case.setup)).collect();
-                let recovery_time = |region| region_fault::recovery_time(&requests_of(region), &loss);
-                let times: Option<Vec<Estimate>> =
-                    placement.regions.with_clients().into_iter().map(recovery_time).collect();
-                results.recovery_time = times.and_then(|times| times.into_iter().reduce(Estimate::max));
                 let mut data_loss = region_fault::data_loss(operations, &loss, &case.setup);
                 // A cache can still return a link, but the only durable copy is gone.
                 if case.system.redis.is_some() && hosts.iter().any(|host| host == REDIS_HOST) {

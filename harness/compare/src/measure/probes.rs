@@ -1,12 +1,12 @@
-//! Plans the runs that probe for one figure: staleness, missed own writes, convergence, and the loss of a region.
+//! Plans the runs that probe for one figure: staleness, missed own writes, convergence and overwritten updates.
 
-use netsplit_nemesis::{CutKind, Fault, Step, Target};
+use netsplit_nemesis::{CutKind, Fault, Skew, Step, Target};
 use netsplit_workloads::{PlannedOp, Script};
 use rand::Rng;
 
 use super::client_view::ClientRegions;
 use super::regions::Placement;
-use super::traffic::{Avoided, Planner};
+use super::traffic::Planner;
 use crate::plan::MANUAL_NEMESIS;
 use crate::plan::case::Case;
 
@@ -18,11 +18,8 @@ const READS_PER_WRITE: u64 = 14;
 const SESSIONS: usize = 20;
 const WRITES_PER_SESSION: usize = 4;
 
-/// The time between two requests of a region's clients around the loss of a region.
-pub(crate) const LOSS_INTERVAL_MS: u64 = 100;
-
-/// The updates that each region sends just before a loss, when they are most at risk.
-const BURST_WRITES: u64 = 40;
+/// How far the clock of the first node is ahead in the probe for clock skew.
+const SKEW_MS: i64 = 5000;
 
 /// Updates keys one at a time, and reads each at random times afterward, at the study's `rate`.
 pub(super) fn plan_staleness(mut planner: Planner<'_>, rate: u32, timeout_scale: u64) -> ClientRegions {
@@ -109,58 +106,27 @@ pub(super) fn plan_convergence(mut planner: Planner<'_>, minority: &[String], fa
     planner.finish(healed_ms + polling_ms + deadline_ms, 0)
 }
 
-/// Cuts `hosts` off and powers them down. Every region's clients write before and after that. At the end, while the hosts
-/// are still down, the surviving regions are asked for each earlier write.
-pub(super) fn plan_region_loss<'a>(mut planner: Planner<'a>, hosts: &'a [String], fault_ms: u64) -> ClientRegions {
-    let client_regions = planner.placement.regions.with_clients();
-    let (round_trip_ms, deadline_ms) = (planner.round_trip_ms(), planner.case.deadline_ms);
-    let exposure_ms = planner.convergence_ms() + 2 * round_trip_ms;
-    let lost_ms = 1000 + planner.settle_ms() + exposure_ms + planner.rng.random_range(0..=exposure_ms.max(200));
-    planner.avoided = Some(Avoided { hosts, period_ms: lost_ms..u64::MAX, is_isolated: false });
-    let burst_ms = round_trip_ms + 50;
-    let burst = (1..=BURST_WRITES).map(|index| lost_ms - index * burst_ms / BURST_WRITES);
-    let step_ms = usize::try_from(LOSS_INTERVAL_MS.max(lost_ms / 60)).unwrap_or(usize::MAX);
-    let early_times: Vec<u64> = (0..lost_ms - burst_ms).step_by(step_ms).chain(burst).collect();
-    // Each region has one key that it updates after the loss, and one that it reads.
-    let first_early_key = 2 * planner.placement.regions.list.len();
-    let mut early_keys = first_early_key..first_early_key;
-    for &region in &client_regions {
-        for &at_ms in &early_times {
-            let op = planner.write(early_keys.end);
-            early_keys.end += 1;
-            planner.send(at_ms, region, op);
-        }
-        for index in 0..fault_ms / LOSS_INTERVAL_MS {
-            let at_ms = lost_ms + index * LOSS_INTERVAL_MS;
-            let op = planner.write(2 * region);
-            planner.send(at_ms, region, op);
-            if index % 4 == 0 {
-                let op = planner.read(2 * region + 1);
-                planner.send(at_ms, region, op);
-            }
-        }
+/// Updates a key at one node, and again at another node as soon as that update is acknowledged. The second update is lost
+/// if its version comes from a replica that missed the first, or from a clock that is behind.
+pub(super) fn plan_overwrites(mut planner: Planner<'_>, is_skewed: bool) -> ClientRegions {
+    let nodes = planner.placement.nodes.clone();
+    let (first_node, region) = &nodes[0];
+    let at_ms = 100;
+    // Either node can win a tie between equal versions.
+    let pairs = nodes.iter().flat_map(|(other_node, _)| [[first_node, other_node], [other_node, first_node]]);
+    for (key, pair) in pairs.enumerate() {
+        let to_write = |node: &String| PlannedOp { at_ms, node: node.clone(), op: planner.write(key) };
+        let script = pair.map(to_write).into();
+        planner.add_session(*region, script);
     }
-    // Each client of a real program can be a process, so a few clients share the reads.
-    let reads_per_client = if planner.case.cluster.is_some() { 8 } else { 1 };
-    let mut survivors = planner.placement.nodes.clone();
-    survivors.retain(|(node, _)| !hosts.contains(node));
-    survivors.dedup_by_key(|(_, region)| *region);
-    let early_keys: Vec<usize> = early_keys.collect();
-    for (node, region) in survivors {
-        for keys in early_keys.chunks(reads_per_client) {
-            let to_read =
-                |key: &usize| PlannedOp { at_ms: lost_ms + fault_ms, node: node.clone(), op: planner.read(*key) };
-            let script = keys.iter().map(to_read).collect();
-            planner.add_session(region, script);
-        }
+    let length_ms = at_ms + 2 * planner.case.deadline_ms;
+    if is_skewed {
+        let skew = Fault::Skew { hosts: vec![Target::Host(first_node.clone())], clock: Skew::Jump(SKEW_MS) };
+        set_faults(planner.case, vec![skew], 0, length_ms);
     }
-    let length_ms = lost_ms + fault_ms + reads_per_client as u64 * deadline_ms;
-    let power_loss = Fault::PowerLoss { hosts: hosts.iter().cloned().map(Target::Host).collect(), torn_permille: 0 };
-    // The partition also destroys the messages that are on their way out of the region.
-    let mut faults = vec![cut_off(planner.case, hosts), power_loss];
-    faults.retain(|fault| !fault.is_noop());
-    set_faults(planner.case, faults, lost_ms, length_ms - lost_ms);
-    planner.finish(length_ms, deadline_ms + round_trip_ms)
+    planner.finish(length_ms, 0);
+    // A distant client would leave more time between its updates.
+    ClientRegions::default()
 }
 
 /// Returns the partition between `hosts` and all other hosts.

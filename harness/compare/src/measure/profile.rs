@@ -9,6 +9,7 @@ use super::anomaly::{Anomaly, LOST_WRITE, STALE_READ};
 use super::claim::{CheckedClaim, Observed, level_name};
 use super::metrics::latency::{Latencies, RequestKind};
 use super::metrics::outage::Downtime;
+use super::metrics::pause::Pause;
 use super::metrics::staleness::Curve;
 use super::observation::Observation;
 use super::regions::Placement;
@@ -50,11 +51,12 @@ impl Profile {
     pub fn anomalies(&self) -> Vec<&Anomaly> {
         let mut anomalies: Vec<&Anomaly> = Vec::new();
         let mut occurrences: Vec<&Anomaly> = self.all_anomalies().collect();
-        // Without a fault, an allowed anomaly depends on exact timing, which makes its run hard to shrink.
-        // So does the size of a stress run.
+        // The run with overwrites is already small. Without a fault, an allowed anomaly depends on exact timing, which makes
+        // its run hard to shrink. So does the size of a stress run.
         occurrences.sort_by_key(|anomaly| match anomaly.run.scenario {
-            Scenario::NoFaults => anomaly.signature.is_none(),
-            ref scenario => scenario.is_uncounted(),
+            Scenario::Overwrites => 0,
+            Scenario::NoFaults if anomaly.signature.is_none() => 2,
+            ref scenario => 1 + u8::from(scenario.is_uncounted()),
         });
         // An occurrence that the checkers accept can have the same cause as one that they reject.
         let violations = self.all_anomalies().filter(|anomaly| anomaly.refutes_claim());
@@ -185,13 +187,17 @@ impl Profile {
         ends.any(|(requests, writes)| requests.total.hits > 0 && writes.runs > 0 && writes.total.hits == 0)
     }
 
-    fn partition_range(&self, metric: fn(&Observation) -> Ratio) -> PlacementRange {
+    pub(super) fn partition_range(&self, metric: fn(&Observation) -> Ratio) -> PlacementRange {
         self.placement_range(|observation| (observation.run.workload == self.workload).then(|| metric(observation)))
     }
 
     pub(crate) fn writes_during_failure(&self) -> PlacementRange {
         let is_measured = self.downtime().is_some();
-        self.placement_range(|observation| Some(observation.outage.filter(|_| is_measured)?.writes))
+        self.placement_range(|Observation { run, pause, .. }| {
+            let is_counted =
+                is_measured && !matches!(run.scenario, Scenario::RegionLoss { .. }) && run.short_fault.is_none();
+            pause.filter(|_| is_counted).map(|pause| pause.served_writes)
+        })
     }
 
     fn placement_range(&self, metric: impl Fn(&Observation) -> Option<Ratio>) -> PlacementRange {
@@ -203,25 +209,45 @@ impl Profile {
         }
     }
 
-    /// Returns the worst downtime of each seed in ascending order. The worst case is unknown, and the list is empty,
-    /// unless the test setup works and the failure of every host was measured.
-    pub(crate) fn downtimes(&self) -> Vec<Downtime> {
-        let is_unmeasured = |observation: &Observation| {
-            matches!(observation.run.scenario, Scenario::HostFailure { .. }) && observation.outage.is_none()
-        };
-        if self.claim().is_none() || self.observations.iter().any(is_unmeasured) {
+    /// Returns the runs in which a single host fails. That includes the loss of a region with one host.
+    pub(crate) fn host_failures(&self) -> impl Iterator<Item = &Observation> {
+        self.observations
+            .iter()
+            .filter(|Observation { run, .. }| run.scenario.is_failure() && run.scenario.hosts().len() == 1)
+    }
+
+    /// Returns the runs in which a region, or any region, loses all its hosts. That includes the failure of an only host.
+    pub(crate) fn region_failures(&self, region: Option<usize>) -> impl Iterator<Item = &Observation> {
+        let sites = self.placement.sites();
+        let has_losses = self.observations.iter().any(|run| matches!(run.run.scenario, Scenario::RegionLoss { .. }));
+        let is_whole_site =
+            move |scenario: &Scenario| scenario.is_failure() && sites.iter().any(|hosts| hosts == scenario.hosts());
+        let failures = self.observations.iter().filter(move |run| has_losses && is_whole_site(&run.run.scenario));
+        failures.filter(move |run| region.is_none() || self.faulty_region(run) == region)
+    }
+
+    /// Returns the worst pause of each seed of `failures`, in ascending order. The worst case is unknown, and the list is
+    /// empty, unless the test setup works and every failure of a whole seed was measured.
+    pub(crate) fn worst_pauses<'a>(&self, failures: impl Iterator<Item = &'a Observation>) -> Vec<Pause> {
+        let failures: Vec<&Observation> = failures.collect();
+        if self.claim().is_none() || failures.iter().any(|run| run.pause.is_none() && run.run.short_fault.is_none()) {
             return Vec::new();
         }
         let worst_of =
-            |runs: &[Observation]| runs.iter().filter_map(|run| run.outage).map(|outage| outage.downtime).max();
-        let mut downtimes: Vec<Downtime> = self.by_seed().filter_map(worst_of).collect();
-        downtimes.sort_unstable();
-        downtimes
+            |runs: &[&Observation]| runs.iter().filter_map(|run| run.pause).max_by_key(|pause| pause.downtime());
+        let mut pauses: Vec<Pause> = failures.chunk_by(|a, b| a.run.seed == b.run.seed).filter_map(worst_of).collect();
+        pauses.sort_by_key(|pause| pause.downtime());
+        pauses
+    }
+
+    /// Returns the worst downtime of each seed in ascending order.
+    pub(crate) fn downtimes(&self) -> Vec<Downtime> {
+        self.worst_pauses(self.host_failures()).into_iter().map(Pause::downtime).collect()
     }
 
     /// Counts the host failures that were measured.
     pub(crate) fn failure_count(&self) -> usize {
-        self.observations.iter().filter(|observation| observation.outage.is_some()).count()
+        self.host_failures().filter(|observation| observation.pause.is_some()).count()
     }
 
     pub(crate) fn downtime(&self) -> Option<Downtime> {

@@ -148,6 +148,7 @@ pub(crate) fn kind_of(case: &Case, request: &Operation<'_>) -> RequestKind {
         "read" if case.workload.name == RETARGET.name && request.invocation.value.is_nil() => RequestKind::Click,
         "read" => RequestKind::Read,
         "claim" => RequestKind::Claim,
+        "create" if case.workload.name == RETARGET.name => RequestKind::Other,
         _ => RequestKind::Write,
     }
 }

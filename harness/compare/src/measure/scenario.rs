@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use netsplit_nemesis::{Fault, NONE, Target};
+use netsplit_nemesis::NONE;
 
 use super::client_view::ClientRegions;
 use super::conditions;
+use super::failures::{self, Failure, power_loss, whole_ms};
 use super::metrics::freshness::ObjectKind;
 use super::probes::{self, cut_off, set_faults};
 use super::regions::Placement;
@@ -32,8 +33,10 @@ pub(crate) enum Scenario {
     NoFaults,
     /// Measures availability while these hosts are partitioned from the rest.
     Partition { minority: Vec<String> },
-    /// Measures downtime while this host is powered off. The run has only writes, so it has no verdict.
+    /// Measures the pause in steady reads and updates while this host is powered off. The run has no verdict.
     HostFailure { host: String },
+    /// The same for a system without keys to read and update. The run has only the writes of its workload.
+    WriteOutage { host: String },
     /// Looks for lost writes after all hosts lose power at once.
     Blackout,
     /// Looks for anomalies under one nemesis.
@@ -45,6 +48,10 @@ pub(crate) enum Scenario {
     Staleness,
     /// Measures whether clients see their own writes: those of one region without nodes, or else those of all others.
     OwnWrites { distant_region: Option<usize> },
+    /// Looks for lost writes when two nodes update a key in quick succession.
+    Overwrites,
+    /// The same while one clock is ahead. The run has no verdict, and only shows whether the design relies on clocks.
+    SkewedOverwrites,
     /// Measures how long nodes are outdated after these hosts were partitioned from the rest.
     Convergence { minority: Vec<String> },
     /// Measures the recovery from the loss of all hosts of a region. The run has no verdict.
@@ -57,7 +64,9 @@ impl Scenario {
         match self {
             Scenario::NoFaults => "no-faults",
             Scenario::Partition { .. } => "partition",
-            Scenario::HostFailure { .. } => "host-failure",
+            Scenario::HostFailure { .. } | Scenario::WriteOutage { .. } => "host-failure",
+            Scenario::Overwrites => "overwrites",
+            Scenario::SkewedOverwrites => "skewed-overwrites",
             Scenario::Blackout => "blackout",
             Scenario::RandomFaults { .. } => "random-faults",
             Scenario::Stress { .. } => "stress",
@@ -84,6 +93,11 @@ impl Scenario {
         )
     }
 
+    /// Returns whether the run powers off a host or a region to measure the pause.
+    pub(crate) fn is_failure(&self) -> bool {
+        matches!(self, Scenario::HostFailure { .. } | Scenario::WriteOutage { .. } | Scenario::RegionLoss { .. })
+    }
+
     /// Returns the nemesis that generates the scenario's random faults.
     pub(crate) fn nemesis(&self) -> &str {
         match self {
@@ -97,7 +111,7 @@ impl Scenario {
         match self {
             Scenario::Partition { minority } | Scenario::Convergence { minority } => minority,
             Scenario::RegionLoss { hosts } => hosts,
-            Scenario::HostFailure { host } => std::slice::from_ref(host),
+            Scenario::HostFailure { host } | Scenario::WriteOutage { host } => std::slice::from_ref(host),
             _ => &[],
         }
     }
@@ -121,18 +135,13 @@ impl Scenario {
             .collect()
     }
 
-    /// Returns the failure of each host, or nothing if the system does not support power loss.
-    pub(crate) fn host_failures(case: &Case) -> Vec<Scenario> {
+    /// Returns the hosts that can lose power. There are none if the system does not support power loss.
+    pub(crate) fn fallible_hosts(case: &Case) -> Vec<String> {
         if case.deployment().unsupported_reason("power-loss").is_some() {
             return Vec::new();
         }
         let is_job = |host: &str| case.plan.cluster.as_ref().is_some_and(|config| config.is_job_node(host));
-        case.cluster()
-            .hosts()
-            .into_iter()
-            .filter(|host| !is_job(host))
-            .map(|host| Scenario::HostFailure { host })
-            .collect()
+        case.cluster().hosts().into_iter().filter(|host| !is_job(host)).collect()
     }
 }
 
@@ -145,13 +154,24 @@ pub(crate) struct Run {
     pub(crate) seed: u64,
     /// The seed of the run's plan.
     pub(crate) plan_seed: u64,
+    /// The length of the failure, if the run only repeats a failover and therefore ends early.
+    pub(crate) short_fault: Option<Duration>,
 }
 
 impl Run {
+    pub(crate) fn new(scenario: Scenario, workload: &str, seed: u64, plan_seed: u64) -> Run {
+        Run { scenario, workload: workload.to_owned(), seed, plan_seed, short_fault: None }
+    }
+
+    /// Returns the length of the run's long fault.
+    pub(super) fn fault_length(&self, settings: &Settings) -> Duration {
+        self.short_fault.unwrap_or_else(|| settings.fault_length())
+    }
+
     /// Returns the settings from which the run's plan starts.
     pub(crate) fn config(&self, compared_system: &ComparedSystem, settings: &Settings) -> Config {
         let ComparedSystem { system, registry, .. } = compared_system;
-        let fault_length = settings.fault_length();
+        let fault_length = self.fault_length(settings);
         let configured_rate = registry.cluster().and_then(|cluster| cluster.rate);
         Config {
             system: system.name.to_owned(),
@@ -163,16 +183,19 @@ impl Run {
                 // A probe sets its own length.
                 Scenario::Staleness
                 | Scenario::OwnWrites { .. }
+                | Scenario::Overwrites
+                | Scenario::SkewedOverwrites
                 | Scenario::Convergence { .. }
+                | Scenario::HostFailure { .. }
                 | Scenario::RegionLoss { .. } => Duration::from_secs(1),
                 // The seeds hit different phases of a periodic fsync.
                 Scenario::Blackout => fault_length / 3 + Duration::from_millis(BLACKOUT_MS + self.seed * 370 % 1000),
                 Scenario::Partition { .. } => fault_length.saturating_add(fault_length / 2),
-                Scenario::HostFailure { .. } => fault_length.saturating_add(MIN_WARM_UP.max(fault_length / 5)),
+                Scenario::WriteOutage { .. } => fault_length.saturating_add(MIN_WARM_UP.max(fault_length / 5)),
                 Scenario::RandomFaults { .. } | Scenario::Stress { .. } => settings.duration,
             },
             rate: match self.scenario {
-                Scenario::HostFailure { .. } => write_only_rate(&self.workload),
+                Scenario::WriteOutage { .. } => write_only_rate(&self.workload),
                 Scenario::Stress { .. } => configured_rate.unwrap_or(Config::default().rate),
                 _ => configured_rate.unwrap_or(DEFAULT_RATE),
             },
@@ -206,8 +229,13 @@ impl Run {
                 _ => None,
             };
             placement.set_latencies(&mut case.plan, self.scenario.needs_exact_times(), client_region);
-            if self.scenario.needs_exact_times() {
-                case.plan.tick_ms = 1;
+        }
+        if (settings.regions.is_some() || settings.disk_sync.is_some()) && self.scenario.needs_exact_times() {
+            case.plan.tick_ms = 1;
+        }
+        if let Some(sync_ms) = settings.sync_ms() {
+            for host in case.cluster().hosts() {
+                case.plan.syncs_ms.entry(host).or_insert(sync_ms);
             }
         }
         let clients = if is_stress {
@@ -215,6 +243,9 @@ impl Run {
         } else {
             self.plan_requests(&mut case, &placement, compared_system, settings)
         };
+        if settings.regions.is_some() && !is_stress && !compared_system.is_real() {
+            conditions::shorten_setup(&mut case);
+        }
         Ok((Case::from_plan(case.plan, &case.registry)?, clients))
     }
 
@@ -226,7 +257,8 @@ impl Run {
         compared_system: &ComparedSystem,
         settings: &Settings,
     ) -> ClientRegions {
-        let fault_ms = u64::try_from(settings.fault_length().as_millis()).unwrap_or(u64::MAX);
+        let failure = Failure { length: self.fault_length(settings), interval: settings.request_interval() };
+        let fault_ms = whole_ms(failure.length);
         let planner = Planner::new(case, placement);
         match (&self.scenario, settings.traffic) {
             (Scenario::NoFaults, Some(traffic)) => return traffic.apply(planner, settings.timeout_scale()),
@@ -235,20 +267,17 @@ impl Run {
             }
             (Scenario::OwnWrites { distant_region }, _) => return probes::plan_own_writes(planner, *distant_region),
             (Scenario::Convergence { minority }, _) => return probes::plan_convergence(planner, minority, fault_ms),
-            (Scenario::RegionLoss { hosts }, _) => {
-                let clients = probes::plan_region_loss(planner, hosts, fault_ms);
-                case.plan.finale.clear();
-                case.plan.quiet_ms = 0;
-                return clients;
+            (Scenario::Overwrites, _) => return probes::plan_overwrites(planner, false),
+            (Scenario::SkewedOverwrites, _) => return probes::plan_overwrites(planner, true),
+            (Scenario::RegionLoss { hosts }, _) => return failures::plan_region_loss(planner, hosts, failure),
+            (Scenario::HostFailure { .. }, _) => {
+                return failures::plan_host_failure(planner, self.scenario.hosts(), failure);
             }
             (Scenario::Partition { minority }, _) => {
                 let partition = cut_off(case, minority);
                 set_faults(case, vec![partition], fault_ms / 4, fault_ms);
             }
-            (Scenario::HostFailure { host }, _) => {
-                add_host_failure(case, host, fault_ms);
-                delay_failover(case, placement, host);
-            }
+            (Scenario::WriteOutage { host }, _) => add_write_outage(case, host, fault_ms),
             (Scenario::Blackout, _) => add_blackout(case),
             _ => {}
         }
@@ -302,8 +331,8 @@ pub(crate) fn keep_only_writes(Case { plan, workload, .. }: &mut Case) {
     }
 }
 
-fn add_host_failure(case: &mut Case, host: &str, length_ms: u64) {
-    let fault = Fault::PowerLoss { hosts: vec![Target::Host(host.to_owned())], torn_permille: 0 };
+fn add_write_outage(case: &mut Case, host: &str, length_ms: u64) {
+    let fault = power_loss(&[host.to_owned()]);
     set_faults(case, vec![fault], case.length_ms - case.start_ms - length_ms, length_ms);
     keep_only_writes(case);
     let other_nodes = case.plan.finale_nodes.iter().filter(|node| *node != host).cycle();
@@ -314,26 +343,10 @@ fn add_host_failure(case: &mut Case, host: &str, length_ms: u64) {
     }
 }
 
-/// Keeps sending writes to a failed node until the failover delay has passed, if the clients of some region use that node.
-fn delay_failover(case: &mut Case, placement: &Placement, host: &str) {
-    let is_nearest = |region| placement.nearest_nodes(region, |_| true).iter().any(|node| *node == host);
-    if !placement.regions.with_clients().into_iter().any(is_nearest) {
-        return;
-    }
-    let failed_ms = case.schedule[0].at_ms;
-    let period_ms = failed_ms..failed_ms + placement.regions.failover_delay_ms();
-    let mut requests: Vec<_> =
-        case.plan.scripts.iter_mut().flatten().filter(|request| period_ms.contains(&request.at_ms)).collect();
-    requests.sort_by_key(|request| request.at_ms);
-    for request in requests.into_iter().rev().step_by(placement.nodes.len()) {
-        host.clone_into(&mut request.node);
-    }
-}
-
 fn add_blackout(case: &mut Case) {
-    let hosts = Scenario::host_failures(case).iter().flat_map(Scenario::hosts).cloned().map(Target::Host).collect();
+    let fault = power_loss(&Scenario::fallible_hosts(case));
     let at_ms = case.length_ms - case.start_ms - BLACKOUT_MS;
-    set_faults(case, vec![Fault::PowerLoss { hosts, torn_permille: 0 }], at_ms, BLACKOUT_MS);
+    set_faults(case, vec![fault], at_ms, BLACKOUT_MS);
 }
 
 /// Turns the compare-and-sets of a register workload into plain writes. A history records a mismatch as a failure,

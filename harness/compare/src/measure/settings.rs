@@ -5,11 +5,12 @@ use std::time::Duration;
 use netsplit_core::config::ProgramCluster;
 use netsplit_core::variant::{Variant, split_name};
 use netsplit_runtime::system::System;
-use netsplit_runtime::system::parameters::{REGION, Value};
+use netsplit_runtime::system::parameters::{REGION, REGIONS, Value};
 
-use super::regions::Regions;
+use super::metrics::pause;
+use super::regions::{Placement, Regions};
 use super::traffic::Traffic;
-use crate::plan::LinkLatency;
+use crate::plan::{BadConfig, LinkLatency};
 use crate::registry::Registry;
 
 /// A shorter partition or host failure would leave too few requests to measure.
@@ -32,6 +33,8 @@ pub struct Settings {
     pub regions: Option<Regions>,
     /// The requests of the runs without faults, unless they are the standard mix.
     pub traffic: Option<Traffic>,
+    /// The time that every host needs to sync its disk, unless it is the default.
+    pub disk_sync: Option<Duration>,
     /// Whether further runs probe for staleness and convergence.
     pub is_detailed: bool,
     /// The shortest length of a long fault. A system with long timeouts needs more than the others.
@@ -48,6 +51,7 @@ impl Default for Settings {
             latency: LinkLatency::default(),
             regions: None,
             traffic: None,
+            disk_sync: None,
             is_detailed: false,
             min_fault_length: Duration::ZERO,
         }
@@ -66,6 +70,16 @@ impl Settings {
         let region_count = self.regions.as_ref().map_or(0, |regions| regions.list.len());
         let scaled_length = scaled_length.max(Duration::from_secs(region_count as u64));
         (self.duration / 2).max(scaled_length).max(self.min_fault_length)
+    }
+
+    /// Returns the time between the steady requests during a failure.
+    pub(crate) fn request_interval(&self) -> Duration {
+        pause::request_interval(self.fault_length())
+    }
+
+    /// Returns the time of a disk sync, rounded up to the resolution of the simulation.
+    pub(crate) fn sync_ms(&self) -> Option<u64> {
+        self.disk_sync.map(|time| u64::try_from(time.as_nanos().div_ceil(1_000_000).max(1)).unwrap_or(u64::MAX))
     }
 
     /// Returns the factor by which the timeouts of a simulated system grow on these links.
@@ -111,6 +125,20 @@ impl ComparedSystem {
         ComparedSystem { registry: self.registry.with_cluster(&cluster), ..self }
     }
 
+    /// Tells a design with regional quorums which of its nodes share a region, unless its name already does.
+    pub(super) fn with_regions(self, placement: &Placement) -> Result<ComparedSystem, BadConfig> {
+        let parameters = self.registry.variant(self.system.name, None)?.parameters.0;
+        let is_regional =
+            parameters.iter().any(|(name, value)| matches!((*name, value), ("r" | "w", Value::Word("local" | "each"))));
+        let regions = placement.nodes.chunk_by(|(_, a), (_, b)| a == b);
+        let sizes: Vec<String> = regions.map(|nodes| nodes.len().to_string()).collect();
+        if !is_regional || sizes.len() == 1 || parameters.iter().any(|(name, _)| *name == REGIONS.name) {
+            return Ok(self);
+        }
+        let name = format!("{}:regions={}", self.system.name, sizes.join("-"));
+        Ok(ComparedSystem { system: self.registry.variant(&name, Some(placement.nodes.len()))?.system, ..self })
+    }
+
     /// Returns whether the system can have a leader whose region differs from run to run.
     pub(crate) fn can_lead_anywhere(&self) -> bool {
         let Ok(variant) = self.registry.variant(self.system.name, None) else { return false };
@@ -123,13 +151,6 @@ impl ComparedSystem {
     pub(crate) fn needs_synchronized_clocks(&self) -> bool {
         let level_under = |families| self.system.claim_under(families).map(|claim| claim.level);
         !self.is_real() && level_under(&[]).is_some() && level_under(&["skew"]) != level_under(&[])
-    }
-
-    /// Returns whether a write waits for replicas that get one batch at a time.
-    pub(crate) fn waits_for_batches(&self) -> bool {
-        let parameters = self.registry.variant(self.system.name, None).map_or(&[][..], |variant| variant.parameters.0);
-        self.system.name.starts_with("redis-wait")
-            || parameters.iter().any(|(name, value)| *name == "wait" && *value != Value::Count(0))
     }
 
     /// Returns whether the system's design accepts a parameter.

@@ -114,13 +114,6 @@ impl Distribution {
         Distribution { by_run, sorted }
     }
 
-    /// Pairs the runs of two systems that got the same requests and links. Counts the pairs in which this system had the
-    /// higher mean latency.
-    pub(crate) fn slower_runs(&self, other: &Distribution) -> Ratio {
-        let mean = |run: &[Duration]| run.iter().sum::<Duration>().div_f64(to_f64(run.len() as u64));
-        self.by_run.iter().zip(&other.by_run).map(|(own_run, other_run)| mean(own_run) > mean(other_run)).collect()
-    }
-
     pub(crate) fn request_count(&self) -> usize {
         self.sorted.len()
     }

@@ -195,6 +195,12 @@ impl<'a> Planner<'a> {
         self.sessions.push((region, script));
     }
 
+    /// Ends the run with its main phase. Call this after the last update has been planned.
+    pub(super) fn skip_final_reads(&mut self) {
+        self.written_keys.clear();
+        self.case.plan.quiet_ms = 0;
+    }
+
     /// Stores the requests in the plan, with a setup that creates their links and final reads of the updated keys. A
     /// client gets its next request only after `spacing_ms`.
     pub(super) fn finish(mut self, length_ms: u64, spacing_ms: u64) -> ClientRegions {

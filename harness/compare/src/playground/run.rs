@@ -43,7 +43,7 @@ impl DesignRun {
         let trial = Trial::run(case).map_err(BadRequest::new)?;
         let operations = trial.recording.history.operations().unwrap_or_default();
         let scenario = scenario::Scenario::RandomFaults { nemesis: trial.case.nemesis.clone() };
-        let run = Run { scenario, workload: trial.case.workload.name.into(), seed: 0, plan_seed: trial.case.seed };
+        let run = Run::new(scenario, trial.case.workload.name, 0, trial.case.seed);
         let mut anomalies: Vec<Anomaly> = Vec::new();
         // A comparison needs only one example of each anomaly, but a student must see every link that has it.
         for operations in group_by_key(&operations) {

@@ -8,11 +8,13 @@ use std::time::Duration;
 use maud::{Markup, html};
 use netsplit_checker::Kind;
 
-use super::cell::to_ms;
 use super::notes::describe_nemesis;
-use crate::measure::observation::{Observation, Timeline};
+use crate::cell::to_ms;
+use crate::measure::metrics::pause::Pause;
+use crate::measure::observation::{Observation, Request, Timeline};
 use crate::measure::scenario::Scenario;
 use crate::measure::{Profile, Settings};
+use crate::report::format_count;
 use crate::report::formatting::{format_duration, format_list};
 
 const LEFT: f64 = 48.0;
@@ -30,20 +32,32 @@ const MARKS: [(Kind, &str, &str, &str); 3] = [
     (Kind::Info, "info", "outcome unknown", "m0 -3l3 5.5h-6z"),
 ];
 
-/// Renders one group of plots for each scenario of the first seed.
+/// The same for a successful read that is stale, and for an acknowledged write that is lost.
+const ANOMALY_MARKS: [(bool, &str, &str, &str); 2] = [
+    (true, "stale-read", "stale read", "m-3.5 0a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0 -7 0"),
+    (false, "lost-write", "lost write", "m0 -4.5l4.5 4.5l-4.5 4.5l-4.5 -4.5z"),
+];
+
+/// Renders one group of plots for each scenario.
 pub(super) fn render_charts(profiles: &[Profile], settings: &Settings) -> Markup {
     html! {
         p.legend {
-            @for (_, class, meaning, shape) in MARKS {
+            @let outcomes = MARKS.map(|(_, class, meaning, shape)| (class, meaning, shape));
+            @let anomalies = ANOMALY_MARKS.map(|(_, class, meaning, shape)| (class, meaning, shape));
+            @for (class, meaning, shape) in outcomes.into_iter().chain(anomalies) {
                 span { svg viewBox="0 0 10 10" aria-hidden="true" { path class={ "mark " (class) } d={ "M5 5" (shape) } {} } (meaning) }
             }
             span { svg viewBox="0 0 10 10" aria-hidden="true" { rect.band width="10" height="10" {} } "fault" }
         }
         (render_group("One long partition, worst placement", profiles, &|scenario| matches!(scenario, Scenario::Partition { .. })))
-        (render_group("Writes while one host is down, worst host", profiles, &|scenario| matches!(scenario, Scenario::HostFailure { .. })))
-        @for nemesis in &settings.nemeses {
-            @let title = if nemesis == "none" { "No faults".to_owned() } else { format!("Random {}", describe_nemesis(nemesis)) };
-            (render_group(&title, profiles, &|scenario| *scenario == Scenario::RandomFaults { nemesis: nemesis.clone() }))
+        (render_group("One host fails, worst host", profiles, &|scenario| scenario.name() == "host-failure"))
+        (render_group("One region fails, worst region", profiles, &|scenario| matches!(scenario, Scenario::RegionLoss { .. })))
+        details {
+            summary { "The runs with random faults" }
+            @for nemesis in &settings.nemeses {
+                @let title = if nemesis == "none" { "No faults".to_owned() } else { format!("Random {}", describe_nemesis(nemesis)) };
+                (render_group(&title, profiles, &|scenario| *scenario == Scenario::RandomFaults { nemesis: nemesis.clone() }))
+            }
         }
     }
 }
@@ -52,14 +66,16 @@ pub(super) fn render_charts(profiles: &[Profile], settings: &Settings) -> Markup
 fn render_group(title: &str, profiles: &[Profile], is_selected: &dyn Fn(&Scenario) -> bool) -> Markup {
     let mut plots: Vec<(&str, &Observation)> = Vec::new();
     for profile in profiles {
-        let runs =
-            profile.observations.iter().filter(|Observation { run, .. }| run.seed == 0 && is_selected(&run.scenario));
+        let runs = profile.observations.iter().filter(|Observation { run, .. }| {
+            (run.seed == 0 || run.short_fault.is_some()) && is_selected(&run.scenario)
+        });
         let worst_run = runs.rev().max_by_key(|observation| {
-            let Observation { run, timeline, outage, .. } = observation;
+            let Observation { run, timeline, pause, .. } = observation;
             (
                 run.workload == profile.workload,
+                pause.map(Pause::downtime),
+                anomaly_count(timeline, false),
                 timeline.requests.len() - success_count(timeline),
-                outage.map(|outage| outage.downtime),
             )
         });
         plots.extend(worst_run.map(|observation| (profile.label(), observation)));
@@ -79,6 +95,10 @@ fn success_count(timeline: &Timeline) -> usize {
     timeline.requests.iter().filter(|request| request.outcome == Kind::Ok).count()
 }
 
+fn anomaly_count(timeline: &Timeline, is_read: bool) -> usize {
+    timeline.requests.iter().filter(|request| request.is_anomaly && request.is_read == is_read).count()
+}
+
 /// Renders one run. The latency axis is logarithmic, from 1 ms to 10^`max_exponent` ms.
 fn render_plot(label: &str, Observation { run, timeline, .. }: &Observation, max_exponent: f64) -> Markup {
     let Timeline { main_phase, faults, requests, .. } = timeline;
@@ -86,19 +106,26 @@ fn render_plot(label: &str, Observation { run, timeline, .. }: &Observation, max
     let x = |time: Duration| (LEFT + WIDTH * time.saturating_sub(main_phase.start).div_duration_f64(length)).round();
     let y = |latency: Duration| (TOP + HEIGHT * (1.0 - to_ms(latency).max(1.0).log10() / max_exponent)).round();
     let stride = requests.len().div_ceil(MAX_MARKS).max(1);
-    let path_of = |outcome: Kind, shape: &str| {
+    let path_of = |is_selected: &dyn Fn(&Request) -> bool, shape: &str| {
         let mut path = String::new();
-        for request in requests.iter().step_by(stride).filter(|request| request.outcome == outcome) {
+        let shown_requests =
+            requests.iter().enumerate().filter(|(index, request)| index % stride == 0 || request.is_anomaly);
+        for (_, request) in shown_requests.filter(|(_, request)| is_selected(request)) {
             let _infallible = write!(path, "M{} {}{shape}", x(request.sent_at), y(request.latency));
         }
         path
     };
     let placement = match &run.scenario {
-        Scenario::Partition { minority } => format!(" Minority side: {}.", format_list(minority)),
-        Scenario::HostFailure { host } => format!(" Failed host: {host}."),
+        Scenario::Partition { minority } => format!(" Cut off: {}.", format_list(minority)),
+        Scenario::HostFailure { host } | Scenario::WriteOutage { host } => format!(" Failed host: {host}."),
         _ => String::new(),
     };
-    let caption = format!("{} of {} requests succeeded.{placement}", success_count(timeline), requests.len());
+    let mut counts = vec![format!("{} of {} requests succeeded", success_count(timeline), requests.len())];
+    for (is_read, _, meaning, _) in ANOMALY_MARKS {
+        let count = anomaly_count(timeline, is_read);
+        counts.extend((count > 0).then(|| format_count(count, meaning)));
+    }
+    let caption = format!("{}.{placement}", counts.join(", "));
     html! {
         figure {
             figcaption { b { (label) } " " (caption) @if stride > 1 { " The plot shows 1 in " (stride) "." } }
@@ -114,7 +141,12 @@ fn render_plot(label: &str, Observation { run, timeline, .. }: &Observation, max
                 @for elapsed in (0..=5).map(|step| length * step / 5) {
                     text.tick x=(x(main_phase.start + elapsed)) y=(TOP + HEIGHT + 16.0) text-anchor="middle" { (format!("{:.1} s", elapsed.as_secs_f64())) }
                 }
-                @for (outcome, class, _, shape) in MARKS { path class={ "mark " (class) } d=(path_of(outcome, shape)) {} }
+                @for (outcome, class, _, shape) in MARKS {
+                    path class={ "mark " (class) } d=(path_of(&|request| request.outcome == outcome, shape)) {}
+                }
+                @for (is_read, class, _, shape) in ANOMALY_MARKS {
+                    path class={ "mark " (class) } d=(path_of(&|request| request.is_anomaly && request.is_read == is_read, shape)) {}
+                }
             }
         }
     }

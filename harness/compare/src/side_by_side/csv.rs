@@ -5,8 +5,8 @@ use std::time::Duration;
 use netsplit_report::table::Table;
 use netsplit_runtime::system::Offer;
 
-use super::cell::{format_number, to_ms};
-use super::rows::{is_only_seen, lacks, service};
+use super::rows::is_only_seen;
+use crate::cell::{format_number, to_ms};
 use crate::judge::Overall;
 use crate::measure::Profile;
 use crate::measure::anomaly::{LOST_WRITE, STALE_READ};
@@ -14,6 +14,9 @@ use crate::measure::metrics::latency::RequestKind;
 use crate::measure::metrics::outage::Downtime;
 use crate::measure::observation::Observation;
 use crate::measure::statistics::{Distribution, Share, fraction};
+
+/// The most rows of one staleness curve.
+const BIN_COUNT: u32 = 25;
 
 /// The column names and the cells of one row.
 #[derive(Default)]
@@ -100,7 +103,7 @@ fn headline_columns(profile: &Profile) -> Record {
 }
 
 fn add_details(record: &mut Record, profile: &Profile) {
-    record.put("service", service(profile));
+    record.put("service", profile.service());
     record.put("hosts", profile.hosts);
     record.put("seeds", profile.settings.seeds);
     record.put("deliberate_bug", profile.has_deliberate_bug());
@@ -140,7 +143,7 @@ fn add_details(record: &mut Record, profile: &Profile) {
         ("write", RequestKind::Write),
         ("other", RequestKind::Other),
     ] {
-        let is_unsupported = kind == RequestKind::Click && lacks(profile, Offer::Count);
+        let is_unsupported = kind == RequestKind::Click && profile.lacks(Offer::Count);
         record.put_latency(prefix, &if is_unsupported { Distribution::default() } else { profile.latency(Some(kind)) });
     }
 }
@@ -149,11 +152,11 @@ fn downtime_ms(profile: &Profile, downtime: Downtime) -> u128 {
     downtime.length(profile.settings.fault_length()).as_millis()
 }
 
-/// Returns the bars of each system's staleness curve.
+/// Returns the bins of each system's staleness curve.
 pub fn staleness_table(profiles: &[Profile]) -> Table {
     let mut table = Table::new(&["system", "from_ms", "to_ms", "reads", "reads_stale"]);
     for profile in profiles {
-        let (width, bins) = profile.staleness().bins(super::staleness_plots::BIN_COUNT);
+        let (width, bins) = profile.staleness().bins(BIN_COUNT);
         for (index, reads) in (0..).zip(bins).filter(|(_, reads)| reads.all > 0) {
             let [from_ms, to_ms] = [index, index + 1].map(|index: u32| (width * index).as_millis().to_string());
             table.rows.push(vec![
@@ -185,7 +188,7 @@ fn run_record(
     let mut record = Record::default();
     record.put("system", profile.label());
     record.put("seed", run.seed);
-    record.put("scenario", run.scenario.name());
+    record.put("scenario", if run.short_fault.is_some() { "failover" } else { run.scenario.name() });
     record.put("workload", &run.workload);
     record.put("nemesis", run.scenario.nemesis());
     record.put("faulty_hosts", run.scenario.hosts().join(" "));

@@ -1,7 +1,7 @@
 //! Defines the rows that a study adds to the table, and the table of each region.
 
-use super::cell::TableCell;
 use super::summary::Summary;
+use crate::cell::TableCell;
 use crate::measure::Profile;
 use crate::measure::figure_text::{format_estimate, format_interval};
 use crate::measure::figures::{self, AVAILABLE_SHARE, Figure, Unit};
@@ -47,11 +47,10 @@ const DETAILED_ROWS: [Row; 6] = [
     ),
 ];
 
-const RTO_METHOD: &str = "The longest pause in the acknowledged updates of any region's clients after a region is lost. The \
-    clients of the lost region survive, and move to the next nearest nodes after the failover delay. “Never” means that \
-    updates still failed when the measurement ended.";
+const RTO_METHOD: &str = "The recovery time: the pause after the loss of the region. The clients of \
+    the lost region survive, and move to the next nearest nodes.";
 
-const RPO_METHOD: &str = "How long before the loss of a region the oldest update was acknowledged that no surviving region \
+const RPO_METHOD: &str = "The recovery point: how long before the loss of a region the oldest update was acknowledged that no surviving region \
     returns. Messages on their way out of the region are lost with it. “Unreadable” means that the Redis server is gone or \
     that the other regions cannot serve reads.";
 
@@ -66,15 +65,16 @@ const REGIONAL_ROWS: [Row; 3] = [
     ("Region lost: RPO", figures::RPO, RPO_METHOD),
 ];
 
-const ROWS_OF_A_REGION: [Row; 7] = [
+const ROWS_OF_A_REGION: [Row; 8] = [
     (
         "Isolated: reads ok",
         figures::ISOLATED_READS,
         "The share of the plain reads of a region's clients that succeeded in the middle half of its isolation, after any \
          failover. These clients reach only their own region.",
     ),
-    ("Isolated: writes ok", figures::ISOLATED_WRITES, "The same for their updates and new links."),
-    ("Writes ok elsewhere", figures::WRITES_ELSEWHERE, "The same for the writes of the clients in all other regions."),
+    ("Isolated: writes ok", figures::ISOLATED_WRITES, "The same for their updates."),
+    ("Reads ok elsewhere", figures::READS_ELSEWHERE, "The same for the reads of the clients in all other regions."),
+    ("Writes ok elsewhere", figures::WRITES_ELSEWHERE, "The same for their updates."),
     (
         "Region lost: reads ok",
         figures::READS_AFTER_LOSS,
@@ -128,10 +128,10 @@ fn latency_cell(profile: &Profile, percentiles: &[Figure; 2], region: usize) -> 
         return TableCell::not_measured();
     };
     let describe = |ms: f64| if ms.is_finite() { format!("{ms:.0}") } else { "failed".to_owned() };
-    let evidence = vec![
-        format!("p50 CI {}", format_interval(&percentiles[0], p50)),
-        format!("p99 CI {}", format_interval(&percentiles[1], p99)),
-    ];
+    let noisy_percentiles =
+        [("p50", p50), ("p99", p99)].into_iter().filter(|(_, time)| time.low < time.high && time.high.is_finite());
+    let evidence =
+        noisy_percentiles.map(|(name, time)| format!("{name} CI {}", format_interval(&percentiles[0], time))).collect();
     let unit = if p99.value.is_finite() { " ms" } else { "" };
     TableCell {
         evidence,
@@ -148,7 +148,7 @@ pub(crate) fn to_cell(profile: &Profile, figure: &Figure, region: Option<usize>)
         Unit::Time | Unit::PerRequest => estimate.value.is_infinite() || is_rpo && estimate.value > 0.0,
     };
     let mut cell = TableCell::new(format_estimate(figure, estimate), is_weakness);
-    if estimate.low < estimate.high && estimate.value.is_finite() {
+    if estimate.value > 0.0 && estimate.low < estimate.high && estimate.high.is_finite() {
         cell.evidence.push(format!("CI {}", format_interval(figure, estimate)));
     }
     let is_worst_case = [figures::RPO.key, figures::RTO.key, figures::CONVERGENCE.key].contains(&figure.key);

@@ -2,29 +2,34 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `rows`, `figure_cells` | Define the rows of the table, and those that a study adds. |
-//! | `cell`, `summary` | Format one cell, and lay out the table. |
+//! | `overview`, `trade_offs`, `grid` | Build the default screen: the table, the sentences and the requirements. |
+//! | `rows`, `figure_cells` | Define the rows of the detailed table, and those that a study adds. |
+//! | `summary`, `terminal_table` | Lay out a table. |
 //! | `notes` | Writes the title, the caveats and the descriptions of anomalies. |
-//! | `trade_offs` | States what each design gives up. |
 //! | `csv` | Produces the machine-readable tables. |
-//! | `page`, `chart`, `staleness_plots` | Render the HTML page. |
+//! | `page`, `chart`, `latency_plot`, `staleness_plots` | Render the HTML page. |
 
-pub(crate) mod cell;
 mod chart;
 mod csv;
 pub(crate) mod figure_cells;
+mod grid;
+mod latency_plot;
 mod notes;
+mod overview;
 mod page;
 pub(crate) mod rows;
 mod staleness_plots;
 pub(crate) mod summary;
+mod terminal_table;
 mod trade_offs;
 
 pub use csv::{results_table, runs_table, staleness_table};
 pub use figure_cells::region_summaries;
+pub use grid::grid;
 pub(crate) use notes::{describe_anomaly, describe_inconclusive};
-pub use notes::{describe_example, notes, title};
-pub use page::{Conclusions, ListedAnomaly, describe_change, describe_finding, render_html};
+pub use notes::{describe_example, grid_title, notes, title, warnings};
+pub use overview::overview;
+pub use page::{Conclusions, ListedAnomaly, describe_change, render_html};
 pub use rows::summary;
 pub use summary::Summary;
 pub use trade_offs::trade_offs;

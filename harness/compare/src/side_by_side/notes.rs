@@ -4,7 +4,8 @@ use netsplit_runtime::catalog::DeliberateBug;
 use netsplit_runtime::node::REDIS_HOST;
 use netsplit_runtime::system::parameters::REGION;
 
-use super::rows::{self, LOST_WRITES, SEEN, STALE_READS};
+use super::overview;
+use super::rows::{LOST_WRITES, STALE_READS};
 use crate::judge::Overall;
 use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
 use crate::measure::claim::Observed;
@@ -12,13 +13,14 @@ use crate::measure::description::{LIMITS, describe_conditions};
 use crate::measure::requests::is_shortener;
 use crate::measure::scenario::Scenario;
 use crate::measure::statistics::{Ratio, Share};
-use crate::measure::{Anomaly, AnomalyStatus, ComparedSystem, Example, Profile, Settings};
+use crate::measure::{Anomaly, AnomalyStatus, ComparedSystem, Example, Profile, Scorecard, Settings};
 use crate::planted_bugs::bugs::BUGS;
 use crate::report::format_count;
 use crate::report::formatting::format_list;
+use crate::terms::SEEN;
 
-/// Describes the conditions of the comparison.
-pub fn title(profiles: &[Profile], settings: &Settings) -> String {
+/// Says what is compared, and under which faults.
+pub fn title(profiles: &[Profile], cards: &[Scorecard], settings: &Settings) -> String {
     // The long partition and the blackout run regardless of the nemeses.
     let scenarios =
         || profiles.iter().flat_map(|profile| &profile.observations).map(|observation| &observation.run.scenario);
@@ -32,12 +34,19 @@ pub fn title(profiles: &[Profile], settings: &Settings) -> String {
     }
     let condition =
         if faults.is_empty() { "without random faults".to_owned() } else { format!("under {}", format_list(&faults)) };
-    let seeds = format_count(usize::try_from(settings.seeds).unwrap_or(usize::MAX), "seed");
-    let network = match &settings.regions {
-        Some(regions) => format_count(regions.list.len(), "region"),
-        None => format!("{} links", settings.latency),
-    };
-    format!("{} {condition} ({seeds}, {network})", format_count(profiles.len(), "system"))
+    let subject = overview::subject(cards);
+    format!("{}{}, {condition}", subject[..1].to_uppercase(), &subject[1..])
+}
+
+/// Says what the requirements of a study apply to.
+pub fn grid_title(cards: &[Scorecard]) -> String {
+    format!("Requirements for {}", overview::subject(cards))
+}
+
+/// Returns the problems that make a design's figures unreliable.
+pub fn warnings(profiles: &[Profile]) -> Vec<String> {
+    let describers = [describe_unreadable_writes, describe_failed_requests, describe_inconclusive];
+    describers.into_iter().flat_map(|describe| profiles.iter().filter_map(describe)).collect()
 }
 
 pub(super) fn describe_nemesis(nemesis: &str) -> String {
@@ -49,17 +58,14 @@ pub(super) fn describe_nemesis(nemesis: &str) -> String {
     }
 }
 
-/// Returns the paragraphs that a reader needs to interpret the table.
+/// Returns the paragraphs that a reader needs to interpret the detailed table.
 pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
-    let random_faults =
-        " Under random faults, clients do not avoid faulty nodes, and the 95% confidence interval follows the share.";
     let lengths = profiles.iter().map(|profile| profile.settings.fault_length());
     let fault_length = lengths.min().unwrap_or_else(|| settings.fault_length());
     let mut notes = vec![format!(
         "Latencies are p50 / p99, without faults unless stated. Partitions and host failures last {} s, and a range spans the worst \
-         and the best placement of the fault.{}",
-        fault_length.as_secs_f64(),
-        if settings.regions.is_some() { "" } else { random_faults }
+         and the best placement of the fault.",
+        fault_length.as_secs_f64()
     )];
     if settings.is_detailed {
         notes.extend([describe_conditions(settings).join(" "), LIMITS.to_owned()]);
@@ -91,24 +97,14 @@ pub fn notes(profiles: &[Profile], settings: &Settings) -> Vec<String> {
             "“{SEEN}” means that a checker found the anomaly outside the counted requests, such as in a stress run."
         ));
     }
-    for describe in [
-        describe_unreadable_writes,
-        describe_bug,
-        describe_placement,
-        describe_clocks,
-        describe_batches,
-        describe_cold_cache,
-        describe_small_sample,
-        describe_failed_requests,
-        describe_inconclusive,
-    ] {
+    for describe in [describe_bug, describe_placement, describe_cold_cache, describe_small_sample] {
         notes.extend(profiles.iter().filter_map(describe));
     }
     notes
 }
 
 /// Returns whether two systems got the same requests, link latencies and faults.
-pub(super) fn are_comparable(a: &Profile, b: &Profile) -> bool {
+fn are_comparable(a: &Profile, b: &Profile) -> bool {
     !a.compared_system.is_real() && !b.compared_system.is_real() && a.workload == b.workload
 }
 
@@ -126,7 +122,7 @@ fn describe_other_requests(profile: &Profile, profiles: &[Profile]) -> Option<St
         return None;
     }
     if !profile.compared_system.is_real() {
-        let has_other_service = profiles.iter().any(|other| rows::service(other) != rows::service(profile));
+        let has_other_service = profiles.iter().any(|other| other.service() != profile.service());
         return has_other_service.then(|| format!("{label} is a different service, so it gets different requests."));
     }
     Some(if profile.settings.traffic.is_some() {
@@ -137,7 +133,7 @@ fn describe_other_requests(profile: &Profile, profiles: &[Profile]) -> Option<St
         format!(
             "{label} is a real program. It gets the requests of its config ({}) and its own random faults, so its counts \
              are not directly comparable.",
-            rows::service(profile)
+            profile.service()
         )
     })
 }
@@ -177,25 +173,6 @@ fn describe_placement(profile: &Profile) -> Option<String> {
     system.leads.then(|| format!("{label}: the first primary is in {}.{advice}", name(placement.nodes[0].1)))
 }
 
-fn describe_clocks(profile: &Profile) -> Option<String> {
-    (profile.settings.is_detailed && profile.compared_system.needs_synchronized_clocks()).then(|| {
-        format!(
-            "{}: its guarantee needs synchronized clocks. Add the nemesis `skew` to see the effect.",
-            profile.label()
-        )
-    })
-}
-
-fn describe_batches(profile: &Profile) -> Option<String> {
-    (profile.settings.is_detailed && profile.compared_system.waits_for_batches()).then(|| {
-        format!(
-            "{}: the simulated primary replicates one batch at a time, so a write can take one round trip more than with \
-             real Redis.",
-            profile.label()
-        )
-    })
-}
-
 fn describe_cold_cache(profile: &Profile) -> Option<String> {
     let ComparedSystem { label, system, registry } = &profile.compared_system;
     let lifetime = registry.variant(system.name, None).ok().filter(|_| system.redis.is_some())?.convergence_time;
@@ -228,14 +205,7 @@ fn describe_small_sample(profile: &Profile) -> Option<String> {
 
 fn describe_failed_requests(profile: &Profile) -> Option<String> {
     let Ratio { hits, all } = Share::from_runs(profile.runs_without_faults().map(|run| run.latencies.served)).total;
-    (hits < all).then(|| {
-        format!(
-            "{}: {} of {all} requests failed without any fault. The latencies omit them, and such failures also lower its \
-             availability.",
-            profile.label(),
-            all - hits
-        )
-    })
+    (hits < all).then(|| format!("{}: {} of {all} requests failed without any fault.", profile.label(), all - hits))
 }
 
 /// Explains why some runs of a system were inconclusive, if any were.

@@ -1,26 +1,23 @@
-//! Defines the rows of the comparison table.
+//! Defines the rows of the detailed table, which has the counts behind the overview.
 
 use netsplit_runtime::system::Offer;
 
-use super::cell::TableCell;
 use super::summary::{Metric, Summary};
+use crate::cell::TableCell;
 use crate::judge::Overall;
-use crate::measure::Profile;
 use crate::measure::anomaly::{LOST_WRITE, STALE_READ};
 use crate::measure::claim::Observed;
 use crate::measure::metrics::latency::RequestKind;
-use crate::measure::metrics::outage::{Downtime, RESOLUTION};
-use crate::measure::metrics::{aliases, availability, freshness, latency, outage};
-use crate::measure::requests::is_shortener;
+use crate::measure::metrics::{aliases, availability, freshness, latency, outage, pause};
 use crate::measure::statistics::Share;
+use crate::measure::{Profile, Scorecard};
 use crate::report::format_count;
-
-/// The text of a cell whose count is zero, although a checker reported the anomaly.
-pub(super) const SEEN: &str = "seen";
+use crate::terms::{self, SEEN};
 
 type Row = Metric<Profile>;
 
-const SERVICE: Row = Metric { name: "Service", method: "", compute_cell: |profile| TableCell::plain(service(profile)) };
+const SERVICE: Row =
+    Metric { name: "Service", method: "", compute_cell: |profile| TableCell::plain(profile.service()) };
 
 pub(crate) const NODES: Row = Metric {
     name: "Nodes",
@@ -86,14 +83,14 @@ pub(super) const LOST_WRITES: Row = Metric {
     compute_cell: |profile| count_cell(profile, profile.lost_writes(), LOST_WRITE),
 };
 
-pub(super) const UNREPLICATED_WRITES: Row = Metric {
+const UNREPLICATED_WRITES: Row = Metric {
     name: "Unreplicated writes",
     method: freshness::UNREPLICATED_DEFINITION,
     compute_cell: |profile| TableCell::anomaly_share(profile.unreplicated_writes()),
 };
 
 pub(super) const STALE_READS: Row = Metric {
-    name: "Stale reads",
+    name: "Stale reads, all runs",
     method: freshness::STALE_DEFINITION,
     compute_cell: |profile| count_cell(profile, profile.stale_reads(), STALE_READ),
 };
@@ -102,7 +99,7 @@ pub(crate) const ALIASES: Row = Metric {
     name: "Aliases given twice",
     method: aliases::DEFINITION,
     compute_cell: |profile| {
-        if lacks(profile, Offer::Claim) {
+        if profile.lacks(Offer::Claim) {
             TableCell::not_supported()
         } else {
             TableCell::anomaly_share(profile.duplicate_aliases())
@@ -125,7 +122,7 @@ pub(crate) const MINORITY: Row = Metric {
 const WRITES_BY_SIDE: [Row; 2] = [
     Metric {
         name: "Majority, writes only",
-        method: "The same shares for writes, without refusals. These rows appear if a system serves only reads on one side.",
+        method: "The same shares for updates. These rows appear if a system serves only reads on one side.",
         compute_cell: |profile| TableCell::availability(profile.majority_writes()),
     },
     Metric {
@@ -142,16 +139,11 @@ pub(crate) const WRITES_DURING_FAILURE: Row = Metric {
 };
 
 pub(crate) const DOWNTIME: Row = Metric {
-    name: "Node failure downtime",
-    method: outage::DOWNTIME_DEFINITION,
+    name: "One host fails",
+    method: pause::DEFINITION,
     compute_cell: |profile| {
-        let downtimes = profile.downtimes();
-        let Some((best, worst)) = downtimes.first().zip(downtimes.last()) else { return TableCell::not_measured() };
-        let mut evidence = vec![format!("worst of {}", format_count(profile.failure_count(), "run"))];
-        if best.label() != worst.label() {
-            evidence.push(format!("best seed: {}", best.label()));
-        }
-        TableCell { evidence, ..TableCell::new(worst.label(), *worst >= Downtime::Recovered(RESOLUTION)) }
+        let evidence = profile.downtime().map(|_| format!("worst of {}", format_count(profile.failure_count(), "run")));
+        TableCell { evidence: evidence.into_iter().collect(), ..terms::host_failure(&Scorecard::new(profile)) }
     },
 };
 
@@ -165,7 +157,7 @@ pub(crate) const CLICK_LATENCY: Row = Metric {
     name: "Read + click latency",
     method: "The same for a read that also counts a click on the link. It is a GET request, and a plain read is a HEAD request.",
     compute_cell: |profile| {
-        if lacks(profile, Offer::Count) {
+        if profile.lacks(Offer::Count) {
             TableCell::not_supported()
         } else {
             TableCell::latency(&profile.latency(Some(RequestKind::Click)))
@@ -175,7 +167,7 @@ pub(crate) const CLICK_LATENCY: Row = Metric {
 
 pub(crate) const WRITE_LATENCY: Row = Metric {
     name: "Write latency",
-    method: "The same for an unconditional write, such as changing the target of a link.",
+    method: "The same for an update, such as changing the target of a link.",
     compute_cell: |profile| TableCell::latency(&profile.latency(Some(RequestKind::Write))),
 };
 
@@ -185,23 +177,14 @@ const OTHER_LATENCY: Row = Metric {
     compute_cell: |profile| TableCell::latency(&profile.latency(Some(RequestKind::Other))),
 };
 
-const UNDER_RANDOM_FAULTS: [Row; 2] = [
-    Metric {
-        name: "Served, random faults",
-        method: "The share of all requests that succeeded in the runs with random faults, after the first fifth of each \
-                 run. Clients do not avoid a faulty node in these runs. The share depends on which hosts the faults happen to \
-                 hit, so its confidence interval follows in parentheses.",
-        compute_cell: |profile| TableCell::estimate(profile.served_under_random_faults()),
-    },
-    Metric {
-        name: "Latency under faults",
-        method: "The p50 and p99 of the requests that succeeded in those runs, including the time to open a connection. \
-                 Only plain reads, updates and new links count for a link shortener, because every design supports them.",
-        compute_cell: |profile| TableCell::latency(&profile.latency_under_random_faults()),
-    },
-];
+const LATENCY_UNDER_FAULTS: Row = Metric {
+    name: "Latency under faults",
+    method: "The p50 and p99 of the requests that succeeded under random faults, including the time to open a connection. \
+             Only plain reads, updates and new links count for a link shortener, because every design supports them.",
+    compute_cell: |profile| TableCell::latency(&profile.latency_under_random_faults()),
+};
 
-/// Returns the comparison table. It omits the rows for special cases that apply to none of the systems.
+/// Returns the detailed table. It omits the rows for special cases that apply to none of the systems.
 pub fn summary(profiles: &[Profile]) -> Summary {
     let cells = |row: &Row| profiles.iter().map(row.compute_cell);
     let if_measured = |row: Row| cells(&row).any(|cell| cell != TableCell::not_measured()).then_some(row);
@@ -225,28 +208,13 @@ pub fn summary(profiles: &[Profile]) -> Summary {
     rows.extend(if_measured(OTHER_LATENCY));
     // The clients of the runs with random faults have no region.
     if profiles.iter().all(|profile| profile.settings.regions.is_none()) {
-        rows.extend(UNDER_RANDOM_FAULTS.into_iter().filter_map(if_measured));
+        rows.extend(if_measured(LATENCY_UNDER_FAULTS));
     }
     let mut summary = Summary::new(&rows, profiles.iter().map(|profile| (profile.label().to_owned(), profile)));
     if profiles.iter().any(|profile| profile.settings.is_detailed) {
         super::figure_cells::add_detailed_rows(&mut summary, profiles);
     }
     summary
-}
-
-/// Returns the name of the service that a system provides.
-pub(super) fn service(profile: &Profile) -> &'static str {
-    match profile.workload {
-        _ if is_shortener(&profile.compared_system) => "shortener",
-        "ping" => "ping counter",
-        "actions" => "application",
-        workload => workload,
-    }
-}
-
-/// Returns whether a system is a link shortener without `feature`.
-pub(super) fn lacks(profile: &Profile, feature: Offer) -> bool {
-    is_shortener(&profile.compared_system) && !profile.compared_system.system.offers.contains(&feature)
 }
 
 /// Returns whether a checker found an anomaly that its count, `share`, misses.

@@ -1,17 +1,15 @@
-//! Plots latency against staleness, and the probability of a stale read against the time since the write.
+//! Plots latency against staleness, and the probability of a fresh read against the time since the write.
+
+use std::time::Duration;
 
 use maud::{Markup, html};
 
-use super::cell::to_ms;
+use crate::cell::to_ms;
 use crate::measure::Profile;
 use crate::measure::estimate::Estimate;
 use crate::measure::figure_text::{format_estimate, format_value};
 use crate::measure::figures::{FRESH_AFTER, MEAN_LATENCY};
-use crate::measure::statistics::{fraction, to_f64};
 use crate::report::formatting::format_list;
-
-/// The most bars of a staleness curve.
-pub(super) const BIN_COUNT: u32 = 25;
 
 const LEFT: f64 = 56.0;
 const WIDTH: f64 = 320.0;
@@ -155,42 +153,56 @@ pub(super) fn render_frontier(profiles: &[Profile]) -> Markup {
     }
 }
 
-/// Renders the staleness curve of each design that had a stale read.
+/// The number of colors and dash patterns in the style sheet. Their combinations tell the curves apart.
+const COLOR_COUNT: usize = 6;
+const DASH_COUNT: usize = 3;
+
+/// Renders the probability of a fresh read against the time since the update, for all designs on one pair of axes.
+///
+/// Source: Bailis et al., "Probabilistically Bounded Staleness for Practical Partial Quorums" (2012).
 pub(super) fn render_curves(profiles: &[Profile]) -> Markup {
-    let measured = profiles.iter().filter(|profile| profile.staleness().total().all > 0);
-    let (stale, fresh): (Vec<&Profile>, Vec<&Profile>) =
-        measured.partition(|profile| profile.staleness().total().hits > 0);
-    let fresh: Vec<&str> = fresh.into_iter().map(Profile::label).collect();
+    let curves = profiles.iter().map(|profile| (profile, profile.staleness()));
+    let (stale, fresh): (Vec<_>, Vec<_>) =
+        curves.filter(|(_, curve)| curve.total().all > 0).partition(|(_, curve)| curve.total().hits > 0);
+    let fresh: Vec<&str> = fresh.iter().map(|(profile, _)| profile.label()).collect();
+    let steps: Vec<Vec<(Duration, f64)>> = stale.iter().map(|(_, curve)| curve.fitted_steps()).collect();
+    let end_ms = steps.iter().flatten().map(|(age, _)| to_ms(*age)).fold(0.0, f64::max);
+    let frame = Frame {
+        x_axis: Axis::covering(std::iter::once(1.05 * end_ms)),
+        y_axis: Axis::covering(std::iter::once(100.0)),
+        height: 200.0,
+    };
+    let class = |index: usize| {
+        format!("curve color-{} dash-{}", index % COLOR_COUNT, (index + index / COLOR_COUNT) % DASH_COUNT)
+    };
+    let marks = html! {
+        @for (index, (steps, (profile, _))) in steps.iter().zip(&stale).enumerate() {
+            path class=(class(index)) d=(curve_path(&frame, steps)) { title { (profile.label()) } }
+        }
+    };
     html! {
-        @if !fresh.is_empty() { p { "The probe found no stale read in " (format_list(&fresh)) "." } }
-        div.plots { @for profile in stale { (render_curve(profile)) } }
+        @if !fresh.is_empty() { p { "This probe found no stale read in " (format_list(&fresh)) "." } }
+        @if !stale.is_empty() {
+            div.plots {
+                figure { (frame.render(["Time since the update was acknowledged (ms)", "Fresh reads (%)"], "Fresh reads after an update", &marks)) }
+                ul.curves {
+                    @for (index, (profile, _)) in stale.iter().enumerate() {
+                        li {
+                            svg viewBox="0 0 30 10" aria-hidden="true" { path class=(class(index)) d="M0 5h30" {} }
+                            (profile.label())
+                            @if let Some(time) = FRESH_AFTER.estimate(profile, None) { ": 99% after " (format_estimate(&FRESH_AFTER, time)) }
+                        }
+                    }
+                }
+            }
+        }
     }
 }
 
-fn render_curve(profile: &Profile) -> Markup {
-    let curve = profile.staleness();
-    let (width, bins) = curve.bins(BIN_COUNT);
-    let width_ms = to_ms(width);
-    let percentages: Vec<f64> = bins.iter().map(|reads| 100.0 * fraction(*reads).unwrap_or(0.0)).collect();
-    let frame = Frame {
-        x_axis: Axis::covering(std::iter::once(width_ms * to_f64(bins.len() as u64))),
-        y_axis: Axis::covering(percentages.iter().copied()),
-        height: 100.0,
-    };
-    let marks = html! {
-        @for (index, (reads, percentage)) in (0..).zip(bins.iter().zip(percentages)) {
-            @let (from, to) = (f64::from(index) * width_ms, f64::from(index + 1) * width_ms);
-            rect.stale x=(frame.x(from)) y=(frame.y(percentage)) width=(frame.x(to) - frame.x(from)) height=(frame.y(0.0) - frame.y(percentage)) {
-                title { (from) " to " (to) " ms: " (reads.hits) " of " (reads.all) " reads were stale" }
-            }
-        }
-    };
-    let fresh_after = FRESH_AFTER.estimate(profile, None).map(|estimate| format_estimate(&FRESH_AFTER, estimate));
-    let caption = format!("99% fresh after: {} ({} reads).", fresh_after.unwrap_or_default(), curve.total().all);
-    html! {
-        figure {
-            figcaption { b { (profile.label()) } " " (caption) }
-            (frame.render(["Time since the acknowledgment (ms)", "Stale reads (%)"], &caption, &marks))
-        }
-    }
+/// Returns the SVG path of a step function from the age of a read to its probability of being stale.
+fn curve_path(frame: &Frame, steps: &[(Duration, f64)]) -> String {
+    let y = |stale_share: f64| frame.y(100.0 * (1.0 - stale_share));
+    let start = steps.iter().take(1).map(|(_, share)| format!("M{LEFT} {}", y(*share)));
+    let rises = steps.iter().skip(1).map(|(age, share)| format!("H{}V{}", frame.x(to_ms(*age)), y(*share)));
+    start.chain(rises).chain([format!("H{}", LEFT + WIDTH)]).collect()
 }

@@ -1,20 +1,14 @@
 //! The side-by-side table that `compare` prints and that starts the `matrix` page. It has one column per system and one
 //! row per metric, or the reverse if a comparison has many systems.
 
-use console::{measure_text_width, truncate_str};
 use maud::{Markup, html};
 
-use super::cell::TableCell;
+use super::terminal_table::{self, Column};
+use crate::cell::TableCell;
 use netsplit_report::table::Table;
 
-/// The width that [`Summary::to_terminal_text`] stays within.
-const TERMINAL_COLUMNS: usize = 80;
-
-/// The space that [`Table::to_plain_text`] leaves between columns.
-const COLUMN_GAP: usize = 2;
-
-/// With more systems than this, `compare` gives each system a row.
-const MAX_SYSTEM_COLUMNS: usize = 5;
+/// Up to this many systems always get a column each.
+const MAX_SYSTEM_COLUMNS: usize = 4;
 
 /// The most metrics of one HTML table that has a row for each system.
 const MAX_METRIC_COLUMNS: usize = 10;
@@ -31,7 +25,7 @@ pub(crate) struct Metric<T> {
 /// A table of systems and metrics.
 pub struct Summary {
     /// The name and the method of each metric.
-    metrics: Vec<(&'static str, &'static str)>,
+    metrics: Vec<(String, &'static str)>,
     /// The name of each system, and its entry for each metric.
     systems: Vec<(String, Vec<TableCell>)>,
 }
@@ -40,7 +34,7 @@ impl Summary {
     pub(crate) fn new<'a, T: 'a>(metrics: &[Metric<T>], systems: impl Iterator<Item = (String, &'a T)>) -> Summary {
         let entries_for = |measurements| metrics.iter().map(|metric| (metric.compute_cell)(measurements)).collect();
         Summary {
-            metrics: metrics.iter().map(|metric| (metric.name, metric.method)).collect(),
+            metrics: metrics.iter().map(|metric| (metric.name.to_owned(), metric.method)).collect(),
             systems: systems.map(|(name, measurements)| (name, entries_for(measurements))).collect(),
         }
     }
@@ -50,44 +44,44 @@ impl Summary {
     }
 
     /// Adds a metric with one cell for each system, unless it was measured for none of them.
-    pub(crate) fn add_row(&mut self, name: &'static str, method: &'static str, cells: impl Iterator<Item = TableCell>) {
+    pub(crate) fn add_row(&mut self, name: &str, method: &'static str, cells: impl Iterator<Item = TableCell>) {
         let cells: Vec<TableCell> = cells.collect();
         if cells.iter().any(|cell| *cell != TableCell::not_measured()) {
-            self.metrics.push((name, method));
+            self.metrics.push((name.to_owned(), method));
             self.systems.iter_mut().zip(cells).for_each(|((_, entries), cell)| entries.push(cell));
         }
     }
 
-    /// Returns whether the table has too many systems to give each a column.
-    pub fn has_many_systems(&self) -> bool {
-        self.systems.len() > MAX_SYSTEM_COLUMNS
+    /// Returns whether the table is narrower with a row for each system.
+    fn has_many_systems(&self) -> bool {
+        self.systems.len() > MAX_SYSTEM_COLUMNS.max(self.metrics.len())
     }
 
-    /// Formats the table with one row per system. Metrics that do not fit in 80 columns continue in another block.
-    pub fn to_terminal_rows(&self) -> String {
-        let label_width = self.systems.iter().map(|(name, _)| measure_text_width(name)).max().unwrap_or(0);
-        let names = || self.systems.iter().map(|(name, _)| vec![name.clone()]);
-        let empty_block =
-            Table { head: vec![String::new()], rows: std::iter::once(vec![String::new()]).chain(names()).collect() };
-        let mut blocks: Vec<Table> = Vec::new();
-        let mut used_width = TERMINAL_COLUMNS;
-        for (index, (metric, _)) in self.metrics.iter().enumerate() {
-            let cells = self.systems.iter().map(|(_, entries)| entries[index].text.as_str());
-            let column: Vec<&str> = split_heading(metric).into_iter().chain(cells).collect();
-            let width = COLUMN_GAP + column.iter().map(|text| measure_text_width(text)).max().unwrap_or(0);
-            if used_width + width > TERMINAL_COLUMNS {
-                blocks.push(empty_block.clone());
-                used_width = label_width;
-            }
-            used_width += width;
-            let Table { head, rows } = blocks.last_mut().expect("the first metric starts a block");
-            std::iter::once(head).chain(rows).zip(column).for_each(|(line, text)| line.push(text.to_owned()));
-        }
-        blocks.iter().map(Table::to_plain_text).collect::<Vec<_>>().join("\n")
+    /// Returns the columns of the text table, which has a row for each system if there are many.
+    fn terminal_columns(&self) -> Vec<Column> {
+        let Table { head, rows } =
+            if self.has_many_systems() { self.table_by_system("") } else { self.table_by_metric() };
+        let to_column = |index: usize| std::iter::once(&head).chain(&rows).map(|row| row[index].clone()).collect();
+        (0..head.len()).map(to_column).collect()
+    }
+
+    /// Returns whether no cell of the text table has to wrap.
+    pub(crate) fn fits_terminal(&self) -> bool {
+        terminal_table::fits(&self.terminal_columns())
+    }
+
+    /// Formats the table for 80 columns.
+    pub fn to_terminal_text(&self) -> String {
+        terminal_table::format(&self.terminal_columns())
+    }
+
+    /// Renders the table, with a row for each system if there are many.
+    pub(crate) fn render_adaptive_html(&self) -> Markup {
+        if self.has_many_systems() { self.render_html_rows() } else { self.render_html() }
     }
 
     /// Renders tables with one row per system.
-    pub(crate) fn render_html_rows(&self) -> Markup {
+    fn render_html_rows(&self) -> Markup {
         let indexes: Vec<usize> = (0..self.metrics.len()).collect();
         let table_count = indexes.len().div_ceil(MAX_METRIC_COLUMNS).max(1);
         html! {
@@ -117,13 +111,20 @@ impl Summary {
     }
 
     /// Returns the name and the method of each metric that needs an explanation.
-    pub(crate) fn methods(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
-        self.metrics.iter().copied().filter(|(_, method)| !method.is_empty())
+    pub(crate) fn methods(&self) -> impl Iterator<Item = (&str, &'static str)> {
+        self.metrics.iter().map(|(name, method)| (name.as_str(), *method)).filter(|(_, method)| !method.is_empty())
     }
 
     /// Returns the table with one column per system.
     pub(crate) fn table_by_metric(&self) -> Table {
-        self.table_for(&self.systems)
+        let make_row = |(index, (metric, _)): (usize, &(String, &str))| {
+            let cells = self.systems.iter().map(|(_, entries)| entries[index].text.clone());
+            std::iter::once(metric.clone()).chain(cells).collect()
+        };
+        Table {
+            head: std::iter::once(String::new()).chain(self.systems.iter().map(|(name, _)| name.clone())).collect(),
+            rows: self.metrics.iter().enumerate().map(make_row).collect(),
+        }
     }
 
     /// Returns the table with one row per system. `heading` names the first column.
@@ -131,39 +132,8 @@ impl Summary {
         let make_row = |(name, entries): &(String, Vec<TableCell>)| {
             std::iter::once(name.clone()).chain(entries.iter().map(|entry| entry.text.clone())).collect()
         };
-        let headings = std::iter::once(heading).chain(self.metrics.iter().map(|(name, _)| *name));
+        let headings = std::iter::once(heading).chain(self.metrics.iter().map(|(name, _)| name.as_str()));
         Table { head: headings.map(str::to_owned).collect(), rows: self.systems.iter().map(make_row).collect() }
-    }
-
-    fn table_for(&self, systems: &[(String, Vec<TableCell>)]) -> Table {
-        let make_row = |(index, (metric, _)): (usize, &(&str, &str))| {
-            let cells = systems.iter().map(|(_, entries)| entries[index].text.clone());
-            std::iter::once((*metric).to_owned()).chain(cells).collect()
-        };
-        Table {
-            head: std::iter::once(String::new()).chain(systems.iter().map(|(name, _)| name.clone())).collect(),
-            rows: self.metrics.iter().enumerate().map(make_row).collect(),
-        }
-    }
-
-    /// Formats the table for 80 columns. Systems that do not fit continue in another block below.
-    pub fn to_terminal_text(&self) -> String {
-        let label_width = self.metrics.iter().map(|(name, _)| measure_text_width(name)).max().unwrap_or(0);
-        let available_width = TERMINAL_COLUMNS - label_width;
-        let mut blocks: Vec<Vec<(String, Vec<TableCell>)>> = Vec::new();
-        let mut used_width = available_width;
-        for (name, entries) in &self.systems {
-            let name = truncate_str(name, available_width - COLUMN_GAP, "…").into_owned();
-            let texts = entries.iter().map(|entry| &entry.text).chain([&name]);
-            let width = COLUMN_GAP + texts.map(|text| measure_text_width(text)).max().unwrap_or(0);
-            if used_width + width > available_width {
-                blocks.push(Vec::new());
-                used_width = 0;
-            }
-            used_width += width;
-            blocks.last_mut().expect("the first system starts a block").push((name, entries.clone()));
-        }
-        blocks.iter().map(|block| self.table_for(block).to_plain_text()).collect::<Vec<_>>().join("\n")
     }
 
     /// Renders a table for wide screens, and one card per system for narrow screens. The page must include
@@ -205,19 +175,14 @@ impl Summary {
     }
 }
 
-/// Splits a heading into two lines at the space that is closest to its middle.
-fn split_heading(heading: &str) -> [&str; 2] {
-    let middle_space =
-        heading.match_indices(' ').map(|(index, _)| index).min_by_key(|index| index.abs_diff(heading.len() / 2));
-    middle_space.map_or(["", heading], |index| [&heading[..index], &heading[index + 1..]])
-}
-
 fn render_cell(cell: &TableCell) -> Markup {
     html! { (cell.text) @for line in &cell.evidence { small.evidence { (line) } } }
 }
 
 #[cfg(test)]
 mod tests {
+    use console::measure_text_width;
+
     use super::*;
 
     #[test]

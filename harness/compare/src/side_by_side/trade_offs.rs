@@ -1,156 +1,154 @@
-//! States in one sentence what each design gives up. The sentence is derived from the cells of the table.
+//! States in one sentence what each design offers and what it gives up.
 
-use std::collections::BTreeSet;
+use netsplit_runtime::system::Offer;
 
-use netsplit_runtime::system::{Level, Offer};
-
-use super::cell::TableCell;
-use super::notes::are_comparable;
-use super::rows::{self, lacks};
-use super::summary::Metric;
-use crate::measure::Profile;
-use crate::measure::anomaly::{DUPLICATE_ALIAS, LOST_WRITE, STALE_READ};
-use crate::measure::claim::Observed;
-use crate::measure::metrics::latency::RequestKind;
-use crate::measure::metrics::outage::{Downtime, RESOLUTION};
-use crate::measure::profile::PlacementRange;
-use crate::measure::scenario::Scenario;
-use crate::measure::statistics::{Share, fraction};
+use super::overview::is_aside;
+use crate::measure::Scorecard;
+use crate::measure::figures::{DOWNTIME, DUPLICATE_ALIASES, FAILED_RUNS, READ_P50, RPO, RTO, WRITE_P50};
+use crate::measure::scorecard::{Guarantee, Staleness};
+use crate::measure::service::{Partition, Side, Stop, Stopped};
 use crate::report::formatting::format_list;
+use crate::terms::{format_pause, regions_with_data_loss};
 
-/// The smallest ratio of median latencies that is worth a mention.
-const MIN_SLOWDOWN: f64 = 1.2;
+/// A design is the fastest if its medians are at most this share of every other design's.
+const FASTEST_SHARE: f64 = 0.8;
 
-/// The share of the paired runs in which a system must be slower, so that lucky links do not decide.
-const MIN_SLOWER_RUNS: f64 = 0.85;
-
-/// Returns one sentence for each system.
-pub fn trade_offs(profiles: &[Profile]) -> Vec<String> {
-    profiles.iter().map(|profile| describe(profile, profiles)).collect()
+/// Returns one sentence for each design. A design without a column comes last.
+pub fn trade_offs(cards: &[Scorecard]) -> Vec<String> {
+    let (aside, columns): (Vec<&Scorecard>, Vec<&Scorecard>) = cards.iter().partition(|card| is_aside(card, cards));
+    let mut sentences: Vec<String> = columns.iter().map(|card| describe(&card.label, card, &columns)).collect();
+    for card in aside {
+        sentences.push(describe(&format!("{} (a replicated counter)", card.label), card, &[]));
+    }
+    sentences
 }
 
-fn describe(profile: &Profile, profiles: &[Profile]) -> String {
-    let label = profile.label();
-    let is_weak = |row: Metric<Profile>| (row.compute_cell)(profile).is_weakness;
+fn describe(subject: &str, card: &Scorecard, rivals: &[&Scorecard]) -> String {
+    if card.guarantee == Guarantee::Unchecked {
+        return format!("{subject} had no valid run, so its trade-offs are unknown.");
+    }
+    let strengths = strengths(card, rivals);
+    let costs = [consistency_costs(card), availability_costs(card)].concat();
+    match (strengths.is_empty(), costs.is_empty()) {
+        (true, true) => format!("{subject} showed no weakness."),
+        (true, false) => format!("{subject} {}.", format_list(&costs)),
+        (false, true) => format!("{subject} {}.", format_list(&strengths)),
+        (false, false) => format!("{subject} {}, but {}.", format_list(&strengths), format_list(&costs)),
+    }
+}
+
+fn strengths(card: &Scorecard, rivals: &[&Scorecard]) -> Vec<&'static str> {
+    let never_pauses = card.value(&DOWNTIME) == Some(0.0) && card.value(&RTO).is_none_or(|ms| ms <= 0.0);
+    let serves_all = card.partition.is_some_and(|partition| partition.worst() == Side::All);
+    let is_consistent = card.is_linearizable() && !card.durability.needs_clocks;
     let candidates = [
-        (profile.observed() == Observed::Refuted, "its claimed guarantee".to_owned()),
-        (is_weak(rows::LOST_WRITES), with_condition(profile, "acknowledged writes", LOST_WRITE)),
-        (is_weak(rows::UNREPLICATED_WRITES), "agreement between its nodes".to_owned()),
-        (is_weak(rows::STALE_READS), with_condition(profile, "fresh reads", STALE_READ)),
-        (profile.duplicate_aliases().total.hits > 0, with_condition(profile, "unique aliases", DUPLICATE_ALIAS)),
-        (lacks(profile, Offer::Claim), "custom aliases".to_owned()),
-        (lacks(profile, Offer::Count), "click counts".to_owned()),
+        (is_consistent, "is consistent"),
+        (is_fastest(card, rivals), "is fastest"),
+        (never_pauses && serves_all, "always responds"),
+        (never_pauses && !serves_all, "needs no failover"),
     ];
-    let mut costs: Vec<String> = candidates.into_iter().filter_map(|(applies, cost)| applies.then_some(cost)).collect();
-    costs.extend(describe_unmeasured_consistency(profile));
-    costs.extend(describe_partitions(profile));
-    costs.extend(describe_downtime(profile));
-    costs.extend(describe_slowness(profile, profiles));
-    let caveat = match profile.observed() {
-        Observed::Inconclusive => return format!("{label} had no valid run, so its trade-offs are unknown."),
-        Observed::Refuted => "",
-        Observed::FailsBeyondClaim => ", and it fails beyond its claim",
-        _ if profile.failed_runs() > 0 => ", and some of its runs failed",
-        _ if profile.has_deliberate_bug() => ", and its claim is known to be false",
-        Observed::NotRefuted => "",
+    candidates.into_iter().filter_map(|(applies, strength)| applies.then_some(strength)).collect()
+}
+
+fn is_fastest(card: &Scorecard, rivals: &[&Scorecard]) -> bool {
+    let is_faster = |rival: &&Scorecard| {
+        [READ_P50, WRITE_P50].iter().all(|figure| {
+            let medians = card.value(figure).filter(|ms| ms.is_finite()).zip(rival.value(figure));
+            rival.service == card.service && medians.is_some_and(|(own, other)| own <= FASTEST_SHARE * other)
+        })
     };
-    if costs.is_empty() {
-        format!("{label} showed no weakness in the rows that were measured{caveat}.")
-    } else {
-        format!("{label} gives up {}{caveat}.", format_list(&costs))
-    }
+    rivals.len() > 1 && rivals.iter().filter(|rival| rival.label != card.label).all(is_faster)
 }
 
-/// Describes a weak guarantee whose cost no row shows, because the service has no registers or no read happened to be stale.
-fn describe_unmeasured_consistency(profile: &Profile) -> Option<String> {
-    let is_hidden = !(rows::STALE_READS.compute_cell)(profile).is_weakness;
-    let claim = profile.claim().filter(|_| is_hidden && !profile.compared_system.is_real())?;
-    let is_weak = !matches!(claim.level, Level::Linearizable | Level::Serializable);
-    is_weak.then(|| format!("strong consistency (no row shows the cost of its claim, {})", claim.name))
-}
-
-/// Adds to `cost` that its anomaly occurred without faults, or only under faults that the claim excludes.
-fn with_condition(profile: &Profile, cost: &str, anomaly_name: &str) -> String {
-    let mut runs =
-        profile.observations.iter().filter(|run| run.anomalies.iter().any(|anomaly| anomaly.name == anomaly_name));
-    if runs.clone().any(|observation| observation.run.scenario == Scenario::NoFaults) {
-        return format!("{cost} (even without faults)");
-    }
-    let excluded_faults: BTreeSet<&String> =
-        runs.clone().filter_map(|run| run.claim.as_ref()).flat_map(|claim| &claim.excluded_faults).collect();
-    if excluded_faults.is_empty()
-        || runs.any(|run| run.claim.as_ref().is_some_and(|claim| claim.excluded_faults.is_empty()))
-    {
-        return cost.to_owned();
-    }
-    format!("{cost} (under {} faults)", format_list(&Vec::from_iter(excluded_faults)))
-}
-
-fn describe_downtime(profile: &Profile) -> Option<String> {
-    let downtime = profile.downtime()?;
-    let worst_runs =
-        profile.observations.iter().filter(|run| run.outage.is_some_and(|outage| outage.downtime == downtime));
-    let hosts: Vec<&String> = worst_runs.flat_map(|observation| observation.run.scenario.hosts()).collect();
-    let host = if hosts.iter().all(|host| *host == hosts[0]) {
-        format!("the host {}", hosts[0])
-    } else {
-        "one host".to_owned()
-    };
-    let best = profile.writes_during_failure().best;
-    match downtime {
-        Downtime::UntilRestart if is_weakness(best) && best.total.hits > 0 => {
-            Some(format!("all writes while {host} is down (and some while any other host is)"))
+fn consistency_costs(card: &Scorecard) -> Vec<String> {
+    let durability = card.durability;
+    let mut costs: Vec<String> = Vec::new();
+    match &card.guarantee {
+        Guarantee::Refuted { .. } => costs.push("BREAKS ITS GUARANTEE".into()),
+        Guarantee::KnownBug => costs.push("has a known bug".into()),
+        Guarantee::Holds { excluded_faults, .. } if !excluded_faults.is_empty() => {
+            costs.push(format!("guarantees nothing under {}", excluded_faults.join(" or ")));
         }
-        Downtime::UntilRestart => Some(format!("all writes while {host} is down")),
-        Downtime::PartlyUntilRestart => Some("some writes while one host is down".to_owned()),
-        Downtime::Recovered(length) if length >= RESOLUTION => {
-            Some(format!("uninterrupted writes ({} after a host fails)", downtime.label()))
+        _ if card.value(&FAILED_RUNS).is_some_and(|share| share > 0.0) => costs.push("failed some runs".into()),
+        Guarantee::Holds { needs_clocks: true, .. } if !durability.needs_clocks => {
+            costs.push("relies on clocks".into());
         }
-        Downtime::Recovered(_) => None,
+        Guarantee::Disclaimed(name) => costs.push(format!("does not guarantee {name}")),
+        Guarantee::Holds { .. } | Guarantee::Unchecked => {}
     }
-}
-
-fn is_weakness(share: Share) -> bool {
-    TableCell::availability(PlacementRange { worst: share, best: share }).is_weakness
-}
-
-/// Describes the requests that failed on each side of a partition.
-fn describe_partitions(profile: &Profile) -> Option<String> {
-    let (noun, ranges) = if profile.becomes_read_only() {
-        ("writes", [profile.minority_writes(), profile.majority_writes()])
+    if durability.has_loss {
+        costs.push("loses writes".into());
     } else {
-        ("requests", [profile.minority_availability(), profile.majority_availability()])
-    };
-    let is_down = |share: Share| share.runs > 0 && share.total.hits == 0;
-    if ranges.iter().all(|range| is_down(range.worst) && !is_down(range.best))
-        && profile.compared_system.system.redis.is_some()
-    {
-        let others = if ranges.iter().any(|range| is_weakness(range.best)) { " (and some at other nodes)" } else { "" };
-        return Some(format!("{noun} at nodes that cannot reach Redis{others}"));
+        let is_unreadable = card.value(&RPO).is_some_and(f64::is_infinite);
+        let verb = if is_unreadable { "can lose" } else { "loses" };
+        let region = regions_with_data_loss(card).map(|region| format!("with {region}"));
+        let causes: Vec<String> =
+            region.into_iter().chain(durability.needs_clocks.then(|| "to clock skew".into())).collect();
+        costs.extend((!causes.is_empty()).then(|| format!("{verb} writes {}", causes.join(" or "))));
     }
-    let weak_sides = ["minority", "majority"]
-        .into_iter()
-        .zip(ranges)
-        .filter(|(_, range)| TableCell::availability(*range).is_weakness);
-    let sides: Vec<String> = weak_sides
-        .map(|(side, range)| format!("{} {side}-side", if is_down(range.best) { "all" } else { "some" }))
-        .collect();
-    (!sides.is_empty()).then(|| format!("{} {noun} in a partition", sides.join(" and ")))
+    costs.extend(durability.has_diverged.then(|| "leaves its nodes in disagreement".into()));
+    let is_weak = matches!(&card.guarantee, Guarantee::Holds { name, .. } if is_weak_model(name));
+    match card.staleness {
+        Some(Staleness::WithoutFaults) => costs.push("returns stale reads".into()),
+        Some(Staleness::UnderFaults) => costs.push("returns stale reads under faults".into()),
+        _ if is_weak => costs.push("allows stale reads".into()),
+        _ => {}
+    }
+    costs.extend(card.value(&DUPLICATE_ALIASES).filter(|share| *share > 0.0).map(|_| "gives aliases twice".into()));
+    let name = |feature: &Offer| if *feature == Offer::Claim { "aliases" } else { "click counts" };
+    let features: Vec<&str> = card.missing_features.iter().map(name).collect();
+    costs.extend((!features.is_empty()).then(|| format!("has no {}", features.join(" or "))));
+    costs
 }
 
-/// Describes the reads or the writes, whichever are slower relative to the fastest comparable system without a bug.
-fn describe_slowness(profile: &Profile, profiles: &[Profile]) -> Option<String> {
-    let compare = |(kind, name): (RequestKind, &str)| {
-        let rivals = profiles.iter().filter(|other| are_comparable(profile, other) && !other.has_deliberate_bug());
-        let medians = rivals.filter_map(|rival| Some((rival.latency(Some(kind)).percentile(50)?, rival)));
-        let (fastest_median, fastest) = medians.min_by_key(|(median, _)| *median)?;
-        let latencies = profile.latency(Some(kind));
-        let factor = latencies.percentile(50)?.div_duration_f64(fastest_median);
-        let is_consistent = fraction(latencies.slower_runs(&fastest.latency(Some(kind))))? >= MIN_SLOWER_RUNS;
-        (is_consistent && factor >= MIN_SLOWDOWN)
-            .then(|| (factor, format!("speed ({name} take {factor:.1} times as long as in {})", fastest.label())))
+fn is_weak_model(name: &str) -> bool {
+    ["sequential", "timeline", "causal", "eventual", "FIFO"].contains(&name)
+}
+
+fn availability_costs(card: &Scorecard) -> Vec<String> {
+    let downtime = card.value(&DOWNTIME).unwrap_or(0.0);
+    let rto = card.value(&RTO).unwrap_or(0.0);
+    let mut costs: Vec<String> = Vec::new();
+    costs.extend(card.partition.and_then(describe_partition));
+    if downtime.is_infinite() {
+        costs.push(describe_stop(&card.host_stop, "host"));
+    }
+    if rto.is_infinite() && (downtime.is_finite() || card.region_stop.requests > card.host_stop.requests) {
+        costs.push(describe_stop(&card.region_stop, "region"));
+    }
+    let pauses = [DOWNTIME, RTO].map(|figure| card.estimate(&figure, None));
+    let pause = pauses.into_iter().flatten().max_by(|a, b| a.value.total_cmp(&b.value));
+    let pause = pause.filter(|pause| pause.value > 0.0 && pause.value.is_finite());
+    costs.extend(pause.map(|pause| format!("pauses {} for a failover", format_pause(pause))));
+    costs
+}
+
+fn describe_partition(partition: Partition) -> Option<String> {
+    let purpose = match partition.reads.cmp(&partition.writes) {
+        _ if partition.reads.min(partition.writes) != Side::All => "",
+        std::cmp::Ordering::Less => " to write",
+        _ => " to read",
     };
-    let slowdowns =
-        [(RequestKind::Read, "plain reads"), (RequestKind::Write, "writes")].into_iter().filter_map(compare);
-    slowdowns.max_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, text)| text)
+    match partition.worst() {
+        Side::All => None,
+        Side::MajorityAndSome => Some(format!("can fail{purpose} on the minority side of a partition")),
+        Side::Majority => Some(format!("needs a majority{purpose}")),
+        Side::Redis => Some(format!("must reach Redis{purpose}")),
+        Side::Some | Side::None => Some(format!("can fail{purpose} on both sides of a partition")),
+    }
+}
+
+fn describe_stop(Stop { requests, places, is_partial_elsewhere }: &Stop, kind: &str) -> String {
+    let verb = match requests {
+        Stopped::Some => return format!("fails some requests while a {kind} is down"),
+        Stopped::Writes => "stops writing",
+        Stopped::Reads => "stops reading",
+        Stopped::All => "stops",
+    };
+    let elsewhere = if *is_partial_elsewhere { format!(" (and partly if another {kind} does)") } else { String::new() };
+    match places.len() {
+        0 => format!("{verb} if any {kind} fails"),
+        1 | 2 => format!("{verb} if {} fails{elsewhere}", places.join(" or ")),
+        _ => format!("{verb} if the wrong {kind} fails"),
+    }
 }

@@ -4,19 +4,22 @@
 //! |---|---|
 //! | `entry` | Reads typed values, and locates mistakes. |
 //! | `systems`, `deployment`, `requirement` | Read the tables of the file. |
-//! | `decision` | Decides which designs meet the requirements. |
+//! | `evaluation`, `decision`, `recommendation` | Evaluate each requirement, decide about each design, and choose one. |
 //! | `baseline` | Stores the figures, and finds those that have changed since an earlier comparison. |
 
 mod baseline;
 mod decision;
 mod deployment;
 mod entry;
+mod evaluation;
+mod recommendation;
 mod requirement;
 mod systems;
 #[cfg(test)]
 mod tests;
 
 use std::path::Path;
+use std::time::Duration;
 
 use netsplit_core::config::MAX_NODES;
 use netsplit_core::untrusted;
@@ -24,8 +27,9 @@ use toml::de::DeTable;
 
 use crate::measure::{Regions, Traffic};
 pub use baseline::{Baseline, BaselineError, Change, Changes, Direction, METRICS_FILE, metrics_table};
-pub use decision::{Decision, Finding, Status, decide, exit_code, summarize};
+pub use decision::{Decision, Finding, Status, decide, exit_code, open_sources};
 use entry::{Entry, Mistake};
+pub use recommendation::recommend;
 pub use requirement::Requirement;
 pub use systems::ListedSystem;
 
@@ -35,8 +39,21 @@ const MAX_FILE_BYTES: u64 = 1 << 20;
 /// The most seeds of a comparison.
 pub const MAX_SEEDS: u64 = 1000;
 
-const KEYS: [&str; 9] =
-    ["systems", "nodes", "seeds", "nemeses", "failover_delay", "regions", "round_trip", "workload", "require"];
+/// The longest disk sync. A much slower disk counts as a fault.
+const MAX_DISK_SYNC: Duration = Duration::from_millis(25);
+
+const KEYS: [&str; 10] = [
+    "systems",
+    "nodes",
+    "seeds",
+    "nemeses",
+    "disk_sync",
+    "failover_delay",
+    "regions",
+    "round_trip",
+    "workload",
+    "require",
+];
 
 /// The contents of a study file. Every part is optional.
 #[derive(Clone, Debug, Default)]
@@ -50,6 +67,8 @@ pub struct Study {
     pub seeds: Option<u64>,
     /// The random faults.
     pub nemeses: Vec<String>,
+    /// The time that a host needs to sync its disk.
+    pub disk_sync: Option<Duration>,
     /// Where the nodes and the clients are.
     pub regions: Option<Regions>,
     /// The requests of the runs without faults.
@@ -96,6 +115,7 @@ impl Study {
             nodes,
             seeds: find("seeds").map(|seeds| seeds.integer(1..=MAX_SEEDS)).transpose()?,
             nemeses: nemeses.iter().map(read_nemesis).collect::<Result<_, _>>()?,
+            disk_sync: find("disk_sync").map(|time| time.duration(MAX_DISK_SYNC)).transpose()?,
             // The standard mix has no clients in regions.
             traffic: traffic.or_else(|| regions.as_ref().map(|_| Traffic::default())),
             requirements: find("require")

@@ -55,15 +55,15 @@ pub(super) enum Condition {
 /// A failure that a design can be required to survive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Failure {
-    /// Writes resume while any one host is down.
+    /// Reads and writes resume while any one host is down.
     NodeLoss,
-    /// The majority side of a partition accepts writes.
+    /// The majority side of a partition serves reads and writes.
     Partition,
     /// No acknowledged write is lost when all hosts lose power.
     PowerLoss,
-    /// The writes of all clients resume after any one region is lost.
+    /// The reads and writes of all clients resume after any one region is lost.
     RegionLoss,
-    /// The other regions accept writes while any one region is isolated.
+    /// The other regions serve reads and writes while any one region is isolated.
     RegionIsolation,
 }
 

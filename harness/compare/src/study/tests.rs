@@ -1,8 +1,10 @@
 //! Tests for reading a study, for limits and for baselines.
 
+mod properties;
+
 use netsplit_report::table::Table;
 
-use super::decision::compare_with_limit;
+use super::evaluation::compare_with_limit;
 use super::*;
 use crate::measure::estimate::Estimate;
 use crate::measure::figures::{LOST_WRITES, READ_P99, READS_AFTER_LOSS, RTO};
@@ -81,14 +83,14 @@ fn a_mistake_has_its_line_and_its_fix() {
 #[test]
 fn a_limit_inside_the_interval_is_too_close_to_call() {
     let statuses =
-        |figure, estimate, limits: [f64; 3]| limits.map(|limit| compare_with_limit(figure, estimate, limit).0);
+        |figure, estimate, limits: [f64; 3]| limits.map(|limit| compare_with_limit(figure, estimate, limit).status);
     let expected = [Status::Missed, Status::TooClose, Status::Met];
     assert_eq!(statuses(&READ_P99, Estimate::new(100.0, 90.0, 110.0), [89.0, 90.0, 110.0]), expected);
     assert_eq!(statuses(&READS_AFTER_LOSS, Estimate::new(0.9, 0.8, 0.95), [0.96, 0.95, 0.8]), expected);
     // A worst case that one seed has shown is certain, even if the interval starts below the limit.
     let worst_case = Estimate::worst_case(&[Estimate::exact(1000.0), Estimate::exact(1200.0)]).unwrap();
     assert_eq!(statuses(&RTO, worst_case, [1100.0, 1300.0, 10_000.0]), expected);
-    let zero_limit = |value| compare_with_limit(&LOST_WRITES, Estimate::new(value, 0.0, 0.1), 0.0).0;
+    let zero_limit = |value| compare_with_limit(&LOST_WRITES, Estimate::new(value, 0.0, 0.1), 0.0).status;
     assert_eq!([0.0, 0.001].map(zero_limit), [Status::Met, Status::Missed]);
 }
 

@@ -9,9 +9,9 @@ use netsplit_compare::side_by_side::{ListedAnomaly, describe_example};
 use serde_json::json;
 
 use super::jobs_error;
+use super::progress::with_progress;
 use crate::capsule;
 use crate::cli::planted_bugs::write_file;
-use crate::cli::progress_bar::with_bar;
 use crate::cli::{CliError, interrupt, output, write_error};
 use crate::cluster::ProgramCluster;
 use crate::pipeline::Trial;
@@ -32,10 +32,10 @@ pub(super) fn shrink_all(profiles: &[Profile], jobs: usize) -> Result<Vec<Shrunk
         .iter()
         .flat_map(|profile| profile.anomalies().into_iter().map(move |anomaly| (profile, anomaly)))
         .collect();
-    if !anomalies.is_empty() {
-        output::print_progress("Shrinking one example of each anomaly");
+    if anomalies.is_empty() {
+        return Ok(Vec::new());
     }
-    let result = with_bar(jobs, |jobs, _| {
+    let result = with_progress("Shrinking one example of each anomaly", jobs, |jobs| {
         jobs.try_map(&anomalies, |&(profile, anomaly)| {
             Ok(ShrunkAnomaly { profile, anomaly, example: Example::new(profile, anomaly, &interrupt::stop_requested)? })
         })

@@ -13,7 +13,7 @@ use crate::cli::config::{resolve_registry, with_observed_timeouts};
 use crate::cluster::built_in::BuiltInServer;
 use crate::registry::Registry;
 
-const DEFAULT_SYSTEMS: [&str; 4] = ["ping-pong", "redis", "quorum", "crdt"];
+const DEFAULT_SYSTEMS: [&str; 5] = ["ping-pong", "redis", "quorum", "raft", "crdt"];
 
 /// A study compares link shorteners.
 const DEFAULT_STUDY_SYSTEMS: [&str; 4] = ["redis", "raft", "quorum", "crdt"];
@@ -47,7 +47,7 @@ struct Source<'a> {
 /// returns all registered systems.
 pub(super) fn resolve(arguments: &Arguments, study: &Study, registry: &Registry) -> Result<Vec<Column>, CliError> {
     let plain = |name| Source { name, dir: Path::new(""), location: String::new() };
-    let defaults = if arguments.study.is_some() { DEFAULT_STUDY_SYSTEMS } else { DEFAULT_SYSTEMS };
+    let defaults = if arguments.study.is_some() { &DEFAULT_STUDY_SYSTEMS[..] } else { &DEFAULT_SYSTEMS };
     let sources: Vec<Source<'_>> = if !arguments.systems.is_empty() {
         let names = arguments.systems.iter();
         names
@@ -59,7 +59,7 @@ pub(super) fn resolve(arguments: &Arguments, study: &Study, registry: &Registry)
         let location = |line| format!("{}: line {line}: ", path.display());
         study.systems.iter().map(|listed| Source { name: &listed.name, dir, location: location(listed.line) }).collect()
     } else if defaults.iter().all(|name| registry.system(name).is_ok()) {
-        defaults.into_iter().map(plain).collect()
+        defaults.iter().map(|name| plain(name)).collect()
     } else {
         registry.systems().iter().map(|system| plain(system.name)).collect()
     };

@@ -8,6 +8,9 @@ use serde_json::Value;
 
 pub(super) type Row = BTreeMap<String, String>;
 
+/// Stands for any cell which says that requests stop while a host is down.
+pub(super) const STOPS: &str = "stops";
+
 const MS: u64 = 1_000_000;
 
 pub(super) fn read_rows(path: &Path) -> Vec<Row> {
@@ -39,6 +42,10 @@ impl Request {
 
     fn is_acknowledged_write(&self) -> bool {
         self.f != "read" && self.is_ok() && self.result.get("refused").is_none()
+    }
+
+    fn is_update(&self) -> bool {
+        !["read", "create", "claim"].contains(&&*self.f) && self.result.get("refused").is_none()
     }
 
     fn precedes(&self, other: &Request) -> bool {
@@ -165,19 +172,31 @@ impl Run {
         requests.map(|request| request.is_ok() && request.done < self.fault_quarter(4)).collect()
     }
 
-    /// Returns the downtime in milliseconds, and whether no write at all succeeded.
-    fn downtime(&self) -> (u64, bool) {
-        let [start, window_end, end] = [0, 3, 4].map(|quarters| self.fault_quarter(quarters));
-        let successes =
-            || self.requests.iter().filter(|write| write.is_ok() && write.done < end).map(|write| write.done);
+    /// Returns the pause of the reads or of the writes in milliseconds, and whether they stopped entirely. `interval` is the
+    /// time between two steady requests, unless the run has only writes at random times.
+    fn pause(&self, is_read: bool, interval: Option<u64>) -> (u64, bool) {
+        let [start, middle, window_end, end] = [0, 2, 3, 4].map(|quarters| self.fault_quarter(quarters));
+        let is_measured =
+            |request: &&Request| (request.f == "read") == is_read && request.sent >= self.time("start_ms");
+        let requests = || self.requests.iter().filter(is_measured);
+        let succeeded = |request: &Request| request.is_ok() && request.done < end;
+        let successes = || requests().filter(|request| succeeded(request)).map(|request| request.done);
         let wait_from = |time: u64| successes().filter(|done| *done > time).min().unwrap_or(end) - time;
-        let gap = successes().map(|time| wait_from(time.max(start))).max().expect("a write succeeded");
-        let failures =
-            self.requests.iter().filter(|write| (!write.is_ok() || write.done >= end) && write.sent < window_end);
-        let last_failure = failures.map(|write| write.sent).max().unwrap_or(0).max(start);
+        let gap = successes().map(|time| wait_from(time.max(start))).max().expect("a request succeeded");
+        let failures = requests().filter(|request| !succeeded(request) && request.sent < window_end);
+        let last_failure = failures.map(|request| request.sent).max().unwrap_or(0).max(start);
+
+        let late_successes = requests().filter(|request| request.is_ok() && request.sent >= middle);
+        let slowest = late_successes.map(|request| request.done - request.sent).max().unwrap_or(0);
+        let usual_gap = interval.map_or(500 * MS, |interval| interval + slowest * 3 / 2);
+        let quiet_time = (7 * interval.unwrap_or(0)).max(500 * MS);
         let is_total = gap + 500 * MS > end - start;
-        let lasts = is_total || last_failure + 500 * MS >= window_end;
-        (if lasts { end - start } else { gap.max(last_failure - start) } / MS, is_total)
+        let pause = if is_total || last_failure + quiet_time >= window_end {
+            end - start
+        } else {
+            (last_failure - start).max(if gap > usual_gap { gap } else { 0 })
+        };
+        (pause / MS, is_total)
     }
 
     fn is_after_warm_up(&self, request: &Request) -> bool {
@@ -214,6 +233,10 @@ pub(super) struct Expected {
     pub(super) cells: BTreeMap<&'static str, String>,
     /// The number in each column of the CSV file.
     pub(super) numbers: BTreeMap<String, f64>,
+    /// The `downtime` column.
+    pub(super) downtime_label: String,
+    /// The share of stale reads in the runs without faults.
+    pub(super) stale_without_faults: f64,
 }
 
 impl Expected {
@@ -266,6 +289,30 @@ impl Expected {
         self.cells.insert(label, if low == high { format!("{low}%") } else { format!("{low}–{high}%") });
     }
 
+    fn add_downtime(&mut self, failures: &[&Run]) {
+        let length_ms = (failures[0].fault_quarter(4) - failures[0].fault_quarter(0)) / MS;
+        let has_reads = failures[0].row["workload"] == "retarget";
+        let interval = has_reads.then_some((length_ms / 60).min(200) * MS);
+        let pauses = failures.iter().flat_map(|run| [false, has_reads].map(|is_read| run.pause(is_read, interval)));
+        let (pause_ms, is_total) = pauses.max().expect("a host failed");
+        let number = f64::from(u32::try_from(pause_ms).expect("the failure is short"));
+        let is_one_sample = failures.iter().all(|run| run.row["seed"] == "0");
+        let (prefix, tenths) =
+            if is_one_sample { ("≥ ", (pause_ms / 100).max(1)) } else { ("", pause_ms.div_ceil(100)) };
+        let (cell, label) = match pause_ms {
+            _ if is_total => (STOPS.to_owned(), "until restart".to_owned()),
+            ms if ms == length_ms => ("partly down".to_owned(), "until restart (some writes)".to_owned()),
+            0 => ("no pause".to_owned(), "< 0.5 s".to_owned()),
+            ms => {
+                let label = if ms < 500 { "< 0.5 s".to_owned() } else { format!("{:.1} s", number / 1000.0) };
+                (format!("{prefix}{}.{} s pause", tenths / 10, tenths % 10), label)
+            }
+        };
+        self.cells.insert("One host fails", cell);
+        self.downtime_label = label;
+        self.numbers.insert("downtime_ms".into(), number);
+    }
+
     fn add_latency(
         &mut self,
         label: &'static str,
@@ -304,14 +351,14 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
     let has_redis = failures.iter().any(|run| run.row["faulty_hosts"] == "redis");
     expected.cells.insert("Nodes", format!("{}{}", nodes.len(), if has_redis { " + Redis" } else { "" }));
 
-    let counted = select(&["no-faults", "partition", "blackout", "random-faults"]);
+    let counted = select(&["no-faults", "partition", "blackout", "random-faults", "overwrites"]);
     expected.add_count("Lost writes", ["writes_lost", "writes_acknowledged"], &counted, |run| {
         run.final_misses().iter().map(|misses| !misses.contains(&false)).collect()
     });
     expected.add_count("Unreplicated writes", ["writes_unreplicated", "writes_acknowledged"], &counted, |run| {
         run.final_misses().iter().map(|misses| misses.contains(&false) && misses.contains(&true)).collect()
     });
-    expected.add_count("Stale reads", ["reads_stale", "reads"], &counted, Run::stale_reads);
+    expected.add_count("Stale reads, all runs", ["reads_stale", "reads"], &counted, Run::stale_reads);
     expected.add_count(
         "Aliases given twice",
         ["aliases_duplicated", "aliases_contested"],
@@ -328,49 +375,33 @@ pub(super) fn recompute(dir: &Path, system: &str, counts_clicks: bool) -> Expect
         run.served_during_fault(1, |is_cut_off, _| is_cut_off)
     });
     expected.add_range("Majority, writes only", "majority_writes", &partitions, |run| {
-        run.served_during_fault(1, |is_cut_off, request| {
-            !is_cut_off && request.f != "read" && request.result.get("refused").is_none()
-        })
+        run.served_during_fault(1, |is_cut_off, request| !is_cut_off && request.is_update())
     });
     expected.add_range("Minority, writes only", "minority_writes", &partitions, |run| {
-        run.served_during_fault(1, |is_cut_off, request| {
-            is_cut_off && request.f != "read" && request.result.get("refused").is_none()
-        })
+        run.served_during_fault(1, |is_cut_off, request| is_cut_off && request.is_update())
     });
     for side in ["majority", "minority"] {
         let [served, total] = ["served", "requests"].map(|count| expected.numbers[&format!("{side}_worst_{count}")]);
         expected.numbers.insert(format!("available_{side}"), served / total);
     }
-    expected.add_range("Writes, one host down", "host_down", &failures, |run| run.served_during_fault(0, |_, _| true));
-    let (downtime_ms, is_total) = failures.iter().map(|run| run.downtime()).max().expect("a host failed");
-    let length_ms = f64::from(u32::try_from(downtime_ms).expect("the failure is short"));
-    let downtime = match downtime_ms {
-        _ if is_total => "until restart".to_owned(),
-        ms if ms * MS == failures[0].fault_quarter(4) - failures[0].fault_quarter(0) => {
-            "until restart (some writes)".into()
-        }
-        0..500 => "< 0.5 s".into(),
-        _ => format!("{:.1} s", length_ms / 1000.0),
-    };
-    expected.cells.insert("Node failure downtime", downtime);
-    expected.numbers.insert("downtime_ms".into(), length_ms);
+    expected.add_range("Writes, one host down", "host_down", &failures, |run| {
+        run.served_during_fault(0, |_, request| request.f != "read")
+    });
+    expected.add_downtime(&select(&["host-failure", "failover"]));
 
     let faulty = select(&["random-faults"]);
     let outcomes =
         |run: &&Run| run.requests.iter().filter(|request| run.is_after_warm_up(request)).map(Request::is_ok).collect();
     let columns = ["random_faults_served", "random_faults_requests"];
-    let (served, total) =
-        expected.add_share("random_faults", columns, &faulty.iter().map(outcomes).collect::<Vec<_>>());
-    let [low, high] = ["low", "high"].map(|end| 100.0 * expected.numbers[&format!("random_faults_{end}")]);
-    expected
-        .cells
-        .insert("Served, random faults", format!("{}% ({}–{}%)", 100 * served / total, low.floor(), high.ceil()));
+    expected.add_share("random_faults", columns, &faulty.iter().map(outcomes).collect::<Vec<_>>());
     let is_get =
         |request: &Request| runs[0].row["workload"] == "retarget" && request.f == "read" && request.argument.is_null();
     let is_common = |request: &Request| !is_get(request) && request.f != "claim";
     expected.add_latency("Latency under faults", "under_faults_", &faulty, &is_common);
 
     let calm = select(&["no-faults"]);
+    let calm_reads: Vec<bool> = calm.iter().flat_map(|run| run.stale_reads()).collect();
+    expected.stale_without_faults = float(hits(&calm_reads)) / float(calm_reads.len());
     expected.add_latency("Read latency", "read_", &calm, &|request| request.f == "read" && !is_get(request));
     expected.add_latency("Read + click latency", "click_", &calm, &|request| counts_clicks && is_get(request));
     expected.add_latency("Write latency", "write_", &calm, &|request| request.f != "read");

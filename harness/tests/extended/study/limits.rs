@@ -107,7 +107,5 @@ fn a_failover_is_not_unavailability_and_timestamps_are_not_linearizable() {
     let results = Results::of_study(&format!("{HEADER}\n{study}"), 1);
     let findings = results.findings();
     assert_eq!(findings["quorum:r=2:w=2:versions=timestamp"], ["consistency = linearizable"]);
-    assert!(!findings["redis-failover:wait=1"].contains(&"writes_after_loss = 99%"));
-    let decision = results.of_kind("decision").next().unwrap();
-    assert_eq!(decision["findings"][1]["status"], "too-close", "{decision}");
+    assert_eq!(findings["redis-failover:wait=1"], ["consistency = linearizable"]);
 }

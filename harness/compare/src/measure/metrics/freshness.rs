@@ -10,7 +10,6 @@ use std::time::Duration;
 use netsplit_checker::{Operation, Outcome, Value};
 
 use super::{Tally, group_by_key, is_acknowledged};
-use crate::measure::statistics::Ratio;
 
 pub(crate) const LOST_DEFINITION: &str = "The acknowledged writes that no node's final read reflected after all faults had \
     ended. An update is lost if the final value comes from a write that was acknowledged or read before the update began. \
@@ -61,6 +60,8 @@ pub(crate) struct Freshness {
     pub(crate) stale_reads: Tally,
     pub(crate) lost_writes: Tally,
     pub(crate) unreplicated_writes: Tally,
+    /// The completions of the stale reads and of the lost writes.
+    pub(crate) positions: BTreeSet<usize>,
 }
 
 /// A successful read.
@@ -74,9 +75,10 @@ struct Read<'h> {
 
 /// The results for one key.
 struct KeyResult {
-    stale_reads: Ratio,
-    /// For each acknowledged write, the number of final reads that certainly do not reflect it.
-    misses: Vec<usize>,
+    /// For each read that is not final, its completion and whether it is stale.
+    stale_reads: Vec<(usize, bool)>,
+    /// For each acknowledged write, its completion and the number of final reads that certainly do not reflect it.
+    misses: Vec<(usize, usize)>,
 }
 
 /// Counts the anomalies. Each node's last successful read of a key from `final_reads_from` on is a final read.
@@ -94,13 +96,16 @@ pub(crate) fn measure(object_kind: ObjectKind, operations: &[Operation<'_>], fin
             ObjectKind::Counter => measure_counter(&writes, &reads, &final_reads),
             ObjectKind::Set => measure_set(&writes, &final_reads),
         };
-        freshness.stale_reads.add(key, stale_reads);
+        freshness.stale_reads.add(key, stale_reads.iter().map(|(_, is_stale)| *is_stale).collect());
+        freshness.positions.extend(stale_reads.iter().filter(|(_, is_stale)| *is_stale).map(|(position, _)| position));
         let node_count = final_reads.len();
         if node_count > 0 {
-            freshness.lost_writes.add(key, misses.iter().map(|count| *count == node_count).collect());
+            freshness.lost_writes.add(key, misses.iter().map(|(_, count)| *count == node_count).collect());
+            let lost_writes = misses.iter().filter(|(_, count)| *count == node_count);
+            freshness.positions.extend(lost_writes.map(|(position, _)| position));
             freshness
                 .unreplicated_writes
-                .add(key, misses.iter().map(|count| (1..node_count).contains(count)).collect());
+                .add(key, misses.iter().map(|(_, count)| (1..node_count).contains(count)).collect());
         }
     }
     freshness
@@ -150,15 +155,15 @@ fn measure_register(writes: &[Operation<'_>], reads: &[Read<'_>], final_reads: &
     let is_stale = |read: &Read<'_>| latest_write.before(read.invoked_at) >= Some(outdated_from(read));
     let count_misses = |version: &Version| {
         let position = version.acknowledged_at?;
-        Some(
-            final_reads
-                .iter()
-                .filter(|read| position < read.invoked_at && version.invoked_at >= outdated_from(read))
-                .count(),
-        )
+        let is_missed_by = |read: &Read<'_>| position < read.invoked_at && version.invoked_at >= outdated_from(read);
+        Some((position, final_reads.iter().filter(|read| is_missed_by(read)).count()))
     };
     KeyResult {
-        stale_reads: reads.iter().filter(|read| !read.is_final).map(is_stale).collect(),
+        stale_reads: reads
+            .iter()
+            .filter(|read| !read.is_final)
+            .map(|read| (read.completed_at, is_stale(read)))
+            .collect(),
         misses: versions.values().filter_map(count_misses).collect(),
     }
 }
@@ -171,10 +176,14 @@ fn measure_counter(writes: &[Operation<'_>], reads: &[Read<'_>], final_reads: &[
     let known_count = RunningMax::new(acknowledged_counts());
     let is_stale = |read: &Read<'_>| known_count.before(read.invoked_at) > Some(count_of(read));
     let count_misses = |(position, count)| {
-        final_reads.iter().filter(|read| read.invoked_at > position && count_of(read) < count).count()
+        (position, final_reads.iter().filter(|read| read.invoked_at > position && count_of(read) < count).count())
     };
     KeyResult {
-        stale_reads: reads.iter().filter(|read| !read.is_final).map(is_stale).collect(),
+        stale_reads: reads
+            .iter()
+            .filter(|read| !read.is_final)
+            .map(|read| (read.completed_at, is_stale(read)))
+            .collect(),
         misses: acknowledged_counts().map(count_misses).collect(),
     }
 }
@@ -186,14 +195,11 @@ fn measure_set(writes: &[Operation<'_>], final_reads: &[&Read<'_>]) -> KeyResult
         .collect();
     let count_misses = |add: &Operation<'_>| {
         let position = acknowledged_at(add)?;
-        Some(
-            final_sets
-                .iter()
-                .filter(|(read_at, set)| position < *read_at && !set.contains(&add.invocation.value))
-                .count(),
-        )
+        let misses =
+            final_sets.iter().filter(|(read_at, set)| position < *read_at && !set.contains(&add.invocation.value));
+        Some((position, misses.count()))
     };
-    KeyResult { stale_reads: Ratio::default(), misses: writes.iter().filter_map(count_misses).collect() }
+    KeyResult { stale_reads: Vec::new(), misses: writes.iter().filter_map(count_misses).collect() }
 }
 
 fn acknowledged_at(write: &Operation<'_>) -> Option<usize> {

@@ -23,10 +23,11 @@ pub(crate) enum RequestKind {
     Read,
     /// A read of a link that also counts a click, if the design has click counters.
     Click,
+    /// An update of an existing link or key, or the only kind of write that a workload has.
     Write,
     /// A claim of an alias, which only some designs support.
     Claim,
-    /// A request that may both read and write, such as a transaction or an application's action.
+    /// Any other request, such as a new link, a transaction or an application's action.
     Other,
 }
 

@@ -7,6 +7,7 @@ pub(crate) mod cost;
 pub(crate) mod freshness;
 pub(crate) mod latency;
 pub(crate) mod outage;
+pub(crate) mod pause;
 pub(crate) mod region_fault;
 pub(crate) mod staleness;
 

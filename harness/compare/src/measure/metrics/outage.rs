@@ -1,4 +1,4 @@
-//! Measures how writes are affected while one host is powered off.
+//! Measures how one stream of requests is affected while hosts are powered off.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -8,30 +8,27 @@ use netsplit_checker::Operation;
 use super::served_at;
 use crate::measure::statistics::Ratio;
 
-pub(crate) const WRITES_DEFINITION: &str = "The share of writes that succeeded while one host was powered off. Each host \
+pub(crate) const WRITES_DEFINITION: &str = "The share of updates that succeeded while one host was powered off. Each host \
     fails in a separate run, and the range spans the hosts. Clients avoid the failed host, as they would behind a load \
-    balancer, after a study's failover delay. Writes from the last quarter of the failure do not count, because they may still be in progress at its end.";
-
-pub(crate) const DOWNTIME_DEFINITION: &str = "The worst interruption of writes in the same runs: the longest time without an \
-    acknowledged write, or the time from the failure until the last unsuccessful write was sent, whichever is longer. \
-    “Until restart” means that writes were still failing when the measurement ended. If writes also failed before the \
-    failure, only the time without an acknowledged write counts.";
+    balancer, after a study's failover delay. Updates from the last quarter of the failure do not count, because they may still be in progress at its end.";
 
 /// The shortest measurable downtime. Writes arrive at random times, so shorter gaps also occur in normal operation.
 pub(crate) const RESOLUTION: Duration = Duration::from_millis(500);
 
-/// The interruption of writes, from least to most severe.
+/// The interruption of requests, from least to most severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Downtime {
-    /// Writes succeeded again after this time.
+    /// Requests succeeded again after this time.
     Recovered(Duration),
-    /// Some writes kept failing, for example those to the keys of the failed host.
+    /// Some requests kept failing, for example those to the keys of the failed host.
     PartlyUntilRestart,
-    /// Writes did not resume.
+    /// Requests did not resume.
     UntilRestart,
 }
 
 impl Downtime {
+    pub(crate) const NONE: Downtime = Downtime::Recovered(Duration::ZERO);
+
     /// Classifies the longest time without an acknowledged write in a failure of length `failure_length`.
     pub(crate) fn from_gap(gap: Duration, failure_length: Duration) -> Downtime {
         if gap + RESOLUTION > failure_length { Downtime::UntilRestart } else { Downtime::Recovered(gap) }
@@ -53,47 +50,65 @@ impl Downtime {
     }
 }
 
-/// The effect of one host's failure.
+/// The effect of one failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Outage {
-    /// The successful writes, out of the measured writes.
-    pub(crate) writes: Ratio,
-    /// The longest time without an acknowledged write.
+    /// The successful requests, out of the measured requests.
+    pub(crate) served: Ratio,
+    /// The longest time without a successful response.
     pub(crate) longest_gap: Duration,
+    /// The time from the failure until the last unsuccessful request was sent.
+    pub(crate) last_failure: Duration,
     pub(crate) downtime: Downtime,
 }
 
-/// Measures a run that has only writes. Returns `None` if no write succeeded before the failure.
+/// Measures writes that were sent at random times. Returns `None` if no write succeeded before the failure.
 pub(crate) fn measure(writes: &[Operation<'_>], failure: &Range<Duration>) -> Option<Outage> {
-    let first_success = writes.iter().filter_map(served_at).min().filter(|time| *time <= failure.start)?;
+    measure_with(writes, failure, RESOLUTION, &served_at)
+}
+
+/// Like [`measure`], for any requests. Requests have resumed if none failed in the last `quiet_time` that is measured.
+pub(super) fn measure_with(
+    requests: &[Operation<'_>],
+    failure: &Range<Duration>,
+    quiet_time: Duration,
+    success_time: &dyn Fn(&Operation<'_>) -> Option<Duration>,
+) -> Option<Outage> {
+    let first_success = requests.iter().filter_map(success_time).min().filter(|time| *time <= failure.start)?;
     let length = failure.end.saturating_sub(failure.start);
     let mut success_times: Vec<Duration> =
-        writes.iter().filter_map(served_at).map(|time| time.clamp(failure.start, failure.end)).collect();
+        requests.iter().filter_map(success_time).map(|time| time.clamp(failure.start, failure.end)).collect();
     success_times.push(failure.end);
     success_times.sort_unstable();
     let longest_gap = success_times.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).max()?;
 
     let window = failure.start..failure.start + length * 3 / 4;
-    let measured_writes = || writes.iter().filter(|write| window.contains(&write.invocation.time));
-    let succeeded = |write: &Operation<'_>| served_at(write).is_some_and(|time| time < failure.end);
-    let fails_anyway = writes.iter().any(|write| {
-        let ended_before_failure = write.completion.is_some_and(|completion| completion.time < failure.start);
-        write.invocation.time > first_success && ended_before_failure && !succeeded(write)
+    let measured = || requests.iter().filter(|request| window.contains(&request.invocation.time));
+    let succeeded = |request: &Operation<'_>| success_time(request).is_some_and(|time| time < failure.end);
+    let fails_anyway = requests.iter().any(|request| {
+        let ended_before_failure = request.completion.is_some_and(|completion| completion.time < failure.start);
+        request.invocation.time > first_success && ended_before_failure && !succeeded(request)
     });
-    let last_failure = measured_writes().filter(|write| !succeeded(write)).map(|write| write.invocation.time).max();
-    let by_failures = match last_failure.filter(|_| !fails_anyway) {
-        None => Downtime::Recovered(Duration::ZERO),
-        Some(time) if time + RESOLUTION < window.end => Downtime::Recovered(time.saturating_sub(failure.start)),
-        // Responses that were already on their way when the host failed do not show that writes resumed.
-        Some(_) if !writes.iter().any(|write| write.invocation.time >= failure.start && succeeded(write)) => {
+    let failures = measured().filter(|request| !fails_anyway && !succeeded(request));
+    let last_failed_at = failures.map(|request| request.invocation.time).max();
+    let last_failure = last_failed_at.unwrap_or_default().saturating_sub(failure.start);
+    let by_failures = match last_failed_at {
+        None => Downtime::NONE,
+        Some(time) if time + quiet_time < window.end => Downtime::Recovered(last_failure),
+        // Responses that were already on their way when the host failed do not show that requests resumed.
+        Some(_) if !requests.iter().any(|request| request.invocation.time >= failure.start && succeeded(request)) => {
             Downtime::UntilRestart
         }
-        Some(_) if measured_writes().any(succeeded) && longest_gap < length / 2 => Downtime::PartlyUntilRestart,
+        Some(_) if measured().any(succeeded) && longest_gap < length / 2 => Downtime::PartlyUntilRestart,
+        // A cache served the first requests, and then expired.
+        Some(_) if !requests.iter().any(|request| request.invocation.time >= window.end && succeeded(request)) => {
+            Downtime::UntilRestart
+        }
         // A late failover ended the outage.
-        Some(time) => Downtime::Recovered(time.saturating_sub(failure.start)),
+        Some(_) => Downtime::Recovered(last_failure),
     };
     let downtime = Downtime::from_gap(longest_gap, length).max(by_failures);
-    Some(Outage { writes: measured_writes().map(succeeded).collect(), longest_gap, downtime })
+    Some(Outage { served: measured().map(succeeded).collect(), longest_gap, last_failure, downtime })
 }
 
 #[cfg(test)]

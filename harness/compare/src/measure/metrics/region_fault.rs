@@ -6,14 +6,9 @@ use std::time::Duration;
 use netsplit_checker::{Operation, Outcome, Value};
 use netsplit_workloads::Op;
 
-use super::outage::{self, Downtime};
 use super::{group_by_key, is_acknowledged, served_at};
 use crate::measure::estimate::{Estimate, to_ms};
-use crate::measure::probes::LOSS_INTERVAL_MS;
 use crate::measure::statistics::Ratio;
-
-/// A shorter pause also occurs when a write waits for the sync of another write.
-const MIN_INTERRUPTION_MS: f64 = 10.0;
 
 /// The successful requests of one region's clients during a fault.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -23,11 +18,11 @@ pub(crate) struct Served {
 }
 
 /// Returns whether a request got the response “not found” for a link that exists since the `setup`.
-fn missed_existing_link(request: &Operation<'_>, setup: &[Op]) -> bool {
+pub(crate) fn missed_existing_link(request: &Operation<'_>, setup: &[Op]) -> bool {
     request.outcome() == Outcome::Ok(&Value::Nil) && setup.iter().any(|op| op.key_value() == request.invocation.key)
 }
 
-/// Counts the requests from the middle half of a fault. Claims do not count, and neither do reads that count a click.
+/// Counts the plain reads and the updates from the middle half of a fault.
 ///
 /// The length of a fault depends on the design, so a failover in its first half does not count either.
 pub(crate) fn served(plain_requests: &[Operation<'_>], fault: &Range<Duration>, setup: &[Op]) -> Served {
@@ -45,19 +40,6 @@ pub(crate) fn served(plain_requests: &[Operation<'_>], fault: &Range<Duration>, 
             .collect()
     };
     Served { reads: count(true), writes: count(false) }
-}
-
-/// Returns the time until the writes of one region's clients resumed, in milliseconds. Returns `None` if none of them
-/// succeeded before the loss.
-pub(crate) fn recovery_time(requests: &[Operation<'_>], loss: &Range<Duration>) -> Option<Estimate> {
-    let writes: Vec<Operation<'_>> = requests.iter().filter(|request| request.f() == "write").copied().collect();
-    let Downtime::Recovered(length) = outage::measure(&writes, loss)?.downtime else {
-        return Some(Estimate::exact(f64::INFINITY));
-    };
-    // Even without an interruption, an interval passes between two acknowledgments.
-    let interruption = to_ms(length.saturating_sub(Duration::from_millis(LOSS_INTERVAL_MS)));
-    let interruption = if interruption < MIN_INTERRUPTION_MS { 0.0 } else { interruption };
-    Some(Estimate::new(interruption, interruption, to_ms(length)))
 }
 
 /// The fate of the writes that were sent before a region was lost, and that were acknowledged.

@@ -119,8 +119,20 @@ impl Curve {
         })
     }
 
-    /// Fits a falling curve by pooling adjacent violators, and returns the index from which it is within the limit.
+    /// Returns the steps of a falling curve that fits the reads: the age at which each begins, and its stale share.
+    pub(crate) fn fitted_steps(&self) -> Vec<(Duration, f64)> {
+        let to_step = |(start, reads): (usize, Ratio)| Some((self.0[start].0, fraction(reads)?));
+        self.fit().into_iter().filter_map(to_step).collect()
+    }
+
+    /// Returns the index from which the fitted curve is within the limit.
     fn first_fresh_index(&self) -> usize {
+        let first_fresh = self.fit().into_iter().find(|(_, reads)| fraction(*reads) <= Some(STALE_LIMIT));
+        first_fresh.map_or(self.0.len(), |(start, _)| start)
+    }
+
+    /// Fits a falling curve by pooling adjacent violators. Returns the first index and the reads of each pool.
+    fn fit(&self) -> Vec<(usize, Ratio)> {
         let mut blocks: Vec<(usize, Ratio)> = Vec::new();
         for (index, (_, reads)) in self.0.iter().enumerate() {
             let mut block = (index, *reads);
@@ -129,8 +141,7 @@ impl Curve {
             }
             blocks.push(block);
         }
-        let first_fresh = blocks.iter().find(|(_, reads)| fraction(*reads) <= Some(STALE_LIMIT));
-        first_fresh.map_or(self.0.len(), |(start, _)| *start)
+        blocks
     }
 }
 

@@ -46,16 +46,17 @@ impl TableCell {
         }
     }
 
-    /// Formats a count of anomalies with its interval.
+    /// Formats a count of anomalies with its number of runs.
     pub(crate) fn anomaly_share(share: Share) -> TableCell {
-        TableCell { evidence: describe_interval(share).into_iter().collect(), ..TableCell::anomalies(share.total) }
+        let evidence = (share.runs > 0).then(|| format!("in {}", format_count(share.runs, "run")));
+        TableCell { evidence: evidence.into_iter().collect(), ..TableCell::anomalies(share.total) }
     }
 
     /// Formats a success rate from the worst to the best placement, as in `0–100%`.
     pub(crate) fn availability(PlacementRange { worst, best }: PlacementRange) -> TableCell {
         let Some((low, high)) = percent(worst.total).zip(percent(best.total)) else { return TableCell::not_measured() };
         let describe = |(prefix, share): (&str, Share)| {
-            Some(format!("{prefix}{} in {}", TableCell::anomalies(share.total).text, describe_interval(share)?))
+            format!("{prefix}{} in {}", TableCell::anomalies(share.total).text, format_count(share.runs, "run"))
         };
         let (text, ends) = if low == high {
             (format!("{low}%"), vec![("", worst)])
@@ -64,16 +65,9 @@ impl TableCell {
         };
         TableCell {
             text,
-            evidence: ends.into_iter().filter_map(describe).collect(),
+            evidence: ends.into_iter().map(describe).collect(),
             is_weakness: low < u64::from(AVAILABLE_PERCENT),
         }
-    }
-
-    /// Formats a success rate that varies much between runs, as in `64% (23–92%)`.
-    pub(crate) fn estimate(share: Share) -> TableCell {
-        let Some((low, high)) = share.interval() else { return TableCell::not_measured() };
-        let cell = TableCell::availability(PlacementRange { worst: share, best: share });
-        TableCell { text: format!("{} ({})", cell.text, format_interval(low, high)), is_weakness: false, ..cell }
     }
 
     /// Formats the median and the 99th percentile.
@@ -82,9 +76,8 @@ impl TableCell {
             return TableCell::not_measured();
         };
         let describe = |percent| match latencies.interval(percent).map(|bound| bound.map(to_ms)) {
-            [Some(low), Some(high)] => format!("p{percent} CI {low:.0}–{high:.0}"),
-            [Some(low), None] => format!("p{percent} CI ≥ {low:.0}"),
-            [None, _] => format!("p{percent} CI unknown"),
+            [Some(low), Some(high)] if low < high => Some(format!("p{percent} CI {low:.0}–{high:.0}")),
+            _ => None,
         };
         let sample_size = format!(
             "{} in {}",
@@ -92,20 +85,10 @@ impl TableCell {
             format_count(latencies.run_count(), "run")
         );
         TableCell {
-            evidence: vec![sample_size, [50, 99].map(describe).join(", ")],
+            evidence: std::iter::once(sample_size).chain([50, 99].into_iter().filter_map(describe)).collect(),
             ..TableCell::plain(format!("{:.0} / {:.0} ms", to_ms(p50), to_ms(p99)))
         }
     }
-}
-
-fn describe_interval(share: Share) -> Option<String> {
-    let (low, high) = share.interval()?;
-    let runs = format_count(usize::try_from(share.runs).ok()?, "run");
-    Some(format!("{runs}, CI {}", format_interval(low, high)))
-}
-
-fn format_interval(low: f64, high: f64) -> String {
-    format!("{}–{}%", (100.0 * low).floor(), (100.0 * high).ceil())
 }
 
 /// Returns a whole percentage, rounded down. It is 0 only if nothing matched, and 100 only if everything did.

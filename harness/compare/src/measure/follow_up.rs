@@ -1,0 +1,142 @@
+//! Chooses the runs that follow the first seed, for the figures that need more evidence.
+//!
+//! There is only one such stage, because every further look at a confidence interval is another chance to be wrong.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::estimate::SAMPLES_FOR_WORST_CASE;
+use super::failures::whole_ms;
+use super::metrics::outage::Downtime;
+use super::metrics::pause::key_cycle;
+use super::observation::Observation;
+use super::profile::Profile;
+use super::scenario::{Run, Scenario};
+
+/// The seeds of a share, a percentile or a mean, including the first.
+pub(crate) const SEED_BUDGET: u64 = 5;
+
+/// The runs that a figure is computed from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Source {
+    /// The runs without faults.
+    Workload,
+    /// The staleness probe.
+    Staleness,
+    /// The probe in which clients read their own writes.
+    OwnWrites,
+    /// The probe after a partition.
+    Convergence,
+    /// The long partitions.
+    Partitions,
+    /// The runs with faults in which anomalies are counted.
+    Faults,
+    /// The loss of each region, at full length.
+    RegionLosses,
+    /// The failures of single hosts that paused the service.
+    HostFailovers,
+    /// The failures of whole regions that paused the service or lost writes.
+    RegionFailovers,
+}
+
+impl Source {
+    /// Returns whether the source repeats a whole run of this seed.
+    fn includes(self, Run { scenario, seed, .. }: &Run) -> bool {
+        let is_included = match self {
+            Source::Workload => *scenario == Scenario::NoFaults,
+            Source::Staleness => *scenario == Scenario::Staleness,
+            Source::OwnWrites => matches!(scenario, Scenario::OwnWrites { .. }),
+            Source::Convergence => return matches!(scenario, Scenario::Convergence { .. }),
+            Source::Partitions => matches!(scenario, Scenario::Partition { .. }),
+            Source::Faults => {
+                matches!(scenario, Scenario::Partition { .. } | Scenario::RandomFaults { .. } | Scenario::Blackout)
+            }
+            Source::RegionLosses => matches!(scenario, Scenario::RegionLoss { .. }),
+            Source::HostFailovers | Source::RegionFailovers => false,
+        };
+        is_included && *seed < SEED_BUDGET
+    }
+}
+
+/// The seeds that a follow-up can use.
+pub(super) const SEEDS: std::ops::Range<u64> = 1..SAMPLES_FOR_WORST_CASE as u64;
+
+/// A failure of the first seed that is worth repeating.
+struct Failover<'a> {
+    scenario: &'a Scenario,
+    pause: Duration,
+}
+
+/// What the first seed says about the runs that follow it.
+pub(super) struct FollowUp<'a> {
+    profile: &'a Profile,
+    sources: &'a BTreeSet<Source>,
+    failovers: Vec<Failover<'a>>,
+}
+
+impl<'a> FollowUp<'a> {
+    pub(super) fn new(profile: &'a Profile, sources: &'a BTreeSet<Source>) -> FollowUp<'a> {
+        let to_failover = |observation: &'a Observation| {
+            let Downtime::Recovered(pause) = observation.pause?.downtime() else { return None };
+            let has_lost_writes = observation.probes.data_loss.is_some_and(|loss| loss.gone.hits > 0);
+            (!pause.is_zero() || has_lost_writes).then_some(Failover { scenario: &observation.run.scenario, pause })
+        };
+        let mut failovers: Vec<Failover<'a>> = profile.observations.iter().filter_map(to_failover).collect();
+        let lost_hosts: Vec<&String> = (failovers.iter().map(|failover| failover.scenario))
+            .filter(|scenario| is_region_loss(scenario))
+            .flat_map(Scenario::hosts)
+            .collect();
+        failovers.retain(|Failover { scenario, .. }| {
+            let is_for_hosts = sources.contains(&Source::HostFailovers) && !is_region_loss(scenario);
+            // The loss of a region includes the failure of its hosts, or of the leader wherever that is.
+            let is_lost = |host: &&String| **host == scenario.hosts()[0] || profile.compared_system.can_lead_anywhere();
+            let is_covered = !is_region_loss(scenario) && lost_hosts.iter().any(is_lost);
+            let is_whole_site = profile.placement.sites().iter().any(|hosts| hosts == scenario.hosts());
+            is_for_hosts || sources.contains(&Source::RegionFailovers) && is_whole_site && !is_covered
+        });
+        FollowUp { profile, sources, failovers }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        let is_failover = |source: &Source| matches!(source, Source::HostFailovers | Source::RegionFailovers);
+        self.failovers.is_empty() && self.sources.iter().all(is_failover)
+    }
+
+    /// Returns whether the failures to repeat depend on the leader of each seed.
+    pub(super) fn needs_leader(&self) -> bool {
+        let compared_system = &self.profile.compared_system;
+        !self.failovers.is_empty() && compared_system.can_lead_anywhere() && !compared_system.is_real()
+    }
+
+    /// Returns `run` if it is needed, with a shorter fault if that is enough. `leader` leads in the run's seed, if that
+    /// is known.
+    pub(super) fn select(&self, run: Run, leader: Option<&String>) -> Option<Run> {
+        if self.sources.iter().any(|source| source.includes(&run)) {
+            return Some(run);
+        }
+        let is_same_kind = |failover: &&Failover<'_>| failover.scenario.name() == run.scenario.name();
+        let similar_failovers = || self.failovers.iter().filter(is_same_kind);
+        let is_repeated = match leader {
+            Some(leader) => run.scenario.hosts().contains(leader),
+            None if self.profile.compared_system.can_lead_anywhere() => true,
+            None => similar_failovers().any(|failover| *failover.scenario == run.scenario),
+        };
+        let pause = similar_failovers().map(|failover| failover.pause).max().filter(|_| is_repeated)?;
+        let settings = &self.profile.settings;
+        // The last quarter of a failure is not measured.
+        let length = (2 * pause + key_cycle(settings.request_interval())) * 4 / 3;
+        let length = Duration::from_millis(whole_ms(length).next_multiple_of(100)).min(settings.fault_length());
+        Some(Run { short_fault: Some(length), ..run })
+    }
+}
+
+fn is_region_loss(scenario: &Scenario) -> bool {
+    matches!(scenario, Scenario::RegionLoss { .. })
+}
+
+/// Returns whether a shortened failure ended too early to show the recovery.
+pub(super) fn was_cut_short(observation: &Observation) -> bool {
+    let Some(length) = observation.run.short_fault else { return false };
+    observation.pause.is_some_and(|pause| pause.downtime() > Downtime::Recovered(length / 2))
+}

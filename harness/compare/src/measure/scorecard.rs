@@ -1,0 +1,253 @@
+//! The facts about one design. The table, the sentences and the decisions are all functions of a [`Scorecard`], so they
+//! cannot look at different runs.
+
+use std::collections::BTreeMap;
+
+use netsplit_nemesis::power::POWER_LOSS;
+use netsplit_runtime::node::REDIS_HOST;
+use netsplit_runtime::system::{Level, Offer};
+
+use super::anomaly::{LOST_WRITE, STALE_READ};
+use super::claim::{Observed, level_name};
+use super::estimate::Estimate;
+use super::figures::{FIGURES, Figure, rounding_ms};
+use super::observation::Observation;
+use super::profile::Profile;
+use super::requests::is_shortener;
+use super::scenario::Scenario;
+use super::service::{Partition, Stop};
+use super::statistics::Ratio;
+
+/// What the runs say about the guarantee that a design claims.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Guarantee {
+    /// No run was conclusive.
+    Unchecked,
+    /// No checker refuted the claim.
+    Holds {
+        name: String,
+        /// The injected fault families under which the design claims nothing.
+        excluded_faults: Vec<String>,
+        needs_clocks: bool,
+    },
+    /// The configuration is documented to lack the guarantee with this name.
+    Disclaimed(String),
+    /// The design has a deliberate bug, which these runs did not find.
+    KnownBug,
+    /// A checker refuted the claim. If only stale reads did, and the nodes agreed in the end, the design `converges`.
+    Refuted { converges: bool },
+}
+
+/// The conditions under which a stale read occurred.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Staleness {
+    Never,
+    UnderFaults,
+    WithoutFaults,
+}
+
+/// The fate of the acknowledged writes, apart from the loss of a region, which the RPO describes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Durability {
+    /// The lost writes, out of the counted writes.
+    pub(crate) lost: Ratio,
+    /// Whether any run lost a write, including the runs that are not counted.
+    pub(crate) has_loss: bool,
+    /// Whether the runs with a power loss lost a write, if there were such runs.
+    pub(crate) has_loss_without_power: Option<bool>,
+    /// Whether the nodes still disagreed about a write at the end of a run.
+    pub(crate) has_diverged: bool,
+    /// Whether writes are lost if the clocks differ.
+    pub(crate) needs_clocks: bool,
+}
+
+/// The conditions of the measurement that the user has not chosen.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Defaults {
+    pub(crate) disk_sync: bool,
+    /// Whether the leader is in a random one of several regions.
+    pub(crate) leader: bool,
+    /// Whether clients avoid a failed node at once.
+    pub(crate) failover_delay: bool,
+}
+
+/// The facts about one design.
+#[derive(Clone, Debug)]
+pub struct Scorecard {
+    pub(crate) label: String,
+    pub(crate) service: &'static str,
+    pub(crate) nodes: usize,
+    pub(crate) is_real: bool,
+    /// Whether the nodes cache the links of a Redis server.
+    pub(crate) has_cache: bool,
+    /// The names of the regions, if there are several.
+    pub(crate) regions: Vec<String>,
+    /// Each measured figure, by its key and its region.
+    pub(crate) estimates: BTreeMap<(&'static str, Option<usize>), Estimate>,
+    pub(crate) guarantee: Guarantee,
+    pub(crate) durability: Durability,
+    pub(crate) staleness: Option<Staleness>,
+    /// The features of a link shortener that the design lacks.
+    pub(crate) missing_features: Vec<Offer>,
+    pub(crate) partition: Option<Partition>,
+    /// The details of an infinite downtime.
+    pub(crate) host_stop: Stop,
+    /// The details of an infinite RTO.
+    pub(crate) region_stop: Stop,
+    pub(crate) defaults: Defaults,
+    /// The most that rounding to whole milliseconds has added to a latency.
+    pub(crate) rounding_ms: f64,
+}
+
+impl Scorecard {
+    /// Extracts the facts from all runs of a design.
+    pub fn new(profile: &Profile) -> Scorecard {
+        let Profile { compared_system, settings, placement, .. } = profile;
+        let all_regions = &placement.regions.list;
+        let mut estimates = BTreeMap::new();
+        for region in (0..all_regions.len()).map(Some).chain([None]) {
+            let measure = |figure: &Figure| Some(((figure.key, region), figure.estimate(profile, region)?));
+            estimates.extend(FIGURES.iter().filter_map(measure));
+        }
+        let host_name = |run: &Observation| match &*run.run.scenario.hosts()[0] {
+            REDIS_HOST => "Redis".to_owned(),
+            host => host.to_owned(),
+        };
+        let region_name = |run: &Observation| all_regions[profile.faulty_region(run).unwrap_or(0)].name.clone();
+        let has_regions = all_regions.len() > 1;
+        let variant = compared_system.registry.variant(compared_system.system.name, None);
+        let durability = durability(profile);
+        let staleness = staleness(profile);
+        Scorecard {
+            label: profile.label().to_owned(),
+            service: profile.service(),
+            nodes: profile.nodes,
+            is_real: compared_system.is_real(),
+            has_cache: variant
+                .is_ok_and(|variant| variant.system.redis.is_some() && !variant.convergence_time.is_zero()),
+            regions: all_regions.iter().filter(|_| has_regions).map(|region| region.name.clone()).collect(),
+            estimates,
+            guarantee: guarantee(profile, durability, staleness),
+            durability,
+            staleness,
+            missing_features: [Offer::Claim, Offer::Count].into_iter().filter(|offer| profile.lacks(*offer)).collect(),
+            partition: Partition::of(profile),
+            host_stop: Stop::of(profile.host_failures(), host_name),
+            region_stop: Stop::of(profile.region_failures(None), region_name),
+            rounding_ms: rounding_ms(profile),
+            defaults: Defaults {
+                disk_sync: settings.disk_sync.is_none(),
+                leader: has_regions && compared_system.can_lead_anywhere() && !compared_system.is_real(),
+                failover_delay: settings.regions.is_some() && placement.regions.failover_delay.is_zero(),
+            },
+        }
+    }
+
+    /// Returns a figure of a region or of the whole design, or `None` if it was not measured.
+    pub(crate) fn estimate(&self, figure: &Figure, region: Option<usize>) -> Option<Estimate> {
+        self.estimates.get(&(figure.key, region)).copied()
+    }
+
+    /// Returns the value of a figure of the whole design.
+    pub(crate) fn value(&self, figure: &Figure) -> Option<f64> {
+        self.estimate(figure, None).map(|estimate| estimate.value)
+    }
+
+    /// Returns whether the design's guarantee held, and covers all injected faults.
+    pub(crate) fn has_whole_guarantee(&self) -> bool {
+        matches!(&self.guarantee, Guarantee::Holds { excluded_faults, .. } if excluded_faults.is_empty())
+    }
+
+    /// Returns whether only the clocks keep the reads of a linearizable design fresh.
+    pub(crate) fn needs_clocks_for_reads(&self) -> bool {
+        self.is_linearizable() && matches!(self.guarantee, Guarantee::Holds { needs_clocks: true, .. })
+    }
+
+    /// Returns whether the design claims linearizability under all injected faults, and no run contradicts that.
+    pub(crate) fn is_linearizable(&self) -> bool {
+        matches!(&self.guarantee, Guarantee::Holds { name, excluded_faults, .. }
+            if name == level_name(Level::Linearizable) && excluded_faults.is_empty())
+    }
+}
+
+impl Profile {
+    /// Returns the name of the service that the system provides.
+    pub(crate) fn service(&self) -> &'static str {
+        match self.workload {
+            _ if is_shortener(&self.compared_system) => SHORTENER,
+            "ping" => PING_COUNTER,
+            "actions" => "application",
+            workload => workload,
+        }
+    }
+
+    /// Returns whether the system is a link shortener without `feature`.
+    pub(crate) fn lacks(&self, feature: Offer) -> bool {
+        is_shortener(&self.compared_system) && !self.compared_system.system.offers.contains(&feature)
+    }
+}
+
+pub(crate) const SHORTENER: &str = "shortener";
+pub(crate) const PING_COUNTER: &str = "ping counter";
+
+fn has_anomaly(run: &Observation, name: &str) -> bool {
+    run.anomalies.iter().any(|anomaly| anomaly.name == name)
+}
+
+fn durability(profile: &Profile) -> Durability {
+    let runs = &profile.observations;
+    let has_loss = |run: &Observation| run.freshness.lost_writes.ratio.hits > 0 || has_anomaly(run, LOST_WRITE);
+    let without_power = runs.iter().filter(|Observation { run, freshness, .. }| {
+        let has_power_loss = run.scenario == Scenario::Blackout || run.scenario.nemesis() == POWER_LOSS.name;
+        has_power_loss && freshness.lost_writes.ratio.all > 0
+    });
+    let skewed_runs = runs.iter().filter(|run| run.run.scenario == Scenario::SkewedOverwrites);
+    let is_lost_to_skew = skewed_runs.map(|run| run.probes.is_lost_to_skew).max();
+    Durability {
+        lost: profile.lost_writes().total,
+        has_loss: runs.iter().any(has_loss),
+        has_loss_without_power: without_power.map(has_loss).max(),
+        has_diverged: profile.unreplicated_writes().total.hits > 0,
+        needs_clocks: is_lost_to_skew.unwrap_or_else(|| profile.compared_system.needs_synchronized_clocks()),
+    }
+}
+
+fn staleness(profile: &Profile) -> Option<Staleness> {
+    let is_stale = |run: &&Observation| {
+        run.freshness.stale_reads.ratio.hits > 0
+            || has_anomaly(run, STALE_READ)
+            || run.probes.aged_reads.iter().any(|read| read.is_stale)
+            || run.probes.missed_own_writes.hits > 0
+            || run.probes.convergence.is_some_and(|time| time.value > 0.0)
+    };
+    let has_faults = profile.observations.iter().filter(is_stale).map(|run| !run.timeline.faults.is_empty()).min();
+    match has_faults {
+        Some(true) => Some(Staleness::UnderFaults),
+        Some(false) => Some(Staleness::WithoutFaults),
+        None => (profile.stale_reads().runs > 0).then_some(Staleness::Never),
+    }
+}
+
+fn guarantee(profile: &Profile, durability: Durability, staleness: Option<Staleness>) -> Guarantee {
+    let Some(claim) = profile.claim() else { return Guarantee::Unchecked };
+    let excluded_faults: Vec<String> = profile.excluded_faults().into_iter().map(str::to_owned).collect();
+    let is_linearizable = claim.name == level_name(Level::Linearizable);
+    // The metrics can find what a checker could not decide.
+    let has_anomalies = durability.has_loss || staleness.is_some_and(|staleness| staleness != Staleness::Never);
+    let is_contradicted = is_linearizable && has_anomalies && excluded_faults.is_empty();
+    let refuted = Guarantee::Refuted { converges: profile.consistency() == level_name(Level::Eventual) };
+    match profile.observed() {
+        Observed::Refuted => refuted,
+        Observed::Inconclusive => Guarantee::Unchecked,
+        _ if profile.has_deliberate_bug() => Guarantee::KnownBug,
+        _ if claim.is_disclaimed => Guarantee::Disclaimed(claim.name.clone()),
+        Observed::FailsBeyondClaim if excluded_faults.is_empty() => Guarantee::Disclaimed(claim.name.clone()),
+        _ if is_contradicted => refuted,
+        Observed::FailsBeyondClaim | Observed::NotRefuted => Guarantee::Holds {
+            name: claim.name.clone(),
+            excluded_faults,
+            needs_clocks: profile.compared_system.needs_synchronized_clocks()
+                || is_linearizable && durability.needs_clocks,
+        },
+    }
+}

@@ -1,0 +1,124 @@
+//! Classifies which requests a design serves in a partition, and which of them a failure stops.
+
+use std::collections::BTreeMap;
+
+use super::figures::AVAILABLE_SHARE;
+use super::metrics::outage::Downtime;
+use super::metrics::pause::Pause;
+use super::observation::Observation;
+use super::profile::{PlacementRange, Profile};
+use super::statistics::fraction;
+
+/// The nodes that serve one kind of request in every long partition, from best to worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Side {
+    All,
+    /// The majority, and in some partitions also the minority.
+    MajorityAndSome,
+    Majority,
+    /// The nodes that can reach the Redis server.
+    Redis,
+    /// Requests fail on both sides, but not all of them.
+    Some,
+    None,
+}
+
+impl Side {
+    /// Returns `None` if neither side got a request.
+    fn classify(majority: PlacementRange, minority: PlacementRange, has_redis: bool) -> Option<Side> {
+        let [majority_worst, minority_worst] = [majority, minority].map(|range| fraction(range.worst.total));
+        let best = [majority, minority].into_iter().filter_map(|range| fraction(range.best.total)).reduce(f64::max)?;
+        let is_served = |share: f64| share >= AVAILABLE_SHARE;
+        Some(if majority_worst.is_none_or(is_served) && minority_worst.is_none_or(is_served) {
+            Side::All
+        } else if has_redis && is_served(best) {
+            Side::Redis
+        } else if majority_worst.is_some_and(is_served) {
+            if fraction(minority.best.total).is_some_and(is_served) { Side::MajorityAndSome } else { Side::Majority }
+        } else if best > 0.0 {
+            Side::Some
+        } else {
+            Side::None
+        })
+    }
+}
+
+/// The service during the long partitions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Partition {
+    pub(crate) reads: Side,
+    pub(crate) writes: Side,
+}
+
+impl Partition {
+    pub(super) fn of(profile: &Profile) -> Option<Partition> {
+        let has_redis = profile.compared_system.system.redis.is_some();
+        let overall = Side::classify(profile.majority_availability(), profile.minority_availability(), has_redis)?;
+        let majority_reads = profile.partition_range(|run| run.read_availability.majority);
+        let minority_reads = profile.partition_range(|run| run.read_availability.minority);
+        Some(Partition {
+            reads: Side::classify(majority_reads, minority_reads, has_redis).unwrap_or(overall),
+            writes: Side::classify(profile.majority_writes(), profile.minority_writes(), has_redis).unwrap_or(overall),
+        })
+    }
+
+    pub(crate) fn worst(self) -> Side {
+        self.reads.max(self.writes)
+    }
+}
+
+/// The requests that fail until the end of a failure, from least to most severe.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Stopped {
+    /// Some reads or updates, such as those of one shard.
+    Some,
+    Writes,
+    Reads,
+    #[default]
+    All,
+}
+
+impl Stopped {
+    fn of(Pause { reads, writes, .. }: Pause) -> Option<Stopped> {
+        let is_down = |downtime: Option<Downtime>| downtime == Some(Downtime::UntilRestart);
+        match reads.max(writes)? {
+            Downtime::Recovered(_) => None,
+            Downtime::PartlyUntilRestart => Some(Stopped::Some),
+            Downtime::UntilRestart if reads.is_some() && !is_down(reads) => Some(Stopped::Writes),
+            Downtime::UntilRestart if writes.is_some() && !is_down(writes) => Some(Stopped::Reads),
+            Downtime::UntilRestart => Some(Stopped::All),
+        }
+    }
+}
+
+/// The details of a pause that does not end.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Stop {
+    pub(crate) requests: Stopped,
+    /// The hosts or regions whose failure stops these requests. The list is empty if any of them does.
+    pub(crate) places: Vec<String>,
+    /// Whether the failure of another place stops fewer requests.
+    pub(crate) is_partial_elsewhere: bool,
+}
+
+impl Stop {
+    /// Describes the most severe of `failures`. `place_of` names what failed in a run.
+    pub(super) fn of<'a>(
+        failures: impl Iterator<Item = &'a Observation>,
+        place_of: impl Fn(&Observation) -> String,
+    ) -> Stop {
+        let mut by_place: BTreeMap<String, Option<Stopped>> = BTreeMap::new();
+        for run in failures {
+            let stopped = by_place.entry(place_of(run)).or_default();
+            *stopped = (*stopped).max(run.pause.and_then(Stopped::of));
+        }
+        let Some(requests) = by_place.values().copied().flatten().max() else { return Stop::default() };
+        let (worst, others): (Vec<_>, Vec<_>) =
+            by_place.into_iter().partition(|(_, stopped)| *stopped == Some(requests));
+        Stop {
+            requests,
+            places: worst.into_iter().map(|(place, _)| place).filter(|_| !others.is_empty()).collect(),
+            is_partial_elsewhere: others.iter().any(|(_, stopped)| stopped.is_some()),
+        }
+    }
+}

@@ -1,0 +1,73 @@
+//! The grid of designs and requirements.
+
+use netsplit_core::variant::split_name;
+
+use super::summary::Summary;
+use crate::cell::TableCell;
+use crate::study::{Decision, Finding, Status};
+
+/// Returns the grid, with a cell for each design and requirement.
+pub(super) fn full_grid(decisions: &[Decision]) -> Summary {
+    with_names(decisions, decisions.iter().map(|decision| decision.system.clone()))
+}
+
+/// Returns the grid for a terminal, which can need shorter names.
+pub fn grid(decisions: &[Decision]) -> Summary {
+    let labels: Vec<&str> = decisions.iter().map(|decision| decision.system.as_str()).collect();
+    let summary = full_grid(decisions);
+    if summary.fits_terminal() {
+        summary
+    } else {
+        with_names(decisions, labels.iter().map(|label| shorten(label, &labels)))
+    }
+}
+
+fn with_names(decisions: &[Decision], names: impl Iterator<Item = String>) -> Summary {
+    let mut summary = Summary::without_rows(names);
+    for (index, Finding { requirement, .. }) in decisions.iter().take(1).flat_map(|first| &first.results).enumerate() {
+        summary.add_row(requirement, "", decisions.iter().map(|decision| to_cell(&decision.results[index])));
+    }
+    summary
+}
+
+fn to_cell(Finding { status, evidence, .. }: &Finding) -> TableCell {
+    match status {
+        Status::Met => TableCell::plain(format!("✓ {evidence}")),
+        Status::Missed => TableCell::new(format!("✗ {evidence}"), true),
+        Status::TooClose => TableCell::plain(format!("? {evidence}")),
+        Status::NotMeasured => TableCell::plain("? not measured"),
+    }
+}
+
+/// Omits the parameters that all variants of the same system share, unless the name is short anyway.
+fn shorten(label: &str, labels: &[&str]) -> String {
+    const SHORT_LENGTH: usize = 16;
+    let (system, parameters) = split_name(label);
+    let variants: Vec<Vec<&str>> = labels
+        .iter()
+        .map(|other| split_name(other))
+        .filter(|(other, _)| *other == system)
+        .map(|(_, list)| list)
+        .collect();
+    let (shared, own): (Vec<&str>, Vec<&str>) =
+        parameters.into_iter().partition(|parameter| variants.iter().all(|variant| variant.contains(parameter)));
+    if shared.is_empty() || label.len() <= SHORT_LENGTH {
+        return label.to_owned();
+    }
+    format!("{}…", [&[system][..], &own].concat().join(":"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shortened_name_keeps_what_distinguishes_it() {
+        let labels =
+            ["quorum:r=1:w=1:versions=timestamp", "quorum:r=1:w=2:versions=timestamp", "raft:reads=local", "crdt"];
+        assert_eq!(
+            labels.map(|label| shorten(label, &labels)),
+            ["quorum:w=1…", "quorum:w=2…", "raft:reads=local", "crdt"]
+        );
+    }
+}

@@ -1,0 +1,90 @@
+//! The table that fits on one screen, and its title.
+
+use super::summary::Summary;
+use crate::cell::TableCell;
+use crate::measure::Scorecard;
+use crate::measure::figures::{MEAN_LATENCY, READ_P50, WRITE_P50};
+use crate::measure::scorecard::{PING_COUNTER, SHORTENER};
+use crate::report::format_count;
+use crate::terms;
+
+/// The name of a row, its definition, and its cell for a design.
+type Row = (&'static str, &'static str, fn(&Scorecard) -> TableCell);
+
+const ROWS: [Row; 9] = [
+    (
+        "Guarantee",
+        "The consistency model that the design claims, unless a checker refuted it. Linearizable means that every read sees \
+         all completed writes. Eventual means that the nodes agree some time after the last write.",
+        terms::guarantee,
+    ),
+    ("Lost writes", "The acknowledged writes that no node returned after the faults had ended.", terms::lost_writes),
+    (
+        "Stale reads",
+        "The share of the reads without faults that missed a completed write. “Rare” and “under faults” mean that only other \
+         runs had such a read.",
+        terms::stale_reads,
+    ),
+    ("Alias given twice", "The share of the contested aliases that several users got.", terms::duplicate_aliases),
+    (
+        "Partition: serves",
+        "The nodes at which at least 90% of the reads and of the updates succeeded in every long partition.",
+        terms::partition,
+    ),
+    ("One host fails", crate::measure::metrics::pause::DEFINITION, terms::host_failure),
+    (
+        "One region fails",
+        "The same pause after the loss of all hosts of a region. This is the RTO.",
+        terms::region_failure,
+    ),
+    ("Read (median)", "The median latency of a plain read without faults.", |card| terms::latency(card, &READ_P50)),
+    ("Write (median)", "The median latency of an update without faults.", |card| terms::latency(card, &WRITE_P50)),
+];
+
+/// Returns whether a design gets only a sentence, because it is the ping counter next to link shorteners.
+pub(super) fn is_aside(card: &Scorecard, cards: &[Scorecard]) -> bool {
+    card.service == PING_COUNTER && cards.iter().any(|other| other.service == SHORTENER)
+}
+
+fn columns(cards: &[Scorecard]) -> Vec<&Scorecard> {
+    cards.iter().filter(|card| !is_aside(card, cards)).collect()
+}
+
+/// Returns the value that all designs share, if there is one.
+fn common<T: PartialEq>(cards: &[&Scorecard], value: fn(&Scorecard) -> T) -> Option<T> {
+    cards.first().map(|card| value(card)).filter(|first| cards.iter().all(|card| value(card) == *first))
+}
+
+/// Returns the table with the facts that distinguish the designs.
+pub fn overview(cards: &[Scorecard]) -> Summary {
+    let cards = columns(cards);
+    let mut summary = Summary::without_rows(cards.iter().map(|card| card.label.clone()));
+    if common(&cards, |card| card.service).is_none() {
+        summary.add_row("Service", "", cards.iter().map(|card| TableCell::plain(card.service)));
+    }
+    if common(&cards, |card| card.nodes).is_none() {
+        summary.add_row("Nodes", "", cards.iter().map(|card| TableCell::plain(card.nodes.to_string())));
+    }
+    for (name, definition, to_cell) in ROWS {
+        summary.add_row(name, definition, cards.iter().map(|card| to_cell(card)));
+    }
+    let has_only_other_requests = |card: &&Scorecard| card.value(&READ_P50).or(card.value(&WRITE_P50)).is_none();
+    if cards.iter().any(has_only_other_requests) {
+        let cells = cards.iter().map(|card| terms::latency(card, &MEAN_LATENCY));
+        summary.add_row("Latency (mean)", "The mean latency of all requests without faults.", cells);
+    }
+    summary
+}
+
+/// Names what is compared, as in `a link shortener on 5 nodes`.
+pub(crate) fn subject(cards: &[Scorecard]) -> String {
+    let cards = columns(cards);
+    let service = match common(&cards, |card| card.service) {
+        Some(SHORTENER) => "a link shortener".to_owned(),
+        _ => format_count(cards.len(), "system"),
+    };
+    let nodes = common(&cards, |card| card.nodes).map(|nodes| format!(" on {}", format_count(nodes, "node")));
+    let region_count = common(&cards, |card| card.regions.len()).filter(|count| *count > 0);
+    let regions = region_count.map(|count| format!(" in {count} regions"));
+    format!("{service}{}{}", nodes.unwrap_or_default(), regions.unwrap_or_default())
+}

@@ -1,0 +1,155 @@
+//! Puts each fact of a scorecard into a few words. The table and the grid of requirements use the same words.
+
+use netsplit_runtime::system::Offer;
+
+use crate::cell::TableCell;
+use crate::measure::Scorecard;
+use crate::measure::estimate::Estimate;
+use crate::measure::figure_text::{format_estimate, format_value};
+use crate::measure::figures::{DOWNTIME, DUPLICATE_ALIASES, Figure, RPO, RTO, STALE_READS};
+use crate::measure::scorecard::{Guarantee, Staleness};
+use crate::measure::service::{Partition, Side, Stop, Stopped};
+
+/// The text of a cell whose count is zero, although a checker reported the anomaly.
+pub(crate) const SEEN: &str = "seen";
+
+pub(crate) const IF_CLOCKS_AGREE: &str = "if clocks agree";
+
+fn weakness(text: impl Into<String>) -> TableCell {
+    TableCell::new(text, true)
+}
+
+pub(crate) fn guarantee(card: &Scorecard) -> TableCell {
+    match &card.guarantee {
+        Guarantee::Unchecked => weakness("not checked"),
+        Guarantee::Refuted { .. } => weakness("** REFUTED **"),
+        Guarantee::KnownBug => weakness("known bug"),
+        Guarantee::Disclaimed(name) => weakness(format!("less than {name}")),
+        Guarantee::Holds { name, excluded_faults, .. } if !excluded_faults.is_empty() => {
+            weakness(format!("{name}, not under {}", excluded_faults.join(" or ")))
+        }
+        Guarantee::Holds { name, needs_clocks: true, .. } => weakness(format!("{name} {IF_CLOCKS_AGREE}")),
+        Guarantee::Holds { name, .. } => TableCell::plain(name),
+    }
+}
+
+/// Returns the regions that take acknowledged writes with them, as in `virginia`, or `None` if no region does.
+pub(crate) fn regions_with_data_loss(card: &Scorecard) -> Option<String> {
+    let rpo = card.value(&RPO).filter(|rpo| *rpo > 0.0)?;
+    let has_loss = |index: &usize| card.estimate(&RPO, Some(*index)).is_some_and(|rpo| rpo.value > 0.0);
+    let regions: Vec<usize> = (0..card.regions.len()).filter(has_loss).collect();
+    Some(match regions[..] {
+        // The latest writes vanish with the leader, wherever it is.
+        [region] if rpo.is_infinite() || !card.defaults.leader => card.regions[region].clone(),
+        _ => "a region".to_owned(),
+    })
+}
+
+/// Returns the conditions under which a design that lost no write keeps its writes, as in `if clocks agree`.
+pub(crate) fn durability_conditions(card: &Scorecard) -> Option<String> {
+    match (card.durability.needs_clocks, regions_with_data_loss(card)) {
+        (false, None) => None,
+        (true, None) => Some(IF_CLOCKS_AGREE.to_owned()),
+        (false, Some(region)) => Some(format!("unless {region} fails")),
+        (true, Some(region)) => Some(format!("unless {region} fails or clocks differ")),
+    }
+}
+
+pub(crate) fn lost_writes(card: &Scorecard) -> TableCell {
+    let durability = card.durability;
+    if durability.lost.hits > 0 {
+        TableCell::anomalies(durability.lost)
+    } else if durability.has_loss {
+        weakness(SEEN)
+    } else if durability.lost.all == 0 {
+        TableCell::not_measured()
+    } else {
+        let none = if card.has_whole_guarantee() { "none" } else { "none seen" };
+        durability_conditions(card)
+            .map_or(TableCell::plain(none), |conditions| weakness(format!("{none} {conditions}")))
+    }
+}
+
+pub(crate) fn stale_reads(card: &Scorecard) -> TableCell {
+    match (card.staleness, card.value(&STALE_READS).filter(|share| *share > 0.0)) {
+        (_, Some(share)) => weakness(format_value(&STALE_READS, share)),
+        (Some(Staleness::WithoutFaults), _) => weakness("rare"),
+        (Some(Staleness::UnderFaults), _) => weakness("under faults"),
+        (Some(Staleness::Never), _) if card.needs_clocks_for_reads() => weakness(format!("none {IF_CLOCKS_AGREE}")),
+        (Some(Staleness::Never), _) if card.is_linearizable() => TableCell::plain("none"),
+        (Some(Staleness::Never), _) => TableCell::plain("none seen"),
+        (None, _) => TableCell::not_measured(),
+    }
+}
+
+pub(crate) fn duplicate_aliases(card: &Scorecard) -> TableCell {
+    match card.value(&DUPLICATE_ALIASES) {
+        _ if card.missing_features.contains(&Offer::Claim) => weakness("no aliases"),
+        Some(share) if share > 0.0 => weakness(format_value(&DUPLICATE_ALIASES, share)),
+        Some(_) => TableCell::plain(if card.has_whole_guarantee() { "never" } else { "none seen" }),
+        None => TableCell::not_measured(),
+    }
+}
+
+pub(crate) fn partition(card: &Scorecard) -> TableCell {
+    let describe = |side| match side {
+        // With regions, a node gets requests only if it is the nearest for some clients.
+        Side::All if !card.regions.is_empty() => "all clients",
+        Side::All => "all nodes",
+        Side::MajorityAndSome => "majority + some",
+        Side::Majority => "majority",
+        Side::Redis => "Redis's side",
+        Side::Some => "some requests",
+        Side::None => "nobody",
+    };
+    match card.partition {
+        None => TableCell::not_measured(),
+        Some(Partition { reads, writes }) if reads == writes => TableCell::new(describe(reads), reads != Side::All),
+        Some(Partition { reads, writes }) => {
+            weakness(format!("reads: {}, writes: {}", describe(reads), describe(writes)))
+        }
+    }
+}
+
+pub(crate) fn host_failure(card: &Scorecard) -> TableCell {
+    pause(card.estimate(&DOWNTIME, None), &card.host_stop)
+}
+
+pub(crate) fn region_failure(card: &Scorecard) -> TableCell {
+    pause(card.estimate(&RTO, None), &card.region_stop)
+}
+
+/// Formats a pause in seconds. The worst of several failovers is rounded up, and a single failover is only a lower limit.
+pub(crate) fn format_pause(Estimate { value, high, .. }: Estimate) -> String {
+    if high.is_finite() {
+        format!("{:.1} s", (value / 100.0).ceil() / 10.0)
+    } else {
+        format!("≥ {:.1} s", (value / 100.0).floor().max(1.0) / 10.0)
+    }
+}
+
+fn pause(estimate: Option<Estimate>, Stop { requests, places, is_partial_elsewhere }: &Stop) -> TableCell {
+    match estimate {
+        None => return TableCell::not_measured(),
+        Some(time) if time.value <= 0.0 => return TableCell::plain("no pause"),
+        Some(time) if time.value.is_finite() => return weakness(format!("{} pause", format_pause(time))),
+        Some(_) => {}
+    }
+    let state = match requests {
+        Stopped::Some => return weakness("partly down"),
+        Stopped::Writes => "no writes",
+        Stopped::Reads => "no reads",
+        Stopped::All => "down",
+    };
+    let elsewhere = if *is_partial_elsewhere { ", else partly" } else { "" };
+    weakness(match places.len() {
+        0 => state.to_owned(),
+        1 | 2 => format!("{state} if {}{elsewhere}", places.join(" or ")),
+        _ => format!("{state} at worst"),
+    })
+}
+
+pub(crate) fn latency(card: &Scorecard, figure: &Figure) -> TableCell {
+    let Some(estimate) = card.estimate(figure, None) else { return TableCell::not_measured() };
+    TableCell::new(format_estimate(figure, estimate), estimate.value.is_infinite())
+}
