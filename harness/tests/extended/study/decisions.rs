@@ -76,7 +76,9 @@ fn regional_quorums_wait_for_the_regions_of_the_study() {
 
 #[test]
 fn asynchronous_replication_misses_an_rpo_of_zero_even_between_close_zones() {
+    // With these times, replication takes exactly as long as the acknowledgment.
     let study = "systems = ['redis-failover:wait=0']
+        disk_sync = '1ms'
         regions = { a = {}, b = {}, c = {} }
         round_trip = { a = { b = '2ms', c = '2ms' }, b.c = '2ms' }
         require.rpo = 0";
