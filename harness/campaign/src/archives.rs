@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use super::CampaignError;
-use super::directory::{OTHER_ENTRIES, RESULTS_FILE, SPEC_FILE};
+use super::directory::{self, OTHER_ENTRIES, RESULTS_FILE, SPEC_FILE};
 
 /// The subdirectory that contains the archived campaigns.
 const ARCHIVE_DIR: &str = "earlier";
@@ -18,8 +18,12 @@ const ARCHIVE_DIR: &str = "earlier";
 /// If the process was killed during an earlier move, this completes that move. [`SPEC_FILE`] is moved last, so that an
 /// incomplete move can be detected.
 pub(super) fn archive(dir: &Path) -> Result<(), CampaignError> {
-    if !dir.join(SPEC_FILE).exists() {
+    if !directory::has_spec(dir) {
         return Ok(());
+    }
+    if dir.join(ARCHIVE_DIR).symlink_metadata().is_ok_and(|metadata| !metadata.is_dir()) {
+        let path = dir.join(ARCHIVE_DIR);
+        return Err(CampaignError::Unusable(format!("{} is not a directory; move it", path.display())));
     }
     let destination = match incomplete_archive(dir) {
         Some(destination) => destination,
@@ -70,7 +74,10 @@ fn list_archives(dir: &Path) -> Vec<(u64, PathBuf)> {
     let entries = fs::read_dir(dir.join(ARCHIVE_DIR)).into_iter().flatten().flatten();
     let numbered_dirs = entries.filter_map(|entry| {
         let name = entry.file_name().into_string().ok()?;
-        Some((name.split('-').next()?.parse().ok()?, entry.path()))
+        // The user may have a directory such as `2025-notes` here.
+        let (number, date) = name.split_once('-')?;
+        let is_date = date.is_empty() || humantime::parse_rfc3339(&format!("{date}T00:00:00Z")).is_ok();
+        is_date.then_some((number.parse().ok()?, entry.path()))
     });
     let mut archives: Vec<(u64, PathBuf)> = numbered_dirs.collect();
     archives.sort();
@@ -82,9 +89,9 @@ mod tests {
     use super::*;
 
     fn write_campaign(dir: &Path, contents: &str) {
-        fs::create_dir_all(dir.join("findings/a")).unwrap();
+        let claim = directory::claim(dir).unwrap();
         for name in [SPEC_FILE, RESULTS_FILE, "findings/a/capsule.json"] {
-            fs::write(dir.join(name), contents).unwrap();
+            claim.write(name, contents).unwrap();
         }
     }
 

@@ -4,6 +4,8 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use netsplit_core::output_dir::{self, Claim};
+
 use super::code::Code;
 use super::journal::Journal;
 use super::spec::{FILE_TYPE, Spec};
@@ -53,28 +55,43 @@ pub fn default_dir(spec: &Spec) -> PathBuf {
     Path::new("results/campaigns").join(format!("{}-{}{shard_suffix}", spec.name, spec.first_seed))
 }
 
-/// Starts a new campaign in `dir`. A finished campaign in the directory is archived first, and an unfinished campaign
-/// is an error.
-pub(super) fn start_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal, CampaignError> {
-    let has_ended = dir.join(RESULTS_FILE).exists() || archives::incomplete_archive(dir).is_some();
-    if dir.join(SPEC_FILE).exists() && !has_ended {
+/// Returns whether `dir` has a campaign that has not been moved to the archive, even in part.
+pub(super) fn has_campaign(dir: &Path) -> bool {
+    has_spec(dir) && archives::incomplete_archive(dir).is_none()
+}
+
+/// Returns whether `dir` has a [`SPEC_FILE`] that netsplit wrote. The user may have another file with that name.
+pub(super) fn has_spec(dir: &Path) -> bool {
+    dir.join(SPEC_FILE).exists() && output_dir::require_replaceable(dir, &[SPEC_FILE]).is_ok()
+}
+
+/// Claims the files of a campaign in `dir`. Fails if the user has a file with one of their names.
+pub(super) fn claim(dir: &Path) -> Result<Claim, CampaignError> {
+    let names = [&OTHER_ENTRIES[..], &[RESULTS_FILE, SPEC_FILE]].concat();
+    Claim::new(dir, &names).map_err(|error| CampaignError::Files(dir.to_owned(), error))
+}
+
+/// Archives a finished campaign in `dir`. An unfinished campaign is an error.
+pub(super) fn archive_finished_campaign(dir: &Path) -> Result<(), CampaignError> {
+    if has_campaign(dir) && !dir.join(RESULTS_FILE).exists() {
         return Err(CampaignError::Unusable(format!(
             "{} contains an unfinished campaign; add --resume to continue it, delete the directory, or choose a different --out",
             dir.display()
         )));
     }
-    archives::archive(dir)?;
+    archives::archive(dir)
+}
+
+/// Starts a new campaign in `dir`, which has no campaign.
+pub(super) fn start_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal, CampaignError> {
     write_atomic(dir, CODE_FILE, &untrusted::pretty_json(code))?;
     write_atomic(dir, SPEC_FILE, &spec_json(spec))?;
     let journal = Journal::create(&dir.join(JOURNAL_FILE))?;
     Ok(OpenJournal { journal, completed_runs: 0, next_run: 0 })
 }
 
-/// Resumes an interrupted campaign, or starts a new campaign if the directory has none.
+/// Resumes the interrupted campaign in `dir`.
 pub(super) fn resume_campaign(dir: &Path, spec: &Spec, code: &Code) -> Result<OpenJournal, CampaignError> {
-    if !dir.join(SPEC_FILE).exists() || archives::incomplete_archive(dir).is_some() {
-        return start_campaign(dir, spec, code);
-    }
     let saved_spec = read_spec(dir)?;
     if let Some(difference) = Code::read(dir).difference(code) {
         return Err(CampaignError::Unusable(format!(
@@ -125,7 +142,7 @@ pub(super) fn create_dir(dir: &Path) -> Result<(), CampaignError> {
     capsule::create_output_dir(dir).map_err(CampaignError::Unusable)
 }
 
-/// Writes a file atomically.
+/// Atomically writes a file that the campaign has [claimed](claim).
 pub(super) fn write_atomic(dir: &Path, name: &str, text: &str) -> Result<(), CampaignError> {
     let path = dir.join(name);
     capsule::write_atomically(&path, text).map_err(|error| CampaignError::Files(path, error))

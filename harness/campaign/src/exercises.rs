@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use netsplit_core::config::application::Api;
+use netsplit_core::output_dir::GENERATED_CONFIG_HEADER;
 use toml::{Table, Value};
 
 use super::CampaignError;
@@ -174,7 +175,7 @@ impl Stage {
                 }
             }
         }
-        format!("# `netsplit grade` overwrites this file. Change your own config instead.\n{config}")
+        format!("{GENERATED_CONFIG_HEADER} Change your own config instead.\n{config}")
     }
 
     /// Returns the campaign for the cluster in `registry`. Shrinking tries at most `candidates` runs for each finding.

@@ -53,6 +53,7 @@ pub fn merge(
     let baseline = baseline.map(EarlierCampaign::read).transpose()?;
     let _lock = lock_dir(output_dir)?;
     archives::archive(output_dir)?;
+    let _claim = directory::claim(output_dir)?;
     let journal_paths: Vec<PathBuf> = usable_shards.iter().map(|shard| shard.join(JOURNAL_FILE)).collect();
     let read_errors = journal::merge_journals(&journal_paths, &output_dir.join(JOURNAL_FILE))
         .map_err(|error| CampaignError::Unusable(error.to_string()))?;

@@ -129,7 +129,12 @@ impl Campaign {
         let clock = BudgetClock::new(spec);
         let _lock = lock_dir(dir)?;
         let code = crate::code::Code::current(spec);
-        let open = if self.resume { directory::resume_campaign } else { directory::start_campaign };
+        let resumes = self.resume && directory::has_campaign(dir);
+        if !resumes {
+            directory::archive_finished_campaign(dir)?;
+        }
+        let _claim = directory::claim(dir)?;
+        let open = if resumes { directory::resume_campaign } else { directory::start_campaign };
         let open_journal = open(dir, spec, &code)?;
         on_event(Event::Begins(open_journal.completed_runs));
         // Only the first shard replays the regression tests.

@@ -53,6 +53,8 @@ pub mod deployment;
 mod fuzz;
 pub mod judge;
 pub mod notice;
+#[doc(hidden)]
+pub mod output_dir;
 pub mod pipeline;
 pub mod plan;
 pub mod program_output;

@@ -10,13 +10,13 @@ use super::cache::RunCache;
 use super::course;
 use super::filter::RunFilter;
 use super::runs::{LINKED_FILES, REPORT_FILE, Run, Runs};
-use crate::capsule;
 #[doc(hidden)]
 pub use crate::compat::in_browse_index::*;
 use crate::judge::Overall;
 use crate::report::format_count;
 use crate::report::layout::{Page, TABLE_SCRIPT};
 use netsplit_compare::matrix::page::ANALYSES_PATH;
+use netsplit_core::output_dir;
 use netsplit_report::table::sortable::{self, Column};
 
 /// The file name of the index page.
@@ -103,14 +103,14 @@ const RELATED_PAGES: [(&str, &str); 6] = [
 
 /// Atomically writes an index page into `root`. The page lists the runs in the subdirectories `subdirs`.
 pub fn write(root: &Path, subdirs: &[&str]) -> io::Result<()> {
-    capsule::write_atomically(&root.join(FILE), render_html(root, subdirs)?)
+    output_dir::write_file(&root.join(FILE), render_html(root, subdirs)?)
 }
 
 /// Rewrites the index of all runs under `root`. Runs that are unchanged since the last update come from the cache.
 pub fn update(root: &Path) -> io::Result<()> {
     let mut cache = RunCache::load(root);
     let runs = Runs::scan_cached(root, &[""], &mut cache);
-    capsule::write_atomically(&root.join(FILE), render_page(root, &runs, None))?;
+    output_dir::write_file(&root.join(FILE), render_page(root, &runs, None))?;
     cache.save(root)
 }
 

@@ -13,8 +13,10 @@ use std::time::Duration;
 use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
 
-use super::planted_bugs::{emit_json_rows, write_file};
-use super::{CliError, cpu_count, create_output_dir, interrupt, output, print_info, write_error};
+use super::planted_bugs::emit_json_rows;
+use super::{
+    CliError, cpu_count, interrupt, output, prepare_output_dir, prepare_runs_dir, print_info, write_error, write_file,
+};
 use crate::plan::LinkLatency;
 use crate::registry::Registry;
 use crate::report::format_count;
@@ -50,6 +52,10 @@ const DEFAULT_NEMESES: [&str; 2] = ["partition", "crash"];
 
 /// The directory for the history of every run, below the output directory.
 const RUNS_DIR: &str = "compare-runs";
+
+const PAGE_FILE: &str = "compare.html";
+const RESULTS_FILE: &str = "compare.csv";
+const STALENESS_FILE: &str = "staleness.csv";
 
 /// The default run duration for real programs, which often need more than ten seconds to detect a failure and elect a
 /// new leader.
@@ -158,25 +164,25 @@ pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, 
         arguments.baseline.as_deref().map(|dir| Baseline::read(dir, &labels)).transpose().map_err(CliError::usage)?;
     let experiments = columns.iter().map(|column| column.plan(&settings)).collect::<Result<Vec<_>, _>>()?;
     let out_dir = &arguments.out;
-    create_output_dir(out_dir)?;
+    prepare_output_dir(out_dir, &[RUNS_DIR, PAGE_FILE, RESULTS_FILE, METRICS_FILE, STALENESS_FILE])?;
+    prepare_runs_dir(out_dir, |name| examples::may_write(&out_dir.join(name), &labels))?;
     interrupt::install_handlers("stopping after the current runs");
     let jobs = arguments.jobs.map_or_else(cpu_count, usize::from);
     // An interrupted comparison leaves the previous results whole.
     let staging_dir = tempfile::tempdir_in(out_dir).map_err(|error| write_error(out_dir, &error))?;
-    let new_runs_dir = staging_dir.path().join(RUNS_DIR);
-    create_output_dir(&new_runs_dir)?;
+    let new_runs_dir = staging_dir.path();
     let open_sources = |profile: &Profile| match arguments.seeds.or(study.seeds) {
         Some(_) => BTreeSet::new(),
         None => study::open_sources(&Scorecard::new(profile), &study.requirements),
     };
-    let profiles = run_experiments(&experiments, &open_sources, jobs, &new_runs_dir)?;
+    let profiles = run_experiments(&experiments, &open_sources, jobs, new_runs_dir)?;
     let shrunk_anomalies = examples::shrink_all(&profiles, jobs)?;
     output::print_progress("");
 
     let runs_table =
         side_by_side::runs_table(&profiles, &|column, run| history_file(column, profiles[column].label(), run));
-    write_file(&new_runs_dir.join("runs.csv"), &runs_table.csv())?;
-    replace_dir(&new_runs_dir, &out_dir.join(RUNS_DIR))?;
+    let runs_dir = out_dir.join(RUNS_DIR);
+    replace_runs(&runs_dir, new_runs_dir, &runs_table.csv()).map_err(|error| write_error(&runs_dir, &error))?;
     let anomalies = examples::write_all(&shrunk_anomalies, out_dir)?;
     let results_table = side_by_side::results_table(&profiles);
     let metrics_table = study::metrics_table(&profiles, &settings);
@@ -185,11 +191,11 @@ pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, 
     let changes = baseline.map(|baseline| baseline.compare(&metrics_table));
     let conclusions =
         Conclusions { cards: &cards, anomalies: &anomalies, decisions: &decisions, changes: changes.as_ref() };
-    let html_path = out_dir.join("compare.html");
+    let html_path = out_dir.join(PAGE_FILE);
     write_file(&html_path, &side_by_side::render_html(&profiles, &settings, &conclusions, &arguments.rerun_command()))?;
-    write_file(&out_dir.join("compare.csv"), &results_table.csv())?;
+    write_file(&out_dir.join(RESULTS_FILE), &results_table.csv())?;
     write_file(&out_dir.join(METRICS_FILE), &metrics_table.csv())?;
-    write_file(&out_dir.join("staleness.csv"), &side_by_side::staleness_table(&profiles).csv())?;
+    write_file(&out_dir.join(STALENESS_FILE), &side_by_side::staleness_table(&profiles).csv())?;
 
     emit_json_rows("compare", &results_table);
     if settings.is_detailed {
@@ -253,9 +259,13 @@ fn jobs_error(error: JobsError<MeasureError>, subject: &str, earlier_runs: usize
     }
 }
 
-fn replace_dir(new_dir: &Path, dir: &Path) -> Result<(), CliError> {
-    if dir.exists() {
-        fs::remove_dir_all(dir).map_err(|error| write_error(dir, &error))?;
+/// Replaces the contents of `runs_dir` with the histories in `new_runs_dir` and the table of the runs.
+fn replace_runs(runs_dir: &Path, new_runs_dir: &Path, runs_csv: &str) -> std::io::Result<()> {
+    let claim = netsplit_core::output_dir::claim_and_clear(runs_dir)?;
+    claim.write(&format!("{RUNS_DIR}/runs.csv"), runs_csv)?;
+    for entry in fs::read_dir(new_runs_dir)? {
+        let entry = entry?;
+        fs::rename(entry.path(), runs_dir.join(entry.file_name()))?;
     }
-    fs::rename(new_dir, dir).map_err(|error| write_error(dir, &error))
+    Ok(())
 }

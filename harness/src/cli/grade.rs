@@ -7,11 +7,11 @@ use netsplit_campaign::jobs::Jobs;
 use netsplit_campaign::junit;
 use netsplit_campaign::run::Campaign;
 use netsplit_core::config::find_installed_program;
+use netsplit_core::output_dir;
 use serde_json::json;
 
 use super::config::resolve_registry;
-use super::planted_bugs::write_file;
-use super::{CliError, cpu_count, create_output_dir, explain, interrupt, output, print_info};
+use super::{CliError, cpu_count, explain, interrupt, output, prepare_output_dir, print_info, write_error, write_file};
 use crate::judge::EXIT_HARNESS_FAILURE;
 use crate::registry::Registry;
 use crate::suggestions::unknown_name_message;
@@ -19,6 +19,8 @@ use crate::untrusted;
 
 /// The number of runs for shrinking the failure whose report is printed.
 const SHRINK_CANDIDATES: usize = 12;
+
+const JUNIT_FILE: &str = "junit.xml";
 
 const MAX_CONFIG_BYTES: u64 = 1 << 20;
 
@@ -56,11 +58,14 @@ pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
     let text = untrusted::read_text(path, MAX_CONFIG_BYTES).map_err(|error| file_error(&error))?;
     let student_config: toml::Table = text.parse().map_err(|error| file_error(&error))?;
     let stages = select_stages(exercise, &arguments.stages)?;
-    create_output_dir(&arguments.out)?;
+    let config_names: Vec<String> = stages.iter().map(|stage| format!("stage-{}.toml", stage.name)).collect();
+    output_dir::require_replaceable(path.parent().unwrap_or(path), &config_names).map_err(CliError::usage)?;
+    let output_names: Vec<&str> = stages.iter().map(|stage| stage.name).chain([JUNIT_FILE]).collect();
+    prepare_output_dir(&arguments.out, &output_names)?;
     interrupt::install_handlers("stopping");
     let mut results: Vec<StageResult> = Vec::new();
-    for stage in stages {
-        let stage_config = path.with_file_name(format!("stage-{}.toml", stage.name));
+    for (stage, config_name) in stages.into_iter().zip(config_names) {
+        let stage_config = path.with_file_name(config_name);
         write_file(&stage_config, &stage.derive_config(exercise, &student_config))?;
         output::print_progress(&format!("Testing the stage {}", stage.name));
         let shrinks = !arguments.no_shrink && results.iter().all(|result| result.status == StageStatus::Passed);
@@ -68,7 +73,7 @@ pub(super) fn grade(arguments: &Arguments, registry: &Registry) -> Result<u8, Cl
         print_result(&result);
         results.push(result);
     }
-    let junit_path = arguments.out.join("junit.xml");
+    let junit_path = arguments.out.join(JUNIT_FILE);
     write_file(&junit_path, &junit::render_stages(exercise, &results))?;
     let first_failure = results.iter().find(|result| result.status != StageStatus::Passed);
     if let Some(StageResult { stage, run_dir: Some(run_dir), .. }) = first_failure {
@@ -107,9 +112,7 @@ fn run_stage(
     let spec = stage.campaign(&registry, arguments.seeds, if shrinks { SHRINK_CANDIDATES } else { 0 })?;
     let folder = arguments.out.join(stage.name);
     // A campaign would retry the findings of the previous one, which belong to older code.
-    if folder.join("campaign.json").is_file() {
-        std::fs::remove_dir_all(&folder).map_err(|error| super::write_error(&folder, &error))?;
-    }
+    let _claim = output_dir::claim_and_clear(&folder).map_err(|error| write_error(&folder, &error))?;
     let campaign = Campaign { spec, folder, regressions: None, accepted: Vec::new(), resume: false };
     let at_a_time = arguments.jobs.map_or_else(cpu_count, usize::from);
     let jobs = Jobs { at_a_time, stop: &interrupt::stop_requested, progress: &|_, _| () };

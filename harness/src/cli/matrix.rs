@@ -8,9 +8,8 @@ use std::time::Duration;
 
 use clap::{Args, FromArgMatches};
 
-use super::planted_bugs::write_file;
 use super::progress_bar::with_bar;
-use super::{CliError, cpu_count, create_output_dir, interrupt, print_info, write_error};
+use super::{CliError, cpu_count, interrupt, prepare_output_dir, print_info, write_error, write_file};
 use crate::browse::index;
 use crate::cluster;
 use crate::plan::LinkLatency;
@@ -24,6 +23,7 @@ use netsplit_compare::matrix::aggregate::Aggregate;
 use netsplit_compare::matrix::design_table::Designs;
 use netsplit_compare::matrix::{Scope, counterexamples, describe, gallery, literature, messages, page, stored};
 use netsplit_compare::servers::describe as of_servers;
+use netsplit_core::output_dir;
 use netsplit_report::table::Table;
 
 const EXAMPLES: &str = "\
@@ -151,6 +151,37 @@ impl Arguments {
         self.out.as_deref().unwrap_or(Path::new(if self.quick { "results/quick" } else { "results" }))
     }
 
+    /// Returns the entries of the output directory that the command may replace.
+    fn output_names(&self) -> Vec<&'static str> {
+        let mut names = Vec::new();
+        let out_dir = self.out_dir();
+        let measures_all = !(self.lessons || self.servers || self.messages || self.render_only) && self.only.is_empty();
+        let writes_gallery = !(self.lessons || self.servers || self.messages);
+        let has_lessons = out_dir.join(lessons::LESSONS_DIR).is_dir();
+        if self.lessons || measures_all && !self.quick || writes_gallery && !measures_all && has_lessons {
+            names.push(lessons::LESSONS_DIR);
+        }
+        if self.lessons || writes_gallery {
+            names.push(index::FILE);
+        }
+        if writes_gallery {
+            names.push(counterexamples::GALLERY_DIR);
+        }
+        if writes_gallery && !self.render_only {
+            names.push("matrix.csv");
+        }
+        if self.messages || measures_all && !self.quick {
+            names.push(messages::CSV_FILE);
+        }
+        if !self.lessons && (!self.servers || out_dir.join("matrix.md").is_file()) {
+            names.extend(["matrix.md", "matrix.html"]);
+        }
+        if self.servers || !self.lessons && out_dir.join(of_servers::TABLE_FILE).is_file() {
+            names.push(of_servers::PAGE_FILE);
+        }
+        names
+    }
+
     fn parallelism(&self) -> usize {
         self.jobs.map_or_else(cpu_count, usize::from)
     }
@@ -210,6 +241,7 @@ pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     if let Some(sample_size) = arguments.check {
         return check::check(arguments, registry, sample_size.into());
     }
+    output_dir::require_replaceable(arguments.out_dir(), &arguments.output_names()).map_err(CliError::usage)?;
     if arguments.render_only {
         return check::regenerate(arguments, registry);
     }
@@ -223,6 +255,7 @@ pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, C
         return measure_messages(arguments, registry);
     }
     if arguments.lessons {
+        prepare_output_dir(arguments.out_dir(), &[index::FILE])?;
         write_lessons(arguments.out_dir(), registry)?;
         write_index(arguments.out_dir())?;
         return Ok(0);
@@ -230,7 +263,7 @@ pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, C
     let scope = arguments.scope(registry)?;
     let (out_dir, max_candidates) =
         (arguments.out_dir(), if arguments.quick { MAX_SHRINK_CANDIDATES.1 } else { MAX_SHRINK_CANDIDATES.0 });
-    create_output_dir(out_dir)?;
+    prepare_output_dir(out_dir, &[index::FILE])?;
     let (aggregates, gallery_table) =
         with_bar(arguments.parallelism(), |jobs, _| -> Result<_, JobsError<SweepError>> {
             let aggregates = scope.measure(&scope.cells(), jobs)?;
@@ -321,15 +354,14 @@ fn generate_pages(
     Ok(pages)
 }
 
-/// Writes the lessons that the index links to, replacing the whole lessons directory.
+/// Writes the lessons that the index links to, and deletes the earlier lessons.
 fn write_lessons(out_dir: &Path, registry: &Registry) -> Result<(), CliError> {
     let files = lessons::generate_files(registry).map_err(CliError::internal)?;
     let dir = out_dir.join(lessons::LESSONS_DIR);
-    if dir.exists() {
-        std::fs::remove_dir_all(&dir).map_err(|error| write_error(&dir, &error))?;
-    }
-    create_output_dir(&dir.join(lessons::RUNS_DIR))?;
-    files.iter().try_for_each(|(name, text)| write_file(&dir.join(name), text))
+    let result = output_dir::claim_and_clear(&dir).and_then(|claim| {
+        files.iter().try_for_each(|(name, text)| claim.write(&format!("{}/{name}", lessons::LESSONS_DIR), text))
+    });
+    result.map_err(|error| write_error(&dir, &error))
 }
 
 fn write_index(out_dir: &Path) -> Result<(), CliError> {

@@ -27,6 +27,7 @@ mod matrix;
 mod merge;
 mod netsplit_run;
 mod new;
+mod out_dir;
 mod output;
 mod perturbed_host;
 mod plan;
@@ -55,13 +56,13 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use netsplit_checker::Evidence;
 
 use crate::browse;
-use crate::capsule;
 use crate::judge::{EXIT_HARNESS_FAILURE, worst_exit_code};
 use crate::notice;
 use crate::registry::Registry;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::jobs::JobsError;
 use netsplit_campaign::{CampaignError, worker};
+use out_dir::{prepare_indexed_runs_dir, prepare_output_dir, prepare_runs_dir, write_error, write_file};
 use output::{print_important, print_info, warn};
 
 /// The exit code for a usage error, such as invalid arguments or a file that does not parse.
@@ -333,21 +334,9 @@ fn cpu_count() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
-fn create_output_dir(dir: &Path) -> Result<(), CliError> {
-    capsule::create_output_dir(dir).map_err(CliError::usage)
-}
-
 /// Updates the index page of the runs in `dir`.
 fn update_index(dir: &Path) -> Result<(), CliError> {
     browse::index::update(dir).map_err(|error| write_error(&dir.join(browse::index::FILE), &error))
-}
-
-/// Returns the error for output files that could not be written.
-fn write_error(dir: &Path, error: &std::io::Error) -> CliError {
-    CliError::internal(format!(
-        "cannot write {}: {error}; free some disk space or choose another directory with --out",
-        dir.display()
-    ))
 }
 
 #[cfg(test)]

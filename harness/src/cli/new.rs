@@ -121,10 +121,7 @@ pub(super) fn new(arguments: &Arguments) -> Result<u8, CliError> {
         None => Dependency::detect(),
     }
     .map_err(CliError::usage)?;
-    let dir = Path::new(name);
-    if dir.exists() {
-        return Err(CliError::usage(format!("{name} already exists; choose another name or another directory")));
-    }
+    let dir = create_project_dir(name)?;
     for (path, text) in TEMPLATE_FILES {
         write_file(&dir.join(path), &render_template(text, name, &dependency))?;
     }
@@ -150,10 +147,7 @@ macro_rules! starter_files {
 }
 
 fn create_exercise(exercise: Exercise, name: &str) -> Result<u8, CliError> {
-    let dir = Path::new(name);
-    if dir.exists() {
-        return Err(CliError::usage(format!("{name} already exists; give the new directory another name")));
-    }
+    let dir = create_project_dir(name)?;
     let files = if exercise == Exercise::Shortener { starter_files!("shortener") } else { starter_files!("ping-pong") };
     for (path, text) in files {
         write_file(&dir.join(path), text)?;
@@ -161,6 +155,22 @@ fn create_exercise(exercise: Exercise, name: &str) -> Result<u8, CliError> {
     print_info(&format!("created {name}: read its README.md, and write your code in stages.py"));
     print_info(&format!("check   cd {} && netsplit grade", crate::untrusted::shell_quote(name)));
     Ok(0)
+}
+
+/// Creates a directory that did not exist, so that no file in it can belong to the user.
+fn create_project_dir(name: &str) -> Result<&Path, CliError> {
+    let dir = Path::new(name);
+    if dir.file_name().is_none() {
+        return Err(CliError::usage(format!("`{name}` is not a name for a new directory; choose another name")));
+    }
+    let result = dir.parent().map_or(Ok(()), std::fs::create_dir_all).and_then(|()| std::fs::create_dir(dir));
+    match result {
+        Ok(()) => Ok(dir),
+        Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => {
+            Err(CliError::usage(format!("{name} already exists; choose another name or another directory")))
+        }
+        Err(error) => Err(CliError::usage(format!("cannot create {name}: {error}"))),
+    }
 }
 
 fn render_template(text: &str, name: &str, dependency: &Dependency) -> String {

@@ -9,7 +9,7 @@ use indicatif::ProgressBar;
 
 use super::output::{self, print_info};
 use super::progress_bar::with_bar;
-use super::{CliError, cpu_count, create_output_dir, interrupt, write_error};
+use super::{CliError, cpu_count, interrupt, prepare_output_dir, write_file};
 use crate::registry::Registry;
 use netsplit_campaign::SweepError;
 use netsplit_campaign::jobs::{Jobs, JobsError};
@@ -44,6 +44,8 @@ Exit codes:
 
 /// The name of the CSV results file in the output directory.
 const CSV_FILE: &str = "zoo.csv";
+
+const PAGE_FILE: &str = "zoo.md";
 
 /// Arguments of `planted-bugs`.
 #[derive(clap::Args)]
@@ -92,7 +94,7 @@ pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result
     if arguments.check {
         return check::check(arguments, registry);
     }
-    create_output_dir(arguments.out_dir())?;
+    prepare_output_dir(arguments.out_dir(), &[CSV_FILE, PAGE_FILE])?;
     let (available_bugs, unavailable_bugs): (Vec<Bug>, Vec<Bug>) =
         selected_bugs.into_iter().partition(|bug| bug.check_registered(registry).is_ok());
     let skip_reasons: Vec<String> = unavailable_bugs.iter().filter_map(|bug| skip_reason(bug, registry)).collect();
@@ -108,7 +110,7 @@ pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result
             })?);
             let table = describe::merge_tables(&saved_table, &new_rows);
             write_file(&arguments.out_dir().join(CSV_FILE), &table.csv())?;
-            write_file(&arguments.out_dir().join("zoo.md"), &describe::render_markdown(&table, &skip_reasons))?;
+            write_file(&arguments.out_dir().join(PAGE_FILE), &describe::render_markdown(&table, &skip_reasons))?;
         }
         Ok::<_, CliError>(())
     })?;
@@ -169,10 +171,6 @@ fn to_cli_error(error: JobsError<SweepError>, completed_bugs: usize, total_bugs:
     CliError { exit_code: interrupt::EXIT_INTERRUPTED, message }
 }
 
-pub(super) fn write_file(path: &Path, text: &str) -> Result<(), CliError> {
-    std::fs::write(path, text).map_err(|error| write_error(path, &error))
-}
-
 /// In JSON mode, prints each table row as a document whose keys are the CSV column names.
 pub(super) fn emit_json_rows(kind: &str, table: &Table) {
     for row in &table.rows {
@@ -191,5 +189,5 @@ fn print_summary(new_rows: &Table, skip_reasons: &[String], out_dir: &Path) {
     for reason in skip_reasons {
         print_info(&format!("not run: {reason}"));
     }
-    print_info(&format!("table   {}", out_dir.join("zoo.md").display()));
+    print_info(&format!("table   {}", out_dir.join(PAGE_FILE).display()));
 }

@@ -15,7 +15,8 @@ use super::output::{is_verbose, print_info, warn};
 use super::progress_bar::progress_bar;
 use super::summary::Summary;
 use super::{
-    CliError, EXIT_HARNESS_FAILURE, auto_shrink, cpu_count, create_output_dir, interrupt, worst_exit_code, write_error,
+    CliError, EXIT_HARNESS_FAILURE, auto_shrink, cpu_count, interrupt, prepare_indexed_runs_dir, worst_exit_code,
+    write_error,
 };
 use netsplit_programs::application::images;
 
@@ -184,7 +185,7 @@ impl Batch<'_> {
         let Batch { source, seeds, require_coverage: coverage_required, out_dir: out, .. } = self;
         // A configuration error affects every seed, so report it before any run starts.
         let first_case = source.generate_case(seeds.start).map_err(CliError::usage)?;
-        create_output_dir(out)?;
+        prepare_indexed_runs_dir(out, |name| self.may_write(name, &first_case))?;
         interrupt::install_handlers("stopping after the current runs finish");
         let seed_count = seeds.end - seeds.start;
         let varies_by_seed = seed_count > 1 && source.varies_by_seed();
@@ -222,6 +223,18 @@ impl Batch<'_> {
         let extra_exit_codes = (0..error_count).map(|_| EXIT_HARNESS_FAILURE);
         let extra_exit_codes = extra_exit_codes.chain(coverage_unmet.then(|| Overall::Vacuous.exit_code()));
         Ok(worst_exit_code(finished_runs.iter().map(|run| run.results.overall.exit_code()).chain(extra_exit_codes)))
+    }
+
+    /// Returns whether `name` is the directory of one of the runs, or of its shrunk version.
+    fn may_write(&self, name: &str, first_case: &Case) -> bool {
+        let system_name = netsplit_core::variant::file_name(&first_case.plan.system);
+        let Some(scenario) = name.strip_prefix(&system_name) else { return false };
+        let seeds = scenario.split('-').filter_map(|part| part.parse().ok()).filter(|seed| self.seeds.contains(seed));
+        let mut cases = seeds.filter_map(|seed| self.source.generate_case(seed).ok());
+        cases.any(|case| {
+            let suffix = name.strip_prefix(&capsule::run_dir_name(&case));
+            suffix.is_some_and(|suffix| suffix.is_empty() || suffix.starts_with('-') && suffix.ends_with("-shrunk"))
+        })
     }
 
     /// Runs each seed. Returns the finished runs and the number of seeds that could not run.

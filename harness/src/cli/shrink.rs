@@ -76,7 +76,8 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, C
             path.display()
         )));
     };
-    super::create_output_dir(out_dir)?;
+    let shrunk_name = format!("{}-shrunk", capsule::run_dir_name(&trial.case));
+    super::prepare_indexed_runs_dir(out_dir, |name| name == shrunk_name)?;
     let original_size = Size::from_plan(&trial.case);
     let (budget, max_work) =
         search_limits(&trial.case, arguments.budget, REAL_PROGRAM_BUDGET, work::THOROUGH_WORK_LIMIT);

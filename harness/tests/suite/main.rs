@@ -42,5 +42,6 @@ mod schedule;
 mod schema;
 mod shell;
 mod turmoil_sockets;
+mod user_files;
 
 use cases::generate_builtin_case;

@@ -42,7 +42,7 @@ fn the_output_directory_is_a_run_directory_and_keeps_unrelated_files() {
     assert!(read("results/runs/latest/history.jsonl").starts_with(&read("debug/history.jsonl")));
 
     fs::write(dir.path().join("debug/report.md"), "mine").unwrap();
-    assert!(run_in(&dir, 64, "replay --out debug").stderr.contains("report.md exists and was not written by a replay"));
+    assert!(run_in(&dir, 64, "replay --out debug").stderr.contains("report.md exists, and netsplit did not write it"));
     assert!(
         read("debug/notes.txt") == b"mine" && read("debug/report.md") == b"mine" && !read("debug/log.txt").is_empty()
     );

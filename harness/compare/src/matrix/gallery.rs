@@ -37,7 +37,7 @@ pub fn find_counterexamples(
 }
 
 /// Shrinks each counterexample, trying at most `max_candidates` candidates, and writes it under `dir`. Deletes the
-/// previous contents of `dir`. Returns the size of each shrunk run.
+/// previous gallery, and fails if `dir` has other files. Returns the size of each shrunk run.
 pub fn write_gallery(
     scope: &Scope,
     counterexamples: &[Counterexample],
@@ -45,9 +45,7 @@ pub fn write_gallery(
     dir: &Path,
     jobs: &Jobs<'_>,
 ) -> Result<Vec<Size>, JobsError<SweepError>> {
-    if dir.exists() {
-        std::fs::remove_dir_all(dir).map_err(SweepError::write_error(dir))?;
-    }
+    let _claim = netsplit_core::output_dir::claim_and_clear(dir).map_err(SweepError::write_error(dir))?;
     std::fs::create_dir_all(dir).map_err(SweepError::write_error(dir))?;
     let sizes = jobs.try_map(counterexamples, |example| {
         let shrunk_trial = example.shrink(scope, max_candidates, jobs.stop)?.trial;

@@ -8,6 +8,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::{fs, io};
 
+use crate::output_dir::{self, Conflict};
 use crate::untrusted;
 
 const LATEST_NAME: &str = "latest";
@@ -20,6 +21,7 @@ pub fn update_latest_link(dir: &Path) -> io::Result<()> {
     // On Windows, concurrent renames to one name can fail.
     static RENAME_LOCK: Mutex<()> = Mutex::new(());
 
+    require_replaceable_latest(output_dir::parent_dir(dir))?;
     let name = dir.file_name().expect("a run's directory has a name");
     // The temporary name is specific to the run because other processes may use the same output directory.
     let temp_path = dir.with_file_name(format!(".latest-{}.unfinished", name.display()));
@@ -27,6 +29,23 @@ pub fn update_latest_link(dir: &Path) -> io::Result<()> {
     symlink(name, &temp_path).or_else(|_| fs::write(&temp_path, name.as_encoded_bytes()))?;
     let _guard = RENAME_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
     fs::rename(&temp_path, dir.with_file_name(LATEST_NAME))
+}
+
+/// Fails if `out_dir` has an entry `latest` that does not name a run.
+pub fn require_replaceable_latest(out_dir: &Path) -> io::Result<()> {
+    let path = out_dir.join(LATEST_NAME);
+    let Ok(metadata) = path.symlink_metadata() else { return Ok(()) };
+    let run_dir = match fs::read_link(&path) {
+        Ok(target) if target.parent() == Some(Path::new("")) => Some(out_dir.join(target)),
+        Ok(_) => None,
+        Err(_) => read_run_name(&path).filter(|run_dir| run_dir.is_dir() || cfg!(not(unix))),
+    };
+    // The user may have deleted the run.
+    let is_run = |run_dir: PathBuf| !run_dir.exists() || output_dir::has_output(&run_dir);
+    if metadata.is_dir() || !run_dir.is_some_and(is_run) {
+        return Err(Conflict::error(&path));
+    }
+    Ok(())
 }
 
 #[cfg(unix)]
@@ -43,15 +62,15 @@ fn symlink(_target: &OsStr, _link: &Path) -> io::Result<()> {
 /// unchanged.
 pub fn resolve_latest(path: &Path) -> PathBuf {
     let resolved_path = path.ancestors().find_map(|ancestor| {
-        let mut run_dir = read_latest_file(ancestor)?;
+        let mut run_dir = read_run_name(ancestor).filter(|run_dir| run_dir.is_dir())?;
         run_dir.extend(path.strip_prefix(ancestor).ok()?);
         Some(run_dir)
     });
     resolved_path.unwrap_or_else(|| path.to_owned())
 }
 
-/// Returns the sibling directory that `file` names, if `file` is a `latest` file.
-fn read_latest_file(file: &Path) -> Option<PathBuf> {
+/// Returns the sibling path that `file` names, if `file` is a `latest` file.
+fn read_run_name(file: &Path) -> Option<PathBuf> {
     if file.file_name()? != LATEST_NAME {
         return None;
     }
@@ -59,7 +78,7 @@ fn read_latest_file(file: &Path) -> Option<PathBuf> {
     let file: PathBuf = file.components().collect();
     let name = String::from_utf8(untrusted::read_bytes(&file, MAX_NAME_BYTES).ok()?).ok()?;
     let [Component::Normal(name)] = Path::new(&name).components().collect::<Vec<_>>()[..] else { return None };
-    Some(file.with_file_name(name)).filter(|run_dir| run_dir.is_dir())
+    Some(file.with_file_name(name))
 }
 
 #[cfg(test)]

@@ -6,8 +6,12 @@ mod latest;
 mod project;
 mod provenance;
 
+#[doc(inline)]
+pub use crate::output_dir::write_atomically;
 pub use crate::recording::{digest, transcript};
 pub use bug::{Bug, RequiredOperation};
+#[doc(hidden)]
+pub use latest::require_replaceable_latest;
 pub use latest::{resolve_latest, update_latest_link};
 #[doc(hidden)]
 pub use project::choose_project;
@@ -15,6 +19,7 @@ pub(crate) use project::is_in_checkout;
 #[doc(hidden)]
 pub use provenance::Provenance;
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -27,6 +32,7 @@ use crate::config::PROGRAMS_FORMAT;
 use crate::config::{self, ProgramDigests};
 use crate::deployment;
 use crate::judge::{Overall, Results};
+use crate::output_dir::{self, Claim, Conflict};
 use crate::plan::case::Case;
 use crate::plan::{BadConfig, FORMAT, Plan};
 use crate::recording::Recording;
@@ -273,6 +279,11 @@ pub fn run_dir_name(plan: &Plan) -> String {
     format!("{}-{}-{nemesis}-{}", crate::variant::file_name(&plan.system), plan.workload, plan.seed)
 }
 
+/// The names of the files that a run directory can have.
+#[doc(hidden)]
+pub const RUN_FILES: [&str; 7] =
+    ["capsule.json", "results.json", "history.jsonl", "history.csv", LOG_FILE, "report.html", "report.md"];
+
 /// The output files of a run, as pairs of file name and contents.
 pub type OutputFiles = Vec<(&'static str, Vec<u8>)>;
 
@@ -298,23 +309,28 @@ pub fn output_files(
     ])
 }
 
-/// Writes a run's output files to `dir`, replacing its previous contents. The directory appears only after all files
-/// are written.
+/// Writes a run's output files to `dir`, and removes those of an earlier run. Other files in `dir` are kept, and it is an
+/// error if one of them has a needed name. A new directory appears only after all files are written.
 pub fn write_run_dir(dir: &Path, files: &OutputFiles) -> io::Result<()> {
-    let temp_path = dir.with_extension("unfinished");
-    if temp_path.exists() {
-        fs::remove_dir_all(&temp_path)?;
+    match dir.symlink_metadata() {
+        Ok(metadata) if metadata.is_dir() => replace_run_files(dir, files),
+        Ok(_) => Err(Conflict::error(dir)),
+        Err(_) => {
+            let temp_dir = output_dir::temp_path(dir);
+            let result = replace_run_files(&temp_dir, files).and_then(|()| fs::rename(&temp_dir, dir));
+            if result.is_err() {
+                let _cleanup_result = fs::remove_dir_all(&temp_dir);
+            }
+            result
+        }
     }
-    fs::create_dir_all(&temp_path)?;
-    let write_file = |(name, bytes): &(&str, Vec<u8>)| fs::write(temp_path.join(name), bytes);
-    if let Err(error) = files.iter().try_for_each(write_file) {
-        let _cleanup_result = fs::remove_dir_all(&temp_path);
-        return Err(error);
-    }
-    if dir.exists() {
-        fs::remove_dir_all(dir)?;
-    }
-    fs::rename(&temp_path, dir)
+}
+
+fn replace_run_files(dir: &Path, files: &OutputFiles) -> io::Result<()> {
+    let names: BTreeSet<&str> = files.iter().map(|(name, _)| *name).chain(RUN_FILES).collect();
+    let claim = Claim::new(dir, &Vec::from_iter(names))?;
+    claim.clear()?;
+    files.iter().try_for_each(|(name, bytes)| claim.write(name, bytes))
 }
 
 /// Creates an output directory and verifies that it is writable, so that a bad directory is reported before anything
@@ -330,19 +346,7 @@ pub fn create_output_dir(dir: &Path) -> Result<(), String> {
         .map_err(|error| error_message("write to", &error))
 }
 
-/// Atomically replaces a capsule file.
+/// Atomically writes a capsule file. Fails if `file` exists and is not netsplit's output.
 pub fn write_capsule(file: &Path, capsule: &Capsule) -> io::Result<()> {
-    write_atomically(file, untrusted::pretty_json(&capsule.to_stored()))
-}
-
-/// Atomically replaces a file.
-pub fn write_atomically(file: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
-    let temp_path = file.with_extension("unfinished");
-    // Remove any existing entry first, because the write would follow a symbolic link.
-    let _ignored = fs::remove_file(&temp_path);
-    let result = fs::write(&temp_path, content).and_then(|()| fs::rename(&temp_path, file));
-    if result.is_err() {
-        let _cleanup_result = fs::remove_file(&temp_path);
-    }
-    result
+    output_dir::write_file(file, untrusted::pretty_json(&capsule.to_stored()))
 }

@@ -38,6 +38,7 @@ use crate::capsule::{Capsule, read_system_and_workload};
 #[doc(hidden)]
 pub use crate::compat::in_regressions::*;
 use crate::judge::signature::Signature;
+use crate::output_dir::parent_dir;
 use crate::pipeline::Trial;
 use crate::registry::Registry;
 
@@ -191,11 +192,6 @@ fn write_test(
     let capsule = Capsule { bug, ..Capsule::new(&trial.case, &trial.results, redis_version) };
     crate::capsule::write_capsule(file, &capsule)?;
     Ok(capsule)
-}
-
-/// Returns the directory that contains `file`, or `.` for a bare file name.
-fn parent_dir(file: &Path) -> &Path {
-    file.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
 /// Re-records a regression test if its trace has changed and no run reproduces its bug. Returns the new capsule.

@@ -11,8 +11,7 @@ use serde_json::json;
 use super::jobs_error;
 use super::progress::with_progress;
 use crate::capsule;
-use crate::cli::planted_bugs::write_file;
-use crate::cli::{CliError, interrupt, output, write_error};
+use crate::cli::{CliError, interrupt, output, write_error, write_file};
 use crate::cluster::ProgramCluster;
 use crate::pipeline::Trial;
 use crate::report::Report;
@@ -41,6 +40,14 @@ pub(super) fn shrink_all(profiles: &[Profile], jobs: usize) -> Result<Vec<Shrunk
         })
     });
     result.map_err(|error| jobs_error(error, "shrinking", 0, anomalies.len()))
+}
+
+/// Returns whether the existing `path` may be needed for an example of one of the systems with these labels.
+pub(super) fn may_write(path: &Path, labels: &[&str]) -> bool {
+    let has_prefix = |label: &&str| {
+        path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(dir_name(label, "").as_bytes()))
+    };
+    labels.iter().any(has_prefix) && path.extension().is_none_or(|extension| extension == "jsonl")
 }
 
 /// Writes the files of each anomaly. With `--format json`, this also prints each anomaly.

@@ -3,18 +3,21 @@
 use std::path::Path;
 
 use super::{Arguments, check};
-use crate::capsule;
-use crate::cli::planted_bugs::{emit_json_rows, write_file};
-use crate::cli::{CliError, create_output_dir, interrupt, print_info, write_error};
+use crate::cli::planted_bugs::emit_json_rows;
+use crate::cli::{CliError, interrupt, prepare_output_dir, prepare_runs_dir, print_info, write_error, write_file};
 use crate::cluster::built_in::BuiltInServer;
 use crate::registry::Registry;
 use crate::simulate::require_engine;
 use netsplit_compare::servers::describe::{self, PAGE_FILE, TABLE_FILE};
 use netsplit_compare::servers::{self, Budget, ServerResult};
+use netsplit_core::capsule;
 use netsplit_report::table::Table;
 
 /// The default maximum number of seeds for each server configuration.
 const DEFAULT_MAX_SEEDS: u64 = 50;
+
+/// The directory for the failing runs, below the output directory.
+const RUNS_DIR: &str = "runs";
 
 /// Tests the servers one at a time, and saves each server's row as soon as that server finishes.
 pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
@@ -25,7 +28,10 @@ pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, 
         stop: &interrupt::stop_requested,
     };
     require_engine().map_err(CliError::internal)?;
-    create_output_dir(out_dir)?;
+    prepare_output_dir(out_dir, &[TABLE_FILE])?;
+    let runs_dir = out_dir.join(RUNS_DIR);
+    capsule::require_replaceable_latest(&runs_dir).map_err(CliError::usage)?;
+    prepare_runs_dir(&runs_dir, |name| selected_servers.iter().any(|server| name.starts_with(server.name)))?;
     let mut new_rows = Table::default();
     for server in selected_servers {
         if let Some(program) = server.first_missing_dependency() {
@@ -66,8 +72,7 @@ fn write_runs(result: &ServerResult, out_dir: &Path) -> Result<(), CliError> {
     let safer_config_failures = result.holds.iter().flat_map(|(_, runs)| &runs.first);
     let full_runs = result.runs.first.iter().chain(safer_config_failures).map(|(trial, _)| (trial, ""));
     for (trial, suffix) in full_runs.chain(result.smallest.iter().map(|shrunk| (&shrunk.trial, "-shrunk"))) {
-        let dir = out_dir.join("runs").join(capsule::run_dir_name(&trial.case) + suffix);
-        create_output_dir(&out_dir.join("runs"))?;
+        let dir = out_dir.join(RUNS_DIR).join(capsule::run_dir_name(&trial.case) + suffix);
         trial.write(&dir, None).map_err(|error| write_error(&dir, &error))?;
         print_info(&format!("report  {}", dir.join("report.html").display()));
     }

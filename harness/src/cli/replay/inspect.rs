@@ -38,7 +38,7 @@ pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) ->
     let mut options = flags.to_options(&case)?;
     require_runnable(path, &capsule, &case)?;
     let prepare_dir = |dir: &Path| OutDir::prepare(dir, &options.output_names(), path);
-    let mut out_dir = flags.out.as_deref().map(prepare_dir).transpose()?;
+    let out_dir = flags.out.as_deref().map(prepare_dir).transpose()?;
     match flags.until {
         Some(Until::Time(time)) => options.stop_at = Some(time),
         Some(Until::Violation) => {
@@ -64,7 +64,7 @@ pub(super) fn replay(path: &Path, arguments: &Arguments, registry: &Registry) ->
         report_stop(path, stop_time, &recording, &debug_output)?
     } else {
         let trial = Trial { results: check_run(&case, &recording), case, recording };
-        if let Some(out_dir) = &mut out_dir {
+        if let Some(out_dir) = &out_dir {
             out_dir.write_run(&trial, capsule.redis_version.as_deref())?;
         }
         report_run(path, &capsule, &trial);

@@ -97,6 +97,7 @@ impl ProgramConsent {
 pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let path = capsule_path(&run_path::resolve(arguments.run.as_deref())?);
     arguments.consent.apply(&path, registry)?;
+    arguments.keep.as_deref().map(regression::require_replaceable).transpose()?;
     if arguments.debug.is_used() || arguments.changes.is_used() {
         return inspect::replay(&path, arguments, registry);
     }

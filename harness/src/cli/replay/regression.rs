@@ -71,6 +71,13 @@ fn print_variation(path: &Path, variation: u64, trial: &Trial) {
     output::emit_json("replay", &document);
 }
 
+/// Fails if `file`, the value of `--keep`, exists and is not netsplit's output.
+pub(super) fn require_replaceable(file: &Path) -> Result<(), CliError> {
+    let name = file.file_name().unwrap_or_default().to_string_lossy();
+    let dir = file.parent().unwrap_or(file);
+    netsplit_core::output_dir::require_replaceable(dir, &[name]).map_err(CliError::usage)
+}
+
 /// Saves the run to `file` as a regression test for the bug that the capsule at `source_path` was recorded for.
 fn save(file: &Path, source_path: &Path, capsule: Capsule, trial: &Trial) -> Result<Capsule, CliError> {
     let saved = regressions::save(file, source_path, capsule, trial).map_err(|error| {

@@ -11,6 +11,8 @@ use crate::simulate::processes::Programs;
 /// The name of the packet capture in the output directory.
 const CAPTURE_FILE: &str = "capture.pcapng";
 
+const STRACE_FILE_PREFIX: &str = "strace-";
+
 /// The traces that a replay writes to its output directory. The default writes none.
 #[derive(Clone, Debug, Default)]
 pub struct TraceOptions {
@@ -28,8 +30,15 @@ impl TraceOptions {
     }
 }
 
+impl super::DebugOptions {
+    /// Returns whether a replay with other options could write a trace with this name.
+    pub fn is_trace_name(name: &str) -> bool {
+        name == CAPTURE_FILE || name.starts_with(STRACE_FILE_PREFIX)
+    }
+}
+
 fn strace_file_name(node: &str) -> String {
-    format!("strace-{node}.txt")
+    format!("{STRACE_FILE_PREFIX}{node}.txt")
 }
 
 impl Inspector<'_> {
