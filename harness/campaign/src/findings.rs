@@ -281,6 +281,7 @@ mod tests {
             families: string_set(families),
             again: None,
             sometimes: crate::judge::checks::goals::Goals::default(),
+            guesses: Vec::new(),
         };
         let cell = Cell { system: "s".into(), workload: "w".into(), nemesis: "n".into() };
         RunRecord { number, canary: false, cell, seed: number, ended: RunOutcome::Judged(summary) }

@@ -122,6 +122,7 @@ fn fake_run(number: u64, cell: &Cell, seed: u64, day: u32) -> RunRecord {
         found: fault_free_by_anomaly.into_iter().map(make_anomaly).collect(),
         again: None,
         sometimes: crate::judge::checks::goals::Goals::default(),
+        guesses: Vec::new(),
     };
     RunRecord { number, canary: false, cell: cell.clone(), seed, ended: RunOutcome::Judged(summary) }
 }
@@ -263,6 +264,9 @@ fn nightly_summaries_report_changes_correctly() {
                 .filter_map(|title| Some(format!("{title} (since {})", date_of(first_seen_days.get(title)?))));
             let fixed_titles: Vec<String> =
                 first_seen_days.keys().filter(|title| !present_titles.contains(*title)).cloned().collect();
+            let page = crate::page::render(&outcome, &crate::triggers::OtherTriggers::default(), &[]);
+            let has_reappeared = new_titles.clone().any(|title| title.contains("reappeared"));
+            assert_eq!(page.contains("reappeared after a fix on"), has_reappeared, "{day}");
             let since_suffix = format!(" since {}, netsplit 0.0.0", date_of(&(day - 1)));
             let expected = [
                 format_line("new", &since_suffix, new_titles.collect()),

@@ -2,7 +2,7 @@
 //!
 //! The results are computed from the completed runs and contain no information about the machine that executed them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -25,6 +25,10 @@ use crate::report::format_count;
 
 /// The value of the `what` field, which identifies the file type of `results.json`.
 const FILE_TYPE: &str = "netsplit campaign results";
+
+/// The limits on the guesses in the results. A journal may be a download.
+const MAX_GUESSES: usize = 50;
+const MAX_GUESS_CHARS: usize = 1000;
 
 /// The schema version of `results.json`.
 pub const SCHEMA: u32 = 1;
@@ -84,6 +88,10 @@ pub struct Outcome {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[doc(hidden)]
     pub never_observed: Vec<String>,
+    /// The guesses on which the verdict of any run depends.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
+    pub guesses: Vec<String>,
 }
 
 /// The results for one cell of a campaign.
@@ -177,6 +185,7 @@ struct Totals {
     unfinished_groups: BTreeMap<(String, &'static str), UnfinishedRuns>,
     run_count: u64,
     goals: Goals,
+    guesses: BTreeSet<String>,
 }
 
 impl Outcome {
@@ -240,6 +249,7 @@ impl Outcome {
             missing_shards: gaps.shards,
             cut_short: gaps.cut_short,
             never_observed: if spec.shard.is_partial() { Vec::new() } else { totals.goals.missed() },
+            guesses: totals.guesses.iter().take(MAX_GUESSES).cloned().collect(),
         };
         super::verdict::set_verdict(&mut outcome);
         Ok(outcome)
@@ -297,9 +307,9 @@ impl Outcome {
         matching_regressions.map(|regression| format!("regression test {}: {}", regression.file, regression.why))
     }
 
-    /// Returns a warning for each regression test that was skipped.
+    /// Returns a warning for each regression test that was skipped, and for each guess that affected a verdict.
     pub fn warnings(&self) -> impl Iterator<Item = String> {
-        self.regression_messages(RegressionStatus::Skipped)
+        self.regression_messages(RegressionStatus::Skipped).chain(self.guesses.iter().cloned())
     }
 
     /// Serializes the results as the contents of `results.json`.
@@ -317,6 +327,7 @@ impl Totals {
             unfinished_groups: BTreeMap::new(),
             run_count: 0,
             goals: Goals::default(),
+            guesses: BTreeSet::new(),
         };
         for record in journal::records(journal_path)? {
             totals.add(spec, record?);
@@ -349,6 +360,7 @@ impl Totals {
             self.canary.shown += 1;
         }
         self.goals.merge(&summary.sometimes);
+        self.guesses.extend(summary.guesses.iter().map(|guess| crate::untrusted::sanitize(guess, MAX_GUESS_CHARS)));
         self.determinism.runs += u64::from(summary.again.is_some());
         if summary.has_digest_mismatch() {
             self.determinism.differing += 1;

@@ -31,6 +31,7 @@ pub(crate) fn render(outcome: &Outcome, triggers: &OtherTriggers, coverage: &[Co
     };
     let main = html! {
         ul { @for reason in &outcome.reasons { li { (render_inline_code(reason)) } } }
+        @for warning in outcome.warnings() { p.note { (render_inline_code(&warning)) } }
         h2 { "Findings" }
         @if outcome.findings.is_empty() { p { "No run failed." } }
         @for finding in &outcome.findings { (render_finding(finding, outcome, triggers)) }
@@ -60,13 +61,21 @@ pub(crate) fn render(outcome: &Outcome, triggers: &OtherTriggers, coverage: &[Co
 
 fn render_finding(finding: &Finding, outcome: &Outcome, triggers: &OtherTriggers) -> Markup {
     let ongoing = outcome.since.iter().flat_map(|diff| &diff.still).find(|change| change.finding == finding.title());
+    let new = outcome.since.iter().flat_map(|diff| &diff.new).find(|change| change.finding == finding.title());
+    let fix_date = new.and_then(|change| change.since.as_ref());
+    let status = match (ongoing, fix_date) {
+        (Some(_), _) => "ongoing",
+        (None, Some(_)) => "reappeared",
+        (None, None) => "new",
+    };
     let known_issue = outcome.known_issue_for(finding);
     html! {
-        h3 { span.badge.invalid[known_issue.is_none()] { @if ongoing.is_some() { "ongoing" } @else { "new" } } " " (finding.signature) }
+        h3 { span.badge.invalid[known_issue.is_none()] { (status) } " " (finding.signature) }
         @if let Some(shrunk) = &finding.shrunk { p { "In the shrunk run, " (render_inline_code(&shrunk.summary)) } }
         p.note {
             "In this campaign, " (summary::describe_frequency(finding)) "."
             @if let Some(date) = ongoing.and_then(|change| change.since.as_ref()) { " First seen on " (date) "." }
+            @if let Some(date) = fix_date { " It reappeared after a fix on " (date) "." }
             @if let Some(issue) = known_issue { " Known issue until " (issue.accepted.until) ": " (issue.accepted.reason) }
         }
         ul {

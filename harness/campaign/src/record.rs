@@ -125,6 +125,10 @@ pub struct RunSummary {
     #[serde(default, skip_serializing_if = "Goals::is_empty")]
     #[doc(hidden)]
     pub sometimes: Goals,
+    /// The guesses on which the verdict depends.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
+    pub guesses: Vec<String>,
 }
 
 /// A finding of a single run. The enclosing record names the system.
@@ -204,6 +208,7 @@ impl RunSummary {
             found: findings,
             again: None,
             sometimes: Goals::from_run(&trial.recording),
+            guesses: netsplit_core::judge::guesses::describe_all(&trial.recording),
         }
     }
 

@@ -40,6 +40,10 @@ pub struct Project {
     pub profiles: BTreeSet<String>,
     /// The values that the project took from the environment and from env files, each after the name of its variable.
     pub external_values: BTreeSet<(String, String)>,
+    /// The secrets that only the services read: all entries of `.env`, and the contents of secret files.
+    pub other_secrets: BTreeSet<(String, String)>,
+    /// The Compose files, env files and secret files that were read.
+    pub input_files: BTreeSet<PathBuf>,
     /// The problems that do not prevent the project from running.
     pub warnings: Vec<Diagnostic>,
 }
@@ -55,6 +59,9 @@ impl Project {
         let mut session = Session::default();
         let mut loader = Loader { session: &mut session, open_files: Vec::new() };
         let mut variables = loader.read_variables(&options.variables, directory, Vec::new())?;
+        let is_from_file = |name: &String| !options.variables.contains_key(name) && !name.starts_with("COMPOSE_");
+        let mut other_secrets: BTreeSet<_> =
+            variables.clone().into_iter().filter(|(name, _)| is_from_file(name)).collect();
         if !variables.contains_key("COMPOSE_PROJECT_NAME") {
             let name = loader.read_project_name(&files, directory, &variables)?;
             variables.insert("COMPOSE_PROJECT_NAME".to_owned(), name);
@@ -69,12 +76,15 @@ impl Project {
             .ok_or_else(|| {
                 Location::of_file(first_file).diagnostic("the file has no services; add the key `services`")
             })?;
+        other_secrets.extend(secret_files(&document, &mut session)?);
         let mut project = Project {
             directory: directory.to_owned(),
             services: BTreeMap::new(),
             inactive_services: BTreeSet::new(),
             profiles: BTreeSet::new(),
             external_values: secret_values(&document)?,
+            other_secrets,
+            input_files: BTreeSet::new(),
             warnings: Vec::new(),
         };
         project.read_services(&document, &profiles, &options.skipped_services, &mut session)?;
@@ -84,6 +94,7 @@ impl Project {
         project
             .external_values
             .extend(session.external_values.into_iter().filter(|(name, _)| name != "COMPOSE_PROJECT_NAME"));
+        project.input_files = session.input_files;
         project.warnings.append(&mut session.warnings);
         Ok(project)
     }
@@ -189,6 +200,21 @@ fn secret_values(document: &Node) -> Result<BTreeSet<(String, String)>> {
             } else if section == "secrets" {
                 values.extend(definition.get_text("content")?.map(|content| (format!("the secret {name}"), content)));
             }
+        }
+    }
+    Ok(values)
+}
+
+/// Returns the contents of the secret files that can be read as text. A service reports a missing file when it starts.
+fn secret_files(document: &Node, session: &mut Session) -> Result<BTreeSet<(String, String)>> {
+    const MAX_FILE_BYTES: u64 = 64 << 10;
+
+    let mut values = BTreeSet::new();
+    for (name, definition) in document.get_entries("secrets")? {
+        let Some(path) = definition.get("file").and_then(|file| file.path().ok()) else { continue };
+        session.input_files.insert(path.clone());
+        if path.metadata().is_ok_and(|metadata| metadata.is_file() && metadata.len() <= MAX_FILE_BYTES) {
+            values.extend(std::fs::read_to_string(path).map(|content| (format!("the secret {name}"), content)));
         }
     }
     Ok(values)

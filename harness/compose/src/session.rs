@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::{Diagnostic, Location, Result};
 
@@ -24,6 +24,8 @@ pub(crate) struct Session {
     pub(crate) unset_variables: BTreeMap<String, Location>,
     /// See [`crate::Project::external_values`].
     pub(crate) external_values: BTreeSet<(String, String)>,
+    /// See [`crate::Project::input_files`].
+    pub(crate) input_files: BTreeSet<PathBuf>,
     pub(crate) warnings: Vec<Diagnostic>,
 }
 
@@ -42,6 +44,7 @@ impl Session {
 
     /// Reads a text file. An error points to `reference`, which is the line that names the file.
     pub(crate) fn read_file(&mut self, path: &Path, reference: &Location) -> Result<String> {
+        self.input_files.insert(path.to_owned());
         let text = read_text(path).map_err(|error| {
             let name = match reference.file.parent() {
                 Some(directory) if reference.file != path => {

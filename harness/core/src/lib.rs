@@ -13,6 +13,7 @@
 //! | [`pipeline`] | Performs a single run by calling each stage in order. |
 //! | [`simulate`] | Executes a plan and records what happens. |
 //! | [`capsule`] | Reads and writes the files of a run. |
+//! | `output_dir`, `secrets` | Protect the user's files in output directories, and mask the user's secrets. |
 //! | [`judge`] | Runs the checkers and computes the verdict. |
 //! | [`plan`] | Generates a plan from a seed, and parses fault schedule files. |
 //! | [`registry`], [`builtin`] | Look up systems, workloads and nemeses by name. |
@@ -63,6 +64,7 @@ pub mod recording;
 pub mod registry;
 pub mod regressions;
 pub mod rerun_command;
+mod secrets;
 pub mod shrink;
 pub mod simulate;
 pub mod stdio_protocol;

@@ -103,13 +103,19 @@ pub(super) fn describe_violation(context: &ReportContext<'_>, evidence: &Evidenc
 pub(super) fn verdict_reasons(context: &ReportContext<'_>) -> Vec<String> {
     let results = context.results;
     let mut reasons: Vec<String> = results.verdicts.iter().map(format_verdict).collect();
-    let is_vacuous = |result: &CheckerResult| matches!(result.verdict, Verdict::Valid { vacuous: Some(_) });
-    // The run's reason is that of its first vacuous checker, unless no request succeeded.
-    let has_own_reason =
-        results.was_checked() && crate::judge::no_success_reason(context.case, context.recording).is_some();
-    let is_already_listed = !has_own_reason && results.verdicts.iter().any(is_vacuous);
-    let other_reasons = results.vacuous.iter().filter(|_| results.overall != Overall::Invalid && !is_already_listed);
-    reasons.extend(other_reasons.map(|reason| format!("The run is inconclusive: {reason}.")));
+    // A checker's own reason is already in its line. Any other reason comes first, because it explains theirs.
+    let is_listed = |reason: &str| {
+        let mut own_reasons = results.verdicts.iter().filter_map(|result| match &result.verdict {
+            Verdict::Valid { vacuous } => vacuous.as_deref(),
+            _ => None,
+        });
+        own_reasons.any(|own_reason| reason.ends_with(own_reason))
+    };
+    if let Some(reason) =
+        results.vacuous.as_ref().filter(|reason| results.overall != Overall::Invalid && !is_listed(reason))
+    {
+        reasons.insert(0, format!("The run is inconclusive: {reason}."));
+    }
     reasons.extend(results.stuck.iter().take(50).map(describe_unrecovered_node));
     reasons.extend(
         context

@@ -31,6 +31,8 @@ pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<SummaryLine> {
     }
     let recovery_time = recovery::describe_recovery_time(context.case, context.recording, context.results);
     lines.extend(recovery_time.map(|text| ("Recovery", format!("{}.", formatting::capitalize(&text)))));
+    let guesses = crate::judge::guesses::describe_all(context.recording);
+    lines.extend(guesses.into_iter().map(|guess| ("Guess", format!("{guess}."))));
     lines.into_iter().map(|(label, text)| (label, formatting::strip_url_hosts(&text))).collect()
 }
 

@@ -98,6 +98,8 @@ pub(super) struct FinishedRun {
     /// The conditions that must be true in at least one run of the batch.
     goals: Goals,
     activity: Activity,
+    /// The guesses on which the verdict depends.
+    pub(super) guesses: Vec<String>,
     /// A line about the 5xx responses that are not violations.
     server_errors: Option<String>,
     /// Lines that describe the client load of this seed.
@@ -342,6 +344,7 @@ fn run_seed(
     let goals = Goals::from_run(&trial.recording);
     let server_errors = netsplit_core::judge::server_errors::describe_tolerated(&case, &trial.recording);
     let activity = Activity::from_run(&case, &trial.recording);
+    let guesses = netsplit_core::judge::guesses::describe_all(&trial.recording);
     let convergence = describe::convergence(trial.recording.checks(), !case.schedule.is_empty());
     let crash_lines = super::crashes::summarize(&trial);
     let trial = Some(trial).filter(|trial| !trial.signatures().is_empty());
@@ -352,6 +355,7 @@ fn run_seed(
         coverage,
         goals,
         activity,
+        guesses,
         server_errors,
         load_description,
         convergence,

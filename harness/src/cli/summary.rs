@@ -1,6 +1,6 @@
 //! The summary at the end of `netsplit run`: verdict counts, and the findings, each illustrated by its shrunk run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::Path;
 
@@ -18,6 +18,7 @@ use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::report::Report;
 use crate::rerun_command::Launcher;
+use netsplit_core::judge::guesses;
 use netsplit_core::judge::violation_time::ViolationTime;
 
 /// The results of a batch, for printing the final summary.
@@ -54,12 +55,13 @@ impl Summary<'_> {
             print_important(&format!("seed {}:", worst_run.case.seed));
             print_summary(trial, trial.results.evidence().next().map(|(_, evidence)| evidence));
         }
+        let shown_trial = leading_failures.first().map(|failure| &failure.shrunk.trial).or(worst_run.trial.as_ref());
+        self.print_other_guesses(shown_trial);
         if let Some(hint) = worst_run.hint {
             print_info(&format!("hint    {hint}"));
         }
         print_info(&format!("report  {}", dir.join("report.html").display()));
         print_info(&format!("replay  {}", replay_command(&worst_run.case, dir)));
-        let shown_trial = leading_failures.first().map(|failure| &failure.shrunk.trial).or(worst_run.trial.as_ref());
         if let Some(trial) = shown_trial {
             print_debug_command(trial, dir);
         }
@@ -76,6 +78,15 @@ impl Summary<'_> {
         }
         if worst_run.results.evidence().next().is_some() {
             print_next_steps(worst_run, leading_failures.first());
+        }
+    }
+
+    /// Prints each guess of the batch once, except for those in the summary of `shown_trial`.
+    fn print_other_guesses(&self, shown_trial: Option<&Trial>) {
+        let shown = shown_trial.map(|trial| guesses::describe_all(&trial.recording)).unwrap_or_default();
+        let all: BTreeSet<&String> = self.finished_runs.iter().flat_map(|run| &run.guesses).collect();
+        for guess in all.into_iter().filter(|guess| !shown.contains(guess)) {
+            print_important(&format!("guess   {guess}."));
         }
     }
 

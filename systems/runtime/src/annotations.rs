@@ -6,8 +6,10 @@
 pub mod checks;
 #[doc(hidden)]
 pub mod crashes;
+#[doc(hidden)]
+pub mod guesses;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -182,4 +184,28 @@ pub struct Annotations {
     pub program_output: Vec<OutputLine>,
     /// The `PATH` of each service's node. The empty name stands for the commands that run on a separate machine.
     pub search_paths: BTreeMap<String, String>,
+    /// The guesses about the application on which the verdict depends.
+    #[doc(hidden)]
+    pub guesses: BTreeSet<guesses::Guess>,
+    /// The hashes from before secrets were masked, or `None` if the run has no secrets.
+    #[doc(hidden)]
+    pub unmasked_hashes: Option<UnmaskedHashes>,
+}
+
+/// The hashes of a recording before its secrets were masked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+#[non_exhaustive]
+pub struct UnmaskedHashes {
+    /// The digest of the run.
+    pub digest: String,
+    /// The hash of each line in [`Annotations::program_output`].
+    pub lines: Vec<u64>,
+}
+
+impl UnmaskedHashes {
+    /// Creates the hashes.
+    pub fn new(digest: String, lines: Vec<u64>) -> UnmaskedHashes {
+        UnmaskedHashes { digest, lines }
+    }
 }

@@ -14,7 +14,7 @@ use super::plugin::program_support;
 use crate::untrusted::shell_quote;
 
 /// A shorter value, such as `1` or `debug`, occurs inside unrelated strings by chance.
-const MIN_DISTINCTIVE_CHARS: usize = 8;
+pub(crate) const MIN_DISTINCTIVE_CHARS: usize = 8;
 
 /// The parts of a name that mark its value as a secret, however short it is.
 const SECRET_WORDS: [&str; 6] = ["PASS", "SECRET", "TOKEN", "KEY", "_PW", "AUTH"];
@@ -26,12 +26,12 @@ fn placeholder(names: &BTreeSet<String>) -> String {
     format!("<from {}>", names.iter().map(String::as_str).collect::<Vec<_>>().join(", "))
 }
 
-fn names_secret(name: &str) -> bool {
+pub(crate) fn names_secret(name: &str) -> bool {
     SECRET_WORDS.iter().any(|word| name.to_uppercase().contains(word))
 }
 
 /// Unlike [`names_secret`], this must not match an ordinary setting, such as `CACHE_KEY` or `TOKEN_TTL`.
-fn names_password(name: &str) -> bool {
+pub(crate) fn names_password(name: &str) -> bool {
     let name = name.to_uppercase();
     ["PASSWORD", "_PASS", "_PW", "SECRET", "TOKEN", "SECRET_KEY"]
         .iter()
@@ -132,6 +132,15 @@ impl ProgramCluster {
             }
         }
         checksums
+    }
+
+    /// Returns each string that contains an external value, after the name of one of its sources.
+    pub(crate) fn external_strings(&self) -> BTreeSet<(String, String)> {
+        let json = self.to_json();
+        let to_pair = |(pointer, names): (&String, &BTreeSet<String>)| {
+            Some((names.first()?.clone(), json.pointer(pointer)?.as_str()?.to_owned()))
+        };
+        self.application.external.iter().filter_map(to_pair).collect()
     }
 
     /// Returns the names of the sources whose values have not been restored.

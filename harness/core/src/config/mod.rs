@@ -21,7 +21,7 @@
 pub mod application;
 pub mod built_in;
 pub mod clients;
-mod external;
+pub(crate) mod external;
 mod identity;
 pub mod maelstrom;
 mod mounts;
@@ -51,7 +51,7 @@ pub use mounts::Mounts;
 use request::Request;
 use template::{NodeContext, PeerContext, Template};
 pub(crate) use version::{CONTAINER_FORMAT, MOUNTED_PROJECT_FORMAT};
-pub use version::{ClientVersion, EVIDENCE_FORMAT, PORTABLE_FORMAT, PROGRAMS_FORMAT};
+pub use version::{ClientVersion, EVIDENCE_FORMAT, PORTABLE_FORMAT, PROGRAMS_FORMAT, RETRY_FORMAT};
 use words::Words;
 
 use crate::date;

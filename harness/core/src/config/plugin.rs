@@ -2,7 +2,7 @@
 //!
 //! That crate registers a [`ProgramPlugin`] at link time. See the [crate documentation](crate#link-time-registration).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -56,6 +56,13 @@ pub trait ProgramSupport: Sync {
 
     /// Reads a config file and its Compose project.
     fn read(&self, path: &std::path::Path) -> Result<ProgramCluster, String>;
+
+    /// Reads the secrets and the values from the environment that the project of a config file has, each after its name.
+    /// Returns `None` if the project cannot be read.
+    #[doc(hidden)]
+    fn read_external_values(&self, _path: &std::path::Path) -> Option<BTreeSet<(String, String)>> {
+        None
+    }
 
     /// Generates the values of the actions in `ops` that `old_config` did not have or defined differently.
     fn update_values(&self, old_config: &ProgramCluster, config: &ProgramCluster, seed: u64, ops: Vec<&mut Op>);

@@ -1,6 +1,6 @@
 //! Summarizes what each action did and what each rule saw, so that a user can spot one that tests nothing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_checker::Kind;
 use serde::Serialize;
@@ -10,6 +10,7 @@ use super::checks::describe::code;
 use crate::config::application::action_record::ActionRecord;
 use crate::plan::Plan;
 use crate::recording::Recording;
+use crate::recording::checks::{Assumption, Subject};
 use crate::text::format_count;
 
 /// The maximum number of actions, and of rules, that [`Activity::lines`] lists.
@@ -23,6 +24,8 @@ pub struct Activity {
     pub actions: BTreeMap<String, ActionCounts>,
     /// The rules of the config. Broken and inconclusive rules come first.
     pub rules: Vec<RuleActivity>,
+    /// The actions whose responses count as successes only by a guess.
+    guessed_successes: BTreeSet<String>,
 }
 
 /// The number of operations with each outcome.
@@ -93,7 +96,12 @@ impl Activity {
             errors: record.error_count,
             sample: record.sample.clone(),
         });
-        Activity { actions, rules: rules.collect() }
+        let guesses = recording.contents.annotations.guesses.iter();
+        let guessed_successes = guesses.filter_map(|guess| match (&guess.subject, &guess.assumption) {
+            (Subject::Action(name), Assumption::PageIsSuccess) => Some(name.clone()),
+            _ => None,
+        });
+        Activity { actions, rules: rules.collect(), guessed_successes: guessed_successes.collect() }
     }
 
     /// Returns one line for each action and each rule. The lines contain untrusted text.
@@ -104,7 +112,10 @@ impl Activity {
             let counts = counts.values().into_iter().zip(ActionCounts::LABELS);
             let parts: Vec<String> = counts
                 .filter(|(count, label)| *count > 0 || *label == "ok")
-                .map(|(count, label)| format!("{count} {label}"))
+                .map(|(count, label)| match label {
+                    "ok" if self.guessed_successes.contains(name) => format!("{count} ok by a guess"),
+                    _ => format!("{count} {label}"),
+                })
                 .collect();
             format!("action {name}: {}", parts.join(", "))
         });

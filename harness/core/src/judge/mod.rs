@@ -17,6 +17,8 @@ mod disturbances;
 pub mod effects;
 pub mod exits;
 pub mod experiment;
+#[doc(hidden)]
+pub mod guesses;
 pub mod invariants;
 mod misconfiguration;
 pub mod misconfiguration_hint;

@@ -9,8 +9,8 @@ use super::sources::{self, Run};
 use super::{CheckerResult, Overall, SETUP_CHECKER, overall_verdict};
 use crate::recording::StuckNode;
 use Source::{
-    ConfigMistake, Consistency, CrashLoops, Crashes, EarlyEnd, FailingActions, FatalProtocolError, IdleFaults,
-    Invariants, LowSuccessRate, Monotonic, OversizedResponse, ProtocolErrors, Recovery, RuleMistake, Rules,
+    ConfigMistake, Consistency, CrashLoops, Crashes, DeadActions, EarlyEnd, FailingActions, FatalProtocolError,
+    IdleFaults, Invariants, LowSuccessRate, Monotonic, OversizedResponse, ProtocolErrors, Recovery, RuleMistake, Rules,
     ServerErrors, SilentNodes, StoppedServices, StuckNodes, Timeouts, Unanswered,
 };
 
@@ -29,6 +29,7 @@ pub(super) enum Source {
     Crashes,
     CrashLoops,
     EarlyEnd,
+    DeadActions,
     Rules,
     Invariants,
     Unanswered,
@@ -54,7 +55,7 @@ pub(super) enum Finding {
     NeverWorked(String),
     /// The run could not have revealed a bug.
     Vacuous(String),
-    /// A pass would prove little. The reason is dropped if the run does not pass.
+    /// A pass would prove little. The reason is dropped if the run fails or a checker cannot decide.
     Doubt(String),
 }
 
@@ -81,6 +82,8 @@ const TABLE: &[Row] = &[
     // The description of a mistake or of a stuck node already says why the program exits.
     Row(CrashLoops, sources::looping_programs, &[UNUSABLE, &[StuckNodes, Crashes]]),
     Row(EarlyEnd, sources::early_end, &[&[FatalProtocolError, RuleMistake]]),
+    // An action that never succeeded is the reason why the rules about it see no data.
+    Row(DeadActions, sources::dead_actions, &[]),
     Row(Rules, sources::rules, &[UNUSABLE]),
     Row(Invariants, sources::broken_invariants, &[]),
     Row(Unanswered, sources::unanswered_requests, &[ABORTED]),
@@ -120,7 +123,7 @@ fn collect(find: impl Fn(&Row) -> Vec<Finding>) -> Vec<(Source, Finding)> {
 fn combine(findings: impl Iterator<Item = Finding>) -> Judgment {
     let mut judgment = Judgment { overall: Overall::Valid, verdicts: Vec::new(), stuck: Vec::new(), vacuous: None };
     let mut is_decidable = true;
-    let mut first_doubt = None;
+    let mut first_reason = None;
     for finding in findings {
         is_decidable &= !matches!(finding, Finding::Misconfigured(_) | Finding::NeverWorked(_));
         let (overall, reason) = match finding {
@@ -146,15 +149,16 @@ fn combine(findings: impl Iterator<Item = Finding>) -> Judgment {
             }
             Finding::NeverWorked(reason) | Finding::Vacuous(reason) => (Overall::Vacuous, Some(reason)),
             Finding::Doubt(reason) => {
-                first_doubt.get_or_insert(reason);
+                first_reason.get_or_insert(reason);
                 continue;
             }
         };
         judgment.overall = judgment.overall.max(overall);
+        first_reason = first_reason.or(reason.clone());
         judgment.vacuous = judgment.vacuous.or(reason);
     }
-    if judgment.overall == Overall::Valid && first_doubt.is_some() {
-        return Judgment { overall: Overall::Vacuous, vacuous: first_doubt, ..judgment };
+    if judgment.overall <= Overall::Vacuous && first_reason.is_some() {
+        return Judgment { overall: Overall::Vacuous, vacuous: first_reason, ..judgment };
     }
     judgment
 }
@@ -205,6 +209,7 @@ mod tests {
         let doubt = || Finding::Doubt("doubt".into());
         for (findings, overall, reason) in [
             ([result(Verdict::Valid { vacuous: None }), doubt()], Overall::Vacuous, Some("doubt")),
+            ([doubt(), Finding::Vacuous("idle".into())], Overall::Vacuous, Some("doubt")),
             ([doubt(), result(Verdict::Invalid(Vec::new()))], Overall::Invalid, None),
             ([undecided(), Finding::Vacuous("idle".into())], Overall::Unknown, Some("idle")),
             ([Finding::NeverWorked("silent".into()), undecided()], Overall::Vacuous, Some("silent")),

@@ -162,6 +162,10 @@ pub(super) fn early_end(run: &Run<'_>) -> Vec<Finding> {
     results(verdict.map(|verdict| CheckerResult { checker: EXIT_CHECKER.into(), verdict }))
 }
 
+pub(super) fn dead_actions(run: &Run<'_>) -> Vec<Finding> {
+    Vec::from_iter(run.actions.as_ref().and_then(ActionOutcomes::find_dead_action).map(Finding::Doubt))
+}
+
 pub(super) fn rules(run: &Run<'_>) -> Vec<Finding> {
     results(checks::check_records(run.recording, &Logins::from_plan(run.case), !run.case.schedule.is_empty()))
 }

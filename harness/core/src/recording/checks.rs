@@ -1,10 +1,11 @@
 //! Collects the results of an application's checks, and of the assertions inside its programs.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 pub use netsplit_runtime::annotations::checks::*;
+pub use netsplit_runtime::annotations::guesses::{Assumption, Guess, Subject};
 
 use super::Recording;
 use crate::untrusted::sanitize;
@@ -21,6 +22,8 @@ const MAX_TEXT_CHARS: usize = 500;
 thread_local! {
     /// The records of the current run, keyed by origin, kind and name. Each run has its own thread.
     static RECORDS: RefCell<BTreeMap<(bool, CheckKind, String), CheckRecord>> = const { RefCell::new(BTreeMap::new()) };
+    /// The guesses of the current run.
+    static GUESSES: RefCell<BTreeSet<Guess>> = const { RefCell::new(BTreeSet::new()) };
 }
 
 /// The declaration or one evaluation of an assertion inside a program.
@@ -81,6 +84,23 @@ pub fn record_check(record: &CheckRecord) {
     RECORDS.with_borrow_mut(|records| {
         records.insert((record.is_assertion, record.kind, record.name.clone()), record.clone())
     });
+}
+
+/// Notes that the verdict of the current run depends on a guess.
+pub fn record_guess(subject: &Subject, assumption: Assumption) {
+    GUESSES.with_borrow_mut(|guesses| guesses.insert(Guess::new(subject.clone(), assumption)));
+}
+
+/// Removes the guesses of a rule's earlier evaluations that no longer matter.
+pub fn forget_guesses(subject: &Subject, is_outdated: impl Fn(&Assumption) -> bool) {
+    GUESSES.with_borrow_mut(|guesses| {
+        guesses.retain(|guess| guess.subject != *subject || !is_outdated(&guess.assumption));
+    });
+}
+
+/// Removes and returns the guesses of the current run.
+pub(crate) fn take_guesses() -> BTreeSet<Guess> {
+    GUESSES.take()
 }
 
 /// Removes and returns the records of the current run.

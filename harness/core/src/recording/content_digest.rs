@@ -65,9 +65,8 @@ impl ContentDigest {
         let messages = contents.payload_hashes(&record.messages).map(|(message, _, hash)| {
             (Stream::Messages, &*record.hosts[usize::from(message.from)], Duration::from_nanos(message.time_ns), hash)
         });
-        let lines = contents.annotations.program_output.iter();
-        let lines =
-            lines.map(|line| (Stream::Output, line.host.as_str(), line.time, hash_bytes(0, line.text.as_bytes())));
+        let lines = contents.annotations.program_output.iter().zip(line_hashes(recording));
+        let lines = lines.map(|(line, hash)| (Stream::Output, line.host.as_str(), line.time, hash));
         for (stream, host, time, hash) in messages.chain(lines) {
             let hash = hash_bytes(hash_bytes(hash, host.as_bytes()), &time.as_nanos().to_le_bytes());
             sha256.update(hash.to_le_bytes());
@@ -103,6 +102,15 @@ impl ContentDigest {
             (!streams.is_empty())
                 .then(|| ContentDifference { interval: (start_of(index), start_of(index + 1)), streams })
         }))
+    }
+}
+
+/// Returns the hash of each line that the programs printed.
+pub(crate) fn line_hashes(recording: &Recording) -> Vec<u64> {
+    let annotations = &recording.contents.annotations;
+    match &annotations.unmasked_hashes {
+        Some(hashes) => hashes.lines.clone(),
+        None => annotations.program_output.iter().map(|line| hash_bytes(0, line.text.as_bytes())).collect(),
     }
 }
 

@@ -11,6 +11,9 @@ pub use crate::compat::in_recording_digest::*;
 /// Returns the SHA-256 hash, in hexadecimal, of the history, the message log, the nodes that failed to recover and any
 /// panic message.
 pub fn compute(recording: &Recording) -> String {
+    if let Some(hashes) = &recording.contents.annotations.unmasked_hashes {
+        return hashes.digest.clone();
+    }
     let mut hasher = Sha256::new();
     hasher.update(canonical_history(recording));
     for host in &recording.record.hosts {

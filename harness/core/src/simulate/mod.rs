@@ -64,6 +64,7 @@ use crate::plan::case::Case;
 use crate::plan::{CLIENTS, Plan};
 pub use crate::recording::{EarlyEnd, error_kinds, log, node_errors};
 pub use crate::recording::{EarlyTermination, Exit, Recording, StuckNode};
+use crate::secrets::Secrets;
 use crate::simulate::redis_kind::Redis;
 use clients::ProgressTracker;
 use debug::{DebugOptions, DebugOutput, Inspector, core_dumps};
@@ -107,7 +108,12 @@ pub fn run_with_debugging(case: &Case, options: &DebugOptions) -> (Result<Record
     on_run_thread(|| {
         let (log_buffer, mut inspector) = (log::Log::default(), Inspector::new(case, options));
         let result = run_with_inspector(case, &log_buffer, &mut inspector);
-        (result.map_err(|reason| UnfinishedRun { reason, log: log_buffer.take() }), inspector.into_output())
+        let to_unfinished_run = |reason| {
+            let mut log = log_buffer.take();
+            Secrets::read(case.plan.cluster.as_ref()).mask(&mut log);
+            UnfinishedRun { reason, log }
+        };
+        (result.map_err(to_unfinished_run), inspector.into_output())
     })
 }
 
@@ -124,11 +130,30 @@ fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording
     run_with_inspector(case, log_buffer, &mut Inspector::new(case, &DebugOptions::default()))
 }
 
+/// Runs a case, and masks the project's secrets in the result.
 fn run_with_inspector(
     case: &Case,
     log_buffer: &log::Log,
     inspector: &mut Inspector<'_>,
 ) -> Result<Recording, SimulationError> {
+    let secrets = Secrets::read(case.plan.cluster.as_ref());
+    let mut result = record(case, log_buffer, inspector);
+    inspector.mask_files(&secrets);
+    match &mut result {
+        Ok(recording) => secrets.mask_recording(recording),
+        Err(SimulationError::Programs(ProgramError::NotReady { answer, log, .. })) => {
+            secrets.mask(answer);
+            secrets.mask(log);
+        }
+        Err(SimulationError::Programs(ProgramError::Client(message) | ProgramError::Panicked { message, .. })) => {
+            secrets.mask(message);
+        }
+        Err(_) => {}
+    }
+    result
+}
+
+fn record(case: &Case, log_buffer: &log::Log, inspector: &mut Inspector<'_>) -> Result<Recording, SimulationError> {
     let redis = Redis::new(case);
     let (history_writer, recorder, tracker) =
         (SharedHistory::for_plan(case), Recorder::default(), ProgressTracker::default());
@@ -186,6 +211,7 @@ fn run_with_inspector(
     let mut check_log = crate::recording::checks::take(Duration::from_millis(case.length_ms));
     redis_keys::accept_used_keys(&mut check_log, case, &message_log, &contents);
     contents.annotations.checks = check_log;
+    contents.annotations.guesses = crate::recording::checks::take_guesses();
     contents.annotations.stopped_services.clone_from(&stopped_services);
     let mut recording = Recording {
         history: history_writer.take(),

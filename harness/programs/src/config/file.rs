@@ -1,6 +1,6 @@
 //! Reads and validates a config file. Errors include the line number and a suggested fix.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use netsplit_checker::txn::Model;
@@ -102,6 +102,15 @@ pub fn read_with_warnings(path: &Path) -> Result<(ProgramCluster, Vec<Diagnostic
     }
     cluster.mark_external_values(&external_values);
     Ok((cluster, project.warnings))
+}
+
+/// Returns every secret and every value from the environment that the project of a config file has.
+pub(crate) fn read_external_values(path: &Path) -> Option<BTreeSet<(String, String)>> {
+    let project = compose::load(path, &untrusted::read_text(path, MAX_FILE_BYTES).ok()?).ok()?;
+    let dir = path.parent().unwrap_or(Path::new(""));
+    let services = project.services.values();
+    let from_files = services.flat_map(|service| crate::application::images::secrets_from_files(service, dir));
+    Some(from_files.chain(project.external_values).chain(project.other_secrets).collect())
 }
 
 /// Rewrites `word` as a `{here}` path if it names a file in `dir`. Otherwise, returns `word` unchanged.

@@ -37,6 +37,6 @@ mod trust;
 mod validation;
 mod version_manager;
 
-pub(crate) use file::parse;
 pub use file::{ConfigFileError, read, read_with_warnings};
+pub(crate) use file::{parse, read_external_values};
 pub use real_time::NO_REPLAY_REASON;

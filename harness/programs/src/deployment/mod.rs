@@ -10,7 +10,7 @@
 mod maelstrom;
 mod programs;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -58,6 +58,10 @@ impl ProgramSupport for ProgramSupportImpl {
 
     fn read(&self, path: &std::path::Path) -> Result<ProgramCluster, String> {
         config::read(path).map_err(|error| error.to_string())
+    }
+
+    fn read_external_values(&self, path: &std::path::Path) -> Option<BTreeSet<(String, String)>> {
+        config::read_external_values(path)
     }
 
     fn is_allowed(&self, cluster: &ProgramCluster) -> bool {

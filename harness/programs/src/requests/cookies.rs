@@ -3,10 +3,12 @@
 //! The `Secure` and `Domain` attributes are ignored, because tests use plain HTTP and service names. The `cookie_store`
 //! crate cannot replace the jar, because it reads the real clock.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use cookie::Cookie;
+use netsplit_core::config::RETRY_FORMAT;
 use time::OffsetDateTime;
 
 /// The maximum number of cookies per client, and the maximum size of a cookie. Browsers have similar limits.
@@ -14,17 +16,28 @@ const MAX_COOKIES: usize = 200;
 const MAX_COOKIE_BYTES: usize = 8 << 10;
 
 /// The cookies of one client. The methods take the simulated time since the start of the run.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct CookieJar {
     /// The time that the clocks show at the start of the run, measured from the Unix epoch.
     initial_clock_time: Duration,
-    /// The values and their expiry times, keyed by host, name and path.
-    cookies: BTreeMap<(String, String, String), (String, Option<OffsetDateTime>)>,
+    /// Whether cookies are sent in the order of their names, as the plans of older formats were recorded.
+    sorts_by_name: bool,
+    /// The cookies, keyed by host, name and path.
+    cookies: BTreeMap<(String, String, String), StoredCookie>,
+    stored_count: u64,
+}
+
+#[derive(Clone, Debug)]
+struct StoredCookie {
+    value: String,
+    expiry: Option<OffsetDateTime>,
+    /// The position in the order of creation. A new value for the same cookie keeps it.
+    creation_index: u64,
 }
 
 impl CookieJar {
-    pub(crate) fn new(initial_clock_time: Duration) -> CookieJar {
-        CookieJar { initial_clock_time, cookies: BTreeMap::new() }
+    pub(crate) fn new(initial_clock_time: Duration, plan_format: u32) -> CookieJar {
+        CookieJar { initial_clock_time, sorts_by_name: plan_format < RETRY_FORMAT, ..CookieJar::default() }
     }
 
     /// Applies a `Set-Cookie` header from the response to a request for `request_path`.
@@ -40,19 +53,25 @@ impl CookieJar {
         };
         let expiry = expiry.or(header.split(';').skip(1).any(is_in_1970).then_some(OffsetDateTime::UNIX_EPOCH));
         if self.cookies.len() < MAX_COOKIES || self.cookies.contains_key(&key) {
-            self.cookies.insert(key, (cookie.value().to_owned(), expiry));
+            self.stored_count += 1;
+            let creation_index = self.cookies.get(&key).map_or(self.stored_count, |old| old.creation_index);
+            self.cookies.insert(key, StoredCookie { value: cookie.value().to_owned(), expiry, creation_index });
         }
         self.remove_expired(now);
     }
 
-    /// Returns the `name=value` pairs for a request.
+    /// Returns the `name=value` pairs for a request. Longer paths come first, and then older cookies.
     pub(super) fn pairs_for(&mut self, authority: &str, request_path: &str, now: Duration) -> Vec<String> {
         self.remove_expired(now);
         let is_below = |path: &str| {
             without_query(request_path).strip_prefix(path).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
         };
         let cookies = self.cookies.iter().filter(|((host, _, path), _)| host == host_of(authority) && is_below(path));
-        cookies.map(|((_, name, _), (value, _))| format!("{name}={value}")).collect()
+        let mut cookies: Vec<_> = cookies.collect();
+        if !self.sorts_by_name {
+            cookies.sort_by_key(|((.., path), cookie)| (Reverse(path.len()), cookie.creation_index));
+        }
+        cookies.into_iter().map(|((_, name, _), cookie)| format!("{name}={}", cookie.value)).collect()
     }
 
     /// Returns whether any cookie belongs to the host of `authority`.
@@ -62,7 +81,10 @@ impl CookieJar {
 
     /// Returns the value of the cookie `name`.
     pub(crate) fn value(&self, name: &str) -> Option<&str> {
-        self.cookies.iter().find(|((_, cookie_name, _), _)| cookie_name == name).map(|(_, (value, _))| value.as_str())
+        self.cookies
+            .iter()
+            .find(|((_, cookie_name, _), _)| cookie_name == name)
+            .map(|(_, cookie)| cookie.value.as_str())
     }
 
     fn date(&self, now: Duration) -> OffsetDateTime {
@@ -72,7 +94,7 @@ impl CookieJar {
 
     fn remove_expired(&mut self, now: Duration) {
         let date = self.date(now);
-        self.cookies.retain(|_, (_, expiry)| expiry.is_none_or(|expiry| expiry > date));
+        self.cookies.retain(|_, cookie| cookie.expiry.is_none_or(|expiry| expiry > date));
     }
 }
 

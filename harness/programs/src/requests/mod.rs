@@ -23,6 +23,7 @@ mod cookies;
 pub(crate) mod escape;
 pub(crate) mod exact;
 mod http_request;
+pub(crate) mod integer_range;
 pub(crate) mod outcome;
 pub(crate) mod pages;
 pub(crate) mod protocol;

@@ -8,7 +8,7 @@ use crate::requests::selector::{Pick, Selector};
 use crate::requests::{HttpResponse, Values};
 
 /// The placeholders with which a query asks for a page.
-pub(crate) const PLACEHOLDERS: [&str; 2] = ["page", "offset"];
+pub(crate) const PLACEHOLDERS: [&str; 3] = ["page", "offset", "page0"];
 
 /// The names of members that describe a page, in lower case and without underscores.
 const MORE_FLAGS: [&str; 4] = ["hasmore", "hasnext", "hasnextpage", "more"];
@@ -41,10 +41,12 @@ pub(crate) const MAX_PAGES: usize = 1000;
 pub(crate) struct Paging {
     /// The config key `next_page`.
     pub(crate) selector: Option<Selector>,
-    /// Whether the query has `{page}` or `{offset}`.
+    /// Whether the query has one of the [`PLACEHOLDERS`].
     pub(crate) has_placeholder: bool,
     /// Whether the query has `{offset}`. A server that honors an offset never repeats a page.
     pub(crate) uses_offset: bool,
+    /// Whether the query has `{page0}`, which counts from 0.
+    pub(crate) starts_at_zero: bool,
 }
 
 /// The request for one page.
@@ -64,7 +66,9 @@ impl Page {
     }
 
     pub(crate) fn values(&self) -> Values {
-        PLACEHOLDERS.map(String::from).into_iter().zip([self.position.clone(), self.offset.into()]).collect()
+        let number_from_zero = self.position.as_u64().unwrap_or(1).saturating_sub(1);
+        let values = [self.position.clone(), self.offset.into(), number_from_zero.into()];
+        PLACEHOLDERS.map(String::from).into_iter().zip(values).collect()
     }
 }
 
@@ -139,6 +143,25 @@ pub(crate) fn may_start_at_zero(response: &HttpResponse, record_count: usize) ->
         || announced_total(response, &body) > Some(record_count as u64)
 }
 
+/// Returns the JSON pointer of the member that [`Paging::next`] takes for a link, if no `Link` header has one.
+pub(crate) fn guessed_link_pointer(response: &HttpResponse) -> Option<String> {
+    let body = parse_json(&response.text()).ok().filter(|_| find_link_in_header(response).is_none())?;
+    pointer_to(&body, find_link_in_body(&body)?)
+}
+
+/// Returns the JSON pointer of `target`, which is a part of `json`.
+fn pointer_to(json: &Json, target: &Json) -> Option<String> {
+    let below = |token: String, child| Some(format!("/{token}{}", pointer_to(child, target)?));
+    match json {
+        _ if std::ptr::eq(json, target) => Some(String::new()),
+        Json::Object(members) => {
+            members.iter().find_map(|(name, member)| below(name.replace('~', "~0").replace('/', "~1"), member))
+        }
+        Json::Array(items) => items.iter().enumerate().find_map(|(index, item)| below(index.to_string(), item)),
+        _ => None,
+    }
+}
+
 fn is_link(text: &str) -> bool {
     text.starts_with(['/', '.']) || text.contains('?') || text.contains("://")
 }
@@ -156,6 +179,10 @@ fn select_last(selector: &Selector, response: &HttpResponse) -> Option<Json> {
 
 /// Returns the link with the relation `next` in a `Link` header (RFC 8288) or in the body.
 fn find_link(response: &HttpResponse, body: &Json) -> Option<String> {
+    find_link_in_header(response).or_else(|| Some(find_link_in_body(body)?.as_str()?.to_owned()))
+}
+
+fn find_link_in_header(response: &HttpResponse) -> Option<String> {
     let headers = response.headers.get_all("link").iter().filter_map(|header| header.to_str().ok());
     let is_next = |parameter: &str| {
         parameter
@@ -164,15 +191,18 @@ fn find_link(response: &HttpResponse, body: &Json) -> Option<String> {
             .is_some_and(|relations| relations.split(['=', '"', ' ', ',']).any(|relation| relation == "next"))
     };
     let mut links = headers.flat_map(|header| header.split('<')).filter_map(|link| link.split_once('>'));
-    if let Some((link, _)) = links.find(|(_, parameters)| parameters.to_ascii_lowercase().split(';').any(is_next)) {
-        return Some(response.url()?.join(link).ok()?.into());
-    }
+    let (link, _) = links.find(|(_, parameters)| parameters.to_ascii_lowercase().split(';').any(is_next))?;
+    Some(response.url()?.join(link).ok()?.into())
+}
+
+fn find_link_in_body(body: &Json) -> Option<&Json> {
     let listed_link = || {
         let links = find_member(body, &["links", "link"])?.as_array()?;
         links.iter().find(|link| link["rel"] == "next" || link["relation"] == "next")
     };
     let link = find_member(body, &LINKS).or_else(listed_link)?;
-    link.get("href").or(link.get("url")).unwrap_or(link).as_str().filter(|link| is_link(link)).map(str::to_owned)
+    let link = link.get("href").or(link.get("url")).unwrap_or(link);
+    link.as_str().is_some_and(is_link).then_some(link)
 }
 
 /// Returns the first member outside a list that has one of `names`.
@@ -260,7 +290,7 @@ mod tests {
             ("/next_cursor", false, "", r#"{"next_cursor": "a"}"#, Err(())),
             ("/ids", true, "", r#"{"ids": [7], "has_more": false}"#, Ok(None)),
         ] {
-            let paging = Paging { selector: Selector::parse(selector), has_placeholder, uses_offset: false };
+            let paging = Paging { selector: Selector::parse(selector), has_placeholder, ..Paging::default() };
             let mut response =
                 HttpResponse { request_url: "http://api/v/1".into(), body: body.into(), ..HttpResponse::default() };
             response.headers.insert("link", link.parse().unwrap());
@@ -269,6 +299,13 @@ mod tests {
                 .map(|page| page.map(|page| page.path.unwrap_or(page.position.to_string())));
             assert_eq!(next.as_ref().map(Option::as_deref).map_err(drop), expected, "{link} {body}");
         }
+    }
+
+    #[test]
+    fn a_guessed_link_is_named_by_its_pointer() {
+        let body = r#"{"items": ["/a?p=2"], "_links": {"next": {"href": "/a?p=2"}}}"#;
+        let response = HttpResponse { body: body.into(), ..HttpResponse::default() };
+        assert_eq!(guessed_link_pointer(&response).as_deref(), Some("/_links/next/href"));
     }
 
     #[test]

@@ -8,6 +8,7 @@ use netsplit_core::config::placeholders::{self, Segment, TripleBraces};
 use netsplit_core::config::template::is_placeholder_name;
 use serde_json::Value as Json;
 
+use super::integer_range::IntegerRange;
 use super::values::to_plain_text;
 
 /// The values of placeholders, keyed by [`Placeholder::key`].
@@ -38,8 +39,8 @@ pub(crate) struct Placeholder {
 pub(crate) enum Source {
     /// A built-in, defined or captured value.
     Named,
-    /// A random integer in an inclusive range.
-    Range(i64, i64),
+    /// A random integer in a range.
+    Range(IntegerRange),
     /// A random element of a list.
     Choice(Vec<Json>),
 }
@@ -230,8 +231,8 @@ fn parse_source(text: &str) -> Option<Source> {
     if is_valid_name(text) {
         return Some(Source::Named);
     }
-    if let Some((Ok(low), Ok(high))) = text.split_once("..").map(|(low, high)| (low.parse(), high.parse())) {
-        return Some(Source::Range(low, high));
+    if let Some(range) = IntegerRange::parse(text) {
+        return Some(Source::Range(range));
     }
     let is_option =
         |option: &str| !option.is_empty() && option.trim() == option && !option.contains(['"', '\'', '$', ';', '\n']);

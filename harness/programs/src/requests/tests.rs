@@ -198,15 +198,26 @@ fn cookies_follow_their_host_and_path_until_they_are_deleted() {
     for header in ["a=1=; Path=/; Secure", "b=2", "c=3; path=/", "c=; Path=/; Max-Age=0", "d=4; Expires=01 Jan 1970"] {
         jar.store("api:8000", "/auth/login?next=/x/y", header, Duration::ZERO);
     }
-    assert_eq!(jar.pairs_for("api", "/auth/me", Duration::ZERO), ["a=1=", "b=2"]);
+    assert_eq!(jar.pairs_for("api", "/auth/me", Duration::ZERO), ["b=2", "a=1="]);
     assert_eq!(jar.pairs_for("api:8000", "/authors", Duration::ZERO), ["a=1="]);
     assert!(jar.pairs_for("auth", "/", Duration::ZERO).is_empty());
 }
 
 #[test]
+fn cookies_with_longer_paths_come_first_and_then_older_cookies() {
+    for (plan_format, expected) in [(9, "m=3 z=4 a=2"), (8, "a=2 m=3 z=4")] {
+        let mut jar = CookieJar::new(Duration::ZERO, plan_format);
+        for header in ["z=1; Path=/", "a=2; Path=/", "m=3; Path=/shop", "z=4; Path=/"] {
+            jar.store("api", "/", header, Duration::ZERO);
+        }
+        assert_eq!(jar.pairs_for("api", "/shop/cart", Duration::ZERO).join(" "), expected);
+    }
+}
+
+#[test]
 fn cookies_expire_in_simulated_time() {
     // The clock starts on 9 September 2001 at 01:46:40.
-    let mut jar = CookieJar::new(Duration::from_secs(1_000_000_000));
+    let mut jar = CookieJar::new(Duration::from_secs(1_000_000_000), netsplit_core::config::PROGRAMS_FORMAT);
     for header in
         ["a=1; Expires=Fri, 01 Jan 1999 00:00:00 GMT", "b=2; Max-Age=5", "c=3; Expires=Sun, 09 Sep 2001 01:46:50 GMT"]
     {

@@ -33,7 +33,7 @@ pub(super) fn print_run(run: &FinishedRun, varies_by_seed: bool) {
         "ok": overall_stats.ok, "fail": overall_stats.fail, "info": overall_stats.info, "messages": results.messages,
         "faults": results.effects.len(), "faults_hit": results.effects.iter().filter(|effect| effect.is_effective()).count(),
         "simulated_ms": u64::try_from(results.simulated.as_millis()).unwrap_or(u64::MAX), "digest": results.digest,
-        "folder": run.dir, "actions": run.activity.actions, "rules": run.activity.rules,
+        "folder": run.dir, "actions": run.activity.actions, "rules": run.activity.rules, "guesses": run.guesses,
     });
     output::emit_json("run", &document);
 }

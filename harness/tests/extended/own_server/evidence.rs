@@ -150,7 +150,7 @@ registers.cas = { post = '/typo/{key}/{old}/{value}', headers.token = '{token}' 
     project("none", config).run(2).assert_output_contains("`cas` requests succeeded");
     let config = format!("{ACTIONS}actions.home.get = '/login'");
     project("conflict", &config).run(2).assert_output_contains("`buy` never succeeded");
-    project("conflict", &config).replace_in_config("capture.order", "refused = 409, capture.order").run(0);
+    project("conflict", &config).replace_in_config("capture.order", "refused = 409, capture.order").run(2);
 }
 
 #[test]

@@ -24,6 +24,8 @@ pub struct MessageContents {
     full_payload_bytes: usize,
     /// The hash of each payload that is longer than its prefix, in the order of the message log.
     long_payload_hashes: Vec<u64>,
+    /// The hash of every payload before [`MessageContents::mask_payloads`], or nothing if it was not called.
+    unmasked_hashes: Vec<u64>,
     /// The annotations for the errors and node states in the same run.
     pub annotations: Annotations,
 }
@@ -57,13 +59,33 @@ impl MessageContents {
     /// must be the run's complete log.
     pub fn payload_hashes<'a>(&'a self, messages: &'a [Message]) -> impl Iterator<Item = (&'a Message, &'a [u8], u64)> {
         let mut long_hashes = self.long_payload_hashes.iter().copied();
+        let mut unmasked_hashes = self.unmasked_hashes.iter().copied();
         let pairs = self.pair_with_prefixes(messages);
         pairs.filter(|(message, _)| matches!(message.what, MessageEvent::Send | MessageEvent::Lose)).map(
             move |(message, prefix)| {
                 let long_hash = (message.size_bytes as usize > MAX_PREFIX_BYTES).then(|| long_hashes.next()).flatten();
-                (message, prefix, long_hash.unwrap_or_else(|| hash_bytes(0, prefix)))
+                (message, prefix, unmasked_hashes.next().or(long_hash).unwrap_or_else(|| hash_bytes(0, prefix)))
             },
         )
+    }
+
+    /// Lets `mask` overwrite parts of each stored payload. The hashes of the payloads do not change.
+    #[doc(hidden)]
+    pub fn mask_payloads(&mut self, messages: &[Message], mask: impl Fn(&mut [u8])) {
+        self.unmasked_hashes = self.payload_hashes(messages).map(|(.., hash)| hash).collect();
+        let lengths: Vec<usize> = self.pair_with_prefixes(messages).map(|(_, prefix)| prefix.len()).collect();
+        let mut offset = 0;
+        for (log_index, length) in lengths.into_iter().enumerate() {
+            let prefix = &mut self.prefixes[offset..offset + length];
+            offset += length;
+            // A secret can start in the prefix and end after it.
+            if let Some(payload) = self.full_payloads.get_mut(&log_index) {
+                mask(payload);
+                prefix.copy_from_slice(&payload[..length]);
+            } else {
+                mask(prefix);
+            }
+        }
     }
 
     /// Pairs each message with its stored prefix. `messages` must be the run's complete log. The prefix is empty for

@@ -95,6 +95,9 @@ pub struct Application {
     /// The Antithesis test commands, which are a workload.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub test_commands: Option<TestCommands>,
+    /// The paths of the requests that log in. By default, netsplit guesses them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub login_paths: Option<Vec<String>>,
     /// The services whose processes no generated fault stops.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub never_crash: Vec<String>,
@@ -165,6 +168,7 @@ impl Application {
         "fault_targets",
         "kind",
         "local_network",
+        "login_paths",
         "never_crash",
         "never_fault",
         "recovery",

@@ -117,19 +117,22 @@ impl<'r> ActionOutcomes<'r> {
         })
     }
 
-    /// Returns the reason if some actions did not work, so that a pass would prove little.
-    pub(super) fn inconclusive_reason(&self) -> Option<String> {
+    /// Describes the first action that never succeeded. It tested nothing, even if the config expects its refusals.
+    pub(super) fn find_dead_action(&self) -> Option<String> {
         let is_anything_ok = self.actions().any(|(_, completions)| completions.iter().any(Completion::is_ok));
-        self.actions().filter(|(_, completions)| completions.len() >= MIN_OPERATIONS).find_map(|(name, completions)| {
-            let never_responds = completions[0].is_undisturbed && !completions.iter().any(Completion::is_response);
-            if never_responds
-                || !is_anything_ok
-                || is_always_rejected(completions)
-                || is_never_found(completions)
-                || self.is_always_in_conflict(completions)
-            {
-                return describe_failures(name, completions, self.case);
-            }
+        self.frequent_actions().find_map(|(name, completions)| {
+            let response_count = completions.iter().filter(|completion| completion.is_response()).count();
+            let had_a_chance = response_count >= MIN_OPERATIONS
+                || response_count == 0 && completions[0].is_undisturbed
+                || !is_anything_ok;
+            let is_dead = had_a_chance && !completions.iter().any(Completion::is_ok);
+            is_dead.then(|| describe_failures(name, completions, self.case))?
+        })
+    }
+
+    /// Returns the reason if some actions often did not work, so that a pass would prove little.
+    pub(super) fn inconclusive_reason(&self) -> Option<String> {
+        self.frequent_actions().find_map(|(name, completions)| {
             describe_missing_capture(name, completions)
                 .or_else(|| self.describe_refusals(name, completions))
                 .or_else(|| self.describe_undisturbed_failures(name, completions))
@@ -150,12 +153,6 @@ impl<'r> ActionOutcomes<'r> {
             })
         });
         errors.collect()
-    }
-
-    /// Returns whether every response was a conflict that the config does not list, as with a constant unique key.
-    fn is_always_in_conflict(&self, completions: &[Completion<'_>]) -> bool {
-        let mut responses = completions.iter().filter(|completion| completion.is_response());
-        responses.clone().count() >= 2 * MIN_OPERATIONS && responses.all(|response| self.is_conflict(response))
     }
 
     /// Returns whether the response has status 409, and the config does not list it.
@@ -240,6 +237,10 @@ impl<'r> ActionOutcomes<'r> {
         actions.map(|(name, completions)| (*name, completions.as_slice()))
     }
 
+    fn frequent_actions(&self) -> impl Iterator<Item = (&str, &[Completion<'r>])> {
+        self.actions().filter(|(_, completions)| completions.len() >= MIN_OPERATIONS)
+    }
+
     /// Reports the first setup operation that did not succeed. A client that had no time to log in does so later.
     fn find_failed_setup(&self) -> Option<String> {
         let start_time = Duration::from_millis(self.case.start_ms);
@@ -299,17 +300,6 @@ fn is_always_rejected(completions: &[Completion<'_>]) -> bool {
     responses.len() >= MIN_OPERATIONS && responses.iter().all(|completion| completion.record.unexpected)
 }
 
-/// Returns whether the URL or the `WHERE` clause is probably wrong, although the config expects such responses from time to time.
-fn is_never_found(completions: &[Completion<'_>]) -> bool {
-    let mut responses = completions.iter().filter(|completion| completion.is_response());
-    responses.clone().count() >= 2 * MIN_OPERATIONS
-        && responses.all(|completion| match completion.record.status {
-            Some(status) => !completion.is_ok() && [404, 405].contains(&status),
-            // Only a SQL write that changed no rows is a refusal with an unknown outcome.
-            None => completion.event.kind == Kind::Info,
-        })
-}
-
 fn describe_missing_capture(name: &str, completions: &[Completion<'_>]) -> Option<String> {
     completions.iter().find_map(|example| {
         let value_name = example.record.missing_capture.as_ref()?;
@@ -327,11 +317,8 @@ fn describe_missing_capture(name: &str, completions: &[Completion<'_>]) -> Optio
 /// Describes an action that never succeeded, with its first response as the example.
 fn describe_failures(name: &str, completions: &[Completion<'_>], case: &Case) -> Option<String> {
     let example = completions.iter().find(|completion| completion.is_response()).or(completions.first())?;
-    let status = example
-        .record
-        .status
-        .filter(|status| *status == 409 || *status >= 400 && example.record.is_unexpected_refusal());
-    let alternative = status.map(|status| format!(". If this response is expected, add `refused = {status}`"));
+    let status = example.record.status.filter(|status| matches!(status, 400..=403 | 406..500));
+    let alternative = status.map(|status| format!(". If the action must always get this status, set `ok = {status}`"));
     let is_unanswered = example.record.status.is_none() && example.event.kind == Kind::Info;
     let alternative = alternative.or_else(|| Some(format!(". {}", case.latency_advice().filter(|_| is_unanswered)?)));
     Some(format!(

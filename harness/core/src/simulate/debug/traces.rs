@@ -5,7 +5,8 @@ use std::fs::File;
 use std::io;
 use std::path::PathBuf;
 
-use super::{DebugError, Inspector, capture};
+use super::{DebugError, Inspector, NODES_DIR, capture};
+use crate::secrets::Secrets;
 use crate::simulate::processes::Programs;
 
 /// The name of the packet capture in the output directory.
@@ -70,6 +71,17 @@ impl Inspector<'_> {
         for node in &options.traces.strace_nodes {
             let result = programs.map_or(Ok(()), |programs| programs.finish_syscall_log(node));
             self.keep_write_error(&strace_file_name(node), result);
+        }
+    }
+
+    /// Masks the secrets in the completed system call logs and in the saved files of the nodes.
+    pub(in crate::simulate) fn mask_files(&mut self, secrets: &Secrets) {
+        let options = self.options;
+        let strace_names = options.traces.strace_nodes.iter().map(|node| strace_file_name(node));
+        for name in strace_names.chain([NODES_DIR.to_owned()]) {
+            if let Some(path) = self.trace_path(&name).filter(|_| !secrets.is_empty()) {
+                self.keep_write_error(&name, secrets.mask_files(&path));
+            }
         }
     }
 

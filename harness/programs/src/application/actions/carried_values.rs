@@ -77,7 +77,7 @@ impl CarriedValues {
 
 fn is_in_range(source: &Source, value: &Json) -> bool {
     match source {
-        Source::Range(low, high) => value.as_i64().is_some_and(|number| (*low..=*high).contains(&number)),
+        Source::Range(range) => range.contains(value),
         Source::Choice(choices) => choices.contains(value),
         Source::Named => false,
     }

@@ -14,6 +14,7 @@ use netsplit_core::config::ProgramCluster;
 use netsplit_core::config::application::action_record::{ActionRecord, CLIENT_SETUP, PlannedAction, SETUP};
 use netsplit_core::config::application::actions::MAX_RETRY_DELAY;
 use netsplit_core::deployment::ClientRun;
+use netsplit_core::recording::checks::{Assumption, Subject, record_guess};
 use netsplit_core::simulate::exec;
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::{Net, message_log};
@@ -246,6 +247,9 @@ impl ActionClient {
             state.unplanned_setups.borrow_mut().pop_front();
         }
         if !session.is_logged_in.get() {
+            if state.has_setup_login() && !state.guessed_login_paths.is_empty() {
+                record_guess(&Subject::Action(SETUP.to_owned()), Assumption::LogsIn(state.guessed_login_paths.clone()));
+            }
             for op in &state.setups {
                 self.start_record(action, op);
                 // After a failure, the next rejected request starts another attempt.
@@ -317,6 +321,10 @@ impl ActionClient {
             };
             if attempt.handling != Handling::Acknowledged && !is_tolerated {
                 return Err(self.finish_with_error(attempt, &execution));
+            }
+            // A setup that has failed in this way shows later, when its data or its login is missing.
+            if purpose == Purpose::Action && step.rules.may_be_error_page(&attempt) {
+                record_guess(&Subject::Action(action.name.clone()), Assumption::PageIsSuccess);
             }
             self.capture_values(step, &attempt, &mut execution);
         }

@@ -19,6 +19,7 @@ use serde_json::Value as Json;
 use super::login::{find_login_pages, role_of};
 use super::random_values::NamedValue;
 use super::step::{Step, Task};
+use crate::requests::integer_range::IntegerRange;
 use crate::requests::redirects::LoginPages;
 use crate::requests::template::{Placeholder, Source, Template, TemplateParser, is_valid_name};
 use crate::requests::{KeyError, ServiceDirectory, Values};
@@ -43,6 +44,7 @@ pub(super) struct Definitions {
 /// A validated action or setup table.
 #[derive(Default)]
 pub(super) struct Definition {
+    pub(super) name: String,
     /// The relative frequency in the main phase, which is 0 for a setup table.
     pub(super) weight: u32,
     pub(super) steps: Vec<Step>,
@@ -168,7 +170,7 @@ fn parse_named_value(path: &str, name: &str, value: &Json) -> Result<NamedValue,
 
 fn check_range(placeholder: &Placeholder) -> Result<(), String> {
     match placeholder.source {
-        Source::Range(low, high) if low > high => {
+        Source::Range(IntegerRange { low, high, .. }) if low > high => {
             Err(format!("`{{{low}..{high}}}` is empty; write `{{{high}..{low}}}`"))
         }
         _ => Ok(()),
@@ -227,9 +229,9 @@ impl Builder<'_> {
             if !action.steps.is_empty() {
                 reject_action_keys(step).map_err(|error| locate(&path, error))?;
             }
+            let role = role_of(action.all_steps(), index, self.is_setup(), &directory.cluster.application);
             let parsed_step =
-                Step::parse(step, action, role_of(action.all_steps(), index, self.is_setup()), directory, &mut parser)
-                    .map_err(|error| locate(&path, error))?;
+                Step::parse(step, action, role, directory, &mut parser).map_err(|error| locate(&path, error))?;
             self.resolve_placeholders(&mut parser).map_err(|error| locate(&path, error))?;
             step.capture.keys().try_for_each(|name| check_value_name(&format!("{path}.capture"), name))?;
             self.definition.steps.push(parsed_step);
@@ -244,6 +246,7 @@ impl Builder<'_> {
         let weight = if self.is_setup() { 0 } else { action.weight.unwrap_or(1) };
         let is_deletion = action.all_steps().iter().any(crate::application::checks::looks_like_deletion);
         Ok(Definition {
+            name: self.name.to_owned(),
             weight,
             id,
             is_deletion,

@@ -1,5 +1,6 @@
 //! Finds the steps that log in, and lends a login to the checks and to the clients of request tables.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use netsplit_core::config::ProgramCluster;
@@ -45,8 +46,12 @@ fn has_word(path: &str, words: &[&str]) -> bool {
     words.iter().any(|word| path.contains(word))
 }
 
-fn is_login(step: &Action) -> bool {
+/// `login_paths` is the config key, without which the answer is a guess.
+fn is_login(step: &Action, login_paths: Option<&[String]>) -> bool {
     let path = path_of(step);
+    if let Some(login_paths) = login_paths {
+        return login_paths.iter().any(|login_path| simplify_path(split_url(login_path).1) == path);
+    }
     let has_login_path = LoginPages::default().contains(&path)
         || path.contains("/login/")
         || TOKEN_ENDINGS.iter().any(|ending| path.ends_with(ending));
@@ -58,8 +63,9 @@ fn is_login(step: &Action) -> bool {
 }
 
 /// Returns the role of the step at `index`.
-pub(super) fn role_of(steps: &[Action], index: usize, is_setup: bool) -> LoginRole {
+pub(super) fn role_of(steps: &[Action], index: usize, is_setup: bool, application: &Application) -> LoginRole {
     let step = &steps[index];
+    let is_login = |step: &Action| is_login(step, application.login_paths.as_deref());
     let logs_in = |steps: &[Action]| steps.iter().any(|step| is_login(step) && !is_read(step));
     LoginRole {
         is_part_of_login: is_login(step) || is_read(step) && logs_in(steps),
@@ -72,7 +78,20 @@ pub(super) fn role_of(steps: &[Action], index: usize, is_setup: bool) -> LoginRo
 
 pub(super) fn find_login_pages(application: &Application) -> LoginPages {
     let steps = application.setup.iter().chain(&application.client_setup).flat_map(|setup| setup.all_steps());
-    LoginPages(steps.filter(|step| is_login(step) && !is_read(step)).map(path_of).collect())
+    LoginPages(match &application.login_paths {
+        Some(paths) => paths.iter().map(|path| simplify_path(split_url(path).1)).collect(),
+        None => steps.filter(|step| is_login(step, None) && !is_read(step)).map(path_of).collect(),
+    })
+}
+
+/// Returns the paths of the setup requests that seem to log in, or nothing if the config lists them.
+pub(super) fn guess_login_paths(application: &Application) -> Vec<String> {
+    let setups =
+        application.setup.iter().chain(&application.client_setup).filter(|_| application.login_paths.is_none());
+    let steps = setups.flat_map(|setup| setup.all_steps()).filter(|step| is_login(step, None));
+    let paths: BTreeSet<String> =
+        steps.filter_map(|step| Some(split_url(step.request().urls().next()?.1).1.to_owned())).collect();
+    paths.into_iter().collect()
 }
 
 /// The use of the cookies and the values of `[setup]` or of one client.
@@ -145,8 +164,12 @@ mod tests {
         let setup: Action = toml::from_str(
             "steps = [{ post = '/users', json.password = 'a' }, { get = '/form' }, { post = '/enter', form.password = 'a' }, { post = '/products' }]",
         ).unwrap();
-        let roles = [0, 1, 2, 3].map(|index| role_of(&setup.steps, index, true));
+        let roles = [0, 1, 2, 3].map(|index| role_of(&setup.steps, index, true, &Application::default()));
         assert_eq!(roles.map(|role| role.is_part_of_login), [false, true, true, false]);
         assert_eq!(roles.map(|role| role.may_end_at_login_page), [true, true, false, false]);
+
+        let application: Application = toml::from_str("login_paths = ['/users']").unwrap();
+        let roles = [0, 2, 3].map(|index| role_of(&setup.steps, index, true, &application));
+        assert_eq!(roles.map(|role| role.is_part_of_login), [true, false, false]);
     }
 }

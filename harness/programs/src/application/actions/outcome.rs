@@ -273,6 +273,15 @@ impl OutcomeRules {
         }
     }
 
+    /// Returns whether a write counts as acknowledged only because of the status of a page. A web framework shows a form
+    /// with mistakes again, with status 200.
+    pub(super) fn may_be_error_page(&self, attempt: &Attempt) -> bool {
+        let Some(Reply::Service(Response::Http(response))) = &attempt.reply else { return false };
+        let knows_pages = attempt.is_listed || self.matchers.iter().any(|(list, _)| !list.texts.is_empty());
+        let answers_write = !response.method.is_safe() && response.redirects.is_empty() && response.status == 200;
+        answers_write && !knows_pages && is_html_page(&response.text())
+    }
+
     /// Returns whether the body of a successful response shows that the request failed.
     fn reports_error(&self, response: &HttpResponse) -> bool {
         let Ok(mut json) = serde_json::from_slice::<Json>(&response.body) else {

@@ -82,9 +82,10 @@ pub(super) fn generate_values(
 fn generate(placeholder: &Placeholder, random_number: u64) -> Option<(String, Json)> {
     let value = match &placeholder.source {
         Source::Named => return None,
-        Source::Range(low, high) => {
-            let offset = high.abs_diff(*low).checked_add(1).map_or(random_number, |count| random_number % count);
-            low.saturating_add_unsigned(offset).into()
+        Source::Range(range) => {
+            let count = range.high.abs_diff(range.low).checked_add(1);
+            let offset = count.map_or(random_number, |count| random_number % count);
+            range.format(range.low.saturating_add_unsigned(offset))
         }
         Source::Choice(choices) => select(choices, random_number).clone(),
     };

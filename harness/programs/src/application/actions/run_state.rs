@@ -41,7 +41,10 @@ pub(super) struct RunState {
     pub(super) lent_login_count: Cell<usize>,
     /// The captured values in the URL of each deletion that may have had an effect, keyed by the number of its operation.
     pub(super) deletions: RefCell<BTreeMap<u32, Values>>,
-    initial_clock_time: Duration,
+    /// The paths that netsplit takes for logins, although the config does not list them.
+    pub(super) guessed_login_paths: Vec<String>,
+    /// A jar without cookies, with which each session starts.
+    empty_jar: CookieJar,
     constants: Values,
     sessions: RefCell<BTreeMap<u32, Rc<Session>>>,
     /// The client and the exported values of each acknowledged operation, keyed by the number of the operation.
@@ -65,8 +68,8 @@ pub(super) struct Session {
 }
 
 impl Session {
-    fn new(initial_clock_time: Duration, setup: Option<PlannedAction>) -> Rc<Session> {
-        let cookies = Rc::new(RefCell::new(CookieJar::new(initial_clock_time)));
+    fn new(empty_jar: &CookieJar, setup: Option<PlannedAction>) -> Rc<Session> {
+        let cookies = Rc::new(RefCell::new(empty_jar.clone()));
         Rc::new(Session { cookies, is_logged_in: Cell::new(setup.is_none()), setup, ..Session::default() })
     }
 
@@ -91,7 +94,7 @@ impl RunState {
 
     pub(super) fn new(cluster: &ProgramCluster, run: &ClientRun<'_>) -> RunState {
         let sender = Sender::for_action(run.plan_format);
-        let initial_clock_time = cluster.initial_clock_time().unwrap_or_default();
+        let empty_jar = CookieJar::new(cluster.initial_clock_time().unwrap_or_default(), run.plan_format);
         let named = |ops: &[Op], name| -> Vec<PlannedAction> {
             ops.iter().filter(|op| op.f == name).filter_map(PlannedAction::from_op).collect()
         };
@@ -106,10 +109,10 @@ impl RunState {
             }
         };
         let all = |name| [named(run.setup, name), unplanned(name)].concat();
-        let to_session = |op: PlannedAction| (op.client, Session::new(initial_clock_time, Some(op)));
+        let to_session = |op: PlannedAction| (op.client, Session::new(&empty_jar, Some(op)));
         RunState {
             sender,
-            initial_clock_time,
+            guessed_login_paths: super::login::guess_login_paths(&cluster.application),
             setups: all(SETUP),
             unplanned_setups: RefCell::new(unplanned(SETUP).into()),
             lent_login_count: Cell::new(0),
@@ -120,6 +123,7 @@ impl RunState {
             pending_setups: RefCell::new(named(run.setup, SETUP).iter().map(|op| op.number).collect()),
             has_setup_failed: Cell::new(false),
             sessions: RefCell::new(all(CLIENT_SETUP).into_iter().map(to_session).collect()),
+            empty_jar,
             exports: RefCell::default(),
             deletions: RefCell::default(),
         }
@@ -131,7 +135,7 @@ impl RunState {
         let substitute = sessions.values().find(|session| client != SETUP_CLIENT && session.setup.is_some()).cloned();
         sessions
             .entry(client)
-            .or_insert_with(|| substitute.unwrap_or_else(|| Session::new(self.initial_clock_time, None)))
+            .or_insert_with(|| substitute.unwrap_or_else(|| Session::new(&self.empty_jar, None)))
             .clone()
     }
 

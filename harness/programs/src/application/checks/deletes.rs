@@ -37,6 +37,18 @@ pub(super) enum Aim {
 
 impl Deleters {
     pub(super) fn new(check: &Check, application: &Application) -> Deleters {
+        Deleters::with_guess(check, application, |action, creator| {
+            action.all_steps().iter().any(|step| looks_like_deletion(step) && !targets_a_part(step, creator))
+        })
+    }
+
+    /// Returns every action that could delete an ID, unless the config names the actions.
+    pub(super) fn all_writes(check: &Check, application: &Application) -> Deleters {
+        Deleters::with_guess(check, application, |action, _| is_write(action))
+    }
+
+    /// `guess` takes an action and the action with the IDs.
+    fn with_guess(check: &Check, application: &Application, guess: impl Fn(&Action, &Action) -> bool) -> Deleters {
         let Some((creator_name, creator)) =
             check.contains.as_ref().and_then(|name| application.actions.get_key_value(name))
         else {
@@ -44,10 +56,7 @@ impl Deleters {
         };
         let is_deleter = |(name, action): &(&String, &Action)| match &check.deleted_by {
             Some(names) => names.contains(name),
-            None => {
-                *name != creator_name
-                    && action.all_steps().iter().any(|step| looks_like_deletion(step) && !targets_a_part(step, creator))
-            }
+            None => *name != creator_name && guess(action, creator),
         };
         let shared_names = |action: &Action| {
             let is_imported =
@@ -99,6 +108,11 @@ impl Deleters {
             _ => Aim::Other,
         }
     }
+}
+
+/// Returns whether a step of the action is anything but a `GET` or `HEAD` request.
+pub(super) fn is_write(action: &Action) -> bool {
+    action.all_steps().iter().any(|step| step.get.is_none() && step.head.is_none())
 }
 
 fn value_of(record: &ActionRecord, name: &String) -> Option<String> {

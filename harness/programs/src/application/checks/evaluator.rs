@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use netsplit_core::config::application::checks::{Check, Condition};
-use netsplit_core::recording::checks::{CheckKind, Inconclusive, Mismatch, Observation};
+use netsplit_core::recording::checks::{
+    Assumption, CheckKind, Inconclusive, Mismatch, Observation, Subject, forget_guesses, record_guess,
+};
 use netsplit_core::simulate::checks::CheckContext;
 use netsplit_core::simulate::exec::ExecOutput;
 use netsplit_runtime::net::contents::hash_bytes;
@@ -16,6 +17,7 @@ use tokio::sync::Mutex;
 use super::alignment::{align, has_other_fields};
 use super::conditions::{self, Offense};
 use super::deletes::Deleters;
+use super::doubts::Doubts;
 use super::evidence::{self, Evidence, Weight};
 use super::ids::IdLedger;
 use super::query::{Reply, Source, Status, no_replica_error};
@@ -23,7 +25,7 @@ use super::rows::{Presence, Rows, Shape};
 use super::session::Session;
 use super::sources::{KeySource, Sources};
 use super::tally::{Next, Tally};
-use super::{ErrorKind, Evaluate, Evaluation, EvaluationError, Outcome, View, keys};
+use super::{ErrorKind, Evaluate, Evaluation, EvaluationError, Outcome, View, keys, nulls};
 use crate::application::actions::Login;
 use crate::requests::conventions::Sender;
 use crate::requests::values::{excerpt, to_plain_text};
@@ -35,12 +37,14 @@ const MAX_OUTPUT_LINES: usize = 8;
 /// A check with its connections.
 pub(super) struct Evaluator<'c> {
     kind: CheckKind,
+    subject: Subject,
     check: &'c Check,
     sources: Sources,
     session: Session<'c>,
     /// The operations of the action that `contains` names.
     ledger: Option<IdLedger>,
     evidence: Evidence,
+    doubts: Doubts,
     view: View,
     /// Whether the sample in `view` breaks the rule, so that it must not remain the sample of a rule that holds.
     shows_offense: bool,
@@ -67,8 +71,11 @@ impl Evaluate for Evaluator<'_> {
                 humantime::format_duration(time_limit)
             )))
         };
-        let evaluation = tokio::time::timeout(time_limit, self.evaluate_all());
-        evaluation.map(move |result| result.unwrap_or_else(timeout_error)).boxed_local()
+        Box::pin(async move {
+            let evaluation = tokio::time::timeout(time_limit, self.evaluate_all()).await.unwrap_or_else(timeout_error);
+            self.record_guesses(&evaluation);
+            evaluation
+        })
     }
 
     fn view(&self) -> View {
@@ -80,7 +87,8 @@ impl Evaluate for Evaluator<'_> {
             Some(_) if !self.session.context.case.runs_actions() => None,
             Some(ledger) if !self.evidence.has_data() => Some(ledger.explain_lack_of_ids()),
             Some(ledger) => ledger.find_repeated_id(),
-            None => self.evidence.find_gap(self.check).filter(|_| self.kind != CheckKind::Sometimes),
+            None if self.kind == CheckKind::Sometimes => None,
+            None => self.evidence.find_gap(self.check).or_else(|| self.doubts.find_gap(self.check.condition())),
         }
     }
 }
@@ -88,6 +96,7 @@ impl Evaluate for Evaluator<'_> {
 impl<'c> Evaluator<'c> {
     pub(super) fn new(
         kind: CheckKind,
+        name: &str,
         check: &'c Check,
         directory: &Arc<ServiceDirectory>,
         context: &'c CheckContext,
@@ -107,6 +116,7 @@ impl<'c> Evaluator<'c> {
             is_independent: check.status.is_some() || check.user.is_some() || has_own_credentials(check),
             logins: client_logins.unwrap_or_else(|| vec![setup_login]),
             user: 0,
+            assumptions: BTreeSet::new(),
         };
         let ledger = check
             .contains
@@ -114,14 +124,32 @@ impl<'c> Evaluator<'c> {
             .map(|action| IdLedger::new(action, Deleters::new(check, &directory.cluster.application)));
         Ok(Evaluator {
             kind,
+            subject: Subject::Rule(name.to_owned()),
             check,
             sources,
             session,
             ledger,
             evidence: Evidence::default(),
+            doubts: Doubts::new(check, &directory.cluster.application, context),
             view: View::default(),
             shows_offense: false,
         })
+    }
+
+    /// Records the guesses of an evaluation. Only the last evaluation decides an `eventually` rule.
+    fn record_guesses(&mut self, evaluation: &Evaluation) {
+        let assumptions = std::mem::take(&mut self.session.assumptions);
+        let Ok(outcome) = evaluation else { return };
+        if self.kind == CheckKind::Sometimes {
+            return;
+        }
+        // A list that seemed to have stopped growing may have grown since.
+        let is_eventual = self.kind == CheckKind::Eventually;
+        forget_guesses(&self.subject, |assumption| is_eventual || *assumption == Assumption::ListIsComplete);
+        let about_list = self.doubts.about_list(self.check.condition(), *outcome != Outcome::Holds);
+        for assumption in assumptions.into_iter().chain(about_list) {
+            record_guess(&self.subject, assumption);
+        }
     }
 
     /// Evaluates the check for every user, on every replica and for every key.
@@ -218,7 +246,8 @@ impl<'c> Evaluator<'c> {
 
     async fn compare(&mut self, node: Option<&Arc<str>>, key: Option<&Json>) -> Result<Comparison, EvaluationError> {
         let condition = self.check.condition();
-        let query_start = self.session.context.with_history(<[_]>::len) as u64;
+        let event_count = self.session.context.with_history(<[_]>::len);
+        let query_start = event_count as u64;
         if self.ledger.is_some() {
             self.session.user = 0;
         }
@@ -236,6 +265,16 @@ impl<'c> Evaluator<'c> {
         comparison.possible_mistake =
             self.sources.own.describe_miss(reply, &rows).filter(|_| condition != Condition::SomeRows);
         let unfit = |message| reply.error(ErrorKind::Unfit, message);
+        if key.is_none() && self.session.logins.len() == 1 && self.sources.own.assumes_one_page(&rows) {
+            self.doubts.add_list(self.session.context, event_count, reply, rows.items.len());
+        }
+        if !self.check.allow_missing && self.kind != CheckKind::Sometimes {
+            let assumption = nulls::interpret(condition, self.kind, &reply.content, &rows).map_err(unfit)?;
+            // An application may create its data after the first evaluations.
+            self.session
+                .assumptions
+                .extend(assumption.filter(|_| self.evidence.has_data() || rows.presence == Presence::Values));
+        }
         comparison.offense = match (condition, &mut self.ledger) {
             (Condition::SameAs(_), _) => return self.compare_with_other(Comparison { rows, ..comparison }, key).await,
             (_, Some(ledger)) => {
@@ -246,9 +285,13 @@ impl<'c> Evaluator<'c> {
                 } else {
                     Weight::Empty
                 };
-                ledger
-                    .compare(query_start, &conditions::ids(&rows.items).map_err(unfit)?)
-                    .map(|mismatch| (mismatch, Vec::new()))
+                let ids = conditions::ids(&rows.items).map_err(unfit)?;
+                let mismatch = ledger.compare(query_start, &ids);
+                self.session.assumptions.extend(match mismatch {
+                    None => ledger.excuses(query_start, &ids),
+                    Some(_) => Vec::from_iter(self.doubts.about_missing_ids(self.session.context, query_start, &ids)),
+                });
+                mismatch.map(|mismatch| (mismatch, Vec::new()))
             }
             (Condition::Equals(expected), _) => {
                 let expected =

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use netsplit_checker::{Actor, Event, Kind};
 use netsplit_core::config::application::action_record::ActionRecord;
 use netsplit_core::judge::checks::describe::code;
-use netsplit_core::recording::checks::{Inconclusive, Mismatch, Sample};
+use netsplit_core::recording::checks::{Assumption, Inconclusive, Mismatch, Sample};
 
 use super::deletes::{Aim, Deleters};
 use super::typed::canonical_id;
@@ -192,6 +192,47 @@ impl IdLedger {
         let reason =
             "every ID may have been deleted before the query. Lower the `weight` of the action that deletes".to_owned();
         Inconclusive::NoData { reason, redis_keys: Vec::new() }
+    }
+
+    /// Returns the acknowledged or doubtful creations whose IDs are not in `present`.
+    fn absent_creations(&self, query_start: u64, present: &BTreeSet<String>) -> Vec<&IdOperation> {
+        let present_ids: BTreeSet<String> = present.iter().map(|id| canonical_id(id)).collect();
+        let is_absent = |creation: &&IdOperation| {
+            matches!(creation.outcome_before(query_start), Some(Kind::Ok | Kind::Info))
+                && creation.record.id.as_ref().is_none_or(|id| !present_ids.contains(&canonical_id(id)))
+        };
+        self.creations().filter(is_absent).collect()
+    }
+
+    /// Returns the actions that may have deleted an acknowledged ID that is not in `present`.
+    pub(super) fn excusing_actions(&self, query_start: u64, present: &BTreeSet<String>) -> Vec<String> {
+        let mut creations = self.absent_creations(query_start, present);
+        creations.retain(|creation| creation.outcome_before(query_start) == Some(Kind::Ok));
+        let is_excuse = |deletion: &&IdOperation| {
+            let aim = |creation: &&IdOperation| self.deleters.aim(&deletion.action, &deletion.record, &creation.record);
+            *deletion.action != *self.action
+                && deletion.outcome_before(query_start) != Some(Kind::Fail)
+                && creations.iter().any(|creation| aim(creation) == Aim::Certain)
+        };
+        let actions: BTreeSet<&str> =
+            self.operations.iter().filter(is_excuse).map(|deletion| &*deletion.action).collect();
+        actions.into_iter().map(str::to_owned).collect()
+    }
+
+    /// Returns the guesses without which `present` would lack an ID.
+    pub(super) fn excuses(&self, query_start: u64, present: &BTreeSet<String>) -> Vec<Assumption> {
+        let mut excuses = Vec::new();
+        if !self.deleters.is_explicit {
+            let actions = self.excusing_actions(query_start, present);
+            excuses.extend((!actions.is_empty()).then_some(Assumption::Deletes(actions)));
+        }
+        let looked_like_failure = |IdOperation { record, .. }: &IdOperation| {
+            record.is_unexpected_refusal() && !record.listed && matches!(record.status, Some(200..400))
+        };
+        if self.absent_creations(query_start, present).into_iter().any(looked_like_failure) {
+            excuses.push(Assumption::ResponseIsFailure(self.action.clone()));
+        }
+        excuses
     }
 
     /// Compares the result of a query with the operations. The history had `query_start` events when the query started,

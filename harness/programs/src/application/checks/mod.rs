@@ -11,14 +11,18 @@
 //! | `conditions`, `alignment`, `typed` | Compare rows with a condition or with other rows. |
 //! | `ids`, `deletes` | Compare the IDs in a result with the history. |
 //! | `evidence` | Decides whether a check has examined enough data to pass. |
+//! | `doubts`, `nulls`, `page_limit` | Find the guesses on which a result depends. |
 
 mod alignment;
 mod conditions;
 mod deletes;
+mod doubts;
 mod evaluator;
 mod evidence;
 mod ids;
 mod keys;
+mod nulls;
+mod page_limit;
 mod query;
 mod rows;
 mod schedule;
@@ -144,7 +148,8 @@ async fn run_checks(context: CheckContext) -> Result<(), String> {
         (0..MAX_CLIENTS).map(|_| Mutex::new(ServiceClient::new(context.net.clone(), sender))).collect();
     let mut monitors = Vec::new();
     for ((kind, name, check), client) in cluster.application.checks().zip(clients.iter().cycle()) {
-        let evaluator = Evaluator::new(kind, check, &directory, &context, client).map_err(|error| error.reason)?;
+        let evaluator =
+            Evaluator::new(kind, name, check, &directory, &context, client).map_err(|error| error.reason)?;
         monitors.push(Monitor::new(kind, name, check, Box::new(evaluator)));
     }
     let timeline = Timeline {

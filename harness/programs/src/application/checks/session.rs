@@ -1,10 +1,12 @@
 //! Sends the requests and runs the commands of one check, logs in again, and waits for rate limits.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use netsplit_checker::History;
 use netsplit_checker::formats::{self, Format};
+use netsplit_core::recording::checks::Assumption;
 use netsplit_core::simulate::checks::CheckContext;
 use netsplit_core::simulate::exec::{self, ExecError};
 use netsplit_runtime::net::call::CallError::{Lost, NotSent, Refused};
@@ -60,6 +62,8 @@ pub(super) struct Session<'c> {
     pub(super) logins: Vec<Login>,
     /// The position of the login that the next request uses.
     pub(super) user: usize,
+    /// The guesses of the current evaluation.
+    pub(super) assumptions: BTreeSet<Assumption>,
 }
 
 impl Session<'_> {

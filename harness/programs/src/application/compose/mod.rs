@@ -57,6 +57,10 @@ pub struct ComposeServices {
     pub failures: BTreeMap<String, Failure>,
     /// The values from the environment and from env files, each after the name of its variable.
     pub(crate) external_values: BTreeSet<(String, String)>,
+    /// The secrets that only the services read.
+    pub(crate) other_secrets: BTreeSet<(String, String)>,
+    /// The Compose files, env files and secret files of the project.
+    pub input_files: BTreeSet<PathBuf>,
     /// The tmpfs mounts of the services that have any.
     pub(crate) tmpfs: BTreeMap<String, Vec<PathBuf>>,
     /// The URL at which users most likely reach the application, without a path, and the name of that service. The
@@ -164,6 +168,8 @@ fn load_project(settings: &Settings, variables: Variables) -> Result<ComposeServ
     result.entry_point = entry_point::find(&project, &result.services);
     result.profiles = project.profiles;
     result.external_values = project.external_values;
+    result.input_files = project.input_files;
+    result.other_secrets = project.other_secrets;
     Ok(result)
 }
 

@@ -1,5 +1,6 @@
 //! Reads all pages of a query's result.
 
+use netsplit_core::recording::checks::Assumption;
 use serde_json::Value as Json;
 
 use super::{Reply, Source, Status};
@@ -37,8 +38,12 @@ impl Source {
         }
         let first_page_length = rows.items.len();
         let record_count = self.append_later_pages(session, first_reply, key, &mut rows).await?;
+        if rows.is_paged && !self.paging.is_configured() {
+            session.assumptions.extend(pages::guessed_link_pointer(first_response).map(Assumption::LinksToNextPage));
+        }
         if !self.paging.counts_pages()
             || self.paging.uses_offset
+            || self.paging.starts_at_zero
             || !pages::may_start_at_zero(first_response, record_count)
         {
             return Ok(rows);
@@ -53,8 +58,14 @@ impl Source {
         if all_rows.presence != Presence::Values || all_rows.items == rows.items[..first_page_length] {
             return Ok(rows);
         }
+        session.assumptions.insert(Assumption::PagesStartAtZero);
         all_rows.append(Rows { is_paged: true, ..rows });
         Ok(all_rows)
+    }
+
+    /// Returns whether `rows` count as the whole list, although neither the config nor the response says so.
+    pub(in crate::application::checks) fn assumes_one_page(&self, rows: &Rows) -> bool {
+        self.needs_all_pages && !self.paging.is_configured() && !rows.is_paged && rows.shape == Shape::List
     }
 
     /// Appends the pages after `first_reply` to `rows`. Returns the number of records on all of these pages.

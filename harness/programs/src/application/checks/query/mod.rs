@@ -9,6 +9,7 @@ use netsplit_core::config::application::command::UserCommand;
 use netsplit_core::config::application::request::RequestKeys;
 use netsplit_core::config::request_config::Matchers;
 use netsplit_core::judge::checks::describe::code;
+use netsplit_core::recording::checks::Assumption;
 use netsplit_core::simulate::exec::ExecOutput;
 use serde_json::Value as Json;
 
@@ -131,6 +132,7 @@ impl Source {
             selector: next_page.map(|text| parse_selector("next_page", text)).transpose()?,
             has_placeholder: pages::PLACEHOLDERS.into_iter().any(|name| uses(name) && !shared_names.contains(name)),
             uses_offset: uses("offset"),
+            starts_at_zero: uses("page0"),
         };
         let is_http = keys.request.urls().next().is_some();
         if !is_http && (paging.is_configured() || keys.skipped.iter().any(|list| !list.statuses.is_empty())) {
@@ -177,9 +179,15 @@ impl Source {
         if let Some(kind) = self.find_obstacle(&reply) {
             return Err(reply.status_error(kind));
         }
-        if !self.trusts_exit_status && matches!(&reply.status, Status::Exit(output) if has_hidden_failure(output)) {
-            let advice = "this is an error without a result; if the message is harmless, append `2>/dev/null`";
-            return Err(reply.error(ErrorKind::Suspect, format!("{}; {advice}", reply.describe_status())));
+        if let Status::Exit(output) = &reply.status
+            && !self.trusts_exit_status
+            && has_only_error_output(output)
+        {
+            if reports_error(&output.stderr) {
+                let advice = "this is an error without a result; if the message is harmless, append `2>/dev/null`";
+                return Err(reply.error(ErrorKind::Suspect, format!("{}; {advice}", reply.describe_status())));
+            }
+            session.assumptions.insert(Assumption::ErrorOutputIsHarmless);
         }
         Ok(reply)
     }
@@ -319,12 +327,16 @@ fn is_single_interpreter(command: &UserCommand) -> bool {
     !has_operators && ["python", "node", "ruby"].contains(&name)
 }
 
-/// Returns whether a script succeeded without a result only because one of its commands failed. The status of a
+/// Returns whether a script may have succeeded without a result only because one of its commands failed. The status of a
 /// pipeline is that of its last command.
-fn has_hidden_failure(output: &ExecOutput) -> bool {
+fn has_only_error_output(output: &ExecOutput) -> bool {
+    output.is_success() && ["", "0"].contains(&output.stdout.trim()) && !output.stderr.trim().is_empty()
+}
+
+fn reports_error(stderr: &str) -> bool {
     const ERROR_PHRASES: [&str; 9] =
         ["error", "not found", "no such", "cannot", "can't", "could not", "denied", "refused", "usage"];
-    let errors = output.stderr.to_lowercase();
+    let errors = stderr.to_lowercase();
     // Neither `0 errors` nor the name of a test such as `test_cannot_repeat` reports an error.
     let reports = |phrase: &&str| {
         errors.match_indices(phrase).any(|(start, _)| {
@@ -333,7 +345,7 @@ fn has_hidden_failure(output: &ExecOutput) -> bool {
                 && !after.starts_with(|c: char| c.is_alphabetic() || c == '_')
         })
     };
-    output.is_success() && ["", "0"].contains(&output.stdout.trim()) && ERROR_PHRASES.iter().any(reports)
+    ERROR_PHRASES.iter().any(reports)
 }
 
 fn parse_selector(config_key: &'static str, text: &str) -> Result<Selector, KeyError> {

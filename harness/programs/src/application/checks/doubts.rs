@@ -1,0 +1,88 @@
+//! Tries the alternatives to the guesses of one rule, to see whether its result depends on them.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use netsplit_core::config::application::Application;
+use netsplit_core::config::application::actions::Action;
+use netsplit_core::config::application::checks::{Check, Condition};
+use netsplit_core::judge::checks::describe::code;
+use netsplit_core::recording::checks::{Assumption, Inconclusive};
+use netsplit_core::simulate::checks::CheckContext;
+
+use super::deletes::{Deleters, is_write};
+use super::ids::IdLedger;
+use super::page_limit::{PageLimit, Suspicion};
+use super::query::Reply;
+use super::rows::Content;
+
+/// The state that shows whether a different guess would have changed the result of a rule.
+pub(super) struct Doubts {
+    page_limit: PageLimit,
+    /// The last query that returned a list without any sign of pages, and the length of that list.
+    last_list: (String, usize),
+    /// The operations as they would be if every write that uses an ID deleted it. `None` if the config says which do.
+    lenient_ledger: Option<IdLedger>,
+}
+
+impl Doubts {
+    pub(super) fn new(check: &Check, application: &Application, context: &CheckContext) -> Doubts {
+        let writes = |(_, action): &(&str, &Action)| is_write(action);
+        let writing_actions = application.all_actions().filter(writes).map(|(name, _)| name.to_owned()).collect();
+        let fault_times = context.case.schedule.iter().map(|step| Duration::from_millis(step.at_ms)).collect();
+        let creator = check.contains.as_deref().filter(|_| check.deleted_by.is_none());
+        Doubts {
+            page_limit: PageLimit::new(writing_actions, fault_times),
+            last_list: (String::new(), 0),
+            lenient_ledger: creator.map(|action| IdLedger::new(action, Deleters::all_writes(check, application))),
+        }
+    }
+
+    /// Adds a response that counts as a whole list. The history had `query_start` events when the query started.
+    pub(super) fn add_list(&mut self, context: &CheckContext, query_start: usize, reply: &Reply, length: usize) {
+        let Content::Body(body) = &reply.content else { return };
+        context.with_history(|events| self.page_limit.add(&events[..query_start], body, length));
+        self.last_list = (reply.query.clone(), length);
+    }
+
+    /// Returns the guess that the list is complete, if the latest result casts doubt on it.
+    pub(super) fn about_list(&self, condition: Condition<'_>, is_broken: bool) -> Option<Assumption> {
+        // More rows could repair a comparison, and could only break any other condition.
+        let is_comparison = matches!(condition, Condition::Contains(_) | Condition::SameAs(_));
+        let is_affected = match self.page_limit.suspicion {
+            Suspicion::None => false,
+            Suspicion::Weak => is_comparison == is_broken,
+            Suspicion::Strong => is_comparison && is_broken,
+        };
+        is_affected.then_some(Assumption::ListIsComplete)
+    }
+
+    /// Returns the reason if a pass would cover only the first page of a list.
+    pub(super) fn find_gap(&self, condition: Condition<'_>) -> Option<Inconclusive> {
+        if self.page_limit.suspicion != Suspicion::Strong || matches!(condition, Condition::Contains(_)) {
+            return None;
+        }
+        let (query, length) = &self.last_list;
+        let reason = format!(
+            "{} stayed at {length} rows while writes succeeded, so it is probably one page. Read all pages with \
+             `{{page}}` or `{{offset}}`, or set `next_page = \"none\"` if the list is complete",
+            code(query)
+        );
+        Some(Inconclusive::NoData { reason, redis_keys: Vec::new() })
+    }
+
+    /// Returns the guess that no other action deletes IDs, if the IDs in `present` would otherwise satisfy the rule.
+    pub(super) fn about_missing_ids(
+        &mut self,
+        context: &CheckContext,
+        query_start: u64,
+        present: &BTreeSet<String>,
+    ) -> Option<Assumption> {
+        let ledger = self.lenient_ledger.as_mut()?;
+        context.with_history(|events| ledger.update(events));
+        ledger.excuse(&context.excused_completions());
+        let actions = ledger.excusing_actions(query_start, present);
+        (ledger.compare(query_start, present).is_none() && !actions.is_empty())
+            .then_some(Assumption::DoesNotDelete(actions))
+    }
+}
