@@ -1,4 +1,4 @@
-# Chaos tests with netsplit. Merge requests run the regression tests. In a scheduled pipeline, four shards run new seeds,
+# Chaos tests with netsplit. Every pipeline runs the regression tests. In a scheduled pipeline, four shards run new seeds,
 # and their merged results are compared with those of the previous night. .ci/netsplit has the commands.
 
 .netsplit:
@@ -13,10 +13,10 @@
   before_script:
     - sh .ci/netsplit install
 
+# This job has no `rules`, so it joins the pipelines that your project already has. A rule for merge requests would
+# start a second pipeline with only this job, and only that pipeline would decide whether a merge is allowed.
 netsplit-regressions:
   extends: .netsplit
-  rules:
-    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   script:
     - sh .ci/netsplit regressions
   artifacts:

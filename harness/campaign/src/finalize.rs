@@ -10,6 +10,7 @@ use super::clock::BudgetClock;
 use super::code::Code;
 use super::directory::{self, JOURNAL_FILE, RESULTS_FILE, write_atomic};
 use super::findings::{self, Finding, PendingFinding};
+use super::occurrences::Occurrences;
 use super::outcome::{KnownBugs, MissingParts, Outcome};
 use super::pool::Pool;
 use super::protocol::{Reply, Request, ShrinkRequest, ShrinkSummary};
@@ -162,7 +163,8 @@ fn write_summaries(dir: &Path, outcome: &Outcome, triggers: &triggers::OtherTrig
         write_atomic(&issues_dir, &format!("{number:03}.md"), &format!("# {}\n\n{}", issue.title, issue.body))?;
     }
     write_atomic(dir, directory::TRIGGERS_FILE, &untrusted::pretty_json(triggers))?;
-    write_atomic(dir, "junit.xml", &junit::render_xml(outcome))?;
+    let occurrences = Occurrences::read(&dir.join(JOURNAL_FILE))?;
+    write_atomic(dir, "junit.xml", &junit::render_with_occurrences(outcome, &occurrences))?;
     write_atomic(dir, SUMMARY_FILE, &summary::render_with_triggers(outcome, triggers))
 }
 

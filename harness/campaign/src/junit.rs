@@ -10,6 +10,7 @@ use quick_junit::{NonSuccessKind, Report, TestCaseStatus, TestSuite};
 use super::exercises::{Exercise, StageResult, StageStatus};
 use super::findings::{Finding, FirstRun};
 use super::known_issues::KnownIssueReport;
+use super::occurrences::Occurrences;
 use super::outcome::{CellOutcome, Outcome};
 use super::regressions::RegressionStatus;
 use super::spec::Spec;
@@ -22,7 +23,13 @@ use crate::untrusted::escape_for_file;
 
 /// Returns the contents of `junit.xml`.
 pub fn render_xml(outcome: &Outcome) -> String {
-    let mut suites = outcome.systems().into_iter().map(|system| system_suite(outcome, system)).collect::<Vec<_>>();
+    render_with_occurrences(outcome, &Occurrences::default())
+}
+
+/// Like [`render_xml`], but knows which scenarios have only known issues.
+pub(crate) fn render_with_occurrences(outcome: &Outcome, occurrences: &Occurrences) -> String {
+    let mut suites: Vec<_> =
+        outcome.systems().into_iter().map(|system| system_suite(outcome, system, occurrences)).collect();
     suites.push(self_check_suite(outcome));
     let Spec { name, shard, .. } = &outcome.campaign;
     let name = if shard.is_partial() { format!("{name}, shard {shard}") } else { name.clone() };
@@ -109,19 +116,19 @@ impl TestCase {
     }
 }
 
-fn system_suite(outcome: &Outcome, system: &str) -> Suite {
+fn system_suite(outcome: &Outcome, system: &str, occurrences: &Occurrences) -> Suite {
     let cells = outcome.cells.iter().filter(|cell| cell.cell.system == system);
-    Suite { name: system.into(), cases: cells.map(|cell| scenario_case(outcome, cell)).collect() }
+    Suite { name: system.into(), cases: cells.map(|cell| scenario_case(outcome, cell, occurrences)).collect() }
 }
 
 /// Builds the test case for a scenario. A finding is described in the scenario where it first occurred. Later scenarios
 /// with the same finding also fail, and refer to that description.
-fn scenario_case(outcome: &Outcome, cell: &CellOutcome) -> TestCase {
+fn scenario_case(outcome: &Outcome, cell: &CellOutcome, occurrences: &Occurrences) -> TestCase {
     let first_seen_here = |finding: &&Finding| finding.first.cell == cell.cell;
     let new_findings: Vec<&Finding> = outcome.new_findings().filter(first_seen_here).collect();
-    let known_issues = outcome.findings.iter().filter(|finding| finding.signature.system == cell.cell.system);
+    let findings = occurrences.findings_in(&cell.cell, outcome).into_iter();
     let known_issues: Option<Vec<&KnownIssueReport>> =
-        known_issues.map(|finding| outcome.known_issue_for(finding)).collect();
+        findings.map(|finding| outcome.known_issue_for(finding)).collect();
     let tally = &cell.runs;
     let unfinished_group = outcome.unfinished.iter().find(|entry| entry.first.cell == cell.cell);
     let status = if let Some(first) = new_findings.first() {

@@ -57,6 +57,7 @@ mod memory;
 pub mod merge;
 #[cfg(test)]
 mod nightly_simulation;
+mod occurrences;
 pub mod options;
 pub mod outcome;
 mod page;

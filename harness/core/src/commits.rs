@@ -34,6 +34,14 @@ pub(crate) fn is_tracked(file: &Path) -> bool {
     Engine::between_runs(|| git.output()).is_ok_and(|output| output.status.success())
 }
 
+/// Returns whether the repository around the working directory ignores `file`, so that a fresh clone lacks it.
+#[doc(hidden)]
+pub fn is_ignored(file: &Path) -> bool {
+    let mut git = Command::new("git");
+    git.args(["check-ignore", "--quiet", "--"]).arg(file);
+    Engine::between_runs(|| git.output()).is_ok_and(|output| output.status.success())
+}
+
 /// Returns the commit hash without its `-dirty` suffix, or `None` if the untrusted string is not a hash.
 pub fn parse_hash(commit: &str) -> Option<&str> {
     let commit = commit.strip_suffix("-dirty").unwrap_or(commit);

@@ -18,7 +18,7 @@ use crate::config::plugin;
 use crate::deployment::{self, Deployment};
 pub use crate::suggestions::UnknownNameError;
 use crate::suggestions::{find_by_name, format_names, resolve_fault_alias};
-use crate::variant::{Variant, split_name};
+use crate::variant::{Variant, split_name, suggest_colons};
 
 /// The error returned when a system lacks a capability that a workload needs.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -249,6 +249,9 @@ impl Registry {
         let registered = self.find_system(name);
         // A user's own system can have a colon in its name.
         let is_plain = self.cluster().is_some() || registered.is_some() && !name.contains('=');
+        if let Some(advice) = suggest_colons(name).filter(|_| registered.is_none() && !is_plain) {
+            return Err(UnknownNameError::invalid_parameters(name, advice));
+        }
         let (base_name, assignments) = if is_plain { (name, Vec::new()) } else { split_name(name) };
         let base = registered.map_or_else(|| self.registered_system(base_name), Ok)?;
         let variant = Variant::new(base, self.design(base_name), &assignments, node_count).map_err(|reason| {

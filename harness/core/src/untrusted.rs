@@ -86,11 +86,9 @@ pub(crate) fn sanitize_excerpt(text: &str, max_chars: usize) -> String {
 /// Formats an error in the TOML document `text` as one line. The parser's own message spans several lines.
 pub fn format_toml_error(text: &str, error: &toml::de::Error) -> String {
     let preceding_text = text.get(..error.span().unwrap_or_default().start).unwrap_or_default();
-    format!(
-        "line {}: {}",
-        1 + preceding_text.matches('\n').count(),
-        sanitize(&crate::suggestions::explain_toml_error(error.message()), 500)
-    )
+    let reason = crate::suggestions::explain_toml_syntax_error(text, error)
+        .unwrap_or_else(|| crate::suggestions::explain_toml_error(error.message()));
+    format!("line {}: {}", 1 + preceding_text.matches('\n').count(), sanitize(&reason, 500))
 }
 
 /// Escapes everything that a terminal or a CI runner would act on, except line feeds.

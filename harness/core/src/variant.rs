@@ -43,6 +43,16 @@ pub fn split_name(name: &str) -> (&str, Vec<&str>) {
     (parts.next().unwrap_or_default(), parts.collect())
 }
 
+/// Returns the correction for a name whose parameters are not separated by colons, as in `quorum:r=1,w=1`.
+pub(crate) fn suggest_colons(name: &str) -> Option<String> {
+    let parts: Vec<&str> = name.split([SEPARATOR, ',', ';', ' ', '(', ')']).filter(|part| !part.is_empty()).collect();
+    let (system, parameters) = parts.split_first()?;
+    let corrected = if system.contains('=') { format!("SYSTEM:{}", parts.join(":")) } else { parts.join(":") };
+    let is_misspelled = name.contains('=') && corrected != name && parameters.iter().all(|part| part.contains('='));
+    let corrected: String = corrected.escape_debug().take(160).collect();
+    is_misspelled.then(|| format!("a colon precedes each parameter, so write `{corrected}`"))
+}
+
 /// Returns a form of a system's name that is a valid file name on every platform. A name without parameters is unchanged.
 pub fn file_name(system: &str) -> String {
     system.replace(SEPARATOR, "_")

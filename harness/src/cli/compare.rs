@@ -156,6 +156,9 @@ impl Arguments {
 
 pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let study = arguments.study.as_deref().map(Study::read).transpose().map_err(CliError::usage)?.unwrap_or_default();
+    for note in &study.notes {
+        output::warn(&format!("note: {note}"));
+    }
     let columns = systems::resolve(arguments, &study, registry)?;
     let settings = arguments.settings(&study, &columns, registry)?;
     let labels: Vec<&str> = columns.iter().map(|column| column.system.label.as_str()).collect();

@@ -88,6 +88,12 @@ fn unknown_command_message(input: &str, parent: &Command) -> String {
 
 /// Describes an argument that `commands` (the subcommand and the root command) do not accept.
 fn unknown_argument_message(input: &str, commands: [&Command; 2]) -> String {
+    if !input.starts_with('-') && input.contains('=') {
+        let parameter = input.escape_debug();
+        return format!(
+            "unexpected argument `{parameter}`; a colon precedes each parameter, as in `SYSTEM:{parameter}`"
+        );
+    }
     if !input.starts_with('-') {
         return format!("unexpected argument `{}`", input.escape_debug());
     }

@@ -54,6 +54,21 @@ fn known_issue_passes_until_it_expires_and_a_fix_is_reported() {
 }
 
 #[test]
+fn a_scenario_with_only_a_known_issue_is_skipped_although_its_system_has_a_new_finding() {
+    let dir = tempfile::tempdir().unwrap();
+    let entry = "[[finding]]\nsignature = 'redis-everysec/set-full/lost'\nreason = 'known'\nuntil = 2999-12-31";
+    std::fs::write(dir.path().join("netsplit-accepted.toml"), entry).unwrap();
+    let arguments = "campaign --systems redis-everysec --workloads set,register --nemeses power-loss --seeds 0..3 \
+        --duration 4s --nodes 1 --candidates 1 --canary-runs 1 --out night";
+    program::run_expecting_exit(1, program::netsplit().current_dir(&dir).args(arguments.split(' ')));
+
+    let junit = std::fs::read_to_string(dir.path().join("night/junit.xml")).unwrap();
+    let status_of = |name: &str| junit.lines().skip_while(|line| !line.contains(name)).nth(1).unwrap().trim_start();
+    assert!(status_of("name=\"set under").starts_with("<skipped"), "{junit}");
+    assert!(status_of("name=\"register under").starts_with("<failure"), "{junit}");
+}
+
+#[test]
 fn rejects_an_invalid_expiry_date_with_its_line_number() {
     let dir = tempfile::tempdir().unwrap();
     write_known_issue(dir.path(), "\"soon\"");

@@ -23,6 +23,27 @@ fn unknown_name_suggests_the_closest_match_and_the_list_command() {
 }
 
 #[test]
+fn a_natural_spelling_gets_the_exact_fix() {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
+    fs::write(dir.path().join("study.toml"), "systems = ['raft']").expect("the directory is writable");
+    fs::write(dir.path().join("pasted.toml"), "seeds\u{a0}= 1").expect("the directory is writable");
+    for (arguments, fix) in [
+        ("compare quorum:r=1,w=1", "`quorum:r=1:w=1`"),
+        ("compare raft,quorum r=1 w=1", "`quorum:r=1:w=1`"),
+        ("run quorum,r=1", "`quorum:r=1`"),
+        ("run quorum r=1", "`SYSTEM:r=1`"),
+        ("campaign --systems quorum:r=1,w=1", "`SYSTEM:w=1`"),
+        ("compare study.toml", "compare --study study.toml"),
+        ("compare --study pasted.toml", "no-break space"),
+        ("run pasted.toml", "no-break space"),
+        ("run --schedule pasted.toml", "no-break space"),
+    ] {
+        let stderr = run_and_get_stderr(netsplit().args(arguments.split(' ')).current_dir(&dir), 64);
+        assert!(stderr.contains(fix), "{arguments}: {stderr}");
+    }
+}
+
+#[test]
 fn rejects_inapplicable_options_and_invalid_names() {
     let stderr = run_and_get_stderr(netsplit().args(["run", "--system", "raft", "--redis", "server"]), 64);
     assert!(stderr.contains("`raft` does not use Redis"), "{stderr}");

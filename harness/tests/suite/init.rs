@@ -82,3 +82,25 @@ fn writes_nothing_if_the_compose_file_is_invalid_or_ambiguous() {
         assert!(output.contains(expected) && config.is_empty(), "{output}");
     }
 }
+
+#[test]
+fn a_pipeline_joins_the_projects_own_and_names_what_a_runner_lacks() {
+    let compose =
+        "services:\n  db: { image: postgres, env_file: db.env, secrets: [key] }\nsecrets: { key: { file: key } }";
+    let directory = project(&[
+        ("compose.yaml", compose),
+        ("db.env", "POSTGRES_PASSWORD=secret"),
+        ("key", "a key"),
+        (".env", "UNUSED=1"),
+        (".gitignore", ".env\nkey\n"),
+        (".gitlab-ci.yml", "test: { script: make test }"),
+        ("go.mod", "module shop"),
+    ]);
+    run_expecting_exit(0, std::process::Command::new("git").args(["init", "--quiet"]).current_dir(&directory));
+    let (output, _) = run(&directory, "init --ci gitlab --netsplit https://git.example.com/netsplit", 0);
+    assert!(output.contains("create them in .ci/netsplit: .env, key\n"), "{output}");
+
+    let read = |name: &str| fs::read_to_string(directory.path().join(name)).expect(name);
+    assert!(!read(".gitlab/netsplit.yml").contains("merge_request_event"));
+    assert!(read(".ci/netsplit").contains("go build -o bin/ ./..."));
+}

@@ -75,6 +75,8 @@ pub struct Study {
     pub traffic: Option<Traffic>,
     /// What a design must achieve.
     pub requirements: Vec<Requirement>,
+    /// Remarks about values that earlier releases read differently.
+    pub notes: Vec<String>,
 }
 
 /// A study that cannot be read. The message has the file, the line and the fix.
@@ -83,6 +85,13 @@ pub struct Study {
 pub struct StudyError(String);
 
 impl Study {
+    /// Returns whether `path` is a TOML file with a key that only a study has.
+    pub fn is_study_file(path: &Path) -> bool {
+        let text = untrusted::read_text(path, MAX_FILE_BYTES).unwrap_or_default();
+        let has_study_key = |table: &DeTable<'_>| KEYS.iter().any(|key| *key != "nodes" && table.contains_key(*key));
+        DeTable::parse(&text).is_ok_and(|document| has_study_key(document.get_ref()))
+    }
+
     /// Reads a study file.
     pub fn read(path: &Path) -> Result<Study, StudyError> {
         let located = |message: String| StudyError(format!("{}: {message}", path.display()));
@@ -110,11 +119,16 @@ impl Study {
         };
         let traffic = find("workload").map(deployment::read_traffic).transpose()?;
         let nemeses = find("nemeses").map(Entry::items).unwrap_or_default();
+        let with_comma = nemeses.iter().filter(|entry| entry.scalar().is_some_and(|text| text.contains(',')));
+        let to_note = |entry: &Entry<'_>| {
+            format!("line {}: a comma in `nemeses` separates entries; use `+` to combine faults", entry.line())
+        };
         Ok(Study {
+            notes: with_comma.take(1).map(to_note).collect(),
             systems: find("systems").map(systems::read).transpose()?.unwrap_or_default(),
             nodes,
             seeds: find("seeds").map(|seeds| seeds.integer(1..=MAX_SEEDS)).transpose()?,
-            nemeses: nemeses.iter().map(read_nemesis).collect::<Result<_, _>>()?,
+            nemeses: nemeses.iter().map(read_nemeses).collect::<Result<Vec<_>, _>>()?.concat(),
             disk_sync: find("disk_sync").map(|time| time.duration(MAX_DISK_SYNC)).transpose()?,
             // The standard mix has no clients in regions.
             traffic: traffic.or_else(|| regions.as_ref().map(|_| Traffic::default())),
@@ -127,8 +141,9 @@ impl Study {
     }
 }
 
-fn read_nemesis(entry: &Entry<'_>) -> Result<String, Mistake> {
+fn read_nemeses(entry: &Entry<'_>) -> Result<Vec<String>, Mistake> {
     let name = entry.text("a fault, such as \"partition\"")?;
     crate::registry::Registry::builtin().parse_nemesis_list(name).map_err(|error| entry.mistake(error))?;
-    Ok(name.to_owned())
+    // As with `--nemeses`, a comma separates entries and `+` combines faults.
+    Ok(name.split(',').map(|name| name.trim().to_owned()).collect())
 }

@@ -28,6 +28,13 @@ fn a_sweep_has_every_combination_in_the_order_of_the_file() {
 }
 
 #[test]
+fn a_comma_separates_nemeses_as_in_the_flag() {
+    let study = Study::parse("nemeses = ['partition, crash', 'pause+crash']").unwrap();
+    assert_eq!(study.nemeses, ["partition", "crash", "pause+crash"]);
+    assert_eq!(study.notes.len(), 1);
+}
+
+#[test]
 fn every_table_is_optional_and_round_trips_are_rounded_up() {
     let study = Study::parse("").unwrap();
     assert!(

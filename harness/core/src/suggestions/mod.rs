@@ -199,10 +199,35 @@ pub fn explain_toml_error(message: &str) -> String {
     }
 }
 
+/// Describes a syntax error in the TOML document `text`. Text that was copied from a page often has characters that only
+/// look like spaces or quotes.
+pub fn explain_toml_syntax_error(text: &str, error: &toml::de::Error) -> Option<String> {
+    let offset = error.span()?.start;
+    let line_start = text.get(..offset)?.rfind('\n').map_or(0, |position| position + 1);
+    let line = text[line_start..].lines().next()?;
+    let (character, name, replacement) = line.chars().find_map(|character| match character {
+        '\u{a0}' | '\u{202f}' => Some((character, "a no-break space", "an ordinary space")),
+        '\u{2000}'..='\u{200d}' | '\u{2060}' | '\u{3000}' => Some((character, "a special space", "an ordinary space")),
+        '\u{2018}'..='\u{201e}' => Some((character, "a curly quote", "a straight quote")),
+        _ => None,
+    })?;
+    let is_syntax_error = toml::de::DeTable::parse(text).is_err();
+    is_syntax_error
+        .then(|| format!("this line has {name} (U+{:04X}); replace it with {replacement}", u32::from(character)))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::registry::NEMESES;
+
+    #[test]
+    fn a_syntax_error_names_a_character_that_only_looks_right() {
+        let explain = |text: &str| explain_toml_syntax_error(text, &toml::from_str::<toml::Table>(text).unwrap_err());
+        assert!(explain("a = 1\nb\u{a0}= 2").unwrap().contains("no-break space (U+00A0)"));
+        assert!(explain("a = \u{201c}x\u{201d}").unwrap().contains("curly quote"));
+        assert_eq!(explain("a = '\u{a0}'\nb = "), None);
+    }
 
     #[test]
     fn fault_aliases_resolve_and_do_not_shadow_nemeses() {

@@ -15,8 +15,8 @@ use toml::de::{DeTable, DeValue, Deserializer, ValueDeserializer};
 
 use crate::application::compose::{self, ComposeServices, Diagnostic};
 use crate::suggestions::{
-    NameError, RENAMED_KEYS, explain_toml_error, find_equivalent, find_line_with_string, resolve_fault_alias,
-    unknown_name_message,
+    NameError, RENAMED_KEYS, explain_toml_error, explain_toml_syntax_error, find_equivalent, find_line_with_string,
+    resolve_fault_alias, unknown_name_message,
 };
 use crate::untrusted::{self, sanitize};
 use crate::view::ClusterView;
@@ -135,10 +135,8 @@ fn parse_with(
 ) -> Result<ProgramCluster, (usize, String)> {
     let line_at = |byte_offset: usize| 1 + text.get(..byte_offset).unwrap_or_default().matches('\n').count();
     let locate_error = |error: toml::de::Error| {
-        (
-            line_at(error.span().unwrap_or_default().start),
-            sanitize(&explain_parse_error(error.message()), MAX_REASON_CHARS),
-        )
+        let reason = explain_toml_syntax_error(text, &error).unwrap_or_else(|| explain_parse_error(error.message()));
+        (line_at(error.span().unwrap_or_default().start), sanitize(&reason, MAX_REASON_CHARS))
     };
     let mut table = DeTable::parse(text).map_err(locate_error)?;
     let document = table.get_ref().clone();

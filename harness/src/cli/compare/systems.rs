@@ -12,6 +12,7 @@ use crate::cli::CliError;
 use crate::cli::config::{resolve_registry, with_observed_timeouts};
 use crate::cluster::built_in::BuiltInServer;
 use crate::registry::Registry;
+use crate::untrusted::shell_quote;
 
 const DEFAULT_SYSTEMS: [&str; 5] = ["ping-pong", "redis", "quorum", "raft", "crdt"];
 
@@ -37,7 +38,7 @@ impl Column {
 
 /// The name of a system, and where it comes from.
 struct Source<'a> {
-    name: &'a str,
+    name: String,
     /// The directory from which a relative path starts.
     dir: &'a Path,
     location: String,
@@ -46,23 +47,24 @@ struct Source<'a> {
 /// Looks up the systems. If none is specified and the default systems are not registered, as in a user's own binary,
 /// returns all registered systems.
 pub(super) fn resolve(arguments: &Arguments, study: &Study, registry: &Registry) -> Result<Vec<Column>, CliError> {
-    let plain = |name| Source { name, dir: Path::new(""), location: String::new() };
+    let plain = |name: &str| Source { name: name.to_owned(), dir: Path::new(""), location: String::new() };
     let defaults = if arguments.study.is_some() { &DEFAULT_STUDY_SYSTEMS[..] } else { &DEFAULT_SYSTEMS };
     let sources: Vec<Source<'_>> = if !arguments.systems.is_empty() {
-        let names = arguments.systems.iter();
-        names
-            .flat_map(|name| if is_config_path(name) { vec![&**name] } else { name.split(',').collect() })
-            .map(plain)
-            .collect()
+        arguments.systems.iter().map(|name| plain(name)).collect()
     } else if let Some(path) = arguments.study.as_deref().filter(|_| !study.systems.is_empty()) {
         let dir = path.parent().unwrap_or(Path::new(""));
         let location = |line| format!("{}: line {line}: ", path.display());
-        study.systems.iter().map(|listed| Source { name: &listed.name, dir, location: location(listed.line) }).collect()
+        study
+            .systems
+            .iter()
+            .map(|listed| Source { name: listed.name.clone(), dir, location: location(listed.line) })
+            .collect()
     } else if defaults.iter().all(|name| registry.system(name).is_ok()) {
         defaults.iter().map(|name| plain(name)).collect()
     } else {
         registry.systems().iter().map(|system| plain(system.name)).collect()
     };
+    let sources = split_lists(sources);
     let mut columns: Vec<Column> = Vec::new();
     for (index, source) in sources.iter().enumerate() {
         let locate = |error: CliError| CliError { message: format!("{}{}", source.location, error.message), ..error };
@@ -75,10 +77,26 @@ pub(super) fn resolve(arguments: &Arguments, study: &Study, registry: &Registry)
     let labels: Vec<String> = columns.iter().map(|column| column.system.label.clone()).collect();
     for (column, source) in columns.iter_mut().zip(sources) {
         if labels.iter().filter(|label| **label == column.system.label).count() > 1 {
-            source.name.clone_into(&mut column.system.label);
+            column.system.label = source.name;
         }
     }
     Ok(columns)
+}
+
+/// Splits lists such as `raft,crdt`. A stray parameter stays with the name before it, so that the error shows both.
+fn split_lists(lists: Vec<Source<'_>>) -> Vec<Source<'_>> {
+    let mut sources: Vec<Source<'_>> = Vec::new();
+    for Source { name: list, dir, location } in lists {
+        let names = if is_config_path(&list) { vec![list.as_str()] } else { list.split(',').map(str::trim).collect() };
+        for name in names {
+            let is_parameter = split_name(name).0.contains('=') && !dir.join(name).exists();
+            match sources.last_mut().filter(|_| is_parameter) {
+                Some(previous) => previous.name = format!("{} {name}", previous.name),
+                None => sources.push(Source { name: name.to_owned(), dir, location: location.clone() }),
+            }
+        }
+    }
+    sources
 }
 
 /// Splits off the parameters. A path without an equals sign has none, although it can have a colon.
@@ -99,6 +117,10 @@ fn resolve_one(Source { name, dir, location }: &Source<'_>, registry: &Registry)
     let location = location.clone();
     let (program, parameters) = split_parameters(name);
     let config_path = is_config_path(name).then(|| dir.join(program));
+    if let Some(path) = config_path.as_deref().filter(|path| Study::is_study_file(path)) {
+        let path = shell_quote(&path.to_string_lossy());
+        return Err(CliError::usage(format!("{path} is a study, not a config; run `netsplit compare --study {path}`")));
+    }
     let builtin_server = registry.builtin_servers().iter().find(|server| server.name == split_name(program).0);
     if config_path.is_none() && builtin_server.is_none() {
         let system = registry.system(name).map_err(CliError::usage)?;

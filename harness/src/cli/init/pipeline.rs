@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use netsplit_programs::application::images;
+use netsplit_programs::application::{compose, images};
 
 use super::write_new_file;
 use crate::cli::dependency::Dependency;
@@ -38,7 +38,7 @@ const BUILD_STEPS: [&[(&str, &str, &str)]; 4] = [
         ("package-lock.json", "npm", "npm ci && npm run build --if-present"),
         ("package.json", "npm", "npm install && npm run build --if-present"),
     ],
-    &[("go.mod", "golang-go", "go build -o . ./...")],
+    &[("go.mod", "golang-go", "go build -o bin/ ./...")],
     &[("Cargo.toml", "build-essential", "cargo build --release")],
 ];
 
@@ -118,6 +118,13 @@ impl Pipeline {
                 "to do   no system package replaces `{image}`, so install its server in {SCRIPT_FILE}"
             ));
         }
+        let ignored_files = self.ignored_input_files(config_file)?;
+        if !ignored_files.is_empty() {
+            print_info(&format!(
+                "to do   Git ignores these files, so a runner lacks them; create them in {SCRIPT_FILE}: {}",
+                ignored_files.join(", ")
+            ));
+        }
         let sources: BTreeSet<&str> = config.application.external.values().flatten().map(String::as_str).collect();
         if !sources.is_empty() {
             print_info(&format!(
@@ -127,6 +134,15 @@ impl Pipeline {
         }
         print_info(&format!("next    check the `install` step in {SCRIPT_FILE}, {}", self.next_step));
         Ok(())
+    }
+
+    /// Returns the files of the config's Compose project that Git ignores, such as `.env`.
+    fn ignored_input_files(&self, config_file: &Path) -> Result<Vec<String>, CliError> {
+        let text = std::fs::read_to_string(config_file).unwrap_or_default();
+        let project = compose::load(config_file, &text).map_err(CliError::usage)?;
+        let ignored_files = project.input_files.iter().filter(|file| netsplit_core::commits::is_ignored(file));
+        let display = |file: &PathBuf| file.strip_prefix(&self.root).unwrap_or(file).display().to_string();
+        Ok(ignored_files.map(display).collect())
     }
 }
 

@@ -12,7 +12,9 @@ use toml::de::{DeString, DeTable, DeValue};
 
 use super::kinds::{fault_kinds, fields_of_kind, is_field, main_field, resolve_key, resolve_kind};
 use super::{DISKS_TABLE, HOST_FIELDS, MS_SUFFIX, ScheduleFile};
-use crate::suggestions::{NameError, did_you_mean, explain_toml_error, unknown_name_message};
+use crate::suggestions::{
+    NameError, did_you_mean, explain_toml_error, explain_toml_syntax_error, unknown_name_message,
+};
 use crate::untrusted;
 
 /// An error in a schedule file.
@@ -66,8 +68,10 @@ type TableEntry<'t> = (&'t str, &'t Spanned<DeValue<'t>>);
 
 impl Parser<'_> {
     fn parse_file(&self) -> Result<ScheduleFile, ScheduleError> {
-        let document = DeTable::parse(self.text)
-            .map_err(|error| self.error_at(&error.span().unwrap_or_default(), error.message().to_owned()))?;
+        let document = DeTable::parse(self.text).map_err(|error| {
+            let reason = explain_toml_syntax_error(self.text, &error).unwrap_or_else(|| error.message().to_owned());
+            self.error_at(&error.span().unwrap_or_default(), reason)
+        })?;
         let mut schedule_file = ScheduleFile::default();
         for (name, value) in document.get_ref() {
             match (name.get_ref().as_ref(), value.get_ref()) {
