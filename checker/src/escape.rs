@@ -35,6 +35,55 @@ pub fn text(text: &str, allowed: &[char]) -> String {
     disable_ci_commands(&escaped).into_owned()
 }
 
+/// Escapes a CSV cell like [`text`], and puts an apostrophe before a formula. Unlike the other functions, this escapes
+/// its own output again, so that [`unescape_cell`] can restore every cell.
+pub fn cell(cell: &str) -> String {
+    let mut unambiguous = String::with_capacity(cell.len());
+    for (index, c) in cell.char_indices() {
+        if parse_escape(&cell[..index], &cell[index..]).is_some() {
+            unambiguous.extend(c.escape_unicode());
+        } else {
+            unambiguous.push(c);
+        }
+    }
+
+    let escaped = text(&unambiguous, &[]);
+    if is_formula(escaped.trim_start_matches('\'')) { format!("'{escaped}") } else { escaped }
+}
+
+/// Restores the text that [`cell`] escaped.
+pub fn unescape_cell(cell: &str) -> String {
+    let is_quoted_formula = is_formula(cell.trim_start_matches('\''));
+    let mut rest = cell.strip_prefix('\'').filter(|_| is_quoted_formula).unwrap_or(cell);
+
+    let mut out = String::with_capacity(rest.len());
+    while let Some(first) = rest.chars().next() {
+        let (c, after) = parse_escape(&out, rest).unwrap_or((first, &rest[first.len_utf8()..]));
+        out.push(c);
+        rest = after;
+    }
+    out
+}
+
+/// Parses an escape sequence of [`cell`] at the start of `text`, which follows the unescaped text `before`. Returns the
+/// character and the remaining text.
+fn parse_escape<'t>(before: &str, text: &'t str) -> Option<(char, &'t str)> {
+    let (kind, rest) = text.strip_prefix('\\')?.split_at_checked(1)?;
+    match kind {
+        "n" => Some(('\n', rest)),
+        "r" => Some(('\r', rest)),
+        "t" => Some(('\t', rest)),
+        ":" if rest.starts_with(':') && before.trim_start().is_empty() => Some((':', rest)),
+        "[" if ends_with_command_name(before) => Some(('[', rest)),
+        "u" => {
+            let digits = rest.strip_prefix('{')?;
+            let (digits, rest) = digits.split_at(digits.find(|c: char| !c.is_ascii_hexdigit())?);
+            Some((char::from_u32(u32::from_str_radix(digits, 16).ok()?)?, rest.strip_prefix('}')?))
+        }
+        _ => None,
+    }
+}
+
 /// Inserts a backslash into everything that a CI runner would execute if it appeared in a job's log.
 ///
 /// GitHub Actions executes `::name::` at the start of a line, after any indentation, and `##[name]` anywhere. Azure
@@ -84,13 +133,16 @@ fn replace_command_brackets<'t>(text: &'t str, replacement: &str) -> Cow<'t, str
     let mut out = String::with_capacity(text.len());
     for piece in text.split_inclusive('[') {
         match piece.strip_suffix('[') {
-            Some(before) if before.trim_end_matches(|c: char| c.is_ascii_alphabetic()).ends_with("##") => {
-                out.extend([before, replacement]);
-            }
+            Some(before) if ends_with_command_name(before) => out.extend([before, replacement]),
             _ => out.push_str(piece),
         }
     }
     out.into()
+}
+
+/// Returns whether `text` ends with `##` or `##name`.
+fn ends_with_command_name(text: &str) -> bool {
+    text.trim_end_matches(|c: char| c.is_ascii_alphabetic()).ends_with("##")
 }
 
 #[cfg(test)]
@@ -131,6 +183,18 @@ mod tests {
             let escaped = json(&format!("{value:#}"));
             prop_assert!(is_inert(&escaped), "{escaped:?}");
             prop_assert_eq!(serde_json::from_str::<serde_json::Value>(&escaped)?, value);
+        }
+    }
+
+    #[test]
+    fn every_short_cell_is_inert_and_can_be_restored() {
+        let pieces = ["", "'", "=", "-", "1", " ", "\\", "n", "u{5c}", "\n", "\x1b", "::", "##", "[", "é"];
+        for number in 0..pieces.len().pow(4) {
+            let original: String =
+                (0..4).map(|place| pieces[number / pieces.len().pow(place) % pieces.len()]).collect();
+            let escaped = cell(&original);
+            assert!(is_inert(&escaped) && !is_formula(&escaped), "{escaped:?}");
+            assert_eq!(unescape_cell(&escaped), original, "{escaped:?}");
         }
     }
 

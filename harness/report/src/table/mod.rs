@@ -40,10 +40,10 @@ impl Table {
         }
     }
 
-    /// Parses the output of [`Table::csv`]. The error identifies the malformed line.
+    /// Parses the output of [`Table::csv`], and unescapes the cells. The error identifies the malformed line.
     pub fn from_csv(text: &str) -> Result<Table, csv::Error> {
         let mut reader = csv::Reader::from_reader(text.as_bytes());
-        let to_cells = |line: &csv::StringRecord| line.iter().map(str::to_owned).collect();
+        let to_cells = |line: &csv::StringRecord| line.iter().map(escape::unescape_cell).collect();
         let head = to_cells(reader.headers()?);
         let rows = reader.records().map(|line| Ok(to_cells(&line?))).collect::<Result<_, csv::Error>>()?;
         Ok(Table { head, rows })
@@ -108,8 +108,7 @@ impl Table {
     pub fn csv(&self) -> String {
         let mut writer = csv::Writer::from_writer(Vec::new());
         for line in std::iter::once(&self.head).chain(&self.rows) {
-            let cells = line.iter().map(|cell| escape::text(cell, &[]));
-            let cells = cells.map(|cell| if escape::is_formula(&cell) { format!("'{cell}") } else { cell });
+            let cells = line.iter().map(|cell| escape::cell(cell));
             writer.write_record(cells).expect("all rows have the same length");
         }
         let bytes = writer.into_inner().expect("writing to memory cannot fail");
@@ -166,6 +165,7 @@ mod tests {
         let mut table = Table::new(&["a", "b", "c"]);
         table.rows.push(vec!["=1+1".into(), "-5".into(), "[x]<b>\u{202e}\r".into()]);
         assert_eq!(table.csv(), "a,b,c\n'=1+1,-5,[x]<b>\\u{202e}\\r\n");
+        assert_eq!(Table::from_csv(&table.csv()).unwrap(), table);
         assert!(table.markdown().ends_with("| =1+1 | -5 | \\[x\\]&lt;b&gt;\\u{202e}  |\n"));
     }
 }
