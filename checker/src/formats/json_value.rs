@@ -14,6 +14,7 @@ use crate::excerpt::truncate_for_display;
 
 const MAP_ESCAPE_KEY: &str = "$map";
 const NUMBER_ESCAPE_KEY: &str = "$number";
+const INFINITY: &str = "Infinity";
 
 fn skip_whitespace(cursor: &mut Cursor<'_, '_>) {
     cursor.take_while(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n'));
@@ -58,6 +59,11 @@ fn parse_literal(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
             cursor.offset += literal.len();
             return Ok(value);
         }
+    }
+    // Python writes an infinite float as a bare word.
+    if !cursor.decode_escapes && cursor.rest().starts_with(INFINITY.as_bytes()) {
+        cursor.offset += INFINITY.len();
+        return Ok(Value::Number(INFINITY.into()));
     }
     if let Some(constructor) = MONGO_SHELL_CONSTRUCTORS
         .iter()

@@ -35,6 +35,7 @@ mod json_value;
 mod jsonl;
 mod logfmt;
 mod native;
+mod never_returned;
 mod order;
 mod other_files;
 mod outcomes;
@@ -275,6 +276,11 @@ pub fn read_with_decompression_limits(
         warnings.extend(clients::number_named_clients(&mut history.events));
         warnings.extend(versions::strip_versions(&mut history.events));
         warnings.extend(write_results::unify_quoted_numbers(&mut history.events));
+        if let Some(warning) = never_returned::mark_native_events(&mut history.events) {
+            // Another tool wrote this file, and its processes may continue after an unknown outcome.
+            is_native = false;
+            warnings.push(warning);
+        }
     }
     let has_real_time_order = context.has_real_time_order && !matches!(format, Format::Plume | Format::AwditTest);
     let ReadContext { first_final_index: final_from, sorted_by_time: by_time, .. } = context;

@@ -19,6 +19,7 @@ use std::time::Duration;
 
 use super::cursor::ReadContext;
 use super::input::Input;
+use super::never_returned::is_largest_integer;
 use super::unpack::DecompressionLimits;
 use super::{Format, Limits, detect};
 use crate::history::compact::{Cell, CompactHistory, EncodedEvent, NIL};
@@ -146,14 +147,14 @@ struct OrderTracker {
 }
 
 impl OrderTracker {
-    /// Records the next event. Returns `None` if its index does not increase or its timestamp goes backward. Timestamps
-    /// are not checked in the native format.
+    /// Records the next event. Returns `None` if its index does not increase, or if its timestamp goes backward or is
+    /// the end of time. Timestamps may go backward in the native format.
     fn advance(&mut self, index: Option<u64>, time: u64, is_native: bool) -> Option<()> {
         let is_index_in_order = match (self.last_index, index) {
             (None, _) => !self.has_started || index.is_none(),
             (Some(last), index) => index.is_some_and(|index| last < index),
         };
-        if !is_index_in_order || (!is_native && time < self.last_time) {
+        if !is_index_in_order || (!is_native && time < self.last_time) || is_largest_integer(time.into()) {
             return None;
         }
         self.first_time = if self.first_time == 0 { time } else { self.first_time };

@@ -5,6 +5,7 @@
 use super::columns::{self, Column, OutcomeColumn};
 use super::cursor::ReadContext;
 use super::fields::Fields;
+use super::never_returned::is_end_of_time;
 use super::outcomes::ReportedOutcome;
 use super::responses::{self, ResponseKind};
 use super::steps::StepRow;
@@ -67,6 +68,12 @@ impl Row {
         context: &mut ReadContext,
     ) -> Result<(), String> {
         self.flatten_nested_fields(context)?;
+        let never_returned = is_end_of_time(&self.end) || is_end_of_time(&self.duration);
+        if never_returned {
+            importer.first_never_returned.get_or_insert(line);
+            self.end = Value::Nil;
+            self.duration = Value::Nil;
+        }
         self.fill_in_times(importer, context)?;
         if let Value::Text(f) = &self.fields.f
             && f.bytes().any(|byte| byte.is_ascii_uppercase() || byte == b':')
@@ -98,10 +105,11 @@ impl Row {
         }
         if is_step && !is_event {
             let (txn, outcome) = (std::mem::take(&mut self.txn), self.take_outcome(importer, line, context)?);
+            let outcome = outcome.max(never_returned.then_some(ReportedOutcome::Unknown));
             let Row { fields, start, end, result, .. } = self;
             let row = StepRow { fields, start, end, result, outcome, line };
             importer.transactions.add_step(txn, row, &mut importer.timestamp_parser, context)
-        } else if self.start.is_nil() && self.end.is_nil() {
+        } else if self.start.is_nil() && self.end.is_nil() && !never_returned {
             self.import_event(line, importer, context)
         } else {
             self.import_operation(line, importer, context)

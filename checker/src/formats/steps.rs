@@ -22,6 +22,8 @@ struct Transaction {
     start_ns: Option<i128>,
     end_ns: Option<i128>,
     outcome: Option<ReportedOutcome>,
+    /// Whether the last row has a start time but no end time.
+    is_last_step_open: bool,
     /// The invocation and completion form of each step.
     steps: Vec<[Value; 2]>,
 }
@@ -113,6 +115,7 @@ impl TransactionTable {
                 start_ns,
                 end_ns: None,
                 outcome: None,
+                is_last_step_open: false,
                 steps: Vec::new(),
             });
         }
@@ -123,6 +126,7 @@ impl TransactionTable {
         if end_ns > transaction.end_ns {
             (transaction.end_ns, transaction.end) = (end_ns, end);
         }
+        transaction.is_last_step_open = start_ns.is_some() && end_ns.is_none();
         let mut outcome = outcome.or_else(|| (!fields.error.is_nil()).then_some(ReportedOutcome::Unknown));
         let text_value = |name: &str| Value::from(name);
         match step_kind {
@@ -158,7 +162,7 @@ impl TransactionTable {
             let line = transaction.line;
             let (request_steps, response_steps): (Vec<Value>, Vec<Value>) =
                 transaction.steps.into_iter().map(|[a, b]| (a, b)).unzip();
-            let is_completed = !has_timestamps || !transaction.end.is_nil();
+            let is_completed = !has_timestamps || !transaction.end.is_nil() && !transaction.is_last_step_open;
             let default_outcome = if is_completed { ReportedOutcome::Succeeded } else { ReportedOutcome::Unknown };
             let kind = transaction.outcome.unwrap_or(default_outcome).kind();
             let make_fields = |kind: Kind, steps: Vec<Value>, time: Value| Fields {

@@ -15,7 +15,7 @@ use super::order::{self, LineMap, OrderConflict};
 use super::outcomes::StatusCodeDetector;
 use super::steps::{MergedTransaction, TransactionTable};
 use super::times::TimestampParser;
-use super::{clients, columns, completions, native, write_results};
+use super::{clients, columns, completions, native, never_returned, write_results};
 use crate::excerpt::describe_value;
 use crate::{Actor, Event, History, Kind, Value};
 
@@ -49,6 +49,10 @@ pub(super) struct Importer {
     pub(super) has_table_names: bool,
     /// The position of the first operation that is marked as final.
     first_final_position: Option<usize>,
+    /// The line of the first operation that ends at the end of time.
+    pub(super) first_never_returned: Option<u64>,
+    /// The positions of the invocations of the complete operations that have no end, in increasing order.
+    endless_positions: Vec<usize>,
 }
 
 impl Importer {
@@ -63,7 +67,7 @@ impl Importer {
         let position = self.events.len();
         let parsed_kind =
             fields.kind.as_text().and_then(|name| native::parse_kind(name).or_else(|| self.parse_kind_alias(name)));
-        let kind = parsed_kind.ok_or_else(|| {
+        let mut kind = parsed_kind.ok_or_else(|| {
             format!("`type` must be invoke, ok, fail or info, found {}", describe_value(&fields.kind))
         })?;
         let process = self.parse_process(fields.process, kind, line)?;
@@ -81,7 +85,13 @@ impl Importer {
             }
             other => return Err(format!("`f` must be a name, found {}", describe_value(&other))),
         };
-        let time = self.timestamp_parser.parse_nanos(&fields.time).and_then(checked_duration);
+        let time = if kind != Kind::Invoke && never_returned::is_end_of_time(&fields.time) {
+            self.first_never_returned.get_or_insert(line);
+            kind = Kind::Info;
+            Some(self.latest_time(process.as_ref()))
+        } else {
+            self.timestamp_parser.parse_nanos(&fields.time).and_then(checked_duration)
+        };
         let index = parse_u64(&fields.index);
         self.has_missing_time |= time.is_none();
         self.has_missing_index |= index.is_none();
@@ -98,6 +108,13 @@ impl Importer {
             error: to_optional_text(fields.error, context),
         });
         Ok(())
+    }
+
+    /// Returns a time for the next event of `process` that follows both the previous event and the process's own.
+    fn latest_time(&self, process: Option<&Actor>) -> Duration {
+        let own_event =
+            self.events.iter().rev().take(MAX_SEARCHED_EVENTS).find(|event| Some(&event.process) == process);
+        own_event.into_iter().chain(self.events.last()).map(|event| event.time).max().unwrap_or_default()
     }
 
     /// Parses an alternative name for an event type. Jepsen's formats only allow the standard names.
@@ -144,6 +161,9 @@ impl Importer {
         } else {
             self.has_op_with_process = true;
         }
+        if completion.is_none() {
+            self.endless_positions.push(self.events.len());
+        }
         let mut push_with_timestamp = |fields: Fields, field_name: &str| {
             if self.timestamp_parser.parse_nanos(&fields.time).and_then(checked_duration).is_some() {
                 return self.push(fields, line, context);
@@ -157,7 +177,7 @@ impl Importer {
             [.., invoke_event, completion_event]
                 if completion_event.kind != Kind::Invoke && completion_event.time < invoke_event.time =>
             {
-                Err("the operation ends before it starts".to_owned())
+                Err("the operation ends before it starts; if it never returned, leave `end` empty".to_owned())
             }
             _ => Ok(()),
         }
@@ -192,6 +212,7 @@ impl Importer {
             self.warnings
                 .push(format!("`{}` has no unit; assuming the unit of the timestamps", self.duration_column.name));
         }
+        self.warnings.extend(self.first_never_returned.map(|line| never_returned::warning(&format!("line {line}"))));
         if self.has_table_names {
             self.warnings.push("objects are identified by `table` and `key` together".to_owned());
         }
@@ -265,6 +286,10 @@ impl Importer {
                 self.warnings.push(warning.to_owned());
             }
             self.reorder(&order);
+            if !self.endless_positions.is_empty() {
+                let has_no_end = |position: usize| self.endless_positions.binary_search(&order[position]).is_ok();
+                self.events = never_returned::complete_abandoned(std::mem::take(&mut self.events), has_no_end);
+            }
             context.sorted_by_time = true;
             return Ok(());
         }
@@ -357,6 +382,9 @@ impl Importer {
         }
     }
 }
+
+/// The number of events that are searched for a process's previous event. The limit keeps reading linear.
+const MAX_SEARCHED_EVENTS: usize = 4096;
 
 /// An upper bound on the length of a run. A larger first timestamp must be a Unix time.
 pub(super) const MAX_RUN_DURATION: Duration = Duration::from_hours(10 * 365 * 24);

@@ -3,6 +3,7 @@
 
 mod formats;
 mod logs;
+mod never_returned;
 mod order;
 mod outcomes;
 mod request_matching;

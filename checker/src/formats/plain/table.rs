@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::Kind;
 use crate::formats::columns::{Column, parse_column};
 use crate::formats::input::Input;
+use crate::formats::never_returned::is_largest_integer;
 use crate::formats::third_party::{MAX_RUN_DURATION, saturating_duration};
 use crate::formats::times::TimestampParser;
 use crate::history::compact::{Cell, CellStore, CompactHistory, EncodedEvent, NIL};
@@ -71,7 +72,7 @@ fn parse_row(line: &[u8], columns: &[Column], history: &mut CompactHistory) -> O
                 }
             }
             Column::Start => row.start = parse_u64(cell, 19)?,
-            Column::End => row.end = parse_u64(cell, 19)?,
+            Column::End => row.end = parse_u64(cell, 19).filter(|end| !is_largest_integer((*end).into()))?,
             Column::Process => {
                 row.process =
                     u32::try_from(parse_u64(cell, MAX_EXACT_DIGITS)?).ok().filter(|process| *process < u32::MAX)?;
