@@ -48,6 +48,7 @@ mod skew;
 pub(crate) mod spreadsheet;
 mod steps;
 pub(crate) mod table;
+mod test_options;
 #[cfg(test)]
 mod tests;
 mod third_party;
@@ -66,6 +67,8 @@ pub use detect::detect;
 pub(crate) use order::sort_by_clock;
 #[doc(hidden)]
 pub use plain::{read_plain, read_plain_appends, read_plain_appends_to, read_plain_sessions};
+#[doc(hidden)]
+pub use test_options::TestOptions;
 #[doc(hidden)]
 pub use unpack::DecompressionLimits;
 
