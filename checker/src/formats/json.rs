@@ -117,6 +117,7 @@ fn parse_row(text: &str, context: &mut ReadContext, importer: &mut Importer) -> 
         let is_outcome_detail = column == Column::Kind && !row.fields.kind.is_nil();
         let cell = row.cell_mut(if is_outcome_detail { Column::Outcome(OutcomeColumn::Status) } else { column });
         if cell.is_nil() {
+            importer.guesses.record_column(column, &name);
             *cell = value;
         } else if *cell != value {
             context.ignored_fields.record(&name);

@@ -24,6 +24,7 @@ mod durations;
 mod edn;
 mod edn_value;
 mod fields;
+mod guesses;
 mod ignored_fields;
 #[doc(hidden)]
 pub mod independent;

@@ -1,6 +1,7 @@
 //! Interprets the outcomes in third-party histories, which may be strings, booleans or HTTP status codes.
 
 use super::columns::{self, OutcomeColumn};
+use super::responses::{ResponseKind, classify};
 use crate::{Kind, Value};
 
 /// The outcome that a file reports for an operation.
@@ -51,11 +52,12 @@ impl ReportedOutcome {
     /// that column.
     pub(super) fn from_column(column: OutcomeColumn, value: &Value, is_read: bool) -> Option<ReportedOutcome> {
         if column == OutcomeColumn::Status {
-            // curl reports status 0 if it received no response.
-            return if *value == Value::Int(0) {
-                Some(ReportedOutcome::Unknown)
-            } else {
-                ReportedOutcome::from_value(value, is_read)
+            let error_outcome = || (classify(value) == ResponseKind::Error).then_some(ReportedOutcome::Failed);
+            return match value {
+                // curl reports status 0 if it received no response.
+                Value::Int(0) => Some(ReportedOutcome::Unknown),
+                Value::Int(code @ 200..600) => Some(ReportedOutcome::from_status(*code, is_read)),
+                _ => ReportedOutcome::from_value(value, is_read).or_else(error_outcome),
             };
         }
         let Some(flag) = parse_bool(value) else { return ReportedOutcome::from_name(value) };
@@ -70,11 +72,11 @@ impl ReportedOutcome {
     }
 
     /// Maps an HTTP status code to an outcome (RFC 9110, section 15). After a 5xx error, the server, or a server behind
-    /// a proxy, may still have applied the request.
+    /// a proxy, may still have applied the request. A redirect may precede or follow the request's effect.
     fn from_status(code: i64, is_read: bool) -> ReportedOutcome {
         match code {
             404 | 410 if is_read => ReportedOutcome::KeyNotFound,
-            408 | 425 | 499 | 500.. => ReportedOutcome::Unknown,
+            300..=399 | 408 | 425 | 499 | 500.. => ReportedOutcome::Unknown,
             400..=498 => ReportedOutcome::Refused,
             _ => ReportedOutcome::Succeeded,
         }

@@ -215,6 +215,7 @@ impl Row {
         line: u64,
         context: &mut ReadContext,
     ) -> Result<Option<ReportedOutcome>, String> {
+        let stated_kinds = self.stated_kinds();
         let is_read = self.is_read();
         let f = self.fields.f.as_text().unwrap_or_default();
         let is_status = importer.result_classifier.is_status(f, is_read, &self.fields.value, &self.result, line);
@@ -251,7 +252,20 @@ impl Row {
                 describe_value(&self.fields.kind)
             ));
         }
-        Ok(outcome.max(type_outcome))
+
+        let outcome = outcome.max(type_outcome);
+        let error_kind = (!self.fields.error.is_nil()).then_some(Kind::Info);
+        if let Some(kind) = outcome.map(ReportedOutcome::kind).or(error_kind)
+            && !stated_kinds.contains(&Some(kind))
+        {
+            importer.guesses.record_outcome(kind, line);
+        }
+        Ok(outcome)
+    }
+
+    /// Returns the outcomes that the `type` and `result` cells state with the words `ok`, `fail` and `info`.
+    fn stated_kinds(&self) -> [Option<Kind>; 2] {
+        [&self.fields.kind, &self.result].map(|cell| cell.as_text().and_then(super::native::parse_kind))
     }
 
     fn import_event(mut self, line: u64, importer: &mut Importer, context: &mut ReadContext) -> Result<(), String> {

@@ -164,6 +164,11 @@ pub(super) fn read(
     let mut importer = Importer::default();
     header.missing_column_warning().into_iter().for_each(|warning| importer.warn(warning));
     header.unrecognized_names().for_each(|name| context.ignored_fields.record(name));
+    for (name, column) in header.names.iter().zip(&header.columns) {
+        if let Some((column, _)) = column {
+            importer.guesses.record_column(*column, name);
+        }
+    }
     let mut records = RecordReader::new(input, header.separator);
     let mut record = Record::default();
     let mut rounding_detector = RoundingDetector::default();

@@ -1,6 +1,7 @@
 //! Builds a history from third-party operations, in which most fields are optional. Events stay in file order unless
 //! that order is clearly wrong (see [`order`]).
 
+use std::collections::BTreeSet;
 use std::mem::size_of;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,6 +11,7 @@ use super::columns::Column;
 use super::cursor::ReadContext;
 use super::durations::DurationColumn;
 use super::fields::Fields;
+use super::guesses::Guesses;
 use super::native::parse_u64;
 use super::order::{self, LineMap, OrderConflict};
 use super::outcomes::StatusCodeDetector;
@@ -26,7 +28,10 @@ pub(super) struct Importer {
     events: Vec<Event>,
     line_map: LineMap,
     warnings: Vec<String>,
+    pub(super) guesses: Guesses,
     pub(super) timestamp_parser: TimestampParser,
+    /// The units in the names of the start and end columns.
+    interval_units: BTreeSet<i32>,
     pub(super) duration_column: DurationColumn,
     /// The transactions being assembled, in a file with one step per row.
     pub(super) transactions: TransactionTable,
@@ -149,6 +154,9 @@ impl Importer {
         line: u64,
         context: &mut ReadContext,
     ) -> Result<(), String> {
+        if self.interval_units.len() > 1 {
+            return Err("`start` and `end` have different units; convert them to the same unit".to_owned());
+        }
         self.needs_time_sort = true;
         if invocation.process.is_nil() {
             self.first_op_without_process.get_or_insert(line);
@@ -186,6 +194,9 @@ impl Importer {
     /// Records the unit of a time or duration column, if its name includes one. `unit_exponent` is the power of ten
     /// that converts the unit to nanoseconds.
     pub(super) fn record_time_unit(&mut self, column: Column, unit_exponent: Option<i32>, name: &str) {
+        if let (Column::Start | Column::End, Some(unit)) = (column, unit_exponent) {
+            self.interval_units.insert(unit);
+        }
         if column != Column::Duration {
             self.timestamp_parser.unit_exponent = self.timestamp_parser.unit_exponent.or(unit_exponent);
         } else if self.duration_column.name.is_empty() {
@@ -209,10 +220,17 @@ impl Importer {
         }
         self.warnings.extend(context.ignored_fields.warning());
         if self.duration_column.is_unit_inferred {
-            self.warnings
-                .push(format!("`{}` has no unit; assuming the unit of the timestamps", self.duration_column.name));
+            let name = &self.duration_column.name;
+            self.warnings.push(format!(
+                "`{name}` has no unit; assuming the unit of the timestamps; to choose, use a name such as `{name}_ms`"
+            ));
         }
         self.warnings.extend(self.first_never_returned.map(|line| never_returned::warning(&format!("line {line}"))));
+        if self.timestamp_parser.assumes_seconds {
+            let warning = "assuming that the timestamps are seconds; to choose, name the unit, as in `start_ms`";
+            self.warnings.push(warning.to_owned());
+        }
+        self.warnings.extend(self.guesses.warnings());
         if self.has_table_names {
             self.warnings.push("objects are identified by `table` and `key` together".to_owned());
         }

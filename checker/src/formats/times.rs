@@ -18,6 +18,8 @@ use crate::Value;
 pub(super) struct TimestampParser {
     /// The power of ten that converts a number to nanoseconds, if the file or its format specifies a unit.
     pub(super) unit_exponent: Option<i32>,
+    /// Whether the unit was taken to be seconds only because a timestamp has a fractional part.
+    pub(super) assumes_seconds: bool,
     /// Whether any unitless number was provisionally treated as seconds.
     has_unitless_times: bool,
     /// Whether any unitless number has a fractional part.
@@ -82,6 +84,7 @@ impl TimestampParser {
         };
         let unix_time_unit = [9, 6, 3, 0].into_iter().find(|power: &i32| is_plausible_unix_time(power));
         let has_fraction = text.is_some_and(|text| text.contains('.'));
+        self.assumes_seconds |= has_fraction && self.unit_exponent.or(unix_time_unit).is_none();
         self.unit_exponent = self.unit_exponent.or(unix_time_unit).or(has_fraction.then_some(SECONDS_EXPONENT));
         self.unit_exponent.is_some()
     }

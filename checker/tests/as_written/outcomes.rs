@@ -164,3 +164,32 @@ fn a_consumer_may_poll_more_often_than_requested() {
         "does not match the request",
     );
 }
+
+#[test]
+fn an_inferred_outcome_is_reported() {
+    for (column, success, failure, guess) in [
+        ("result", "ok", "failed", "line 3 had no effect"),
+        ("status_code", "200", "409", "line 3 had no effect"),
+        ("status_code", "200", "507", "line 3 has an unknown outcome"),
+        ("status_code", "200", "307", "line 3 has an unknown outcome"),
+        ("status_code", "OK", "DEADLINE_EXCEEDED", "line 3 has an unknown outcome"),
+        ("message", "", "stored", "line 3 has an unknown outcome"),
+    ] {
+        assert_check_output("register", &outcome_table(column, [success, failure, success], "1"), "valid", guess);
+    }
+    for stated_outcome in ["fail", "info"] {
+        let table = outcome_table("result", ["ok", stated_outcome, "ok"], "1");
+        assert!(!check_output("register", None, table.as_bytes()).contains("assuming"), "{stated_outcome}");
+    }
+}
+
+#[test]
+fn a_guessed_key_or_time_unit_is_reported() {
+    let output = |header: &str| {
+        check_output("register", None, format!("{header},f,value\n0.5,1,x,write,1\n2.5,3,x,read,1\n").as_bytes())
+    };
+    assert_eq!(output("start_ms,duration_ms,key"), "valid");
+    assert!(output("start,end,path").contains("`path` is the key"));
+    assert!(output("start,duration_ms,key").contains("the timestamps are seconds"));
+    assert!(output("start_ms,end_us,key").starts_with("refused: line 2"));
+}

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::Kind;
 use crate::formats::columns::{Column, parse_column};
+use crate::formats::guesses::is_guessed_key;
 use crate::formats::input::Input;
 use crate::formats::never_returned::is_largest_integer;
 use crate::formats::third_party::{MAX_RUN_DURATION, saturating_duration};
@@ -32,7 +33,10 @@ pub(super) fn read(input: &mut Input<'_>, max_bytes: u64) -> Option<CompactHisto
     let header = std::str::from_utf8(input.next_line_borrowed(&mut line_buf).ok()??).ok()?;
     let columns: Vec<Column> = header
         .split(',')
-        .map(|name| Some(parse_column(name)?).filter(|(_, unit)| unit.is_none()).map(|(column, _)| column))
+        .map(|name| {
+            let (column, unit) = parse_column(name)?;
+            (unit.is_none() && !is_guessed_key(column, name)).then_some(column)
+        })
         .collect::<Option<_>>()?;
     let count_of = |target: Column| columns.iter().filter(|column| **column == target).count();
     let supported_columns = [Column::Start, Column::End, Column::F, Column::Value, Column::Process, Column::Key];

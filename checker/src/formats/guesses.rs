@@ -1,0 +1,58 @@
+//! Collects the guesses about a file's columns and outcomes that can change a verdict, and describes each kind once.
+
+use super::columns::Column;
+use crate::Kind;
+use crate::excerpt::truncate_for_display;
+
+/// The guesses that were made while reading one file.
+#[derive(Debug, Default)]
+pub(super) struct Guesses {
+    /// The name of a column that is used as the key, but is not named like a key.
+    key_column: Option<String>,
+    /// The first line whose outcome was inferred to be `fail`.
+    first_fail: Option<u64>,
+    /// The first line whose outcome was inferred to be `info`.
+    first_info: Option<u64>,
+}
+
+/// Returns whether a column's name leaves open if the column separates independent objects, as `path` does.
+pub(super) fn is_guessed_key(column: Column, name: &str) -> bool {
+    column == Column::Key && !name.eq_ignore_ascii_case("k") && !name.to_ascii_lowercase().contains("key")
+}
+
+impl Guesses {
+    /// Records that the column `name` is read as `column`.
+    pub(super) fn record_column(&mut self, column: Column, name: &str) {
+        if self.key_column.is_none() && is_guessed_key(column, name) {
+            self.key_column = Some(truncate_for_display(&name.escape_debug().to_string()));
+        }
+    }
+
+    /// Records that the operation on `line` has the outcome `kind`, although the file does not use that word.
+    pub(super) fn record_outcome(&mut self, kind: Kind, line: u64) {
+        match kind {
+            Kind::Fail => self.first_fail = self.first_fail.or(Some(line)),
+            Kind::Info => self.first_info = self.first_info.or(Some(line)),
+            Kind::Invoke | Kind::Ok => {}
+        }
+    }
+
+    /// Returns one line for each kind of guess, with the way to make it explicit.
+    pub(super) fn warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if let Some(name) = &self.key_column {
+            warnings.push(format!("assuming that `{name}` is the key; to confirm, name it `key`"));
+        }
+
+        let fail = self.first_fail.map(|line| format!("line {line} had no effect (`fail`)"));
+        let info = self.first_info.map(|line| format!("line {line} has an unknown outcome (`info`)"));
+        let outcomes: Vec<String> = fail.into_iter().chain(info).collect();
+        if !outcomes.is_empty() {
+            warnings.push(format!(
+                "assuming that {}, like all similar lines; to choose, record only ok, fail or info",
+                outcomes.join(" and ")
+            ));
+        }
+        warnings
+    }
+}
