@@ -14,6 +14,8 @@
 pub mod adya_g2;
 #[doc(hidden)]
 pub mod auction;
+#[doc(hidden)]
+pub mod availability;
 pub mod counter;
 pub mod fencing;
 pub mod final_set;

@@ -3,6 +3,7 @@
 use netsplit_checker::finding::Finding;
 use netsplit_checker::judge::judge;
 use netsplit_checker::linearizable::Options;
+use netsplit_checker::objects::availability::Availability;
 use netsplit_checker::objects::kafka::Kafka;
 use netsplit_checker::objects::pn_counter::PnCounter;
 use netsplit_checker::objects::set_full::SetFull;
@@ -36,7 +37,7 @@ pub(crate) fn build_checkers(
     };
     checkers.push(Box::new(SuccessChecker(error_kinds.clone())));
     if let Some(min_ppm) = options.availability_ppm {
-        checkers.push(Box::new(AvailabilityChecker { min_ppm }));
+        checkers.push(Box::new(Availability::new(min_ppm)));
     }
     checkers
 }
@@ -175,45 +176,5 @@ impl Checker for SuccessChecker {
             });
         let violations: Vec<Evidence> = violations.collect();
         if violations.is_empty() { Verdict::VALID } else { Verdict::Invalid(violations) }
-    }
-}
-
-/// Checks that a minimum fraction of requests succeeded.
-struct AvailabilityChecker {
-    /// The minimum success rate, in parts per million.
-    min_ppm: u32,
-}
-
-impl Checker for AvailabilityChecker {
-    fn name(&self) -> &'static str {
-        "availability"
-    }
-
-    fn check(&self, history: &History) -> Verdict {
-        let count_events = |kind: Event| {
-            let client_events = history.events.iter().filter(|event| matches!(event.process, Actor::Process(_)));
-            client_events.filter(|event| event.kind == kind).count() as u64
-        };
-        let (invoked_count, ok_count) = (count_events(Event::Invoke), count_events(Event::Ok));
-        if ok_count * 1_000_000 >= invoked_count * u64::from(self.min_ppm) {
-            return Verdict::VALID;
-        }
-        let format_percent = |ppm: u64| format!("{}.{:02}%", ppm / 10_000, ppm / 100 % 100);
-        let first_failure = history
-            .events
-            .iter()
-            .find(|event| matches!(event.kind, Event::Fail | Event::Info) && event.error.is_some());
-        let first_error =
-            first_failure.map(|event| format!("The first error was: {}", event.error.as_deref().unwrap_or_default()));
-        Verdict::Invalid(vec![Evidence {
-            anomaly: "unavailable".into(),
-            summary: format!(
-                "only {ok_count} of {invoked_count} requests succeeded ({}), but the required availability is {}",
-                format_percent(ok_count * 1_000_000 / invoked_count.max(1)),
-                format_percent(self.min_ppm.into())
-            ),
-            steps: first_error.into_iter().collect(),
-            ..Evidence::default()
-        }])
     }
 }
