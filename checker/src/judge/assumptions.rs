@@ -1,54 +1,267 @@
 //! Describes the assumptions that are made when checking a history, so that they can be shown with the verdict.
 
-use super::{inference, parse_initial_value, splits_by_key, unwritten_value_policy};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use super::inference::{self, is_read};
+use super::{Interpretation, parse_initial_value, tuples, unwritten_value_policy};
 use crate::history::compact::{CompactHistory, NIL};
+use crate::history::{Events, OperationScratch, operation_spans};
+use crate::linearizable::Options;
 use crate::txn::UnwrittenValuePolicy;
+use crate::txn::bank::Bank;
 use crate::txn::register_levels::assumed_initial_value;
-use crate::{Event, History, Kind, Value};
+use crate::{Event, Evidence, History, Kind, Operation, Outcome, Value, Verdict};
+
+/// An assumption about a history that can change its verdict. It is displayed as one line, which ends with the way to
+/// choose otherwise.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Assumption {
+    /// The values are `[key value]` tuples, and each key is an object of this model.
+    Tuples(String),
+    /// The pairs that are written are the values of one register of this model.
+    PairsAreValues(String),
+    /// A compare-and-set with three values is `[key old new]`.
+    CasTriples,
+    /// `""` means that there is no value.
+    EmptyStringIsNil,
+    /// A counter that reads nil is 0.
+    NilCounterIsZero,
+    /// Reads that returned nil have an unknown result.
+    NilReadsAreUnknown {
+        /// The number of such reads.
+        count: u64,
+        /// Whether any of them followed a write.
+        is_after_write: bool,
+    },
+    /// Keys start empty, although this value was observed before any write.
+    StartsEmpty(Value),
+    /// Counters start at 0.
+    StartsAtZero,
+    /// A value that was never written is the initial value of its key.
+    UnwrittenIsInitial {
+        /// The key that was read.
+        key: Value,
+        /// The value that was read.
+        value: Value,
+    },
+    /// The evidence shows this initial value as nil.
+    InitialIsShownAsNil(Value),
+    /// Causal consistency includes convergence.
+    Convergence,
+    /// The result of a delete shows whether the key existed.
+    DeleteReportsKey,
+    /// Every read after the last update is a final read.
+    FinalReads,
+    /// The queue was empty at the end.
+    QueueIsDrained,
+    /// The first read of a bank has the correct total.
+    FirstTotal,
+    /// No account may be overdrawn.
+    NoOverdraft,
+}
+
+impl fmt::Display for Assumption {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Assumption::Tuples(model) => {
+                return write!(
+                    f,
+                    "assuming that values are [key value]; to confirm, use --model 'independent-{model}'"
+                );
+            }
+            Assumption::PairsAreValues(model) => {
+                return write!(
+                    f,
+                    "assuming one register of pairs; for [key value] tuples, use --model independent-{model}"
+                );
+            }
+            Assumption::CasTriples => "assuming that `cas` has [key old new]; to confirm, record [key [old new]]",
+            Assumption::EmptyStringIsNil => "assuming that \"\" means no value; to treat it as a value, use --init nil",
+            Assumption::NilCounterIsZero => {
+                "assuming that a counter that reads nil is 0; to ignore such reads, use --init 0"
+            }
+            Assumption::NilReadsAreUnknown { count, is_after_write } => {
+                let reads = if *count == 1 { "read" } else { "reads" };
+                let suffix = if *is_after_write { " after a write had been acknowledged" } else { "" };
+                return write!(
+                    f,
+                    "{count} {reads} returned nil{suffix}; as in Knossos, nil is treated as an unknown result"
+                );
+            }
+            Assumption::StartsEmpty(value) => {
+                let quote = if value.as_text().is_some() { "'" } else { "" };
+                return write!(
+                    f,
+                    "assuming that keys start empty; if they start at {value}, use --init {quote}{value}{quote}"
+                );
+            }
+            Assumption::StartsAtZero => "assuming that counters start at 0; to choose, use --init",
+            Assumption::UnwrittenIsInitial { key, value } => {
+                return write!(
+                    f,
+                    "{value} was read from {key} but never written, so it is assumed to be the initial value; use \
+                     `--init nil` if all keys start empty"
+                );
+            }
+            Assumption::InitialIsShownAsNil(value) => return write!(f, "the initial value {value} is shown as nil"),
+            Assumption::Convergence => {
+                "`causal` is causal consistency with convergence; for causal memory, use `causal-memory`"
+            }
+            Assumption::DeleteReportsKey => {
+                "assuming that a delete's result shows whether the key existed; if not, omit the results"
+            }
+            Assumption::FinalReads => {
+                "assuming that reads after the last update are final; to choose, mark reads with `final?`"
+            }
+            Assumption::QueueIsDrained => "assuming that the queue was drained; if not, use --model unordered-queue",
+            Assumption::FirstTotal => {
+                "assuming that the first read has the correct total; to state the total, use --init"
+            }
+            Assumption::NoOverdraft => "assuming no overdrafts; to allow them, use --init '{:negative-balances? true}'",
+        })
+    }
+}
 
 /// Returns a message for each assumption that is made when `history` is checked against `model` with the initial value
-/// `init`.
+/// `init`, whatever the verdict is.
 pub fn assumption_warnings(model: &str, init: Option<&str>, history: &History) -> Vec<String> {
-    let mut warnings = Vec::new();
-    if splits_by_key(model, history) {
-        warnings.push(
-            "the values are [key value] tuples of independent objects, so each key is checked separately".to_owned(),
-        );
-    }
+    let no_verdict = Verdict::vacuous("the history was not checked");
+    let assumptions = Interpretation::new(model, init, history).assumptions(&no_verdict, Options::default());
+    assumptions.iter().map(ToString::to_string).collect()
+}
+
+/// Returns the assumptions that the model's checker makes.
+pub(super) fn about_model(interpretation: &Interpretation<'_>) -> Vec<Assumption> {
+    let Interpretation { model, init, .. } = *interpretation;
+    let mut assumptions = Vec::new();
     if model == "causal" {
-        let message = "`causal` is causal consistency with convergence; for causal memory, use `causal-memory`";
-        warnings.push(message.to_owned());
+        assumptions.push(Assumption::Convergence);
     }
     if unwritten_value_policy(model, init) == UnwrittenValuePolicy::Initial
-        && let Some((key, value)) = assumed_initial_value(history)
+        && let Some((key, value)) = assumed_initial_value(&interpretation.history)
     {
-        warnings.push(format!(
-            "{value} was read from {key} but never written, so it is assumed to be the initial value; use `--init nil` if all keys \
-             start empty"
-        ));
+        assumptions.push(Assumption::UnwrittenIsInitial { key: key.clone(), value: value.clone() });
     }
     if let Some(value) =
         parse_initial_value(init).ok().filter(|value| !value.is_nil() && model.starts_with("rw-register"))
     {
-        warnings.push(format!("the initial value {value} is shown as nil"));
+        assumptions.push(Assumption::InitialIsShownAsNil(value));
     }
-    if ignores_nil_reads(model, init) {
-        warnings.extend(nil_read_warning(history));
+    assumptions
+}
+
+/// Returns an assumption without which a valid history could be invalid.
+pub(super) fn behind_pass(interpretation: &Interpretation<'_>) -> Option<Assumption> {
+    let has_no_total =
+        || Bank::from_description(interpretation.init.unwrap_or_default()).is_some_and(|bank| bank.total.is_none());
+    (interpretation.model == "bank" && has_no_total()).then_some(Assumption::FirstTotal)
+}
+
+/// Returns the assumptions without which an invalid history could be valid.
+pub(super) fn behind_violations(
+    interpretation: &Interpretation<'_>,
+    violations: &[Evidence],
+    options: Options,
+) -> Vec<Assumption> {
+    let model = interpretation.model;
+    let history = interpretation.history();
+    let operations = history.operations().unwrap_or_default();
+    let culprit_indices: BTreeSet<u64> = violations.iter().filter_map(|evidence| evidence.culprit).collect();
+    let is_culprit = |operation: &Operation<'_>| culprit_indices.contains(&operation.index());
+    let has_anomaly = |name: &str| violations.iter().any(|evidence| evidence.anomaly == name);
+
+    let mut assumptions = Vec::new();
+    if !interpretation.has_stated_init() {
+        if inference::is_register(model) || model == "kv" {
+            assumptions.extend(unwritten_first_value(history).map(Assumption::StartsEmpty));
+        } else if model.starts_with("rw-register/") {
+            assumptions.extend(assumed_initial_value(history).map(|(_, value)| Assumption::StartsEmpty(value.clone())));
+        } else if inference::is_counter(model) && first_reads(&operations).any(is_culprit) {
+            assumptions.push(Assumption::StartsAtZero);
+        }
     }
-    warnings
+    if inference::is_register(model) && !interpretation.is_split && tuples::writes_only_pairs(history) {
+        assumptions.push(Assumption::PairsAreValues(model.to_owned()));
+    }
+    if operations.iter().any(|operation| operation.f() == "delete" && is_culprit(operation)) {
+        assumptions.push(Assumption::DeleteReportsKey);
+    }
+    if model == "pn-counter(final reads)" && options.final_from.is_none() {
+        assumptions.push(Assumption::FinalReads);
+    }
+    if matches!(model, "total-queue" | "at-least-once-queue")
+        && has_anomaly("lost")
+        && !operations.iter().any(|operation| operation.f() == "drain")
+    {
+        assumptions.push(Assumption::QueueIsDrained);
+    }
+    if model == "bank" && has_anomaly("negative-value") {
+        assumptions.push(Assumption::NoOverdraft);
+    }
+    assumptions
+}
+
+/// Returns the first successful read of each key.
+fn first_reads<'o, 'h>(operations: &'o [Operation<'h>]) -> impl Iterator<Item = &'o Operation<'h>> {
+    let mut read_keys = BTreeSet::new();
+    operations.iter().filter(move |operation| {
+        is_read(operation.f())
+            && matches!(operation.outcome(), Outcome::Ok(_))
+            && read_keys.insert(&operation.invocation.key)
+    })
+}
+
+/// Returns a scalar that could be the initial value of a register: it was never written to its key, and it was observed
+/// by an operation that began before any update of that key was acknowledged.
+pub(super) fn unwritten_first_value(events: &dyn Events) -> Option<Value> {
+    let spans = operation_spans(events).ok()?;
+    let mut scratch = OperationScratch::default();
+
+    let mut first_acknowledgments: BTreeMap<Value, usize> = BTreeMap::new();
+    let mut candidates = BTreeSet::new();
+    for span in &spans {
+        let operation = span.operation(events, &mut scratch);
+        let (Outcome::Ok(result), Some(completed_at)) = (operation.outcome(), operation.completed_at) else { continue };
+        let Event { key, value: argument, .. } = operation.invocation;
+        if first_acknowledgments.get(key).is_some_and(|position| *position < operation.invoked_at) {
+            continue;
+        }
+        let observed_value = match (operation.f(), argument.as_list()) {
+            ("cas", Some([old, _])) => old,
+            (f, _) if is_read(f) => result,
+            _ => &Value::Nil,
+        };
+        if matches!(observed_value, Value::Bool(_) | Value::Int(_) | Value::Text(_)) {
+            candidates.insert((key.clone(), observed_value.clone()));
+        }
+        if !is_read(operation.f()) {
+            let position = first_acknowledgments.entry(key.clone()).or_insert(completed_at);
+            *position = completed_at.min(*position);
+        }
+    }
+
+    for span in spans {
+        let Event { f, key, value, .. } = span.operation(events, &mut scratch).invocation;
+        if !is_read(f) {
+            let written_value = value.as_list().and_then(<[Value]>::last).unwrap_or(value);
+            candidates.remove(&(key.clone(), written_value.clone()));
+        }
+    }
+    // `""` is the value of a missing key in the `kv` model.
+    candidates.into_iter().map(|(_, value)| value).find(|value| value.as_text() != Some(""))
 }
 
 /// Returns whether the model treats a read that returned nil as an unknown result.
-fn ignores_nil_reads(model: &str, init: Option<&str>) -> bool {
-    let model = model.strip_prefix("independent-").filter(|inner_model| *inner_model != "register").unwrap_or(model);
-    let is_register = inference::model_operations(model).is_some_and(|operations| operations.contains(&"cas"));
-    matches!(model, "set" | "set-lin" | "counter" | "counter-lin" | "pn-counter(final reads)" | "multi-register")
-        || is_register && parse_initial_value(init).is_ok_and(|initial| !initial.is_nil())
+pub(super) fn ignores_nil_reads(model: &str, init: Option<&str>) -> bool {
+    let has_initial_value = || parse_initial_value(init).is_ok_and(|initial| !initial.is_nil());
+    matches!(model, "set" | "set-lin" | "multi-register")
+        || (inference::is_register(model) || inference::is_counter(model)) && has_initial_value()
 }
 
-/// Returns a warning if any reads returned nil. The warning includes their number and whether any of them followed a
-/// write.
-fn nil_read_warning(history: &History) -> Option<String> {
+/// Counts the reads that returned nil. Returns `None` if there are none.
+pub(super) fn ignored_nil_reads(history: &History) -> Option<Assumption> {
     // A nil read is a bare nil, a `[key nil]` tuple, or a read step in a transaction.
     let is_nil_step =
         |step: &Value| matches!(step.as_list(), Some([f, _, Value::Nil]) if matches!(f.as_text(), Some("read" | "r")));
@@ -66,11 +279,11 @@ fn nil_read_warning(history: &History) -> Option<String> {
         }
         has_write |= !matches!(&*event.f, "read" | "get");
     }
-    format_nil_read_warning(nil_count, has_nil_after_write)
+    (nil_count > 0).then_some(Assumption::NilReadsAreUnknown { count: nil_count, is_after_write: has_nil_after_write })
 }
 
-/// Like `nil_read_warning`, but for the compact history of a register.
-pub(super) fn compact_nil_read_warning(init: Option<&str>, compact: &CompactHistory) -> Option<String> {
+/// Like [`ignored_nil_reads`], but for the compact history of a register.
+pub(super) fn compact_ignored_nil_reads(init: Option<&str>, compact: &CompactHistory) -> Option<Assumption> {
     if !ignores_nil_reads("register", init) {
         return None;
     }
@@ -84,13 +297,5 @@ pub(super) fn compact_nil_read_warning(init: Option<&str>, compact: &CompactHist
             has_nil_after_write |= has_write;
         }
     }
-    format_nil_read_warning(nil_count, has_nil_after_write)
-}
-
-/// Formats the warning about nil reads. Returns `None` if there were none.
-fn format_nil_read_warning(nil_count: u64, has_nil_after_write: bool) -> Option<String> {
-    let read_count_text = if nil_count == 1 { "1 read" } else { &format!("{nil_count} reads") };
-    let suffix = if has_nil_after_write { " after a write had been acknowledged" } else { "" };
-    (nil_count > 0)
-        .then(|| format!("{read_count_text} returned nil{suffix}; as in Knossos, nil is treated as an unknown result"))
+    (nil_count > 0).then_some(Assumption::NilReadsAreUnknown { count: nil_count, is_after_write: has_nil_after_write })
 }

@@ -9,12 +9,12 @@ pub use crate::compat::in_judge_compact::*;
 use crate::hash::BuildWordHasher;
 use crate::history::compact::{Cell, CompactHistory, NIL};
 use crate::judge::Judgement;
-use crate::judge::assumptions::compact_nil_read_warning;
+use crate::judge::assumptions::{compact_ignored_nil_reads, unwritten_first_value};
 use crate::linearizable::{Options, by_name};
 use crate::objects::final_set::FinalSet;
 use crate::objects::set_full::SetFull;
 use crate::verdict::catch_panic;
-use crate::{Checker, Kind};
+use crate::{Cause, Checker, Kind, Verdict};
 
 /// Returns whether [`judge`] supports the model.
 pub fn supports_model(model: &str) -> bool {
@@ -23,7 +23,9 @@ pub fn supports_model(model: &str) -> bool {
 
 /// Returns a warning about the assumptions that [`judge`] makes for this history, if there are any.
 pub fn assumption_warning(model: &str, init: Option<&str>, history: &CompactHistory) -> Option<String> {
-    matches!(model, "register" | "cas-register").then(|| compact_nil_read_warning(init, history))?
+    let assumption =
+        matches!(model, "register" | "cas-register").then(|| compact_ignored_nil_reads(init, history))??;
+    Some(assumption.to_string())
 }
 
 /// Returns the same verdict as [`judge`](crate::judge::judge), without expanding the history. Returns `None` if the
@@ -36,11 +38,41 @@ pub fn judge(model: &str, init: Option<&str>, history: &CompactHistory, options:
         _ => return None,
     };
     // The `set` model treats a nil read as an unknown result, which needs the general path.
-    history.uses_only_supported_ops(supported_ops, model != "set").then(|| Judgement {
-        verdict: catch_panic(|| checker.check_compact(history)),
-        levels: BTreeMap::new(),
-        proven: BTreeMap::new(),
-    })
+    if !history.uses_only_supported_ops(supported_ops, model != "set") || history.cells.lookup_text("").is_some() {
+        return None;
+    }
+
+    let verdict = catch_panic(|| checker.check_compact(history));
+    if needs_interpretation(model, init, history, &verdict) {
+        return None;
+    }
+    Some(Judgement { verdict, levels: BTreeMap::new(), proven: BTreeMap::new() })
+}
+
+/// Returns whether the verdict may rest on an assumption, or on an operation that the model cannot parse.
+fn needs_interpretation(model: &str, init: Option<&str>, history: &CompactHistory, verdict: &Verdict) -> bool {
+    let positions = |kind: Kind, f: &str| {
+        let op_name_id = history.cells.lookup_text(f);
+        (0..history.len()).filter(move |position| {
+            history.kind(*position) == Some(kind) && Some(history.op_name_id(*position)) == op_name_id
+        })
+    };
+    let is_list = |position: usize| history.cells.is_list(history.value(position));
+    if model.starts_with("set") {
+        return positions(Kind::Ok, "read").any(|position| !is_list(position) && history.value(position) != NIL);
+    }
+
+    let Verdict::Invalid(violations) = verdict else {
+        return matches!(verdict, Verdict::Unknown(Cause::Undecided(_)));
+    };
+    let may_have_tuples = positions(Kind::Invoke, "write").next().is_some_and(is_list);
+    let has_cas_without_key = violations.iter().any(|evidence| !evidence.key.is_empty())
+        && positions(Kind::Invoke, "cas").any(|position| history.key(position) == NIL);
+    // No initial value explains a stale read, and the search for one would slow down the most common violation.
+    let may_start_elsewhere = init.is_none_or(str::is_empty)
+        && violations.iter().all(|evidence| evidence.anomaly != "stale-read")
+        && unwritten_first_value(history).is_some();
+    may_have_tuples || has_cas_without_key || may_start_elsewhere
 }
 
 impl CompactHistory {

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::registry::EMPTY_START_MODELS;
+use super::tuples;
 #[doc(hidden)]
 pub use crate::compat::in_judge_fitting::*;
 use crate::{Actor, Event, History, Kind, Value};
@@ -72,6 +73,24 @@ const ALIASES: [(&str, &str); 21] = [
 /// Returns the operations of a model, or `None` if the model is not identified by its operation names.
 pub(crate) fn model_operations(model: &str) -> Option<&'static [&'static str]> {
     all_models().find(|(name, _)| *name == model).map(|(_, operations)| operations)
+}
+
+pub(super) fn is_register(model: &str) -> bool {
+    model_operations(model) == Some(REGISTER_OPS)
+}
+
+pub(super) fn is_counter(model: &str) -> bool {
+    model_operations(model) == Some(COUNTER_OPS)
+}
+
+/// Returns whether `op_name` is `read` or one of its aliases.
+pub(super) fn is_read(op_name: &str) -> bool {
+    matches!(op_name, "read" | "get" | "load")
+}
+
+/// Returns whether `op_name` returns a value that another operation stored.
+pub(super) fn returns_value(op_name: &str) -> bool {
+    is_read(op_name) || matches!(op_name, "dequeue" | "pop")
 }
 
 /// Returns every model that is identified by its operation names, along with those names.
@@ -151,6 +170,7 @@ impl<'h> HistoryProfile<'h> {
             only_returns_ints: true,
         };
         let mut sampled_txns = 0;
+        let has_tuples = tuples::has_keyed_reads(history) || tuples::counts_by_key(history);
         for event in client_events(history) {
             let op_name = &*event.f;
             if profile.op_names.len() < MAX_OP_NAMES && !profile.op_names.contains(&op_name) {
@@ -160,11 +180,16 @@ impl<'h> HistoryProfile<'h> {
                 Kind::Ok => matches!(event.value, Value::Int(_)),
                 _ => event.value.is_nil(),
             };
-            let Value::List(items) = &event.value else {
-                let is_ok_read = op_name == "read" && event.kind == Kind::Ok;
-                profile.has_int_read |= is_ok_read && matches!(event.value, Value::Int(_));
-                profile.has_map_read |=
-                    is_ok_read && event.value.as_refused().is_none() && event.value.as_map().is_some();
+            let value = match event.value.as_list() {
+                Some([_, value]) if has_tuples => value,
+                _ => &event.value,
+            };
+            let Value::List(items) = value else {
+                let is_ok = event.kind == Kind::Ok;
+                profile.has_int_read |= is_ok && is_read(op_name) && matches!(value, Value::Int(_));
+                // A register for each key may hold any map.
+                let is_map = value.as_refused().is_none() && value.as_map().is_some();
+                profile.has_map_read |= is_ok && op_name == "read" && is_map && !has_tuples;
                 continue;
             };
             profile.has_list_read |= op_name == "read" && event.kind == Kind::Ok;
@@ -277,6 +302,16 @@ pub fn infer_model(history: &History) -> Option<&'static str> {
     // A lock that is acquired twice is either reentrant or broken. Generated numbers may need to increase or only to be
     // unique.
     best_match.filter(|model| !names.iter().all(is_read) && !matches!(*model, "reentrant-mutex" | "timestamps"))
+}
+
+/// Returns whether `model` has every operation of `history`, and its reads can return what the history's reads did.
+pub fn fits(model: &str, history: &History) -> bool {
+    let profile = HistoryProfile::from_history(history);
+    let has_other_reads = match model {
+        "set-full" => profile.has_int_read && !profile.has_list_read,
+        _ => is_counter(model) && profile.has_list_read && !profile.has_int_read,
+    };
+    !profile.op_names.is_empty() && !has_other_reads && unknown_operation(model, history).is_none()
 }
 
 /// Returns whether a process acquired a lock that it already held.

@@ -1,5 +1,6 @@
 //! Looks up a checker by model name and runs it. The model names are those used by published histories.
 
+mod absent;
 mod assumptions;
 #[doc(hidden)]
 pub mod clocks;
@@ -8,13 +9,15 @@ pub mod compact;
 mod deletes;
 #[doc(hidden)]
 pub mod inference;
+mod interpretation;
 mod registry;
+mod tuples;
+mod unreadable;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use crate::collect_map::CollectMap;
-use crate::formats::independent::{is_independent, reads_return_tuples, split};
 use crate::formats::spreadsheet::is_truncated_number;
 use crate::linearizable::{self, Options, UnknownModel};
 use crate::objects::counter::Counter;
@@ -28,12 +31,15 @@ use crate::txn::compact_sessions::CompactSessions;
 use crate::txn::register_levels::{levels_with_unwritten_policy, with_initial_as_nil};
 use crate::txn::{self, Model, UnwrittenValuePolicy, predicates};
 use crate::verdict::catch_panic;
-use crate::{Actor, Cause, Checker, Event, History, Kind, Value, Verdict};
+use crate::{Actor, Cause, Checker, Event, History, Value, Verdict};
 
 #[doc(hidden)]
 pub use crate::compat::in_judge::*;
 #[doc(hidden)]
-pub use assumptions::assumption_warnings;
+pub use assumptions::{Assumption, assumption_warnings};
+#[doc(hidden)]
+pub use interpretation::Interpretation;
+pub use tuples::splits_by_key;
 
 /// The models that are handled in this module, in addition to those in [`linearizable::NAMES`] and [`registry`].
 const OTHER_MODELS: &[&str] = &[
@@ -118,6 +124,8 @@ pub fn needs_real_time(model: &str) -> bool {
 /// in `list-append/serializable`. Registers are then assumed to provide only the per-key guarantees that this level
 /// implies. With the prefix `independent-`, each value is a `[key value]` tuple, and each key is checked separately.
 ///
+/// If the model cannot parse an operation, the verdict is unknown, unless another key has a violation.
+///
 /// # Examples
 ///
 /// The read starts after the write has completed, but returns the initial value:
@@ -137,15 +145,11 @@ pub fn needs_real_time(model: &str) -> bool {
 /// assert!(matches!(result.verdict, Verdict::Invalid(_)));
 /// ```
 pub fn judge(model: &str, init: Option<&str>, history: &History, options: Options) -> Result<Judgement, JudgeError> {
-    let per_key_model = model.strip_prefix("independent-").filter(|per_key_model| *per_key_model != "register");
-    let normalized_history = inference::normalize_op_names(per_key_model.unwrap_or(model), history);
-    let history = &*normalized_history;
-    let has_keyed_tuples = || model == "comments" && writes_only_tuples(history) || splits_by_key(model, history);
-    if let Some(per_key_model) = per_key_model.or_else(|| has_keyed_tuples().then_some(model)) {
-        return check_independent(per_key_model, init, history, options);
-    }
-    // All keys have the same initial value, so the `per key` suffix is redundant.
-    let init = init.map(|init| init.trim().trim_end_matches("per key").trim());
+    Interpretation::new(model, init, history).judge(options)
+}
+
+/// Checks a history that is already in the form that the checker of `model` expects.
+fn check(model: &str, init: Option<&str>, history: &History, options: Options) -> Result<Judgement, JudgeError> {
     if let Some(judgement) = check_transactions_with_init(model, init, history)? {
         return Ok(judgement);
     }
@@ -153,21 +157,8 @@ pub fn judge(model: &str, init: Option<&str>, history: &History, options: Option
         return Err(JudgeError::Level { model: model.to_owned(), level: level.to_owned() });
     }
     let checker = build_checker(model, init, options)?;
-    let verdict = unsupported_op_verdict(model, history).unwrap_or_else(|| catch_panic(|| checker.check(history)));
+    let verdict = catch_panic(|| checker.check(history));
     Ok(Judgement { verdict: downgrade_if_rounded(verdict, history), levels: BTreeMap::new(), proven: BTreeMap::new() })
-}
-
-/// Returns whether the values in `history` are `[key value]` tuples that `model` treats as one object per key. In such
-/// a history, reads are invoked with `[key nil]`, as in `jepsen.independent`.
-pub fn splits_by_key(model: &str, history: &History) -> bool {
-    let is_single_object_model =
-        inference::model_operations(model).is_some_and(|operations| !operations.contains(&"txn"));
-    // The elements of a set may themselves be pairs. In that case, a read that returns other elements has lost them.
-    let is_set = matches!(model, "set" | "set-full" | "set-lin");
-    is_single_object_model
-        && model != "independent-register"
-        && is_independent(history)
-        && (!is_set || reads_return_tuples(history))
 }
 
 /// Returns the history as the checker for `model` sees it. Operations are renamed to the model's names, and
@@ -178,7 +169,7 @@ pub fn normalize_for_model<'h>(model: &str, history: &'h History) -> Cow<'h, His
         return normalized_history;
     }
     let tuple_history = normalized_history.into_owned();
-    Cow::Owned(split(tuple_history))
+    Cow::Owned(tuples::split(tuple_history))
 }
 
 /// Downgrades an invalid verdict to unknown if a spreadsheet rounded a value. Rounding can make different values equal
@@ -191,34 +182,6 @@ fn downgrade_if_rounded(verdict: Verdict, history: &History) -> Verdict {
         ))),
         None => verdict,
     }
-}
-
-/// The models whose checkers only look at the model's own operations.
-const FIXED_OPERATION_MODELS: [&str; 10] = [
-    "set",
-    "set-full",
-    "counter",
-    "pn-counter(final reads)",
-    "bank",
-    "total-queue",
-    "causal-reverse",
-    "comments",
-    "kafka",
-    "kafka(subscribe)",
-];
-
-/// Returns an unknown verdict if the history has an operation that the model does not define, because the effect of
-/// that operation is unknown.
-fn unsupported_op_verdict(model: &str, history: &History) -> Option<Verdict> {
-    let model_ops = inference::model_operations(model).filter(|_| FIXED_OPERATION_MODELS.contains(&model))?;
-    let client_events = history.events.iter().filter(|event| matches!(event.process, Actor::Process(_)));
-    let unsupported_op = client_events.map(|event| &*event.f).find(|f| !model_ops.contains(f))?;
-    let reason = format!(
-        "the model has no operation `{}`; its operations are {}",
-        unsupported_op.escape_debug(),
-        model_ops.join(", ")
-    );
-    Some(Verdict::Unknown(Cause::Undecided(reason)))
 }
 
 /// Returns the isolation levels of a transactional model, or an empty list for any other model.
@@ -243,32 +206,23 @@ const MULTI_KEY_MODELS: [&str; 7] = [
     "writes-follow-reads",
 ];
 
-/// Returns whether every written value is a `[key value]` tuple, as in a `comments` history with keys. A comment itself
-/// is never a tuple.
-fn writes_only_tuples(history: &History) -> bool {
-    let is_write_invocation = |event: &&Event| &*event.f == "write" && event.kind == Kind::Invoke;
-    let mut writes = history.events.iter().filter(is_write_invocation).peekable();
-    writes.peek().is_some() && writes.all(|event| event.value.as_list().is_some_and(|tuple| tuple.len() == 2))
-}
-
-/// Checks a history of `[key value]` tuples, in which each key is a separate object.
-fn check_independent(
+/// Checks a history in which each key is a separate object.
+fn check_each_key(
     model: &str,
     init: Option<&str>,
     history: &History,
     options: Options,
 ) -> Result<Judgement, JudgeError> {
-    let history = split(history.clone());
     if MULTI_KEY_MODELS.contains(&model) || linearizable::NAMES.contains(&model) {
-        return judge(model, init, &history, options);
+        return check(model, init, history, options);
     }
     let mut histories_by_key: BTreeMap<Value, History> = BTreeMap::new();
-    for event in history.events.into_iter().filter(|event| matches!(event.process, Actor::Process(_))) {
-        histories_by_key.entry(event.key.clone()).or_default().events.push(event);
+    for event in history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
+        histories_by_key.entry(event.key.clone()).or_default().events.push(event.clone());
     }
     let mut combined_result: Option<Judgement> = None;
     for history in histories_by_key.values() {
-        let mut result = judge(model, init, history, options)?;
+        let mut result = check(model, init, history, options)?;
         if let Some(previous) = combined_result.take() {
             // A key that is vacuously valid does not weaken another key's valid verdict.
             let worst_verdict = |a: Verdict, b: Verdict| match (a, b) {
@@ -285,7 +239,7 @@ fn check_independent(
         }
         combined_result = Some(result);
     }
-    combined_result.map_or_else(|| judge(model, init, &History::default(), options), Ok)
+    combined_result.map_or_else(|| check(model, init, &History::default(), options), Ok)
 }
 
 /// Returns the names of the strongest isolation levels that hold. No returned level is implied by another.

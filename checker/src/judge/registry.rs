@@ -13,7 +13,7 @@ use crate::objects::monotonic::Monotonic;
 use crate::objects::monotonic_map::MonotonicMap;
 use crate::objects::runs_once::RunsOnce;
 use crate::objects::set_full::SetFull;
-use crate::objects::total_queue::TotalQueue;
+use crate::objects::total_queue::{AtLeastOnceQueue, TotalQueue};
 use crate::objects::unique::Unique;
 use crate::objects::unordered_queue::UnorderedQueue;
 use crate::objects::word_count::WordCount;
@@ -26,6 +26,7 @@ type ModelEntry = (&'static str, &'static [&'static str], fn() -> Box<dyn Checke
 /// The operations of a log. A client that crashes on purpose restarts as a new process.
 const LOG_OPS: &[&str] = &["send", "poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions"];
 const SET_OPS: &[&str] = &["add", "read"];
+const QUEUE_OPS: &[&str] = &["enqueue", "dequeue", "drain"];
 const ANY_OPS: &[&str] = &[];
 
 /// All models that start empty.
@@ -36,7 +37,8 @@ pub(crate) const EMPTY_START_MODELS: &[ModelEntry] = &[
     ("timestamps", ANY_OPS, || Box::new(Monotonic { strictly: true })),
     ("revisions", ANY_OPS, || Box::new(Monotonic { strictly: false })),
     ("monotonic-cycle", &["inc", "increment", "read"], || Box::new(MonotonicMap)),
-    ("total-queue", &["enqueue", "dequeue", "drain"], || Box::new(TotalQueue)),
+    ("total-queue", QUEUE_OPS, || Box::new(TotalQueue)),
+    ("at-least-once-queue", QUEUE_OPS, || Box::new(AtLeastOnceQueue)),
     ("unordered-queue(naive)", ANY_OPS, || Box::new(UnorderedQueue)),
     ("auction", &["bid", "announce"], || Box::new(Auction { linearizable: true, settled_from: 0 })),
     ("swap", &["create", "swap", "read"], || Box::new(Swaps)),

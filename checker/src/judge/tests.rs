@@ -16,7 +16,10 @@ fn unsupported_operation_gives_an_unknown_verdict() {
     let with_delete = "0 invoke add 1\n0 ok add 1\n0 invoke del 1\n0 ok del 1\n1 invoke read\n1 ok read []";
     for model in ["set", "set-full"] {
         assert_eq!(verdict_text(model, add_only), "false");
-        assert_eq!(verdict_text(model, with_delete), "the model has no operation `del`; its operations are add, read");
+        assert_eq!(
+            verdict_text(model, with_delete),
+            "#2: the model has no operation `del`; its operations are add, read"
+        );
     }
 }
 

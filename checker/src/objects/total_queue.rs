@@ -24,6 +24,10 @@ use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TotalQueue;
 
+/// Like [`TotalQueue`], but a value may be delivered more than once, as in Jepsen's checker.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct AtLeastOnceQueue;
+
 /// The number of values with each outcome. Repeated values are counted once per occurrence.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counts {
@@ -59,6 +63,10 @@ impl ValueHistory<'_> {
 
     fn excess_dequeue_count(&self) -> usize {
         self.dequeues.len().saturating_sub(self.acked_enqueues.len() + self.pending_enqueues.len())
+    }
+
+    fn is_redelivered(&self) -> bool {
+        self.excess_dequeue_count() > 0 && !(self.acked_enqueues.is_empty() && self.pending_enqueues.is_empty())
     }
 
     fn lost_count(&self) -> usize {
@@ -187,41 +195,56 @@ impl Checker for TotalQueue {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let (histories, pending_removals) = match collect_value_histories(history) {
-            Ok(collected) => collected,
-            Err(pairing_error) => return pairing_error.into(),
-        };
-        if histories
-            .values()
-            .all(|value_history| value_history.dequeues.is_empty() && value_history.acked_enqueues.is_empty())
-        {
-            return Verdict::vacuous("nothing was enqueued or dequeued");
-        }
-        // Each indeterminate dequeue can explain one missing value. An indeterminate drain can explain all of them.
-        let mut excused_losses: BTreeMap<&Value, usize> = BTreeMap::new();
-        for ((key, _), value_history) in &histories {
-            *excused_losses.entry(key).or_default() += value_history.lost_count();
-        }
-        excused_losses.retain(|key, missing_count| {
-            let pending = pending_removals.get(key).copied().unwrap_or_default();
-            *missing_count > 0 && (*missing_count <= pending.dequeue_count || pending.drain_count > 0)
-        });
-        let checked_values = histories
-            .iter()
-            .filter(|((key, _), value_history)| value_history.lost_count() == 0 || !excused_losses.contains_key(key));
-        let violations: Vec<Finding> = checked_values
-            .filter_map(|((key, value), value_history)| {
-                check_value(key, value, value_history, pending_removals.get(key).and_then(|queue| queue.last_drain))
-            })
-            .collect();
-        let excused_count: usize = excused_losses.values().sum();
-        match (violations.is_empty(), excused_count) {
-            (false, _) => Verdict::Invalid(append_findings(violations, findings)),
-            (true, 0) => Verdict::VALID,
-            (true, _) => Verdict::Unknown(Cause::Undecided(format!(
-                "{excused_count} values were never dequeued, but dequeues with unknown outcomes may have removed them"
-            ))),
-        }
+        check_delivery(history, findings, false)
+    }
+}
+
+impl Checker for AtLeastOnceQueue {
+    fn name(&self) -> &'static str {
+        "at-least-once-queue"
+    }
+
+    fn check(&self, history: &History) -> Verdict {
+        check_delivery(history, &mut Vec::new(), true)
+    }
+}
+
+fn check_delivery(history: &History, findings: &mut Vec<Finding>, allows_redelivery: bool) -> Verdict {
+    let (histories, pending_removals) = match collect_value_histories(history) {
+        Ok(collected) => collected,
+        Err(pairing_error) => return pairing_error.into(),
+    };
+    if histories
+        .values()
+        .all(|value_history| value_history.dequeues.is_empty() && value_history.acked_enqueues.is_empty())
+    {
+        return Verdict::vacuous("nothing was enqueued or dequeued");
+    }
+    // Each indeterminate dequeue can explain one missing value. An indeterminate drain can explain all of them.
+    let mut excused_losses: BTreeMap<&Value, usize> = BTreeMap::new();
+    for ((key, _), value_history) in &histories {
+        *excused_losses.entry(key).or_default() += value_history.lost_count();
+    }
+    excused_losses.retain(|key, missing_count| {
+        let pending = pending_removals.get(key).copied().unwrap_or_default();
+        *missing_count > 0 && (*missing_count <= pending.dequeue_count || pending.drain_count > 0)
+    });
+    let checked_values = histories
+        .iter()
+        .filter(|((key, _), value_history)| value_history.lost_count() == 0 || !excused_losses.contains_key(key));
+    let violations: Vec<Finding> = checked_values
+        .filter(|(_, value_history)| !(allows_redelivery && value_history.is_redelivered()))
+        .filter_map(|((key, value), value_history)| {
+            check_value(key, value, value_history, pending_removals.get(key).and_then(|queue| queue.last_drain))
+        })
+        .collect();
+    let excused_count: usize = excused_losses.values().sum();
+    match (violations.is_empty(), excused_count) {
+        (false, _) => Verdict::Invalid(append_findings(violations, findings)),
+        (true, 0) => Verdict::VALID,
+        (true, _) => Verdict::Unknown(Cause::Undecided(format!(
+            "{excused_count} values were never dequeued, but dequeues with unknown outcomes may have removed them"
+        ))),
     }
 }
 

@@ -37,7 +37,8 @@ impl Checker for UnorderedQueue {
                 ("enqueue", Kind::Fail, Some((value, _))) => {
                     *queued_counts.entry((&event.key, value)).or_default() -= 1;
                 }
-                ("dequeue", Kind::Ok, _) => {
+                // A dequeue that returns nil found the queue empty.
+                ("dequeue", Kind::Ok, _) if !event.value.is_nil() => {
                     any_dequeued = true;
                     let remaining_count = queued_counts.entry((&event.key, &event.value)).or_default();
                     *remaining_count -= 1;

@@ -153,7 +153,7 @@ fn random_history(rng: &mut Rng, syntax: Syntax, corrupt_one_in: usize) -> Strin
 fn fast_path_matches_general_path_on_event_histories() {
     let limits = Limits { memory_bytes: u64::MAX, ..Limits::default() };
     let (mut accepted_count, mut checked_count, mut invalid_count) = (0, 0, 0);
-    for seed in 0..9000 {
+    for seed in 0..12_000 {
         let mut rng = Rng(seed);
         let syntax = Syntax([Format::Jsonl, Format::Ndjson, Format::Edn][rng.below(3)]);
         let corrupt_one_in = [10_000, 100, 20][rng.below(3)];
@@ -238,7 +238,7 @@ fn random_table(rng: &mut Rng, corrupt_one_in: usize) -> String {
 #[test]
 fn fast_path_matches_general_path_on_tables() {
     let (mut accepted_count, mut valid_count) = (0, 0);
-    for seed in 0..9000 {
+    for seed in 0..12_000 {
         let mut rng = Rng(seed);
         let corrupt_one_in = [10_000, 60][rng.below(2)];
         let text = random_table(&mut rng, corrupt_one_in);
@@ -303,7 +303,7 @@ fn random_append_history(rng: &mut Rng, corrupt_one_in: usize) -> String {
 #[test]
 fn fast_path_never_accepts_a_non_serializable_history() {
     let (mut accepted_count, mut valid_count, mut invalid_count) = (0, 0, 0);
-    for seed in 0..9000 {
+    for seed in 0..12_000 {
         let mut rng = Rng(seed);
         let corrupt_one_in = [10_000, 30, 6][rng.below(3)];
         let text = random_append_history(&mut rng, corrupt_one_in);

@@ -230,6 +230,12 @@ impl CellStore {
     }
 
     /// Decodes a cell whose data in the byte buffer, if any, starts at `offset`.
+    /// Returns whether the cell holds a list, without decoding the list.
+    pub(crate) fn is_list(&self, cell: Cell) -> bool {
+        let header_type = || read_varint(&self.bytes, &mut payload(cell)) & 0b11;
+        cell & TAG_MASK == TAG_OFFSET && matches!(header_type(), HEADER_LIST | HEADER_INTS)
+    }
+
     fn decode_at(&self, cell: Cell, offset: &mut usize) -> Value {
         match cell & TAG_MASK {
             TAG_CONSTANT => match cell {

@@ -1,0 +1,66 @@
+//! Converts the ways in which tests record a missing key to the form that a model expects.
+//!
+//! A Go or Rust map returns `""` for a missing key, and a counter often does not exist before its first increment.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use super::inference::{is_counter, returns_value};
+use crate::{Event, History, Kind, Value};
+
+/// Returns whether an operation observed `""` on a key before anything tried to write `""` to that key.
+pub(super) fn observes_unwritten_empty_string(history: &History) -> bool {
+    let has_empty_string = |event: &Event| match event.value.as_list() {
+        Some([old, _]) if &*event.f == "cas" => is_empty_string(old),
+        _ => is_empty_string(&event.value),
+    };
+    if !history.events.iter().any(has_empty_string) {
+        return false;
+    }
+
+    let operations = history.operations().unwrap_or_default();
+    let mut written_keys = BTreeSet::new();
+    operations.iter().any(|operation| {
+        let Event { f, key, value, .. } = operation.invocation;
+        let written_value = value.as_list().filter(|_| &**f == "cas").and_then(<[Value]>::last).unwrap_or(value);
+        if !returns_value(f) && is_empty_string(written_value) {
+            written_keys.insert(key);
+        }
+        let is_observation = |completion: &Event| {
+            completion.kind == Kind::Ok && (returns_value(f) || &**f == "cas") && has_empty_string(completion)
+        };
+        operation.completion.is_some_and(is_observation) && !written_keys.contains(key)
+    })
+}
+
+/// Replaces `""` with nil wherever it is read, written or compared.
+pub(super) fn empty_strings_to_nil(history: &mut History) {
+    let convert = |value: &Value| if is_empty_string(value) { Value::Nil } else { value.clone() };
+    for event in &mut history.events {
+        event.value = match event.value.as_list() {
+            Some(pair) if &*event.f == "cas" => Value::list(pair.iter().map(convert)),
+            _ => convert(&event.value),
+        };
+    }
+}
+
+/// Returns the value that `model` has for a missing key, if that value is not nil.
+pub(super) fn value_of_missing_key(model: &str) -> Option<Value> {
+    if is_counter(model) { Some(Value::Int(0)) } else { (model == "kv").then(|| Value::text("")) }
+}
+
+/// Applies `change` to the completion of each read that returned nil. Returns whether there was such a read.
+pub(super) fn change_nil_reads(history: &mut Cow<'_, History>, change: impl Fn(&mut Event)) -> bool {
+    let is_nil_read = |event: &Event| {
+        event.kind == Kind::Ok && event.client_process().is_some() && returns_value(&event.f) && event.value.is_nil()
+    };
+    let has_nil_reads = history.events.iter().any(is_nil_read);
+    if has_nil_reads {
+        history.to_mut().events.iter_mut().filter(|event| is_nil_read(event)).for_each(change);
+    }
+    has_nil_reads
+}
+
+fn is_empty_string(value: &Value) -> bool {
+    value.as_text() == Some("")
+}

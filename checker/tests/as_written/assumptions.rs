@@ -1,0 +1,95 @@
+//! Tests how missing keys are read, and that each assumption behind a verdict is reported with a flag that works.
+
+use netsplit_checker::formats::{self, DecompressionLimits, Limits};
+use netsplit_checker::judge::compact;
+use netsplit_checker::models::Options;
+
+use super::{assert_check_output, check_output, sequential_history};
+
+#[test]
+fn a_missing_key_may_read_as_nil_or_an_empty_string() {
+    for missing in ["nil", "\"\""] {
+        for (model, update, read, result) in [
+            ("register", "put \"a\"", "get", "\"a\""),
+            ("cas-register", "cas [MISSING 1]", "read", "1"),
+            ("sequential", "write 1", "read", "1"),
+            ("kv", "append \"a\"", "get", "\"a\""),
+            ("counter", "add 3", "read", "3"),
+            ("counter-lin", "add 3", "read", "3"),
+            ("pn-counter(final reads)", "add 3", "read", "3"),
+            ("fifo-queue", "enqueue 1", "dequeue", "1"),
+        ] {
+            let history = |last_result: &str| {
+                let operations = format!("{read} -> MISSING; {update}; {read} -> {last_result}");
+                sequential_history(&operations.replace("MISSING", missing))
+            };
+            assert_check_output(model, &history(result), "valid", "");
+            assert_check_output(model, &history(missing), "invalid", "");
+        }
+    }
+    let written_empty_string = sequential_history("write \"\"; read -> \"\"; read -> nil");
+    assert_check_output("register", &written_empty_string, "invalid", "");
+}
+
+#[test]
+fn the_suggested_initial_value_changes_the_verdict() {
+    for (model, operations, verdict, init, new_verdict) in [
+        ("register", "read -> \"\"; write 1", "valid", "nil", "invalid"),
+        ("register", "read -> 0; write 1; read -> 1", "invalid", "0", "valid"),
+        ("cas-register", "cas [0 1]; read -> 1", "invalid", "0", "valid"),
+        ("rw-register/serializable", "txn [[:r :x nil]] -> [[:r :x 0]]", "invalid", "0", "valid"),
+        ("counter", "add 1; read -> 101", "invalid", "100", "valid"),
+        ("counter", "add 1; read -> 1; read -> nil", "invalid", "0", "valid"),
+        ("bank", "read -> {0 4 1 5}", "valid", "10", "invalid"),
+        ("bank", "read -> {0 -1 1 5}", "invalid", "{:negative-balances? true}", "valid"),
+    ] {
+        let history = sequential_history(operations);
+        assert_check_output(model, &history, verdict, "--init");
+        let output = check_output(model, Some(init), history.as_bytes());
+        assert!(output.starts_with(new_verdict), "{operations}: {output}");
+    }
+}
+
+#[test]
+fn a_violation_is_reported_with_its_assumption() {
+    for (model, operations, assumption) in [
+        ("register", "write [:a 1]; write [:b 2]; read -> [:a 1]", "--model independent-register"),
+        ("register", "write 1; delete -> true; delete -> true", "whether the key existed"),
+        ("total-queue", "enqueue 1; enqueue 2; dequeue -> 1", "--model unordered-queue"),
+        ("pn-counter(final reads)", "add 1; read -> 1; read -> 0", "`final?`"),
+    ] {
+        assert_check_output(model, &sequential_history(operations), "invalid", assumption);
+    }
+    for (model, operations) in [
+        ("register", "write 1; read -> 7"),
+        ("counter", "read -> 0; add 1; read -> 2"),
+        ("total-queue", "enqueue 1; drain -> []"),
+    ] {
+        let output = check_output(model, None, sequential_history(operations).as_bytes());
+        assert!(output.starts_with("invalid") && !output.contains("assuming"), "{output}");
+    }
+}
+
+#[test]
+fn the_fast_path_gives_no_verdict_that_rests_on_an_assumption() {
+    for (operations, has_verdict) in [
+        ("write 1; write 2; read -> 1", true),
+        ("read -> 0; write 1", false),
+        ("read -> \"\"; write 1", false),
+        ("write [1 1]; write [2 2]; read -> [1 1]", false),
+    ] {
+        let text = sequential_history(operations);
+        let history = formats::read_plain(text.as_bytes(), None, Limits::default(), DecompressionLimits::default());
+        let judgement = history.and_then(|history| compact::judge("register", None, &history, Options::default()));
+        assert_eq!(judgement.is_some(), has_verdict, "{operations}");
+    }
+}
+
+#[test]
+fn an_at_least_once_queue_allows_only_redelivery() {
+    for (drained, verdict) in [("[1 2]", "valid"), ("[1]", "invalid: lost"), ("[2 3 3]", "invalid: unexpected")] {
+        let history = sequential_history(&format!("enqueue 1; enqueue 2; dequeue -> 1; drain -> {drained}"));
+        assert_check_output("at-least-once-queue", &history, verdict, "");
+        assert_check_output("total-queue", &history, "invalid", "");
+    }
+}
