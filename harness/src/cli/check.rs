@@ -1,6 +1,6 @@
 //! `netsplit check`: checks a history that was recorded by netsplit or by another tool.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use clap::builder::{PossibleValue, PossibleValuesParser};
@@ -8,15 +8,16 @@ use netsplit_checker::compact::HistorySize;
 use netsplit_checker::formats::{Format, Imported};
 use netsplit_checker::history::lint;
 use netsplit_checker::judge::inference;
-use netsplit_checker::judge::{self, JudgeError, Judgement};
+use netsplit_checker::judge::{self, Interpretation, JudgeError, Judgement};
 use netsplit_checker::linearizable::{Engine, is_disagreement};
 use netsplit_checker::models::{Options, UnknownModel};
 use netsplit_checker::txn::Model;
-use netsplit_checker::{Actor, Cause, History, Kind, Verdict};
+use netsplit_checker::{Actor, Cause, Checker, History, Kind, Verdict};
 
+use super::model_choice::{self, Choice};
 use super::output::{self, print_important, print_info, warn};
 use super::{CliError, fast_path, history_source, limits, netsplit_run};
-use crate::judge::overall_verdict;
+use crate::judge::{overall_verdict, worst_exit_code};
 use crate::suggestions::{closest_names, did_you_mean};
 use serde_json::json;
 
@@ -38,7 +39,8 @@ pub(super) struct Arguments {
     /// `independent-` to check each key separately.
     ///
     /// If you omit this option and the history came from netsplit, the checkers from the original run are used. If the
-    /// history came from another tool, netsplit infers the model from the workload name or the operations.
+    /// history came from another tool, netsplit uses the guarantee that its `jepsen.log` asks for, or infers the model
+    /// from the workload name or the operations.
     #[arg(long)]
     model: Option<String>,
     /// Initial value of every key, such as `0` or `nil`
@@ -112,7 +114,6 @@ impl From<EngineArg> for Engine {
 
 pub(super) fn check(arguments: &Arguments) -> Result<u8, CliError> {
     let options = Options { engine: arguments.engine.into(), limits: arguments.limits.install(), ..Options::default() };
-    let (init, format) = (arguments.init.as_deref(), arguments.history_format());
     let Some(input_path) = arguments.history.as_deref() else {
         return match &arguments.manifest {
             Some(manifest) => super::manifest::check(manifest, options),
@@ -120,27 +121,99 @@ pub(super) fn check(arguments: &Arguments) -> Result<u8, CliError> {
         };
     };
     let history_path = history_source::resolve_history_file(input_path);
-    if arguments.ladder {
-        return super::strongest_model::check(&history_path, init, format, options.limits);
-    }
-    if let Some(model) = &arguments.model {
-        judge::validate_model(model, init).map_err(|error| model_usage_error(&error))?;
-        if let Some((judgement, size)) = fast_path::try_check(&history_path, model, init, format, options) {
-            return Ok(report_verdict(&history_path, model, &judgement, size));
+    with_notes(&history_path, |notes| check_history(arguments, &history_path, options, notes))
+}
+
+/// The guesses and warnings about one history, each as one line.
+#[derive(Default)]
+pub(super) struct Notes(Vec<String>);
+
+impl Notes {
+    fn add(&mut self, line: String) {
+        if !self.0.contains(&line) {
+            self.0.push(line);
         }
     }
-    let imported_history = read_history(&history_path, format, arguments.model.as_deref())?;
-    if let (None, None, Some(case)) = (&arguments.model, init, netsplit_run::find_case(&history_path)) {
-        return Ok(netsplit_run::check(&history_path, &case, &imported_history.history));
+
+    pub(super) fn warn_of(&mut self, warnings: impl IntoIterator<Item: std::fmt::Display>) {
+        for warning in warnings {
+            self.add(format!("warning: {warning}"));
+        }
     }
-    let model = match &arguments.model {
-        Some(model) => model.clone(),
-        None => infer_model(&history_path, &imported_history)?,
+}
+
+/// Runs `check`, and prints its notes afterward, so that the verdict comes first.
+pub(super) fn with_notes<T>(path: &Path, check: impl FnOnce(&mut Notes) -> T) -> T {
+    let mut notes = Notes::default();
+    let result = check(&mut notes);
+    for line in notes.0 {
+        warn(&format!("{}: {line}", history_source::display_path(path)));
+    }
+    result
+}
+
+fn check_history(arguments: &Arguments, path: &Path, options: Options, notes: &mut Notes) -> Result<u8, CliError> {
+    let init = arguments.init.as_deref();
+    let format = arguments.history_format();
+    if arguments.ladder {
+        return super::strongest_model::check(path, init, format, options.limits, notes);
+    }
+    let Some(model) = &arguments.model else {
+        let imported_history = read_history(path, format, None, notes)?;
+        if let (None, Some(case)) = (init, netsplit_run::find_case(path)) {
+            return Ok(netsplit_run::check(path, &case, &imported_history.history));
+        }
+        return check_inferred_models(path, &imported_history, init, options, notes);
     };
-    validate_operations(&history_path, &model, &imported_history.history)?;
-    let judgement = check_imported(&history_path, &imported_history, &model, init, options)?;
-    print_warnings(&history_path, &judge::assumption_warnings(&model, init, &imported_history.history));
-    Ok(report_verdict(&history_path, &model, &judgement, history_size(&imported_history.history)))
+
+    judge::validate_model(model, init).map_err(|error| model_usage_error(&error))?;
+    notes.warn_of(model_choice::level_hint(model, &model_choice::test_options(path, false)));
+    if let Some((judgement, size)) = fast_path::try_check(path, model, init, format, options, notes) {
+        return Ok(report_verdict(path, model, &judgement, size));
+    }
+    let imported_history = read_history(path, format, Some(model), notes)?;
+    validate_operations(path, model, &imported_history.history)?;
+    let judgement = check_imported(path, &imported_history, model, init, options, notes)?;
+    Ok(report_verdict(path, model, &judgement, history_size(&imported_history.history)))
+}
+
+/// Checks a history without `--model`, and returns the exit code of the most severe verdict.
+fn check_inferred_models(
+    path: &Path,
+    imported_history: &Imported,
+    init: Option<&str>,
+    options: Options,
+    notes: &mut Notes,
+) -> Result<u8, CliError> {
+    let history = &imported_history.history;
+    let test_options = model_choice::test_options(path, imported_history.format == Format::JepsenLog);
+    let Some(Choice { models, init: logged_init, availability, notes: choice_notes }) =
+        model_choice::choose(path, history, &test_options)
+    else {
+        return Err(no_model_error(path, history));
+    };
+    for line in choice_notes {
+        notes.add(line);
+    }
+    if let (None, Some(logged_init)) = (init, &logged_init) {
+        notes.add(format!("using --init '{logged_init}' because the log asks for that"));
+    }
+    let init = init.or(logged_init.as_deref());
+
+    let size = history_size(history);
+    let mut exit_codes = Vec::new();
+    for model in &models {
+        validate_format(path, imported_history, model)?;
+        validate_operations(path, model, history)?;
+        let judgement = check_imported(path, imported_history, model, init, options, notes)?;
+        exit_codes.push(report_verdict(path, model, &judgement, size));
+    }
+    if let Some(checker) = availability {
+        notes.add("also checking availability because the log asks for it; use --model to skip that".to_owned());
+        let judgement = Judgement { verdict: checker.check(history), levels: BTreeMap::new(), proven: BTreeMap::new() };
+        exit_codes.push(report_verdict(path, checker.name(), &judgement, size));
+    }
+    Ok(worst_exit_code(exit_codes.into_iter()))
 }
 
 /// Prints the verdict and returns the exit code.
@@ -152,21 +225,12 @@ pub(super) fn report_verdict(path: &Path, model: &str, judgement: &Judgement, si
     exit_code
 }
 
-/// Infers the model when `--model` is omitted, and prints which model was chosen.
-fn infer_model(path: &Path, imported_history: &Imported) -> Result<String, CliError> {
-    let Some((model, reason)) = history_source::infer_model(path, &imported_history.history) else {
-        let candidates = inference::matching_models(&imported_history.history);
-        let suggestion =
-            if candidates.is_empty() { String::new() } else { format!(", such as {}", candidates.join(" or ")) };
-        let message = "cannot infer the model from the operations; choose one with --model";
-        return Err(CliError::usage(format!("{}: {message}{suggestion}", history_source::display_path(path))));
-    };
-    warn(&format!(
-        "{}: using the model `{model}` because {reason}; use --model to choose another",
-        history_source::display_path(path)
-    ));
-    validate_format(path, imported_history, model)?;
-    Ok(model.to_owned())
+fn no_model_error(path: &Path, history: &History) -> CliError {
+    let candidates = inference::matching_models(history);
+    let suggestion =
+        if candidates.is_empty() { String::new() } else { format!(", such as {}", candidates.join(" or ")) };
+    let message = "cannot infer the model from the operations; choose one with --model";
+    CliError::usage(format!("{}: {message}{suggestion}", history_source::display_path(path)))
 }
 
 /// Returns an error if the history has an operation that the model does not support, and some other model supports
@@ -185,15 +249,6 @@ pub(super) fn validate_operations(path: &Path, model: &str, history: &History) -
     )))
 }
 
-/// The maximum number of warnings to print about a history.
-const MAX_WARNINGS: usize = 5;
-
-pub(super) fn print_warnings(path: &Path, warnings: &[String]) {
-    for warning in warnings.iter().take(MAX_WARNINGS) {
-        warn(&format!("{}: warning: {warning}", history_source::display_path(path)));
-    }
-}
-
 /// Reads, lints and checks a history file.
 pub(super) fn check_file(
     path: &Path,
@@ -202,7 +257,10 @@ pub(super) fn check_file(
     format: Option<Format>,
     options: Options,
 ) -> Result<Judgement, CliError> {
-    check_imported(path, &read_history(path, format, Some(model))?, model, init, options)
+    with_notes(path, |notes| {
+        let imported_history = read_history(path, format, Some(model), notes)?;
+        check_imported(path, &imported_history, model, init, options, notes)
+    })
 }
 
 /// Checks an imported history against `model`.
@@ -212,10 +270,14 @@ fn check_imported(
     model: &str,
     init: Option<&str>,
     options: Options,
+    notes: &mut Notes,
 ) -> Result<Judgement, CliError> {
     let options = Options { final_from: imported_history.final_from, ..options };
-    let mut judgement =
-        judge::judge(model, init, &imported_history.history, options).map_err(|error| model_usage_error(&error))?;
+    let interpretation = Interpretation::new(model, init, &imported_history.history);
+    let mut judgement = interpretation.judge(options).map_err(|error| model_usage_error(&error))?;
+    notes.warn_of(interpretation.assumptions(&judgement.verdict, options));
+    drop(interpretation);
+
     let is_valid = |history: &History| {
         judge::judge(model, init, history, options)
             .is_ok_and(|judgement| matches!(judgement.verdict, Verdict::Valid { .. }))
@@ -245,7 +307,12 @@ fn check_imported(
 /// Reads and lints a history file.
 ///
 /// Fails if the model requires matched invocations and completions, or real-time order, and the history lacks them.
-pub(super) fn read_history(path: &Path, format: Option<Format>, model: Option<&str>) -> Result<Imported, CliError> {
+pub(super) fn read_history(
+    path: &Path,
+    format: Option<Format>,
+    model: Option<&str>,
+    notes: &mut Notes,
+) -> Result<Imported, CliError> {
     let file_error =
         |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", history_source::display_path(path)));
     let imported_history =
@@ -269,9 +336,9 @@ pub(super) fn read_history(path: &Path, format: Option<Format>, model: Option<&s
     if let Some(error) = error {
         return Err(file_error(&format!("malformed history: {error}")));
     }
-    let warnings: Vec<String> =
-        imported_history.warnings.iter().cloned().chain(lint_report.warnings.iter().map(ToString::to_string)).collect();
-    print_warnings(path, &warnings);
+    notes.warn_of(&imported_history.warnings);
+    // The same irregularity usually recurs throughout a file.
+    notes.warn_of(lint_report.warnings.first());
     Ok(imported_history)
 }
 

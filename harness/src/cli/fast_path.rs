@@ -14,7 +14,7 @@ use netsplit_checker::linearizable::{Engine, is_disagreement};
 use netsplit_checker::models::Options;
 use netsplit_checker::txn::Model;
 
-use super::check::print_warnings;
+use super::check::Notes;
 use super::limits;
 
 /// Checks a history file, and returns the verdict and the history's size.
@@ -27,11 +27,12 @@ pub(super) fn try_check(
     init: Option<&str>,
     format: Option<Format>,
     options: Options,
+    notes: &mut Notes,
 ) -> Option<(Judgement, HistorySize)> {
     if let Some(judgement) = try_check_appends(path, model, init, format, options) {
         return Some(judgement);
     }
-    if let Some(judgement) = try_check_sessions(path, model, init, format) {
+    if let Some(judgement) = try_check_sessions(path, model, init, format, notes) {
         return Some(judgement);
     }
     if options.engine != Engine::Own || !compact::supports_model(model) || !path.is_file() {
@@ -44,7 +45,7 @@ pub(super) fn try_check(
         !judgement.verdict.is_invalid() || !is_csv(path, format) || !compact_history.has_read_before_write();
     let is_final = is_reliable && !is_disagreement(&judgement.verdict);
     is_final.then(|| {
-        print_warnings(path, &Vec::from_iter(compact::assumption_warning(model, init, &compact_history)));
+        notes.warn_of(compact::assumption_warning(model, init, &compact_history));
         (judgement, compact_history.size())
     })
 }
@@ -84,13 +85,14 @@ fn try_check_sessions(
     model: &str,
     init: Option<&str>,
     format: Option<Format>,
+    notes: &mut Notes,
 ) -> Option<(Judgement, HistorySize)> {
     if !model.starts_with("rw-register(session)/") || !path.is_file() {
         return None;
     }
     let (sessions, assumption) = limits::read_plain_sessions(BufReader::new(File::open(path).ok()?), format)?;
     let judgement = judge::check_plain_sessions(model, init, &sessions)?;
-    print_warnings(path, &Vec::from_iter(assumption.map(str::to_owned)));
+    notes.warn_of(assumption);
     Some((judgement, sessions.size()))
 }
 

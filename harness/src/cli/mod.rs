@@ -25,6 +25,7 @@ mod maelstrom;
 mod manifest;
 mod matrix;
 mod merge;
+mod model_choice;
 mod netsplit_run;
 mod new;
 mod output;

@@ -18,7 +18,8 @@ use crate::registry::Registry;
 /// Returns the test case that produced the history file, or `None` if the history is not part of a netsplit run.
 pub(super) fn find_case(history_path: &Path) -> Option<Case> {
     let capsule_path = history_path.with_file_name("capsule.json");
-    let has_standard_name = history_path.file_name().is_some_and(|name| name == "history.jsonl");
+    let has_standard_name =
+        history_path.file_name().is_some_and(|name| name == "history.jsonl" || name == "history.jsonl.gz");
     let loaded_capsule = has_standard_name.then(|| Capsule::read(&capsule_path, &Registry::builtin()).ok())?;
     loaded_capsule.map(|(_, case)| case)
 }

@@ -3,13 +3,14 @@
 
 use std::path::Path;
 
-use netsplit_checker::Verdict;
 use netsplit_checker::formats::Format;
-use netsplit_checker::judge;
-use netsplit_checker::linearizable::Limits;
+use netsplit_checker::judge::{self, Interpretation};
+use netsplit_checker::linearizable::{Limits, Options};
 use netsplit_checker::registers::hierarchy::{ModelVerdict, ModelVerdicts};
+use netsplit_checker::{Cause, Verdict};
 
 use super::CliError;
+use super::check::Notes;
 use super::output::{self, print_info};
 use crate::judge::overall_verdict;
 use serde_json::json;
@@ -21,13 +22,27 @@ const DATA_MODEL: &str = "register";
 ///
 /// Returns exit code 2 if a model above the strongest proven model is undecided, 1 if every model is violated, and 0
 /// otherwise.
-pub(super) fn check(path: &Path, init: Option<&str>, format: Option<Format>, limits: Limits) -> Result<u8, CliError> {
+pub(super) fn check(
+    path: &Path,
+    init: Option<&str>,
+    format: Option<Format>,
+    limits: Limits,
+    notes: &mut Notes,
+) -> Result<u8, CliError> {
     let initial_value = judge::parse_initial_value(init).map_err(|error| super::check::model_usage_error(&error))?;
-    let history = super::check::read_history(path, format, Some(DATA_MODEL))?.history;
+    let history = super::check::read_history(path, format, Some(DATA_MODEL), notes)?.history;
     super::check::validate_operations(path, DATA_MODEL, &history)?;
-    super::check::print_warnings(path, &judge::assumption_warnings(DATA_MODEL, init, &history));
-    let model_results =
-        ModelVerdicts::from_history(&judge::normalize_for_model(DATA_MODEL, &history), &initial_value, &limits);
+
+    let interpretation = Interpretation::new(DATA_MODEL, init, &history);
+    let mut model_results = ModelVerdicts::from_history(interpretation.history(), &initial_value, &limits);
+    if let Some(reason) = interpretation.unreadable_operation() {
+        for model_result in &mut model_results.rungs {
+            model_result.verdict = Verdict::Unknown(Cause::Undecided(reason.clone()));
+            model_result.follows_from = None;
+        }
+    }
+    notes.warn_of(interpretation.assumptions(&model_results.rungs[0].verdict, Options::default()));
+
     for model_result in &model_results.rungs {
         let (verdict_name, reason) = (verdict_json_name(&model_result.verdict), explain_verdict(model_result));
         print_info(

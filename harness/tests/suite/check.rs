@@ -357,3 +357,95 @@ fn a_conversion_script_is_printed_on_its_own_lines() {
         assert!(output.lines().nth(1).is_some_and(|line| line.starts_with("import csv")), "{output}");
     }
 }
+
+/// Writes a run directory whose log has this command line, and checks it. Returns the exit code and the output.
+fn check_run(history: &str, arguments: &str, extra_args: &[&str]) -> (i32, String) {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    let log = format!("INFO [jepsen test runner] jepsen.core: Command line:\nlein run test {arguments}\n");
+    fs::write(dir.path().join("jepsen.log"), log).expect("the file is written");
+    fs::write(dir.path().join("history.edn"), history).expect("the file is written");
+    run_command(netsplit().arg("check").arg(dir.path()).args(extra_args))
+}
+
+/// Formats sequential operations, each given as its name, its argument and its result.
+fn sequential_history(operations: &[[&str; 3]]) -> String {
+    let format_operation = |[f, argument, result]: &[&str; 3]| {
+        format!(
+            "{{:process 0 :type :invoke :f :{f} :value {argument}}}\n{{:process 0 :type :ok :f :{f} :value {result}}}\n"
+        )
+    };
+    operations.iter().map(format_operation).collect()
+}
+
+#[test]
+fn checks_a_run_against_the_levels_that_its_log_asks_for() {
+    let stale_read =
+        sequential_history(&[["txn", "[[:w 1 1]]", "[[:w 1 1]]"], ["txn", "[[:r 1 nil]]", "[[:r 1 nil]]"]]);
+    for (arguments, expected_code, expected_text) in [
+        ("--consistency-models read-uncommitted", 0, "valid: rw-register/read-uncommitted"),
+        ("--consistency-models=read-committed,serializable", 0, "valid: rw-register/serializable"),
+        ("--consistency-models serializable,strong-snapshot-isolation", 1, "violates rw-register/strong-snapshot"),
+        ("--isolation serializable", 0, "valid: rw-register/serializable"),
+        (
+            "--isolation serializable --expected-consistency-model strong-serializable",
+            1,
+            "asks for strict-serializable",
+        ),
+        ("--consistency-models eventual", 1, "`eventual`"),
+        ("--rate 5", 1, "--model rw-register/LEVEL"),
+    ] {
+        let (code, output) = check_run(&stale_read, arguments, &[]);
+        assert!(code == expected_code && output.contains(expected_text), "{arguments}: {output}");
+    }
+    let (code, output) = check_run(&stale_read, "--isolation serializable", &["--model", "rw-register"]);
+    assert!(code == 1 && output.contains("--model rw-register/serializable"), "{output}");
+}
+
+#[test]
+fn checks_the_other_guarantees_that_a_log_asks_for() {
+    let overdraft = sequential_history(&[["transfer", "{:from 0}", "{:from 0}"], ["read", "nil", "{0 -1 1 11}"]]);
+    let stale_count =
+        sequential_history(&[["add", "1", "1"], ["read", "nil", "0"], ["add", "1", "1"], ["read", "nil", "2"]]);
+    let redelivery = sequential_history(&[["enqueue", "1", "1"], ["drain", "nil", "[1 1]"]]);
+    let failed_read =
+        WRITE_THEN_READ.replace("READ", "1") + "{:process 2 :type :invoke :f :read} {:process 2 :type :fail :f :read}";
+    for (history, passing_arguments, failing_arguments) in [
+        (&overdraft, "--negative-balances --total-amount 10", "--total-amount 10"),
+        (&overdraft, "--negative-balances", "--negative-balances --total-amount 9"),
+        (&stale_count, "-w g-counter", "-w counter"),
+        (&redelivery, "-w queue", "-w exactly-once-queue"),
+        (&failed_read, "--availability 0.6", "--availability total"),
+    ] {
+        for (arguments, expected_code) in [(passing_arguments, 0), (failing_arguments, 1)] {
+            let (code, output) = check_run(history, arguments, &[]);
+            assert_eq!(code, expected_code, "{arguments}: {output}");
+        }
+    }
+    let (_, output) = check_run(&redelivery, "", &[]);
+    assert!(output.contains("valid: at-least-once-queue") && output.contains("--model total-queue"), "{output}");
+    let (_, output) = check_run(&stale_count, "-w reset", &[]);
+    assert!(output.contains("violates counter"), "a set's reads do not return numbers: {output}");
+}
+
+#[test]
+fn finds_a_compressed_history_in_a_directory() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    let run_dir = dir.path().join("latest");
+    fs::create_dir(&run_dir).expect("the directory is created");
+    let file = fs::File::create(run_dir.join("history.edn.gz")).expect("the file is created");
+    let mut encoder = flate2::write::GzEncoder::new(file, flate2::Compression::default());
+    encoder.write_all(WRITE_THEN_READ.replace("READ", "nil").as_bytes()).expect("the file is written");
+    encoder.finish().expect("the file is written");
+    for path in [dir.path(), &run_dir] {
+        let (code, output) = run_command(netsplit().arg("check").arg(path));
+        assert!(code == 1 && output.contains("stale-read"), "{output}");
+    }
+}
+
+#[test]
+fn strongest_model_search_does_not_skip_an_unreadable_operation() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    let history = sequential_history(&[["write", "[7 1]", "[7 1]"], ["write", "2", "2"], ["read", "[7 nil]", "[7 2]"]]);
+    let (code, output) = check_history(dir.path(), history.as_bytes(), &["--ladder"]);
+    assert!(code == 2 && output.contains("#2"), "{output}");
+}
