@@ -6,9 +6,10 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use super::inference::{is_counter, returns_value};
+use crate::models::register::CLEAR_OPERATION;
 use crate::{Event, History, Kind, Value};
 
-/// Returns whether an operation observed `""` on a key before anything tried to write `""` to that key.
+/// Returns whether an operation observed `""` on a key to which nothing had written `""` since its last delete.
 pub(super) fn observes_unwritten_empty_string(history: &History) -> bool {
     let has_empty_string = |event: &Event| match event.value.as_list() {
         Some([old, _]) if &*event.f == "cas" => is_empty_string(old),
@@ -23,7 +24,10 @@ pub(super) fn observes_unwritten_empty_string(history: &History) -> bool {
     operations.iter().any(|operation| {
         let Event { f, key, value, .. } = operation.invocation;
         let written_value = value.as_list().filter(|_| &**f == "cas").and_then(<[Value]>::last).unwrap_or(value);
-        if !returns_value(f) && is_empty_string(written_value) {
+        // A Go struct gives a delete the value `""` too.
+        if matches!(&**f, "delete" | CLEAR_OPERATION) {
+            written_keys.remove(key);
+        } else if !returns_value(f) && is_empty_string(written_value) {
             written_keys.insert(key);
         }
         let is_observation = |completion: &Event| {

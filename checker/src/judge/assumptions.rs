@@ -39,6 +39,8 @@ pub enum Assumption {
     StartsEmpty(Value),
     /// Counters start at 0.
     StartsAtZero,
+    /// An `add` without an amount adds 1.
+    AddsOne,
     /// A value that was never written is the initial value of its key.
     UnwrittenIsInitial {
         /// The key that was read.
@@ -98,6 +100,7 @@ impl fmt::Display for Assumption {
                 );
             }
             Assumption::StartsAtZero => "assuming that counters start at 0; to choose, use --init",
+            Assumption::AddsOne => "assuming that `add` without a value adds 1; if not, record the amount",
             Assumption::UnwrittenIsInitial { key, value } => {
                 return write!(
                     f,
@@ -187,6 +190,10 @@ pub(super) fn behind_violations(
     }
     if operations.iter().any(|operation| operation.f() == "delete" && is_culprit(operation)) {
         assumptions.push(Assumption::DeleteReportsKey);
+    }
+    let has_no_amount = |operation: &Operation<'_>| operation.f() == "add" && operation.invocation.value.is_nil();
+    if inference::is_counter(model) && operations.iter().any(has_no_amount) {
+        assumptions.push(Assumption::AddsOne);
     }
     if model == "pn-counter(final reads)" && options.final_from.is_none() {
         assumptions.push(Assumption::FinalReads);

@@ -27,6 +27,8 @@ fn a_missing_key_may_read_as_nil_or_an_empty_string() {
             assert_check_output(model, &history(missing), "invalid", "");
         }
     }
+    let go_delete = sequential_history("put \"a\"; delete \"\"; get -> \"\"");
+    assert_check_output("register", &go_delete, "valid", "");
     let written_empty_string = sequential_history("write \"\"; read -> \"\"; read -> nil");
     assert_check_output("register", &written_empty_string, "invalid", "");
 }
@@ -55,6 +57,7 @@ fn a_violation_is_reported_with_its_assumption() {
     for (model, operations, assumption) in [
         ("register", "write [:a 1]; write [:b 2]; read -> [:a 1]", "--model independent-register"),
         ("register", "write 1; delete -> true; delete -> true", "whether the key existed"),
+        ("counter", "add; read -> 5", "adds 1"),
         ("total-queue", "enqueue 1; enqueue 2; dequeue -> 1", "--model unordered-queue"),
         ("pn-counter(final reads)", "add 1; read -> 1; read -> 0", "`final?`"),
     ] {
