@@ -24,6 +24,7 @@ mod durations;
 mod edn;
 mod edn_value;
 mod fields;
+mod guesses;
 mod ignored_fields;
 #[doc(hidden)]
 pub mod independent;
@@ -35,6 +36,7 @@ mod json_value;
 mod jsonl;
 mod logfmt;
 mod native;
+mod never_returned;
 mod order;
 mod other_files;
 mod outcomes;
@@ -47,6 +49,7 @@ mod skew;
 pub(crate) mod spreadsheet;
 mod steps;
 pub(crate) mod table;
+mod test_options;
 #[cfg(test)]
 mod tests;
 mod third_party;
@@ -65,6 +68,8 @@ pub use detect::detect;
 pub(crate) use order::sort_by_clock;
 #[doc(hidden)]
 pub use plain::{read_plain, read_plain_appends, read_plain_appends_to, read_plain_sessions};
+#[doc(hidden)]
+pub use test_options::TestOptions;
 #[doc(hidden)]
 pub use unpack::DecompressionLimits;
 
@@ -275,6 +280,11 @@ pub fn read_with_decompression_limits(
         warnings.extend(clients::number_named_clients(&mut history.events));
         warnings.extend(versions::strip_versions(&mut history.events));
         warnings.extend(write_results::unify_quoted_numbers(&mut history.events));
+        if let Some(warning) = never_returned::mark_native_events(&mut history.events) {
+            // Another tool wrote this file, and its processes may continue after an unknown outcome.
+            is_native = false;
+            warnings.push(warning);
+        }
     }
     let has_real_time_order = context.has_real_time_order && !matches!(format, Format::Plume | Format::AwditTest);
     let ReadContext { first_final_index: final_from, sorted_by_time: by_time, .. } = context;

@@ -5,6 +5,7 @@
 use super::columns::{self, Column, OutcomeColumn};
 use super::cursor::ReadContext;
 use super::fields::Fields;
+use super::never_returned::is_end_of_time;
 use super::outcomes::ReportedOutcome;
 use super::responses::{self, ResponseKind};
 use super::steps::StepRow;
@@ -67,6 +68,12 @@ impl Row {
         context: &mut ReadContext,
     ) -> Result<(), String> {
         self.flatten_nested_fields(context)?;
+        let never_returned = is_end_of_time(&self.end) || is_end_of_time(&self.duration);
+        if never_returned {
+            importer.first_never_returned.get_or_insert(line);
+            self.end = Value::Nil;
+            self.duration = Value::Nil;
+        }
         self.fill_in_times(importer, context)?;
         if let Value::Text(f) = &self.fields.f
             && f.bytes().any(|byte| byte.is_ascii_uppercase() || byte == b':')
@@ -98,10 +105,11 @@ impl Row {
         }
         if is_step && !is_event {
             let (txn, outcome) = (std::mem::take(&mut self.txn), self.take_outcome(importer, line, context)?);
+            let outcome = outcome.max(never_returned.then_some(ReportedOutcome::Unknown));
             let Row { fields, start, end, result, .. } = self;
             let row = StepRow { fields, start, end, result, outcome, line };
             importer.transactions.add_step(txn, row, &mut importer.timestamp_parser, context)
-        } else if self.start.is_nil() && self.end.is_nil() {
+        } else if self.start.is_nil() && self.end.is_nil() && !never_returned {
             self.import_event(line, importer, context)
         } else {
             self.import_operation(line, importer, context)
@@ -207,6 +215,7 @@ impl Row {
         line: u64,
         context: &mut ReadContext,
     ) -> Result<Option<ReportedOutcome>, String> {
+        let stated_kinds = self.stated_kinds();
         let is_read = self.is_read();
         let f = self.fields.f.as_text().unwrap_or_default();
         let is_status = importer.result_classifier.is_status(f, is_read, &self.fields.value, &self.result, line);
@@ -243,7 +252,20 @@ impl Row {
                 describe_value(&self.fields.kind)
             ));
         }
-        Ok(outcome.max(type_outcome))
+
+        let outcome = outcome.max(type_outcome);
+        let error_kind = (!self.fields.error.is_nil()).then_some(Kind::Info);
+        if let Some(kind) = outcome.map(ReportedOutcome::kind).or(error_kind)
+            && !stated_kinds.contains(&Some(kind))
+        {
+            importer.guesses.record_outcome(kind, line);
+        }
+        Ok(outcome)
+    }
+
+    /// Returns the outcomes that the `type` and `result` cells state with the words `ok`, `fail` and `info`.
+    fn stated_kinds(&self) -> [Option<Kind>; 2] {
+        [&self.fields.kind, &self.result].map(|cell| cell.as_text().and_then(super::native::parse_kind))
     }
 
     fn import_event(mut self, line: u64, importer: &mut Importer, context: &mut ReadContext) -> Result<(), String> {
