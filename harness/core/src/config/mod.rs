@@ -50,7 +50,7 @@ use maelstrom::Maelstrom;
 pub use mounts::Mounts;
 use request::Request;
 use template::{NodeContext, PeerContext, Template};
-pub(crate) use version::{CONTAINER_FORMAT, MOUNTED_PROJECT_FORMAT};
+pub(crate) use version::{CONTAINER_FORMAT, MOUNTED_PROJECT_FORMAT, RETRY_FORMAT};
 pub use version::{ClientVersion, EVIDENCE_FORMAT, PORTABLE_FORMAT, PROGRAMS_FORMAT};
 use words::Words;
 

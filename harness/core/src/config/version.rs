@@ -3,7 +3,7 @@
 use super::ProgramCluster;
 
 /// The plan format of new runs of real programs. Plans of simulated systems keep [`crate::plan::FORMAT`].
-pub const PROGRAMS_FORMAT: u32 = CONTAINER_FORMAT;
+pub const PROGRAMS_FORMAT: u32 = RETRY_FORMAT;
 
 /// The first plan format with the current clients and with a fixed path for the project directory.
 pub(crate) const MOUNTED_PROJECT_FORMAT: u32 = 5;
@@ -15,8 +15,11 @@ pub const PORTABLE_FORMAT: u32 = 6;
 /// lost login.
 pub const EVIDENCE_FORMAT: u32 = 7;
 
-/// The first plan format whose services stop and restart as containers do, and whose engine has no legacy behavior.
+/// The first plan format whose services stop and restart as containers do.
 pub(crate) const CONTAINER_FORMAT: u32 = 8;
+
+/// The first plan format whose recovery checks retry the failed actions, and whose engine has no legacy behavior.
+pub(crate) const RETRY_FORMAT: u32 = 9;
 
 /// The behavior of the clients in a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

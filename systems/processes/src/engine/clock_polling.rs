@@ -6,6 +6,7 @@
 use crate::engine::Engine;
 use crate::engine::arch::{CLOCK_CODE, CLOCK_CODE_ADDRESS, Registers, SYSCALL_INSTRUCTION};
 use crate::engine::clock::{Clock, READS_PER_MICROSECOND};
+use crate::engine::revision::Revision;
 use crate::engine::tasks::ThreadId;
 
 /// With acceleration, a node uses up a time slice each time that it has read the clock this often in one instant.
@@ -73,7 +74,7 @@ impl Engine {
         if self.clock_polling.is_accelerated {
             clock.charge_reads(READS_PER_SLICE);
         }
-        if !self.is_legacy {
+        if self.revision >= Revision::Format8 {
             clock.next_read_count = SKIPPED_READS;
         }
     }

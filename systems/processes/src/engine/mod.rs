@@ -95,6 +95,7 @@ mod program_code;
 mod program_lookup;
 mod random;
 mod reset;
+mod revision;
 mod robust_futex;
 mod run_queue;
 mod scheduler;
@@ -193,8 +194,7 @@ pub struct Engine {
     pub(crate) direct_calls_disabled: bool,
     /// Whether [`Engine::hide_host_details`] was called.
     hides_host_details: bool,
-    /// Whether [`Engine::keep_legacy_behavior`] was called.
-    is_legacy: bool,
+    revision: revision::Revision,
     /// The system call handlers, indexed by system call number.
     handlers: Vec<Option<Handler>>,
     /// The environment variables that are added to every program.
@@ -240,7 +240,7 @@ impl Engine {
             limits: bounds,
             direct_calls_disabled: false,
             hides_host_details: false,
-            is_legacy: false,
+            revision: revision::Revision::Format9,
             handlers: crate::engine::dispatch::build_handler_table(),
             variables: Vec::new(),
             time: Timeline::new(),

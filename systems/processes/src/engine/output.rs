@@ -28,6 +28,11 @@ impl Engine {
         self.nodes[node.0].system_dir().join(OUTPUT_FILE_NAME)
     }
 
+    /// Returns whether a path has led to a descriptor of the captured output, as `/dev/stderr` and `/proc/1/fd/1` do.
+    pub(crate) fn is_link_to_output(&self, node: NodeId, file: &ResolvedPath) -> bool {
+        file.logical_path.starts_with("/proc") && fs::read_link(file.path()).is_ok_and(|path| path == self.output(node))
+    }
+
     /// Opens the log for a program that is starting.
     pub(crate) fn open_output(&mut self, node: NodeId) -> io::Result<File> {
         let output = OpenOptions::new().create(true).append(true).open(self.output(node))?;

@@ -11,6 +11,8 @@ use syscalls::Sysno as S;
 use crate::engine::Engine;
 use crate::engine::arch::Registers;
 use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::files::working_directory::StartDirectory;
+use crate::engine::revision::Revision;
 use crate::engine::tasks::ExitAction;
 use crate::engine::vfs::{Access, Caller, CopiedFiles, FinalLink, Layer, MountKind, ResolvedPath};
 
@@ -157,9 +159,25 @@ impl Engine {
         if let Some(program) = node.resolve_program_link(path) {
             return Ok(program);
         }
-        let start_dir = if path[0] == b'/' { PathBuf::from("/") } else { start_directory(call, dirfd)? };
+        let start_dir = if path[0] == b'/' {
+            PathBuf::from("/")
+        } else {
+            let directory = StartDirectory::find(call, dirfd)?;
+            if self.revision >= Revision::Format9
+                && let Some(proc_path) = directory.path_to_removed_directory(path)
+            {
+                return Ok(self.resolve(call, dirfd, proc_path.as_bytes(), final_link)?.with_forced_rewrite());
+            }
+            directory.real_path
+        };
         let to_host_tid = |virtual_tid| self.tasks.host_tid(call.node, virtual_tid).ok();
-        let caller = Caller { pid: self.tasks.processes[&call.process].pid, tid: call.tid, to_host_tid: &to_host_tid };
+        let main_process = node.main.filter(|_| self.revision >= Revision::Format9);
+        let caller = Caller {
+            pid: self.tasks.processes[&call.process].pid,
+            tid: call.tid,
+            main_pid: main_process.and_then(|id| self.tasks.processes.get(&id)).map(|process| process.pid),
+            to_host_tid: &to_host_tid,
+        };
         match self.proc_path_for_listing(call.node, &start_dir) {
             Some(directory) => {
                 let path = [directory.as_os_str().as_bytes(), b"/", path].concat();
@@ -184,7 +202,7 @@ impl Engine {
     /// Returns the real path of the file that a `stat` call has found by its name or by its descriptor.
     pub(crate) fn inspected_path(&self, call: &Call) -> Option<PathBuf> {
         let path = self.real_path_of(call).ok()?;
-        if !self.is_legacy && path.starts_with("/proc") { fs::read_link(path).ok() } else { Some(path) }
+        if !self.is_legacy() && path.starts_with("/proc") { fs::read_link(path).ok() } else { Some(path) }
     }
 
     /// Prepares a file for an access, and records any private copies that this creates in the disk model.
@@ -196,13 +214,14 @@ impl Engine {
     ) -> Result<ResolvedPath, CallError> {
         let budget_bytes = self.limits.written_bytes.saturating_sub(self.node(call).written_bytes);
         let mut copies = CopiedFiles::new(budget_bytes);
-        let node = self.node(call);
         let is_replaced_by_copy = file.is_on_host()
             && match access {
                 Access::Write | Access::Modify | Access::Watch => file.is_regular_file(),
                 Access::Move => true,
-                Access::Read | Access::Create | Access::Unlink | Access::RemoveDirectory | Access::Replace => false,
+                Access::Unlink | Access::RemoveDirectory | Access::Replace => self.revision >= Revision::Format9,
+                Access::Read | Access::Create => false,
             };
+        let node = self.node(call);
         let mut prepare = |file| node.files.prepare_for_access(file, access, &mut copies);
         let prepare_result =
             if access == Access::Read { prepare(file) } else { node.disk.watchers.hide_events(|| prepare(file)) };
@@ -212,18 +231,11 @@ impl Engine {
         let exceeds_budget = matches!(prepare_result, Err(Errno::EDQUOT));
         self.count_written_by_call(call, if exceeds_budget { u64::MAX } else { budget_bytes - copies.budget_bytes })?;
         let file = prepare_result?;
-        if is_replaced_by_copy && file.layer() == Layer::Private && !self.is_legacy {
+        if is_replaced_by_copy && file.layer() == Layer::Private && !self.is_legacy() {
             self.move_users_to_copy(call, &file.logical_path, &file.path())?;
         }
         Ok(file)
     }
-}
-
-/// Returns the real path of the directory at which a relative path starts.
-fn start_directory(call: &Call, dirfd: i32) -> Result<PathBuf, Errno> {
-    let link = if dirfd == AT_FDCWD { format!("/proc/{}/cwd", call.tid).into() } else { descriptor_path(call, dirfd) };
-    let real_path = fs::read_link(&link).map_err(|_| Errno::EBADF)?;
-    if dirfd == AT_FDCWD || link.is_dir() { Ok(real_path) } else { Err(Errno::ENOTDIR) }
 }
 
 fn descriptor_path(call: &Call, fd: i32) -> PathBuf {

@@ -25,7 +25,7 @@ impl Node {
     /// Resolves a path for a process that does not exist yet. `start_dir` is the real path of its working directory.
     pub(crate) fn resolve_before_start(&self, start_dir: &Path, path: &[u8]) -> Result<ResolvedPath, Errno> {
         // `/proc/0` never exists.
-        let caller = Caller { pid: Pid::from_raw(0), tid: Pid::from_raw(0), to_host_tid: &|_| None };
+        let caller = Caller { pid: Pid::from_raw(0), tid: Pid::from_raw(0), main_pid: None, to_host_tid: &|_| None };
         self.files.resolve(caller, start_dir, path, FinalLink::Follow)
     }
 

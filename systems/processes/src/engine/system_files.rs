@@ -123,7 +123,7 @@ impl Engine {
 
     /// Formats `/etc/passwd` or `/etc/group`. `fields` follow the name and the ID of each account.
     fn list_accounts(&self, root_line: &str, fields: &str) -> String {
-        let names = ACCOUNTS.split(' ').take(if self.is_legacy { 1 } else { usize::MAX });
+        let names = ACCOUNTS.split(' ').take(if self.is_legacy() { 1 } else { usize::MAX });
         names
             .map(|name| format!("{name}:x:{VIRTUAL_UID}:{fields}\n"))
             .fold(root_line.to_owned(), |text, line| text + &line)

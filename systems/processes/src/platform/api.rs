@@ -111,6 +111,8 @@ impl Engine {
             fn hide_host_details(&mut Engine) -> Result<Vec<String>, Error>;
             /// Restores the differences from Linux with which the runs up to plan format 7 were recorded.
             fn keep_legacy_behavior(&mut Engine);
+            /// Restores the differences from Linux with which the runs of plan format 8 were recorded.
+            fn keep_format_8_behavior(&mut Engine);
             /// Kills a node's processes, and makes its next program get the ID of its first program. Empties its shared
             /// memory and the directories in `tmpfs`, except for the entries that lead to one of `mount_points`.
             fn reset_container(&mut Engine, node: NodeId, tmpfs: &[PathBuf], mount_points: &[PathBuf]) -> Result<(), Error>;

@@ -9,8 +9,8 @@ use netsplit_processes::{Bounds, Engine, Error, PROJECT_DIRECTORY};
 use netsplit_runtime::annotations::OutputLine;
 
 use super::Programs;
-use crate::config::PORTABLE_FORMAT;
 use crate::config::node_program::NodeProgram;
+use crate::config::{CONTAINER_FORMAT, PORTABLE_FORMAT, RETRY_FORMAT};
 use crate::notice;
 use crate::plan::Plan;
 
@@ -22,8 +22,10 @@ pub(super) fn new_engine(seed: u64, dir: &Path, plan_format: u32, date: Option<D
     if let Some(since_epoch) = date {
         engine.set_date(since_epoch);
     }
-    if plan_format < crate::config::CONTAINER_FORMAT {
+    if plan_format < CONTAINER_FORMAT {
         engine.keep_legacy_behavior();
+    } else if plan_format < RETRY_FORMAT {
+        engine.keep_format_8_behavior();
     }
     let low_limits = if plan_format >= PORTABLE_FORMAT { engine.hide_host_details()? } else { Vec::new() };
     if !low_limits.is_empty() {

@@ -19,7 +19,7 @@ impl Engine {
             self.reopen_as_private_copy(call, call.int_arg(0))?;
         }
         let mut registers = self.translated_registers(call)?;
-        if matches!(call.number, S::chown | S::lchown | S::fchown | S::fchownat) && !self.is_legacy {
+        if matches!(call.number, S::chown | S::lchown | S::fchown | S::fchownat) && !self.is_legacy() {
             // A node's only user owns all files. Its ID means nothing on the host, so the real owner stays the same.
             let (_, args) = crate::engine::arch::decode_syscall(&registers);
             let owner_index = if call.number == S::fchownat { 2 } else { 1 };

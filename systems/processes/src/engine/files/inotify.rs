@@ -16,7 +16,7 @@ const EVENT_HEADER_BYTES: usize = 16;
 impl Engine {
     /// Handles `inotify_add_watch`, and records that the file is watched.
     pub(super) fn handle_inotify_add_watch(&mut self, call: &Call) -> Result<Action, CallError> {
-        if !self.is_legacy && is_inotify_fd(call, call.int_arg(0)) {
+        if !self.is_legacy() && is_inotify_fd(call, call.int_arg(0)) {
             let instance = Rc::downgrade(&self.copy_descriptor(call, call.int_arg(0))?);
             let Watchers(instances) = &mut self.node(call).disk.watchers;
             instances.retain(|known| known.strong_count() > 0 && !known.ptr_eq(&instance));

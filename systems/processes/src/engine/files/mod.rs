@@ -7,6 +7,7 @@
 //! | In-kernel copies | `copies` |
 //! | `stat` results | `stat`, `inodes` |
 //! | Directory listings | `listing` |
+//! | The working directory | `working_directory` |
 //! | Symbolic link targets | `links` |
 //! | Patched libraries | `libraries` |
 //! | File locks | `locks` |
@@ -32,10 +33,8 @@ mod read_tracking;
 mod reopen;
 mod stat;
 mod statfs;
+pub(crate) mod working_directory;
 
-use std::fs;
-
-use nix::errno::Errno;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
@@ -59,18 +58,6 @@ impl Engine {
             S::inotify_add_watch => self.handle_inotify_add_watch(call),
             _ => self.handle_attribute_change(call),
         }
-    }
-
-    /// Emulates `getcwd`, returning a path that is the same in every run.
-    fn handle_getcwd(&mut self, call: &Call) -> Result<Action, CallError> {
-        let real_path = fs::read_link(format!("/proc/{}/cwd", call.tid)).map_err(|_| Errno::ENOENT)?;
-        let visible_cwd = self.visible_path(call.node, &real_path);
-        let visible_cwd = [visible_cwd.as_os_str().as_encoded_bytes(), &[0]].concat();
-        if visible_cwd.len() as u64 > call.args[1] {
-            return Err(Errno::ERANGE.into());
-        }
-        call.memory().write(call.args[0], &visible_cwd)?;
-        Ok(Action::Return(visible_cwd.len() as i64))
     }
 
     /// Counts the bytes that a program writes, and ends the run if the node exceeds its write limit.

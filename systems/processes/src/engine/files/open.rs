@@ -14,6 +14,7 @@ use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::files::statfs::mount_table;
 use crate::engine::paths::{TranslatedCall, open_flags, path_arguments};
+use crate::engine::revision::Revision;
 use crate::engine::tasks::ExitAction;
 use crate::engine::vfs::Access;
 
@@ -22,6 +23,9 @@ const SYSTEM_DIRECTORIES: [&str; 3] = ["/proc", "/sys", "/etc"];
 
 /// The offset of the `resolve` flags in the `open_how` argument of `openat2`.
 const RESOLVE_FLAGS_OFFSET: u64 = 16;
+
+/// The flags with which `open` may act on a symbolic link itself.
+const NO_FOLLOW_FLAGS: i32 = libc::O_NOFOLLOW | libc::O_EXCL;
 
 impl Engine {
     pub(super) fn handle_open(&mut self, call: &Call) -> Result<Action, CallError> {
@@ -47,6 +51,12 @@ impl Engine {
             return self.redirect_open(call, path_arg.index, &captured_path, ExitAction::Restore);
         }
         let flags = open_flags(call)?;
+        if self.revision >= Revision::Format9
+            && self.is_link_to_output(call.node, &file)
+            && flags & NO_FOLLOW_FLAGS == 0
+        {
+            return self.reopen_output(call, flags);
+        }
         if flags & libc::O_PATH == 0 {
             self.check_device(call, &file)?;
         }
@@ -82,7 +92,7 @@ impl Engine {
         if let Some(directory) = self.create_proc_listing(call, &name) {
             return self.redirect_open(call, path_arg_index, &directory, ExitAction::Restore).map(Some);
         }
-        let Some(content) = mount_table(path, self.is_legacy).or_else(|| self.simulated_file_contents(call, &name))
+        let Some(content) = mount_table(path, self.is_legacy()).or_else(|| self.simulated_file_contents(call, &name))
         else {
             return Ok(None);
         };
@@ -101,6 +111,15 @@ impl Engine {
     ) -> Result<Action, CallError> {
         let path_address = self.write_path(call, real_path)?;
         Ok(Action::PassToKernelThen(call.with_args(|args| args[path_arg_index] = path_address), on_exit))
+    }
+
+    /// Opens the node's captured output again. The output of a container is a pipe, so a new descriptor neither
+    /// truncates nor overwrites it.
+    fn reopen_output(&mut self, call: &Call, flags: i32) -> Result<Action, CallError> {
+        let path_address = self.write_path(call, &self.output(call.node))?;
+        let flags = flags & !(libc::O_TRUNC | libc::O_CREAT) | libc::O_APPEND;
+        let registers = call.replace_with(S::open, |args| (args[0], args[1]) = (path_address, flags as u64));
+        Ok(Action::PassToKernelThen(registers, ExitAction::Restore))
     }
 
     /// Writes a generated file that programs open instead of the host's file, and returns its inode.

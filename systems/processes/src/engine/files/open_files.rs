@@ -4,7 +4,7 @@
 //! of a system call, so a process without such a thread follows at its next call that the engine intercepts.
 
 use std::fs;
-use std::os::fd::{AsFd, OwnedFd};
+use std::os::fd::{AsFd, AsRawFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -14,13 +14,14 @@ use nix::fcntl::{FcntlArg, OFlag, fcntl, open};
 use nix::libc;
 use nix::sys::ptrace;
 use nix::sys::stat::Mode;
-use nix::unistd::{Whence, lseek};
+use nix::unistd::{Pid, Whence, lseek};
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Call, CallError};
 use crate::engine::descriptors::{FdInfo, read_fdinfo};
 use crate::engine::disk::mmap::parse_shared_mapping;
+use crate::engine::revision::Revision;
 use crate::engine::tasks::{ProcessId, Thread};
 use crate::error::Error;
 
@@ -30,6 +31,17 @@ pub(crate) struct PendingMove {
     process: ProcessId,
     original: PathBuf,
     copy: PathBuf,
+    /// Keeps the copy reachable if it is renamed, replaced or removed before the process follows.
+    handle: Option<Rc<OwnedFd>>,
+}
+
+impl PendingMove {
+    fn copy_path(&self) -> PathBuf {
+        match &self.handle {
+            Some(handle) => format!("/proc/self/fd/{}", handle.as_raw_fd()).into(),
+            None => self.copy.clone(),
+        }
+    }
 }
 
 /// An open file description of the host's file, and the description of the copy that replaces it.
@@ -39,13 +51,19 @@ impl Engine {
     /// Makes the node's processes use `copy` instead of `original`, which is a host file or a whole directory.
     pub(crate) fn move_users_to_copy(&mut self, call: &Call, original: &Path, copy: &Path) -> Result<(), Error> {
         let users = self.one_call_per_process(call)?;
-        let processes = self
-            .tasks
-            .processes
-            .iter()
-            .filter(|(id, process)| process.node == call.node && users.iter().all(|user| user.process != **id));
-        let moves =
-            processes.map(|(&process, _)| PendingMove { process, original: original.into(), copy: copy.into() });
+        let processes = self.tasks.processes.iter().filter(|(id, process)| {
+            process.node == call.node
+                && users.iter().all(|user| user.process != **id)
+                && (self.revision < Revision::Format9 || may_use(process.pid, original))
+        });
+        let handle = open(copy, OFlag::O_PATH | OFlag::O_NOFOLLOW | OFlag::O_CLOEXEC, Mode::empty());
+        let handle = handle.ok().filter(|_| self.revision >= Revision::Format9).map(Rc::new);
+        let moves = processes.map(|(&process, _)| PendingMove {
+            process,
+            original: original.into(),
+            copy: copy.into(),
+            handle: handle.clone(),
+        });
         self.nodes[call.node.0].disk.pending_moves.extend(moves);
         self.move_processes(&users, original, copy)
     }
@@ -54,7 +72,7 @@ impl Engine {
     pub(crate) fn apply_pending_moves(&mut self, call: &Call) -> Result<(), Error> {
         for pending in std::mem::take(&mut self.node(call).disk.pending_moves) {
             if pending.process == call.process {
-                self.move_processes(&[*call], &pending.original, &pending.copy)?;
+                self.move_processes(&[*call], &pending.original, &pending.copy_path())?;
             } else if self.tasks.processes.contains_key(&pending.process) {
                 self.node(call).disk.pending_moves.push(pending);
             }
@@ -100,22 +118,28 @@ impl Engine {
             self.move_descriptor(call, fd, &path, replacements)?;
         }
         if let Some(directory) = new_target(process_dir.join("cwd")) {
-            let address = self.write_path(call, &directory)?;
-            self.run_syscall(call, S::chdir, &[address])?;
+            let fd = self.open_in_program(call, &directory, OFlag::O_PATH)?;
+            let result = self.run_syscall(call, S::fchdir, &[fd]);
+            self.run_syscall(call, S::close, &[fd]).and(result)?;
         }
         for line in fs::read_to_string(process_dir.join("maps")).unwrap_or_default().lines() {
             let Some((range, offset, _, path)) = parse_shared_mapping(line).filter(|_| line.contains(" r--s ")) else {
                 continue;
             };
             let Some(path) = rebase(Path::new(path)) else { continue };
-            let address = self.write_path(call, &path)?;
-            let fd = self.run_syscall(call, S::open, &[address, libc::O_RDONLY as u64])?;
+            let fd = self.open_in_program(call, &path, OFlag::O_RDONLY)?;
             let flags = (libc::MAP_SHARED | libc::MAP_FIXED) as u64;
             let arguments = [range.start, range.end - range.start, libc::PROT_READ as u64, flags, fd, offset];
             let result = self.run_syscall(call, S::mmap, &arguments);
             self.run_syscall(call, S::close, &[fd]).and(result)?;
         }
         Ok(())
+    }
+
+    /// Opens a path that may be valid only in the engine, and returns the program's descriptor for it.
+    fn open_in_program(&mut self, call: &Call, path: &Path, flags: OFlag) -> Result<u64, CallError> {
+        let file = open(path, flags | OFlag::O_CLOEXEC, Mode::empty())?;
+        self.give_descriptor(call, file.as_fd())
     }
 
     /// Descriptors that shared an offset and a lock, because of `fork` or `dup`, share them afterward too.
@@ -130,7 +154,9 @@ impl Engine {
         let known_index = replacements.iter().position(|(known, _)| is_same_description(known, &old_file) == Ok(true));
         let index = known_index.unwrap_or(replacements.len());
         if known_index.is_none() {
-            let new_file = open(path, OFlag::from_bits_retain(flags) | OFlag::O_CLOEXEC, Mode::empty())?;
+            // The path may be a link to the engine's handle of the copy.
+            let follow_mask = if path.starts_with("/proc") { !libc::O_NOFOLLOW } else { !0 };
+            let new_file = open(path, OFlag::from_bits_retain(flags & follow_mask) | OFlag::O_CLOEXEC, Mode::empty())?;
             if position > 0 {
                 lseek(&new_file, position as i64, Whence::SeekSet)?;
             }
@@ -144,6 +170,15 @@ impl Engine {
     pub(super) fn write_path(&mut self, call: &Call, path: &Path) -> Result<u64, Errno> {
         self.node(call).clock.try_write_scratch(&[path.as_os_str().as_bytes(), &[0]].concat())
     }
+}
+
+/// Returns whether a descriptor, a mapping or the working directory of a process may be at or below `path`.
+fn may_use(pid: Pid, path: &Path) -> bool {
+    let process_dir = PathBuf::from(format!("/proc/{pid}"));
+    let descriptors = fs::read_dir(process_dir.join("fd")).into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut targets = descriptors.chain([process_dir.join("cwd")]).filter_map(|link| fs::read_link(link).ok());
+    targets.any(|target| target.starts_with(path))
+        || fs::read_to_string(process_dir.join("maps")).is_ok_and(|maps| maps.contains(&*path.to_string_lossy()))
 }
 
 /// Returns whether a thread is stopped before a system call that the engine has not changed.

@@ -17,11 +17,13 @@ use nix::unistd::{Gid, Uid};
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
+use crate::engine::arch::decode_syscall;
 use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::files::inodes::Times;
 use crate::engine::files::listing::fnv1a;
 use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::portable::host_identity::{FIXED_TIMESTAMP, HostIdentity};
+use crate::engine::revision::Revision;
 use crate::engine::sys::{CHANNEL_FD, NODE_DIR_FD};
 use crate::engine::tasks::ExitAction;
 
@@ -117,15 +119,20 @@ impl Engine {
         };
         let path_index = usize::from(matches!(call.number, S::newfstatat | S::statx));
         let path = call.memory().read_c_string(call.args[path_index]).unwrap_or_default();
-        let generated_file = if path.starts_with(b"/etc/") && !self.is_legacy {
+        let generated_file = if path.starts_with(b"/etc/") && !self.is_legacy() {
             self.open_generated(call, path_index, &path)?
         } else {
             None
         };
-        let registers = match generated_file {
+        let mut registers = match generated_file {
             Some(Action::PassToKernelThen(registers, _)) => registers,
             _ => self.translated_registers(call)?,
         };
+        if call.number == S::statx && self.revision >= Revision::Format9 {
+            // The kernel may omit the fields that the mask lacks, and a file without timestamps looks like a host file.
+            let (_, args) = decode_syscall(&registers);
+            registers = Call { args, ..*call }.with_args(|args| args[3] |= u64::from(libc::STATX_BASIC_STATS));
+        }
         Ok(Action::PassToKernelThen(registers, ExitAction::Stat { address: statbuf }))
     }
 
@@ -196,11 +203,9 @@ impl Engine {
             // A private copy keeps the identity of the host's file. A link count of 1 means "unknown" for a directory,
             // as on overlayfs.
             let hidden_links = self.node(call).disk.journal.hidden_link_count(inode);
-            let link_count = if file_type == libc::S_IFDIR {
-                1
-            } else {
-                read_field(bytes, layout.link_count).saturating_sub(hidden_links)
-            };
+            let link_count = read_field(bytes, layout.link_count).saturating_sub(hidden_links);
+            let is_removed = link_count == 0 && self.revision >= Revision::Format9;
+            let link_count = if file_type == libc::S_IFDIR && !is_removed { 1 } else { link_count };
             write_field(bytes, layout.link_count, link_count);
             write_field(bytes, (layout.inode, 8), identity.map_or(original_inode, |identity| identity.inode));
             layout.write_device(bytes, SYSTEM_DISK_DEVICE);
@@ -221,7 +226,7 @@ impl Engine {
             // Anonymous pipes and sockets are not on a disk.
             libc::S_IFIFO | libc::S_IFSOCK if times.is_none() => 12,
             0 => 13,
-            _ if self.is_legacy => NODE_DISK_DEVICE,
+            _ if self.is_legacy() => NODE_DISK_DEVICE,
             _ if self.inspected_path(call).is_some_and(|path| self.nodes[call.node.0].is_in_memory(&path)) => {
                 MEMORY_DEVICE
             }

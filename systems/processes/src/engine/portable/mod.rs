@@ -47,11 +47,6 @@ impl Engine {
         }
         self.check_host_limits()
     }
-
-    /// Restores the differences from Linux with which the runs up to plan format 7 were recorded.
-    pub fn keep_legacy_behavior(&mut self) {
-        self.is_legacy = true;
-    }
 }
 
 /// Returns whether the system call with this number must trap while the engine hides the host's details.

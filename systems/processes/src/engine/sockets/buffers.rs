@@ -36,7 +36,7 @@ pub(crate) struct MsgHdrLayout;
 impl MsgHdrLayout {
     pub(crate) const BYTES: u64 = 56;
     pub(crate) const MMSGHDR_BYTES: u64 = 64;
-    const IOV_OFFSET: u64 = 16;
+    pub(crate) const IOV_OFFSET: u64 = 16;
     const CONTROL_OFFSET: u64 = 32;
     const CONTROL_LENGTH_OFFSET: u64 = 40;
     const FLAGS_OFFSET: u64 = 48;

@@ -70,13 +70,18 @@ impl Engine {
                 };
             }
         }
+        let has_message_address = self.has_message_address(call, inode);
+        if has_message_address && call.number == S::sendmmsg {
+            return self.send_stream_messages(call, inode, is_blocking);
+        }
         if !is_blocking {
             return self.pass_to_kernel(call, inode);
         }
         if is_write {
             // Control messages, such as descriptors, travel with the first bytes, so the program must make the call
             // itself.
-            if call.number == S::sendmmsg || MessageBuffers::from_call(call)?.has_control || !self.is_stream(call)? {
+            let needs_kernel = call.number == S::sendmmsg || MessageBuffers::from_call(call)?.has_control;
+            if needs_kernel && !has_message_address || !self.is_stream(call)? {
                 self.write_when_ready(call)
             } else {
                 self.send_all(call, 0)
@@ -86,7 +91,11 @@ impl Engine {
             Ok(match self.wait_for_input(call)? {
                 Action::PassToKernel => Action::PassToKernelThen(
                     call.with_args(|args| args[3] |= libc::MSG_DONTWAIT as u64),
-                    ExitAction::Restore,
+                    if has_message_address {
+                        ExitAction::Callback(Engine::clear_source_addresses)
+                    } else {
+                        ExitAction::Restore
+                    },
                 ),
                 wait_action => wait_action,
             })
@@ -137,6 +146,14 @@ impl Engine {
             && unix::address_output_pointers(call)?.0 != 0
         {
             return self.receive_unix_address(call);
+        }
+        if self.has_message_address(call, inode) {
+            return Ok(if call.number == S::sendmsg {
+                let on_exit = ExitAction::Callback(Engine::substitute_connection_error);
+                Action::PassToKernelThen(self.without_destination(call)?, on_exit)
+            } else {
+                Action::PassToKernelThen(call.entry_registers, ExitAction::Callback(Engine::clear_source_addresses))
+            });
         }
         // TCP neither reports nor uses an address. The kernel would name the engine as the sender, and refuse a
         // destination.
@@ -196,7 +213,7 @@ impl Engine {
 
     /// Replaces `ECONNRESET` with the connection's recorded error. The kernel reports `ECONNRESET` regardless of why
     /// the connection ended.
-    fn substitute_connection_error(&mut self, call: &Call, result: i64) -> Result<i64, CallError> {
+    pub(super) fn substitute_connection_error(&mut self, call: &Call, result: i64) -> Result<i64, CallError> {
         if result != -(Errno::ECONNRESET as i64) {
             return Ok(result);
         }
@@ -214,8 +231,10 @@ impl Engine {
         let buffers = MessageBuffers::from_call(call)?;
         let (socket_copy, total_bytes) = (self.copy_descriptor(call, call.int_arg(0))?, buffers.total_length());
         let watched_fds = vec![WatchedFd { fd_copy: socket_copy.clone(), events: PollFlags::POLLOUT }];
+        let inode = self.descriptor(call, call.int_arg(0))?.inode;
         if bytes_done == 0
             && !has_address(call)
+            && !self.has_message_address(call, inode)
             && fits_in_send_buffer(&socket_copy, total_bytes)
             && is_ready(&watched_fds)
         {
@@ -229,10 +248,7 @@ impl Engine {
                 Err(Errno::EAGAIN) => return Ok(self.wait_to_resume_transfer(call, watched_fds, bytes_done, true)),
                 Err(_) if bytes_done > 0 => break,
                 // Let the kernel fail the call, so that it also raises SIGPIPE.
-                Err(_) => {
-                    let inode = self.descriptor(call, call.int_arg(0))?.inode;
-                    return self.pass_to_kernel(call, inode);
-                }
+                Err(_) => return self.pass_to_kernel(call, inode),
             }
         }
         Ok(Action::Return(bytes_done as i64))

@@ -7,7 +7,7 @@
 //! | `ports` | Port bindings |
 //! | `connect` | Opening connections |
 //! | `loopback`, `loopback_tap` | Connections within a node |
-//! | `messages`, `buffers` | `send` and `recv` |
+//! | `messages`, `buffers`, `stream_addresses` | `send` and `recv` |
 //! | `udp`, `netlink`, `inbox`, `control` | Message-oriented sockets |
 //! | `dns` | The DNS server for the names of the nodes |
 //! | `interfaces` | Interface queries through `ioctl` |
@@ -27,6 +27,7 @@ mod netlink;
 mod option_validation;
 mod options;
 pub(crate) mod ports;
+mod stream_addresses;
 mod udp;
 pub(crate) mod unix;
 
@@ -94,7 +95,7 @@ impl Engine {
                 } else {
                     let has_ended =
                         self.sockets.connection(inode).is_some_and(|connection| connection.engine_stream.is_none());
-                    socket_addresses.1.filter(|_| !has_ended || self.is_legacy).ok_or(Errno::ENOTCONN)?
+                    socket_addresses.1.filter(|_| !has_ended || self.is_legacy()).ok_or(Errno::ENOTCONN)?
                 };
                 let socket_name =
                     if is_netlink { self.netlink_socket_address(call) } else { family.encode_sockaddr(socket_name) };

@@ -83,7 +83,7 @@ impl FileSystem {
     /// Resolves an absolute path as a program would.
     pub(crate) fn resolve_absolute(&self, path: &Path, final_link: FinalLink) -> Result<ResolvedPath, Errno> {
         // No process exists yet, and `/proc/0` never does.
-        let caller = Caller { pid: Pid::from_raw(0), tid: Pid::from_raw(0), to_host_tid: &|_| None };
+        let caller = Caller { pid: Pid::from_raw(0), tid: Pid::from_raw(0), main_pid: None, to_host_tid: &|_| None };
         self.resolve(caller, Path::new("/"), path.as_os_str().as_bytes(), final_link)
     }
 

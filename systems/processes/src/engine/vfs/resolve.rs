@@ -15,11 +15,17 @@ use crate::program::PROJECT_DIRECTORY;
 /// The maximum number of symbolic links in one path, as in Linux.
 const MAX_SYMLINKS: u32 = 40;
 
+/// The entries of `/proc/1` that belong to the node's main process, as in a container. Programs write their logs to
+/// `/proc/1/fd/1`. The other entries are missing, because the main process has another ID and names 1 as its parent.
+const INIT_FILES: [&str; 2] = ["fd", "environ"];
+
 /// The thread that resolves a path. The contents of `/proc` depend on this thread.
 #[derive(Clone, Copy)]
 pub(crate) struct Caller<'a> {
     pub(crate) pid: Pid,
     pub(crate) tid: Pid,
+    /// The node's main process, which provides the [`INIT_FILES`].
+    pub(crate) main_pid: Option<Pid>,
     /// Maps a virtual thread ID on this node to the thread's ID on the host.
     pub(crate) to_host_tid: &'a dyn Fn(i32) -> Option<Pid>,
 }
@@ -280,7 +286,10 @@ impl PathWalker<'_> {
             return name;
         };
         self.kernel_layer = None;
-        (self.caller.to_host_tid)(virtual_id).map_or(0, Pid::as_raw).to_string().into()
+        let is_init_file = virtual_id == 1
+            && self.pending_components.last().is_some_and(|next| INIT_FILES.iter().any(|file| next == file));
+        let host_id = if is_init_file { self.caller.main_pid } else { (self.caller.to_host_tid)(virtual_id) };
+        host_id.map_or(0, Pid::as_raw).to_string().into()
     }
 
     /// Continues at the target of the current symbolic link. Returns `false` if only the kernel can follow the link.

@@ -1,4 +1,4 @@
-//! Compares with Linux what a program sees when a host file that it already uses is copied to the private layer.
+//! Compares with Linux what a program sees through the files, directories and sockets that it has open.
 
 use std::process::Command;
 
@@ -26,6 +26,29 @@ with server.accept()[0] as peer: peer.setsockopt(socket.SOL_SOCKET, socket.SO_LI
 time.sleep(0.3); attempt(client.getpeername)",
 ];
 
+/// The scripts whose output also differs from Linux in the runs of plan format 8.
+const FORMAT_9_SCRIPTS: [&str; 6] = [
+    "fd = os.open('d/f', 0); write('new', 'xyz'); os.rename('new', 'd/f'); fcntl.flock(fd, fcntl.LOCK_SH)
+print(os.read(fd, 9), os.fstat(fd).st_nlink)",
+    // The child has not run yet when the file disappears.
+    "fd = os.open('d/f', 0)
+if not os.fork(): time.sleep(0.2); print(os.read(fd, 9), os.fstat(fd).st_nlink); os._exit(0)
+os.remove('d/f'); write('d/f', 'xyz'); os.wait()",
+    "os.chdir('d'); os.remove('f'); os.rmdir('../d'); attempt(os.getcwd); attempt(write, 'g', '')
+print(os.listdir(), os.stat('.').st_nlink, os.listdir('..'))",
+    "os.mkdir('e (deleted)'); os.mkdir('e'); os.chdir('e'); os.rmdir('../e'); attempt(os.getcwd)
+os.chdir('../e (deleted)'); print(os.path.basename(os.getcwd()))",
+    "server = socket.create_server(('127.0.0.1', 0)); client = socket.create_connection(server.getsockname())
+peer, address = server.accept()
+for flags in 0, socket.MSG_DONTWAIT: attempt(peer.sendmsg, [b'a'], [], flags, address); client.send(b'b'); print(peer.recvmsg(1))
+import ctypes, struct; data, name = ctypes.create_string_buffer(b'cd'), ctypes.create_string_buffer(b'\\2', 16)
+vector = ctypes.create_string_buffer(struct.pack('PN', ctypes.addressof(data), 2))
+headers = ctypes.create_string_buffer(2 * struct.pack('PIPN32x', ctypes.addressof(name), 16, ctypes.addressof(vector), 1))
+print(ctypes.CDLL(None).sendmmsg(peer.fileno(), headers, 2, 0), headers[56], headers[120]); time.sleep(0.2)
+attempt(client.recv, 9, socket.MSG_DONTWAIT)",
+    "print('one'); os.system('echo two >/dev/stdout'); print('three')",
+];
+
 fn fixture() -> Fixture {
     let host_dir = tempfile::tempdir().unwrap();
     std::fs::create_dir(host_dir.path().join("d")).unwrap();
@@ -37,9 +60,8 @@ fn fixture() -> Fixture {
     fixture
 }
 
-#[test]
-fn scripts_behave_as_on_linux_except_in_legacy_runs() {
-    for script in SCRIPTS.map(|script| format!("os.chdir(host)\n{script}")) {
+fn assert_like_linux_except_with(scripts: &[&str], restore_old_behavior: fn(&mut Engine)) {
+    for script in scripts.iter().map(|script| format!("os.chdir(host)\n{script}")) {
         let linux_output = {
             let fixture = fixture();
             let mut command = Command::new(&fixture.python);
@@ -49,9 +71,32 @@ fn scripts_behave_as_on_linux_except_in_legacy_runs() {
         let expected = String::from_utf8(linux_output.stdout).unwrap();
         assert_eq!(fixture().run(0, &script), expected, "{script}");
         let mut legacy = fixture();
-        legacy.engine.keep_legacy_behavior();
+        restore_old_behavior(&mut legacy.engine);
         assert_ne!(legacy.run(0, &script), expected, "{script}");
     }
+}
+
+#[test]
+fn scripts_behave_as_on_linux_except_in_legacy_runs() {
+    assert_like_linux_except_with(&SCRIPTS, Engine::keep_legacy_behavior);
+}
+
+#[test]
+fn scripts_behave_as_on_linux_except_in_format_8_runs() {
+    assert_like_linux_except_with(&FORMAT_9_SCRIPTS, Engine::keep_format_8_behavior);
+}
+
+#[test]
+fn the_descriptors_of_process_1_lead_to_the_log() {
+    let script = "print('one'); os.system('echo two >/proc/1/fd/1; echo three >/proc/1/fd/2'); print('four')";
+    assert_eq!(Fixture::new().run(0, script), "one\ntwo\nthree\nfour\n");
+}
+
+#[test]
+fn statx_reports_the_same_file_with_any_mask() {
+    let script = "for path in '/node', '/dev/shm':
+    print(os.popen(f'stat -c %d,%i {path}').read() == f'{os.stat(path).st_dev},{os.stat(path).st_ino}\\n')";
+    assert_eq!(fixture().run(0, script), "True\nTrue\n");
 }
 
 #[test]
