@@ -2,6 +2,7 @@
 //! its share of the final reads, which read every object from every node.
 
 mod final_phase;
+mod retries;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -135,7 +136,7 @@ pub(crate) fn start_clients(
         }
         if let Some((settings, programs)) = case.recovery_settings().zip(programs) {
             let (history, watch) = (history_writer, programs.recovery_watch());
-            RecoveryPhase { case: &case, settings, clients, history, watch }.run().await;
+            RecoveryPhase { case: &case, settings, clients, history, watch, programs }.run().await;
         }
         super::checks::finish().await;
         if let Some(test_run) = test_run {

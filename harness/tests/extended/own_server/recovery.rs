@@ -59,3 +59,27 @@ fn the_first_default_seed_takes_down_the_dependency_unless_the_config_protects_i
         assert!(faults.contains("n1") && !faults.contains("store1"), "{plan}");
     }
 }
+
+#[test]
+fn failed_actions_must_get_a_response_when_they_are_retried() {
+    for (mode, exit_code, message) in [
+        ("stuck-account", 1, "kept failing when netsplit retried it: `POST /"),
+        ("stuck-payment", 1, "kept failing when netsplit retried it: `POST /"),
+        ("expiring", 0, "some requests kept failing until"),
+        // The failed payments were stored, so their retries are duplicates.
+        ("duplicate-error", 0, "requests succeeded again within"),
+        ("append", 0, "requests succeeded again within"),
+    ] {
+        let config = format!(
+            "nodes = 1\nstart = '1s'\ntimeouts = []\ncommand = '/usr/bin/python3 -I -S payments.py {mode}'
+            services.store.command = '/usr/bin/python3 -I -S payments.py store'
+            actions.pay.post = '/{{1..100000}}/{{unique}}'
+            eventually.'payments are stored once' = {{ get = '/', unique = true }}"
+        );
+        Project::new(&config)
+            .with_file("payments.py", include_str!("payments.py"))
+            .with_fault("at = '1500ms'\nfor = '300ms'\ncrash = 'store1'")
+            .run(exit_code)
+            .assert_output_contains(message);
+    }
+}

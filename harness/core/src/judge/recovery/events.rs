@@ -12,6 +12,7 @@ pub(crate) const RECOVERY_ACTOR: &str = "recovery";
 
 const FINAL_READS: &str = "final-reads";
 const PROBE: &str = "probe";
+const RETRY: &str = "retry";
 const HUNG_REQUEST: &str = "hung-request";
 
 /// An observation that netsplit made while it waited for a system to recover.
@@ -31,6 +32,8 @@ pub(crate) enum RecoveryEvent {
         /// The error, or `None` if the system responded.
         error: Option<String>,
     },
+    /// A failed action failed again when it was retried.
+    Retry(Retry),
     /// A request was still open when netsplit stopped waiting.
     HungRequest {
         node: String,
@@ -38,6 +41,22 @@ pub(crate) enum RecoveryEvent {
         request: String,
         sent_at: Duration,
     },
+}
+
+/// The repeated attempts to perform one failed action.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Retry {
+    /// The index of the original invocation.
+    pub(crate) index: u64,
+    pub(crate) node: String,
+    /// The name of the action.
+    pub(crate) operation: String,
+    /// A summary of the request, such as `POST /accounts/3/pay`.
+    pub(crate) request: String,
+    /// The time of the first attempt.
+    pub(crate) started_at: Duration,
+    /// The error of the last attempt, or `None` if that attempt got a response.
+    pub(crate) error: Option<String>,
 }
 
 impl RecoveryEvent {
@@ -54,6 +73,17 @@ impl RecoveryEvent {
                     PROBE,
                     vec![("node", text(node)), ("request", text(operation)), ("sent_ms", sent_ms), ("error", error)],
                 )
+            }
+            RecoveryEvent::Retry(retry) => {
+                let fields = vec![
+                    ("index", Value::Int(i64::try_from(retry.index).unwrap_or(i64::MAX))),
+                    ("node", text(&retry.node)),
+                    ("action", text(&retry.operation)),
+                    ("request", text(&retry.request)),
+                    ("sent_ms", millis(&retry.started_at)),
+                    ("error", retry.error.as_ref().map_or(Value::Nil, text)),
+                ];
+                (RETRY, fields)
             }
             RecoveryEvent::HungRequest { node, request, sent_at } => {
                 (HUNG_REQUEST, vec![("node", text(node)), ("request", text(request)), ("sent_ms", millis(sent_at))])
@@ -82,6 +112,14 @@ impl RecoveryEvent {
                 started_at: sent_at()?,
                 error: text("error"),
             }),
+            RETRY => Some(RecoveryEvent::Retry(Retry {
+                index: field("index")?.as_int()?.try_into().ok()?,
+                node: text("node")?,
+                operation: text("action")?,
+                request: text("request")?,
+                started_at: sent_at()?,
+                error: text("error"),
+            })),
             HUNG_REQUEST => {
                 Some(RecoveryEvent::HungRequest { node: text("node")?, request: text("request")?, sent_at: sent_at()? })
             }

@@ -6,6 +6,7 @@ use netsplit_checker::Evidence;
 
 use super::attempts::Attempt;
 use super::backlog::Backlog;
+use super::events::Retry;
 use super::relapses::Relapse;
 use crate::config::application::recovery::Percentage;
 use crate::recording::format_timestamp;
@@ -27,6 +28,8 @@ pub(super) enum Problem {
     Unfinished { backlog: Backlog, waited: Duration },
     /// An operation that had worked before a fault did not work again.
     NotRecovered { failure: Attempt, healed_at: Duration, next_fault: Option<Duration> },
+    /// An action that had failed kept failing when it was retried.
+    FailedRetry { retry: Retry, ended_at: Duration, healed_at: Duration },
     /// Requests were still open long after the last fault. The fields describe the oldest request.
     HungRequests { count: usize, node: String, request: String, sent_at: Duration, waited: Duration },
     /// An operation worked again only some of the time.
@@ -44,7 +47,7 @@ impl RecoveryFinding {
     pub fn anomaly(&self) -> &'static str {
         match self.0 {
             Problem::Stalled { .. } => "stalled",
-            Problem::NotRecovered { .. } | Problem::Relapse(_) => "not-recovered",
+            Problem::NotRecovered { .. } | Problem::FailedRetry { .. } | Problem::Relapse(_) => "not-recovered",
             Problem::HungRequests { .. } => "hung-request",
             Problem::SlowRequests { .. } | Problem::LateWork { .. } | Problem::Unfinished { .. } => "slow-recovery",
             Problem::LowSuccessRate { .. } => "low-success-rate",
@@ -63,6 +66,7 @@ impl RecoveryFinding {
             Problem::NotRecovered { failure, .. }
             | Problem::Relapse(Relapse { last_error: failure, .. })
             | Problem::SlowRequests { failure, .. } => Some((failure.ended_at, Some(failure.node.clone()))),
+            Problem::FailedRetry { retry, ended_at, .. } => Some((*ended_at, Some(retry.node.clone()))),
             Problem::HungRequests { node, .. } => Some((run_end, Some(node.clone()))),
             Problem::LateWork { behind_after, .. } => Some((load_end + *behind_after, None)),
             Problem::LowSuccessRate { .. } => Some((load_end, None)),
@@ -76,8 +80,10 @@ impl RecoveryFinding {
                 format!("Stalled: {missing} of {accepted} jobs never ran in {system}")
             }
             Problem::Stalled { .. } => format!("Stalled: {system} ran no jobs between two faults"),
-            Problem::NotRecovered { failure, .. } | Problem::Relapse(Relapse { last_error: failure, .. }) => {
-                format!("No recovery: `{}` kept failing in {system} after a fault", quote(&failure.operation))
+            Problem::NotRecovered { failure: Attempt { operation, .. }, .. }
+            | Problem::Relapse(Relapse { last_error: Attempt { operation, .. }, .. })
+            | Problem::FailedRetry { retry: Retry { operation, .. }, .. } => {
+                format!("No recovery: `{}` kept failing in {system} after a fault", quote(operation))
             }
             Problem::HungRequests { count: 1, .. } => format!("Hung request: {system} never completed 1 request"),
             Problem::HungRequests { count, .. } => format!("Hung requests: {system} never completed {count} requests"),
@@ -120,6 +126,16 @@ impl RecoveryFinding {
                 quote(&failure.operation),
                 until(next_fault),
                 describe_failure(failure, *healed_at)
+            ),
+            Problem::FailedRetry { retry, ended_at, healed_at } => format!(
+                "Action #{} kept failing when netsplit retried it: `{}`. The fault ended at {}, and the last retry on \
+                 {} failed {} later: {}",
+                retry.index,
+                quote(&retry.request),
+                format_timestamp(*healed_at),
+                retry.node,
+                format_period(ended_at.saturating_sub(*healed_at)),
+                quote_error(retry.error.as_deref())
             ),
             Problem::HungRequests { count, node, request, sent_at, waited } => format!(
                 "{node} received `{}` at {} and had neither responded nor closed the connection after {} \
@@ -164,6 +180,7 @@ impl RecoveryFinding {
             Problem::NotRecovered { failure, .. } | Problem::SlowRequests { failure, .. } => {
                 failure.index.into_iter().collect()
             }
+            Problem::FailedRetry { retry, .. } => vec![retry.index],
             Problem::Relapse(relapse) => Vec::from_iter(relapse.last_error.index),
             Problem::HungRequests { .. } | Problem::LateWork { .. } | Problem::LowSuccessRate { .. } => Vec::new(),
         };
@@ -192,8 +209,12 @@ fn describe_failure(failure: &Attempt, healed_at: Duration) -> String {
         format_timestamp(healed_at),
         failure.node,
         format_period(failure.started_at.saturating_sub(healed_at)),
-        quote(failure.error.as_deref().unwrap_or_default().trim_end_matches(['.', '\n', ' ']))
+        quote_error(failure.error.as_deref())
     )
+}
+
+fn quote_error(error: Option<&str>) -> String {
+    quote(error.unwrap_or_default().trim_end_matches(['.', '\n', ' ']))
 }
 
 fn quote(text: &str) -> String {

@@ -10,6 +10,7 @@
 //! | [`data_loss`] | Excuses the losses that the config allows |
 //! | `attempts` | Measures how long requests kept failing |
 //! | `relapses` | Finds requests that work again only some of the time |
+//! | `retries` | Selects the failed actions that the clients send again |
 //! | `backlog` | Tells late, stalled and lost work apart |
 //! | `finding` | Describes the findings |
 
@@ -20,6 +21,7 @@ pub(crate) mod events;
 mod finding;
 pub(crate) mod periods;
 mod relapses;
+pub(crate) mod retries;
 #[cfg(test)]
 pub(super) mod tests;
 
@@ -31,7 +33,7 @@ use super::signature::RECOVERY_CHECKER;
 use super::{CheckerResult, Results};
 use crate::config::application::action_record::is_success;
 use crate::config::application::recovery::RecoverySettings;
-use crate::judge::recovery::events::RecoveryEvent;
+use crate::judge::recovery::events::{RecoveryEvent, Retry};
 use crate::judge::recovery::periods::HealedPeriod;
 use crate::plan::Plan;
 use crate::recording::Recording;
@@ -105,7 +107,9 @@ impl<'r> RecoveryAnalysis<'r> {
     pub fn findings(&self) -> Vec<RecoveryFinding> {
         let problems = [
             self.find_final_backlog().or_else(|| self.find_stall_between_faults()),
-            self.find_unrecovered_operation().or_else(|| self.find_overdue_relapse()),
+            self.find_unrecovered_operation()
+                .or_else(|| self.find_overdue_relapse())
+                .or_else(|| self.find_failed_retry()),
             self.find_hung_requests(),
             self.find_slow_recovery(),
             self.find_low_success_rate(),
@@ -120,6 +124,26 @@ impl<'r> RecoveryAnalysis<'r> {
     fn find_overdue_relapse(&self) -> Option<Problem> {
         let overdue = |period: &HealedPeriod| self.find_relapse(*period, period.allowed_time(self.settings));
         self.periods.iter().find_map(overdue).map(Problem::Relapse)
+    }
+
+    /// Returns the retries that needed several attempts, each with the time of its last result.
+    fn retries(&self) -> impl Iterator<Item = (Retry, Duration)> {
+        RecoveryEvent::find_all(self.history).filter_map(|(event, observation)| match observation {
+            RecoveryEvent::Retry(retry) => Some((retry, event.time)),
+            _ => None,
+        })
+    }
+
+    fn find_failed_retry(&self) -> Option<Problem> {
+        let (retry, ended_at) = self.retries().find(|(retry, _)| retry.error.is_some())?;
+        Some(Problem::FailedRetry { retry, ended_at, healed_at: self.healed_at() })
+    }
+
+    /// Returns the time after the last fault at which the last retry got a response, if stale connections do not
+    /// explain its failures.
+    fn slow_retry_time(&self) -> Option<Duration> {
+        let is_slow = |(retry, ended_at): &(Retry, Duration)| *ended_at > retry.started_at + 2 * RECONNECTION_TIME;
+        self.retries().filter(is_slow).last().map(|(_, ended_at)| ended_at.saturating_sub(self.healed_at()))
     }
 
     /// Returns the reason if errors lasted until the end of the load, which came too early to call them a violation.
@@ -156,17 +180,19 @@ impl<'r> RecoveryAnalysis<'r> {
         }
         let has_recovered = last_attempts(&self.attempts).iter().all(|attempt| attempt.error.is_none())
             && self.find_overdue_relapse().is_none()
+            && self.find_failed_retry().is_none()
             && self.inconclusive_reason().is_none();
         let has_refusals =
             comebacks.iter().filter_map(|comeback| comeback.first_response).any(|first| first.is_refusal);
         let outcome = if has_refusals { "succeeded or were refused as expected" } else { "succeeded again" };
-        let request_text = match longest_failure {
+        let request_text = match (self.slow_retry_time(), longest_failure) {
             _ if !has_recovered => None,
-            Some(time) => Some(format!(
+            (Some(time), _) => Some(format!("some requests kept failing until {} after a fault", format_period(time))),
+            (None, Some(time)) => Some(format!(
                 "requests still failed when the load ended, {} after a fault, but succeeded later",
                 format_period(time)
             )),
-            None => {
+            (None, None) => {
                 longest_recovery.map(|time| format!("requests {outcome} within {} after a fault", format_period(time)))
             }
         };

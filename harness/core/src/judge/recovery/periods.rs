@@ -83,6 +83,7 @@ impl Plan {
     /// `final_reads_ms`.
     pub(crate) fn max_recovery_wait_ms(&self, final_reads_ms: u64) -> u64 {
         // The late work is followed by a last round of final reads, by the probes and by the wait for open requests.
+        // Actions have no late work and no probes, and their retries take up to two stall timeouts.
         self.recovery_settings().map_or(0, |settings| {
             let waits = settings.late_work_timeout().saturating_add(settings.stall_timeout().saturating_mul(3));
             to_millis(waits).saturating_add(final_reads_ms.saturating_mul(3))

@@ -17,14 +17,16 @@ use netsplit_workloads::{Op, PlannedOp, WorkloadShape};
 use tokio::time::{sleep, sleep_until};
 
 use super::super::checks;
-use super::super::processes::RecoveryWatch;
+use super::super::processes::{Programs, RecoveryWatch};
 use super::super::shared_history::SharedHistory;
 use super::ClientTask;
-use crate::config::EVIDENCE_FORMAT;
+use super::retries::Retrier;
 use crate::config::application::recovery::RecoverySettings;
+use crate::config::{EVIDENCE_FORMAT, RETRY_FORMAT};
 use crate::judge::recovery::attempts::{find_attempts, last_attempts};
 use crate::judge::recovery::backlog::{Backlog, is_behind};
 use crate::judge::recovery::events::RecoveryEvent;
+use crate::judge::recovery::retries::find_failed_actions;
 use crate::judge::run_checkers;
 use crate::plan::case::Case;
 use crate::plan::{Plan, to_millis};
@@ -48,7 +50,7 @@ const PROBE_POOL_SIZE: usize = 500;
 const MIN_SKIPPED_OPERATIONS: usize = 10_000;
 
 /// The maximum length of a probe's error in the history, in characters.
-const MAX_ERROR_CHARS: usize = 300;
+pub(super) const MAX_ERROR_CHARS: usize = 300;
 
 /// The number of exits after the load at which netsplit stops waiting. Each restart can cost seconds of CPU time.
 const MAX_EXITS: usize = 15;
@@ -92,6 +94,7 @@ pub(super) struct RecoveryPhase<'c> {
     pub(super) clients: Vec<ClientTask>,
     pub(super) history: SharedHistory,
     pub(super) watch: RecoveryWatch,
+    pub(super) programs: Programs,
 }
 
 impl RecoveryPhase<'_> {
@@ -116,7 +119,21 @@ impl RecoveryPhase<'_> {
         };
         if has_recovered {
             self.wait_for_open_requests().await;
+            self.retry_failed_actions().await;
         }
+    }
+
+    async fn retry_failed_actions(&mut self) {
+        let periods = self.case.healed_periods();
+        let Some(first_period) = periods.first() else { return };
+        if !self.case.runs_actions() || self.case.format < RETRY_FORMAT {
+            return;
+        }
+
+        let actions = find_failed_actions(&self.case.scripts, &self.snapshot(), first_period.outage_start);
+        checks::finish().await;
+        self.programs.close_assertions();
+        Retrier::new(self.case, &mut self.clients[0], &self.history, self.settings.stall_timeout()).run(&actions).await;
     }
 
     /// Returns the end of `recovery.within` after the last fault, unless the load continued long enough to test it.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use netsplit_processes::{CAPTURE_DIRECTORY, CapturedWrite, Cluster};
 
-use super::engine::ProgramsState;
+use super::engine::{Programs, ProgramsState};
 use crate::notice;
 use crate::plan::Plan;
 use crate::program_output::sdk::{SdkAssertion, SdkParser, SdkRecord};
@@ -33,6 +33,8 @@ pub(super) struct AssertionCapture {
     parsers: BTreeMap<u64, SdkParser>,
     /// Whether a program has called `setup_complete`.
     pub(super) is_setup_complete: bool,
+    /// Whether further records are discarded.
+    is_closed: bool,
     main_phase_start: Duration,
     logged_event_count: usize,
     logged_failure_count: usize,
@@ -121,11 +123,24 @@ fn warn(message: &str) {
     notice::emit(message);
 }
 
+impl Programs {
+    /// Ignores the assertions that the programs evaluate from now on.
+    pub(crate) fn close_assertions(&self) {
+        let mut state = self.0.borrow_mut();
+        state.collect_assertions();
+        state.assertions.is_closed = true;
+    }
+}
+
 impl ProgramsState {
     /// Records the assertions that the programs have written since the last call.
     pub(super) fn collect_assertions(&mut self) {
         let Cluster::Virtual(engine) = &mut self.engine else { return };
-        for write in engine.take_captured_writes() {
+        let writes = engine.take_captured_writes();
+        if self.assertions.is_closed {
+            return;
+        }
+        for write in writes {
             self.assertions.handle_write(&self.nodes[write.node.0].name, &write);
         }
     }

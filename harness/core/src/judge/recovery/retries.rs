@@ -1,0 +1,103 @@
+//! Selects the failed actions that netsplit sends again at the end of a run.
+//!
+//! A fault can break one object for good, for example by leaving its lock behind, while requests for other objects
+//! succeed. Only a request with the same values shows that.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use netsplit_checker::{Event, History, Kind};
+use netsplit_workloads::{Op, PlannedOp, Script};
+
+use crate::config::application::action_record::{ActionRecord, PlannedAction, is_response};
+
+/// The maximum number of failed actions that a run sends again.
+const MAX_RETRIED_ACTIONS: usize = 500;
+
+/// A `{unique}` value that is larger than those of any plan, and has as many digits.
+const FIRST_UNUSED_UNIQUE: u32 = 990_000_000;
+
+/// An action that got no response after a fault had begun.
+pub(crate) struct FailedAction<'p> {
+    /// The index of the invocation.
+    pub(crate) index: u64,
+    pub(crate) planned_op: &'p PlannedOp,
+    /// The last operation of the same action that succeeded.
+    pub(crate) acknowledged_op: &'p PlannedOp,
+}
+
+/// An operation of the main phase, and its result.
+struct Completed<'p, 'h> {
+    index: u64,
+    planned_op: &'p PlannedOp,
+    completion: &'h Event,
+    /// Whether the config lists the response.
+    is_listed: bool,
+}
+
+/// Returns the distinct failed actions, newest first. An action is left out if it never succeeded, or if it also failed
+/// before `first_fault`, because its failures then need no fault.
+pub(crate) fn find_failed_actions<'p>(
+    scripts: &'p [Script],
+    history: &History,
+    first_fault: Duration,
+) -> Vec<FailedAction<'p>> {
+    let operations = find_completed(scripts, history);
+    let mut acknowledged_ops: BTreeMap<&str, &PlannedOp> = BTreeMap::new();
+    let mut working_keys = BTreeSet::new();
+    for Completed { planned_op, .. } in operations.iter().filter(|operation| operation.completion.kind == Kind::Ok) {
+        acknowledged_ops.insert(&planned_op.op.f, planned_op);
+        working_keys.insert(&planned_op.op.key);
+    }
+
+    let failures = || operations.iter().filter(|operation| !is_response(operation.completion));
+    for failure in failures().filter(|failure| failure.completion.time < first_fault) {
+        acknowledged_ops.remove(failure.planned_op.op.f.as_str());
+    }
+
+    let mut seen_requests = BTreeSet::new();
+    let failed_actions = failures().rev().filter_map(|&Completed { index, planned_op, is_listed, .. }| {
+        let acknowledged_op = acknowledged_ops.get(planned_op.op.f.as_str())?;
+        // An error that the config lists may be the intended response for an object that has never worked.
+        if is_listed && !working_keys.contains(&planned_op.op.key) {
+            return None;
+        }
+        let request = PlannedAction { number: 0, ..PlannedAction::from_op(&planned_op.op)? }.to_op("", None);
+        let is_new = seen_requests.insert((&planned_op.op.f, &planned_op.node, request.args[0].to_string()));
+        is_new.then_some(FailedAction { index, planned_op, acknowledged_op })
+    });
+    failed_actions.take(MAX_RETRIED_ACTIONS).collect()
+}
+
+fn find_completed<'p, 'h>(scripts: &'p [Script], history: &'h History) -> Vec<Completed<'p, 'h>> {
+    let with_number = |planned_op: &'p PlannedOp| Some((PlannedAction::from_op(&planned_op.op)?.number, planned_op));
+    let planned_ops: BTreeMap<u32, &PlannedOp> = scripts.iter().flatten().filter_map(with_number).collect();
+    let operations = history.operations().unwrap_or_default();
+    let completed = operations.iter().filter_map(|operation| {
+        let completion = operation.completion?;
+        let planned_op = planned_ops.get(&ActionRecord::from_event(operation.invocation)?.number)?;
+        let is_listed = ActionRecord::from_event(completion).is_some_and(|record| record.listed);
+        Some(Completed { index: operation.index(), planned_op, completion, is_listed })
+    });
+    completed.collect()
+}
+
+/// Returns `op` with its `{unique}` and `{uuid}` replaced wherever they occur. Each `serial` gives other values.
+pub(crate) fn with_new_unique_values(op: &Op, serial: u32) -> Op {
+    let Some(mut action) = PlannedAction::from_op(op) else { return op.clone() };
+    let new_values = [
+        ("unique", (FIRST_UNUSED_UNIQUE + serial).to_string()),
+        ("uuid", format!("00000000-0000-4000-8000-{serial:012}")),
+    ];
+
+    let mut json = serde_json::to_string(&action.values).expect("the keys are strings");
+    for (name, new_value) in new_values {
+        if let Some(old_value) = action.values.get(name).and_then(|value| value.as_str()) {
+            json = json.replace(old_value, &new_value);
+        }
+    }
+
+    // A plan from a file can have any text as its unique value.
+    action.values = serde_json::from_str(&json).unwrap_or(action.values);
+    action.to_op(&op.f, op.key.clone())
+}

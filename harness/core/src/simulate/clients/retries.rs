@@ -1,0 +1,108 @@
+//! Sends the failed actions of a run again, and records the ones that keep failing for [`crate::judge::recovery`].
+//!
+//! A failed action may have taken effect, so a retry can apply it twice. The retries therefore run after the rules have
+//! been decided, and they are not operations in the history.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use netsplit_runtime::net::message_log::now;
+use netsplit_workloads::Op;
+use tokio::time::sleep;
+
+use super::super::shared_history::SharedHistory;
+use super::final_phase::{MAX_ERROR_CHARS, is_crash_looping};
+use super::{ClientTask, RETRY_DELAY};
+use crate::config::application::action_record::ActionRecord;
+use crate::judge::recovery::events::{RecoveryEvent, Retry};
+use crate::judge::recovery::retries::{FailedAction, with_new_unique_values};
+use crate::plan::Plan;
+use crate::untrusted::sanitize;
+
+/// Sends failed actions through one client.
+pub(super) struct Retrier<'r> {
+    plan: &'r Plan,
+    client: &'r mut ClientTask,
+    history: &'r SharedHistory,
+    /// The time for which one action may keep failing.
+    timeout: Duration,
+    /// Whether the application responds if it receives an acknowledged request again, keyed by action.
+    accepts_duplicates: BTreeMap<String, bool>,
+    /// The number of requests that were sent with new unique values.
+    renewed_count: u32,
+}
+
+impl<'r> Retrier<'r> {
+    pub(super) fn new(
+        plan: &'r Plan,
+        client: &'r mut ClientTask,
+        history: &'r SharedHistory,
+        timeout: Duration,
+    ) -> Retrier<'r> {
+        client.history_writer = SharedHistory::default();
+        Retrier { plan, client, history, timeout, accepts_duplicates: BTreeMap::new(), renewed_count: 0 }
+    }
+
+    /// Retries the actions in order, until one of them does not recover or the timeout has passed.
+    pub(super) async fn run(mut self, actions: &[FailedAction<'_>]) {
+        let deadline = now() + self.timeout;
+        for action in actions.iter().filter(|action| !self.plan.dead.contains(&action.planned_op.node)) {
+            if now() >= deadline {
+                return;
+            }
+            let Some(retry) = self.retry(action).await else { continue };
+            let has_recovered = retry.error.is_none();
+            self.history.record_recovery_event(&RecoveryEvent::Retry(retry));
+            if !has_recovered {
+                return;
+            }
+        }
+    }
+
+    /// Repeats an action until it gets a response or the timeout has passed. Returns `None` if one attempt was enough.
+    async fn retry(&mut self, action: &FailedAction<'_>) -> Option<Retry> {
+        let (node, op) = (&action.planned_op.node, &action.planned_op.op);
+        let started_at = now();
+        self.send(node, op).await?;
+        let request = ActionRecord::from_value(&self.client.client.invocation_value(op))?.display_request();
+
+        // Many applications respond to a duplicate ID with a server error, which says nothing about their recovery.
+        let needs_new_values = with_new_unique_values(op, 0) != *op && !self.accepts_duplicates(action).await;
+        let error = loop {
+            sleep(RETRY_DELAY.max(now().saturating_sub(started_at) / 8)).await;
+            let is_last = now() >= started_at + self.timeout || is_crash_looping(self.plan, self.history);
+            let op = if needs_new_values { self.renew(op) } else { op.clone() };
+            let error = self.send(node, &op).await;
+            if error.is_none() || is_last {
+                break error;
+            }
+        };
+        Some(Retry { index: action.index, node: node.clone(), operation: op.f.clone(), request, started_at, error })
+    }
+
+    async fn accepts_duplicates(&mut self, FailedAction { acknowledged_op, .. }: &FailedAction<'_>) -> bool {
+        if let Some(&accepts) = self.accepts_duplicates.get(&acknowledged_op.op.f) {
+            return accepts;
+        }
+        // The application may have lost the original request, so only the second repetition is certainly a duplicate.
+        let (node, op) = (&acknowledged_op.node, &acknowledged_op.op);
+        let accepts = self.send(node, op).await.is_none() && self.send(node, op).await.is_none();
+        self.accepts_duplicates.insert(op.f.clone(), accepts);
+        accepts
+    }
+
+    fn renew(&mut self, op: &Op) -> Op {
+        self.renewed_count += 1;
+        with_new_unique_values(op, self.renewed_count)
+    }
+
+    /// Returns the error if the action was sent and got no response. A refusal is a response.
+    async fn send(&mut self, node: &str, op: &Op) -> Option<String> {
+        if !self.client.client.prepare(op).await {
+            return None;
+        }
+        let error = self.client.invoke(&Arc::from(node), op).await.err()?;
+        Some(sanitize(&error, MAX_ERROR_CHARS))
+    }
+}
