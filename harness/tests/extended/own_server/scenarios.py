@@ -6,7 +6,8 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 bug = sys.argv[1]
-pool = [None] * 20
+pool = [None] * 40
+failed_handshakes = []
 counter = Path("counter")
 
 
@@ -31,8 +32,12 @@ class Handler(BaseHTTPRequestHandler):
         try:
             if not pool[-1]:
                 pool[-1] = socket.create_connection(("db", 6379), timeout=1).makefile("rwb")
+                failed_handshakes.append(True)
+                if len(failed_handshakes) > 50:
+                    trigger("attempts")
                 call(pool[-1], b"hello")
                 call(pool[-1], b"login")
+                failed_handshakes.clear()
             for _ in range(600 if bug == "chatty" else 1):
                 call(pool[-1], b"query")
             self.send_response(204)

@@ -20,6 +20,7 @@ fn one_of_the_first_thirty_seeds_triggers_each_bug() {
     for (bug, (fault, min_count), exit_code, message) in [
         ("leak", ("effect = \"reset\"", 20), 3, "Error: leak"),
         ("login", ("\nreset = ", 4), 3, "Error: login"),
+        ("attempts", ("\nreset = ", 4), 3, "Error: attempts"),
         ("partial", ("partial", 1), 3, "Error: partial"),
         ("none", ("mid_sync", 4), 0, "the counter is empty"),
     ] {
@@ -27,6 +28,13 @@ fn one_of_the_first_thirty_seeds_triggers_each_bug() {
         let project = project(bug, "");
         run_expecting_exit(exit_code, &mut project.netsplit(&format!("run netsplit.toml --seed {seed} --no-shrink")));
         assert!(project.read("results/runs/latest/log.txt").contains(message), "{message}");
+    }
+
+    let seed = plans.iter().position(|plan| plan.contains("\npause = ") && plan.contains("\npower-loss = "));
+    let arguments = format!("run netsplit.toml --seed {} --no-shrink", seed.expect("a paused server loses power"));
+    for (mode, exit_code) in [("none", 3), ("timeout", 0)] {
+        let project = project(mode, "").with_file("main.py", include_str!("pool.py"));
+        run_expecting_exit(exit_code, &mut project.netsplit(&arguments));
     }
 }
 

@@ -44,7 +44,8 @@ pub(super) enum Scenario {
     Crashes(Nodes),
     /// A program is stopped gracefully several times. After its last restart, one of its child processes is killed.
     StopAndKillChild(Nodes),
-    /// A dependency loses power, so its callers are not notified.
+    /// A dependency loses power, so its callers are not notified. It later stops responding until every pooled
+    /// connection waits for it, and then loses power again.
     PowerLoss(Nodes),
     /// All services restart, as if they shared a machine, and lose power soon after they have rewritten their files.
     Blackout(Nodes),
@@ -55,6 +56,7 @@ pub(super) enum Scenario {
     /// Connections end while both ends stay up, also while other requests wait for the caller's connection pool.
     Resets(Link),
     /// Connections are reset, and a new connection closes during its handshake, its login or its subscriptions.
+    /// For a minute, every new connection closes.
     BrokenReconnects(Link),
     /// Dozens of connections break while they are in use, which drains a pool that leaks each of them.
     RepeatedResets(Link),
@@ -104,7 +106,7 @@ impl Scenario {
             Scenario::Calls(..) => &["call"],
             Scenario::Resets(_) => &["connection"],
             Scenario::StopAndKillChild(_) => &["stop", "kill-child"],
-            Scenario::Blackout(_) => &["power-loss"],
+            Scenario::Blackout(_) | Scenario::PowerLoss(_) => &["power-loss"],
             Scenario::DnsFailure(_) => &["dns"],
             Scenario::Commands => &["command"],
             Scenario::Upgrade => &["upgrade"],

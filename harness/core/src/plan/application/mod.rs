@@ -100,7 +100,8 @@ impl SeedScenario {
         let load_ms = timeline.end_ms + if timeline.ends_with_load { 0 } else { to_millis(recovery_load) };
         // Most requests should arrive while no fault is active.
         let longest_fault_ms = timeline.steps.iter().map(|step| step.lasts_ms).max().unwrap_or_default();
-        let length_in_half_faults = if matches!(scenario, Scenario::Maintenance(_)) { 3 } else { 5 };
+        let length_in_half_faults =
+            if matches!(scenario, Scenario::Maintenance(_) | Scenario::BrokenReconnects(_)) { 3 } else { 5 };
         let preferred_length_ms = load_ms.max(longest_fault_ms * length_in_half_faults / 2).next_multiple_of(1000);
         SeedScenario { seed, scenario, scenario_count, timeline, preferred_length_ms }
     }
@@ -118,7 +119,7 @@ impl SeedScenario {
         let is_light = 2 * seed_load.0 < full_load.0 || seed_load.1.saturating_mul(2) < full_load.1;
         match self.scenario {
             // These scenarios need enough waiting requests to exhaust a connection pool.
-            Scenario::Pause(_) | Scenario::Resets(_) if is_light => full_load,
+            Scenario::Pause(_) | Scenario::Resets(_) | Scenario::PowerLoss(_) if is_light => full_load,
             ref scenario if scenario.needs_requests() => full_load,
             Scenario::RepeatedPowerLoss(_) => (full_load.0, full_load.1.min(3 * LIGHT_RATE)),
             Scenario::Maintenance(_) => (seed_load.0, seed_load.1.min(LIGHT_RATE)),

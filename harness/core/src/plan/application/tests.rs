@@ -93,7 +93,7 @@ fn a_pause_gets_the_full_load_and_a_maintenance_gets_a_light_load() {
 fn repeated_resets_meet_as_many_requests_at_a_low_rate() {
     let claims = vec![Claim { level: Level::Linearizable, under: &["none", "call"], weakened: false }].leak();
     let system = System { claims, ..netsplit_systems::shortener::raft::RAFT };
-    for (rate, requests_per_1000_windows) in [(1, 2500), (2, 2500), (DESIGN_RATE, 2500), (10, 5000)] {
+    for (rate, requests_per_1000_windows) in [(1, 35_000), (2, 35_000), (DESIGN_RATE, 35_000), (10, 70_000)] {
         let config = ProgramCluster { rate: Some(rate), ..shop_config(json!({})) };
         let mut seeds =
             (0..).map(|seed| SeedScenario::choose_for_workloads(seed, &config, &system, &config.all_nodes(), 1));
@@ -138,8 +138,9 @@ fn every_scenario_is_valid_short_and_within_the_config() {
         let (graph, cluster) = shop(settings);
         for (scenario, schedule) in list_scenarios(&graph).into_iter().zip(schedules(&graph)) {
             let max_faults = match scenario {
-                Scenario::RepeatedResets(_) | Scenario::RepeatedPowerLoss(_) => super::timeline::MAX_REPETITIONS,
-                Scenario::BrokenReconnects(_) => 8,
+                Scenario::RepeatedResets(_) => 100,
+                Scenario::RepeatedPowerLoss(_) => 20,
+                Scenario::BrokenReconnects(_) => 9 + super::timeline::FAILED_HANDSHAKES,
                 _ => 4,
             };
             assert!(schedule.len() <= max_faults, "{schedule:?}");

@@ -23,8 +23,23 @@ const MAINTENANCE_MS: RangeInclusive<u64> = 130_000..=140_000;
 const UPTIME_MS: RangeInclusive<u64> = 4000..=6000;
 /// The duration of a stall in which enough requests pile up to exhaust a connection pool.
 const BACKLOG_MS: RangeInclusive<u64> = 2000..=3000;
-/// The number of broken connections that drains a leaking pool of a typical size.
-pub(super) const MAX_REPETITIONS: usize = 30;
+/// The extra time without faults before a long series of faults. Enough requests then succeed for a conclusive run,
+/// even if the application never catches up between the faults.
+const LONG_WARM_UP_MS: RangeInclusive<u64> = 10_000..=12_000;
+/// The duration of a stall in which every connection of a large pool gets a request, although each client waits for its
+/// timeout before it sends the next request.
+const LONG_BACKLOG_MS: RangeInclusive<u64> = 16_000..=18_000;
+/// The time in which a restarted database accepts connections again, and its callers refill their pools.
+const REFILL_MS: RangeInclusive<u64> = 8000..=10_000;
+/// The number of handshakes that fail in a row. It exceeds common limits on attempts, even for several connections.
+pub(super) const FAILED_HANDSHAKES: usize = 128;
+/// The time for which handshakes fail, unless the callers use up [`FAILED_HANDSHAKES`] sooner.
+const FAILED_HANDSHAKES_MS: u64 = 65_000;
+/// The numbers of requests between two resets. Short gaps suit a quiet link, and long gaps outlast a long handshake.
+const RESET_GAPS: [u32; 10] = [2, 2, 2, 3, 3, 4, 5, 7, 10, 14];
+/// The number of rounds of resets, and the duration of each round.
+const RESET_ROUNDS: usize = 10;
+const RESET_ROUND_MS: u64 = 7000;
 /// The duration of a fault that acts once.
 const INSTANT_MS: u64 = 100;
 /// The duration of the load in a scenario that has no faults at fixed times.
@@ -67,7 +82,11 @@ impl Timeline {
             }
             Scenario::Crashes(nodes) => timeline.add_crashes(nodes),
             Scenario::StopAndKillChild(nodes) => timeline.add_stop_and_kill_child(nodes),
-            Scenario::PowerLoss(nodes) => timeline.add_power_loss(nodes),
+            Scenario::PowerLoss(nodes) => {
+                timeline.add_power_loss(nodes);
+                timeline.wait(REFILL_MS);
+                timeline.add_hang_and_power_loss(nodes);
+            }
             Scenario::Blackout(nodes) => {
                 timeline.add(crash(nodes), RESTART_MS);
                 timeline.wait(UPTIME_MS);
@@ -91,14 +110,9 @@ impl Timeline {
                 timeline.add(Fault::Dns { hosts: targets(&link.0) }, timeline.beyond_timeouts_ms.clone());
             }
             Scenario::BrokenReconnects(link) => timeline.add_broken_reconnects(link),
-            Scenario::RepeatedResets(link) => {
-                for _ in 0..MAX_REPETITIONS {
-                    let nth = timeline.rng.random_range(1..=3);
-                    timeline.add(call(link, "", nth, CallPhase::Response, CallEffect::Reset), 500..=500);
-                    timeline.wait(300..=700);
-                }
-            }
+            Scenario::RepeatedResets(link) => timeline.add_repeated_resets(link),
             Scenario::RepeatedPowerLoss(nodes) => {
+                timeline.wait(LONG_WARM_UP_MS);
                 for _ in 0..20 {
                     timeline.add(Fault::PowerLoss { hosts: targets(nodes), torn_permille: 0 }, 300..=600);
                     timeline.wait(2500..=3500);
@@ -203,6 +217,15 @@ impl Timeline {
         self.add_during_sync(Fault::PowerLoss { hosts: targets(nodes), torn_permille }, 1000..=3000);
     }
 
+    /// The kernel of a paused server still acknowledges requests. Its callers then have nothing to retransmit, so only a
+    /// timeout or a keepalive probe shows them that the server has lost power.
+    fn add_hang_and_power_loss(&mut self, nodes: &[String]) {
+        let paused_at_ms = self.end_ms;
+        self.wait(LONG_BACKLOG_MS);
+        self.overlay(Fault::Pause { hosts: targets(nodes) }, paused_at_ms, self.end_ms - paused_at_ms + INSTANT_MS);
+        self.add(Fault::PowerLoss { hosts: targets(nodes), torn_permille: 0 }, RESTART_MS);
+    }
+
     /// Resets the connections when the partition starts. Otherwise the kernel would deliver the caller's data later.
     fn add_crash_while_cut_off(&mut self, link: &Link) {
         self.overlay(reset(link, None), self.end_ms, INSTANT_MS);
@@ -228,10 +251,42 @@ impl Timeline {
 
     /// The first requests after a reset set up a new connection, so each round interrupts a later step of the setup.
     fn add_broken_reconnects(&mut self, link: &Link) {
-        for nth in [1, 2, 3, self.rng.random_range(4..=8)] {
-            self.overlay(reset(link, None), self.end_ms, INSTANT_MS);
-            self.add(call(link, "", nth, CallPhase::Request, CallEffect::Close), BACKLOG_MS);
-            self.wait(2000..=3000);
+        let late_step = self.rng.random_range(4..=8);
+        for nth in 1..=3 {
+            self.add_broken_reconnect(link, nth);
+        }
+        self.add_failed_handshakes(link);
+        self.wait(UPTIME_MS);
+        self.add_broken_reconnect(link, late_step);
+    }
+
+    fn add_broken_reconnect(&mut self, link: &Link, nth: u32) {
+        self.overlay(reset(link, None), self.end_ms, INSTANT_MS);
+        self.add(call(link, "", nth, CallPhase::Request, CallEffect::Close), BACKLOG_MS);
+        self.wait(2000..=3000);
+    }
+
+    /// Closes each new connection at its first request, like a proxy whose server is down. A request triggers only one
+    /// of the waiting faults.
+    fn add_failed_handshakes(&mut self, link: &Link) {
+        self.overlay(reset(link, None), self.end_ms, INSTANT_MS);
+        for _ in 0..FAILED_HANDSHAKES {
+            self.overlay(call(link, "", 1, CallPhase::Request, CallEffect::Close), self.end_ms, FAILED_HANDSHAKES_MS);
+        }
+        self.end_ms += FAILED_HANDSHAKES_MS;
+    }
+
+    /// The faults of a round start together and count the same requests, so no request between two resets is wasted.
+    fn add_repeated_resets(&mut self, link: &Link) {
+        self.wait(LONG_WARM_UP_MS);
+        for _ in 0..RESET_ROUNDS {
+            let mut nth = self.rng.random_range(0..=2);
+            for gap in RESET_GAPS {
+                nth += gap;
+                self.overlay(call(link, "", nth, CallPhase::Response, CallEffect::Reset), self.end_ms, RESET_ROUND_MS);
+            }
+            self.end_ms += RESET_ROUND_MS;
+            self.wait(300..=700);
         }
     }
 
