@@ -68,6 +68,7 @@ impl GeneratedFaults {
             // The built-in servers keep the faults with which their published results were measured.
             if programs.file.is_some() && programs.application.topology.is_none() {
                 outages::limit_outages(&mut schedule, &cluster.hosts(), phase_length);
+                outages::leave_time_to_serve(&mut schedule, &cluster.hosts(), phase_length, programs.start);
             }
         }
         for step in &mut schedule {

@@ -7,11 +7,20 @@ use netsplit_nemesis::target::sample_hosts;
 use netsplit_nemesis::{Fault, Schedule, Step, Target};
 use rand_chacha::ChaCha8Rng;
 
+use super::to_millis;
+
 /// The number of hosts up to which overlapping faults often leave no majority.
 const MAX_SMALL_CLUSTER_HOSTS: usize = 3;
 
 /// The percentage of the main phase during which a small cluster may have no majority.
 const MAX_OUTAGE_PERCENT: u64 = 30;
+
+/// The percentage of the main phase during which a cluster must be able to serve requests. A conclusive run needs half
+/// as much.
+const MIN_SERVING_PERCENT: u64 = 20;
+
+/// The maximum number of gaps that are made between frequent restarts.
+const MAX_GAPS: u64 = 3;
 
 /// The resolution at which outages are measured. A fault is never shortened to less than this duration.
 const SLOT_MS: u64 = 100;
@@ -53,6 +62,50 @@ pub(super) fn limit_outages(schedule: &mut Schedule, hosts: &[String], phase_len
     }
 }
 
+/// Drops some restarts of a majority if a server that needs `startup_time` would hardly ever serve a request between
+/// them. The first few restarts then each hit a working server, and the later restarts stay close together. The
+/// schedule must be sorted by start time.
+pub(super) fn leave_time_to_serve(
+    schedule: &mut Schedule,
+    hosts: &[String],
+    phase_length: Duration,
+    startup_time: Duration,
+) {
+    let length_ms = to_millis(phase_length);
+    let min_serving_ms = length_ms * MIN_SERVING_PERCENT / 100;
+    // `startup_time` is an upper bound, which can be far too generous.
+    let restart_ms = to_millis(startup_time).min(length_ms / 4);
+    let stops_majority = |step: &Step| step.fault.stops_processes() && 2 * step.fault.targets().len() >= hosts.len();
+
+    let mut serving_ms = 0;
+    let mut ready_at_ms = 0;
+    for step in schedule.iter().filter(|step| stops_majority(step)) {
+        serving_ms += step.at_ms.saturating_sub(ready_at_ms);
+        ready_at_ms = ready_at_ms.max(step.ends_ms() + restart_ms);
+    }
+    if serving_ms + length_ms.saturating_sub(ready_at_ms) >= min_serving_ms {
+        return;
+    }
+
+    // The server may spend at most half of the main phase on the restarts in the gaps.
+    let gap_count = (length_ms / 2 / restart_ms.max(1)).clamp(1, MAX_GAPS);
+    let mut gaps_left = gap_count;
+    let mut gap_end_ms = 0;
+    schedule.retain(|step| {
+        if !stops_majority(step) {
+            return true;
+        }
+        if step.at_ms < gap_end_ms {
+            return false;
+        }
+        if gaps_left > 0 {
+            gaps_left -= 1;
+            gap_end_ms = step.ends_ms() + restart_ms + min_serving_ms / gap_count;
+        }
+        true
+    });
+}
+
 fn has_majority(down: u8, hosts: &[String]) -> bool {
     2 * usize::try_from(down.count_ones()).unwrap_or(usize::MAX) < hosts.len()
 }
@@ -76,6 +129,7 @@ fn unavailable_hosts(step: &Step, hosts: &[String]) -> u8 {
 mod tests {
     use netsplit_nemesis::crash::CRASH;
     use netsplit_nemesis::partition::{BRIDGE, PARTITION};
+    use netsplit_nemesis::power::BLACKOUT;
     use netsplit_nemesis::{Cluster, Nemesis};
     use netsplit_runtime::node::rng::labeled_rng;
 
@@ -98,6 +152,24 @@ mod tests {
             fill_empty_sides(&mut schedule, &hosts, &mut labeled_rng(seed, "test"));
             assert_eq!(schedule.len(), step_count);
             assert!(schedule.iter().all(|step| step.fault.blocks(&step.fault.resolve_targets(None), "n1", "n2")));
+        }
+    }
+
+    #[test]
+    fn blackouts_leave_a_slow_server_time_to_serve() {
+        for (host_count, seed) in [1, 3, 5].into_iter().flat_map(|count| (0..20).map(move |seed| (count, seed))) {
+            let (original, hosts) = generate(seed, &BLACKOUT, host_count);
+            let adjust = |startup_ms| {
+                let mut schedule = original.clone();
+                leave_time_to_serve(&mut schedule, &hosts, PHASE_LENGTH, Duration::from_millis(startup_ms));
+                schedule
+            };
+            assert_eq!(adjust(100), original);
+
+            let schedule = adjust(3000);
+            assert_eq!(schedule[0], original[0]);
+            assert_eq!(schedule.last(), original.last());
+            assert!(schedule[..4].windows(2).all(|pair| pair[1].at_ms >= pair[0].ends_ms() + 5000), "{schedule:?}");
         }
     }
 
