@@ -85,8 +85,8 @@ mod tests {
 
     fn options(arguments: &str, test_map: &str) -> TestOptions {
         let log = format!(
-            "INFO jepsen.core: Command line:\nlein run test {arguments}\nINFO jepsen.core: Running test:\n{test_map}\n\n\
-             INFO jepsen.db: setting :levels :later\n"
+            "INFO jepsen.core: Command line:\nlein run test {arguments}\n\
+             INFO jepsen.core: Running test:\n{test_map}\n\nINFO jepsen.db: setting :levels :later\n"
         );
         TestOptions::read(log.as_bytes())
     }

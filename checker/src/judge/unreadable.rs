@@ -156,7 +156,10 @@ fn shape_problem<'h>(model: &str, operation: &Operation<'h>) -> Option<Problem<'
             expect(argument, !argument.is_nil() || result.is_some_and(|result| !result.is_nil()), "a list of steps")
         }
         ("list-append", _, Some(steps)) => {
-            let is_scalar_read = |step: &&Value| matches!(step.as_list(), Some([f, _, list]) if f.as_text() == Some("r") && !is_list_or_nil(list));
+            let is_scalar_read = |step: &&Value| match step.as_list() {
+                Some([f, _, list]) => f.as_text() == Some("r") && !is_list_or_nil(list),
+                _ => false,
+            };
             Some(Problem::Shape(steps.as_list()?.iter().find(is_scalar_read)?, "a read of a list"))
         }
         ("long-fork", "read" | "txn", Some(steps)) => {

@@ -55,8 +55,8 @@ fn assert_check_output(model: &str, text: &str, expected_prefix: &str, expected_
     assert!(output.starts_with(expected_prefix) && output.contains(expected_substring), "{model}: {output}\n{text}");
 }
 
-/// Converts semicolon-separated operations of the form `f argument -> result` to a sequential history. Without a result,
-/// an operation returns its argument.
+/// Converts semicolon-separated operations of the form `f argument -> result` to a sequential history. Without a
+/// result, an operation returns its argument.
 fn sequential_history(operations: &str) -> String {
     let to_events = |operation: &str| {
         let (request, result) = operation.split_once(" -> ").map_or((operation, None), |(a, b)| (a, Some(b)));

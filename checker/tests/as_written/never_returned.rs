@@ -38,7 +38,8 @@ fn histories_with_empty_read(end: &str) -> [String; 4] {
     [
         format!("client,start,end,f,value\n0,1,2,write,1\n1,3,{end},read,\n2,5,6,read,1\n"),
         format!(
-            "client=0 start=1 end=2 f=write value=1\nclient=1 start=3 end={end} f=read\nclient=2 start=5 end=6 f=read value=1\n"
+            "client=0 start=1 end=2 f=write value=1\nclient=1 start=3 end={end} f=read\n\
+             client=2 start=5 end=6 f=read value=1\n"
         ),
         format!(
             "time,process,type,f,value\n1,0,call,write,1\n2,0,return,write,1\n3,1,call,read,\n{end},1,return,read,\n\
@@ -65,7 +66,8 @@ fn json_and_edn_can_end_at_the_end_of_time() {
     let json = r#"[{"ClientId": 0, "Input": {"Op": "put", "Value": "a"}, "Call": 1, "Return": 2},
                    {"ClientId": 1, "Input": {"Op": "get"}, "Call": 3, "Output": {}, "Return": END},
                    {"ClientId": 2, "Input": {"Op": "get"}, "Call": 5, "Output": {"Value": "a"}, "Return": 6}]"#;
-    let edn = "{:time 1 :process 0 :type :invoke :f :write :value 1}\n{:time 2 :process 0 :type :ok :f :write :value 1}\n\
+    let edn = "{:time 1 :process 0 :type :invoke :f :write :value 1}\n\
+               {:time 2 :process 0 :type :ok :f :write :value 1}\n\
                {:time 3 :process 1 :type :invoke :f :read}\n{:time END :process 1 :type :ok :f :read}\n";
     let native_csv = "index,time,process,node,type,f,key,value,error\n0,1,0,,invoke,write,,1,\n1,2,0,,ok,write,,1,\n\
                       2,3,1,,invoke,read,,,\n3,END,1,,ok,read,,,\n4,5,1,,invoke,read,,,\n5,6,1,,ok,read,,1,\n";
@@ -91,7 +93,8 @@ fn a_client_may_continue_after_an_operation_that_never_returned() {
     for end in ["", "inf", NUMBERS[0]] {
         let history = |first_read: u8, second_read: u8| {
             format!(
-                "client,start,end,f,value\n0,1,2,write,1\n0,3,{end},write,2\n0,4,5,read,{first_read}\n0,6,7,read,{second_read}\n"
+                "client,start,end,f,value\n0,1,2,write,1\n0,3,{end},write,2\n\
+                 0,4,5,read,{first_read}\n0,6,7,read,{second_read}\n"
             )
         };
         for (first_read, second_read, verdict) in [(1, 1, "valid"), (1, 2, "valid"), (2, 2, "valid"), (2, 1, "invalid")]

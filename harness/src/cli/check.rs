@@ -39,7 +39,7 @@ pub(super) struct Arguments {
     /// `independent-` to check each key separately.
     ///
     /// If you omit this option and the history came from netsplit, the checkers from the original run are used. If the
-    /// history came from another tool, netsplit uses the guarantee that its `jepsen.log` asks for, or infers the model
+    /// history came from another tool, netsplit uses the guarantee that its `jepsen.log` requests, or infers the model
     /// from the workload name or the operations.
     #[arg(long)]
     model: Option<String>,
@@ -196,7 +196,7 @@ fn check_inferred_models(
         notes.add(line);
     }
     if let (None, Some(logged_init)) = (init, &logged_init) {
-        notes.add(format!("using --init '{logged_init}' because the log asks for that"));
+        notes.add(format!("using --init '{logged_init}' because the log requests that"));
     }
     let init = init.or(logged_init.as_deref());
 
@@ -209,7 +209,7 @@ fn check_inferred_models(
         exit_codes.push(report_verdict(path, model, &judgement, size));
     }
     if let Some(checker) = availability {
-        notes.add("also checking availability because the log asks for it; use --model to skip that".to_owned());
+        notes.add("also checking availability because the log requests it; use --model to skip that".to_owned());
         let judgement = Judgement { verdict: checker.check(history), levels: BTreeMap::new(), proven: BTreeMap::new() };
         exit_codes.push(report_verdict(path, checker.name(), &judgement, size));
     }

@@ -54,7 +54,9 @@ pub(super) fn open(path: &Path) -> Result<Box<dyn BufRead>, CliError> {
     let file_error = |reason: String| CliError::usage(format!("{}: {reason}", path.display()));
     if path.is_dir() {
         return Err(file_error(
-            "this directory contains no history.jsonl or history.edn, with or without .gz; pass the path of a history file".to_owned(),
+            "this directory contains no history.jsonl or history.edn, with or without .gz; pass the path of a \
+             history file"
+                .to_owned(),
         ));
     }
     let file = File::open(path).map_err(|error| match error.kind() {

@@ -1,5 +1,5 @@
-//! Chooses what `netsplit check` checks when `--model` is omitted. The sources are the log of a Jepsen or Maelstrom run,
-//! the name of its directory, and the history's operations.
+//! Chooses the guarantees to check when `--model` is omitted. The sources are the log of a Jepsen or Maelstrom run, the
+//! name of its directory, and the history's operations.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -40,7 +40,7 @@ const WORKLOAD_MODELS: [(&str, &str); 19] = [
 ];
 
 /// The options that name the isolation levels to check, in order of precedence. Jepsen's SQL tests expect the level of
-/// `--isolation` unless they are told otherwise.
+/// `--isolation` by default.
 const LEVEL_OPTIONS: [&str; 5] =
     ["consistency-models", "consistency-model", "expected-consistency-model", "isolation", "isolation-level"];
 
@@ -49,7 +49,7 @@ const MAX_QUOTED_CHARS: usize = 60;
 
 /// The guarantees to check a history against.
 pub(super) struct Choice {
-    /// One model, or one for each isolation level that the log asks for.
+    /// One model, or one for each isolation level that the log requests.
     pub(super) models: Vec<String>,
     /// The initial state that the log describes.
     pub(super) init: Option<String>,
@@ -86,7 +86,7 @@ pub(super) fn choose(path: &Path, history: &History, options: &TestOptions) -> O
             "a value was delivered twice; to forbid that, use --model total-queue",
         ),
         "kafka" if options.values("sub-via").contains(&"subscribe") => {
-            Choice::with_reason("kafka(subscribe)", "the log asks for `subscribe`")
+            Choice::with_reason("kafka(subscribe)", "the log requests `subscribe`")
         }
         _ => Choice::with_reason(model, &reason),
     };
@@ -95,11 +95,11 @@ pub(super) fn choose(path: &Path, history: &History, options: &TestOptions) -> O
     Some(choice)
 }
 
-/// Returns a note if `model` has no isolation level, and the log asks for another level than the default.
+/// Returns a note if `model` has no isolation level, and the log requests another level than the default.
 pub(super) fn level_hint(model: &str, options: &TestOptions) -> Option<String> {
     let level = *strongest_levels(&requested_levels(options)).first()?;
     let differs = judge::isolation_levels(model).contains(&level.name()) && level != Level::StrictSerializable;
-    differs.then(|| format!("the log asks only for {level}; to check that, use --model {model}/{level}"))
+    differs.then(|| format!("the log requests only {level}; to check that, use --model {model}/{level}"))
 }
 
 impl Choice {
@@ -121,10 +121,10 @@ impl Choice {
                     format!("{reason}; its level is strict-serializable unless you use --model {model}/LEVEL");
                 Choice::new(vec![model.to_owned()], &explanation)
             }
-            [Level::StrictSerializable] => Choice::with_reason(model, "the log asks for strict-serializable"),
+            [Level::StrictSerializable] => Choice::with_reason(model, "the log requests strict-serializable"),
             _ => {
                 let models = levels.iter().map(|level| format!("{model}/{level}")).collect();
-                Choice::new(models, "the log asks for that; use --model to choose another")
+                Choice::new(models, "the log requests that; use --model to choose another")
             }
         };
 
@@ -132,7 +132,7 @@ impl Choice {
             let name = sanitize(name, MAX_QUOTED_CHARS);
             choice
                 .notes
-                .push(format!("warning: the log asks for `{name}`, which is not a level that netsplit can check"));
+                .push(format!("warning: the log requests `{name}`, which is not a level that netsplit can check"));
         }
         choice
     }

@@ -389,7 +389,7 @@ fn checks_a_run_against_the_levels_that_its_log_asks_for() {
         (
             "--isolation serializable --expected-consistency-model strong-serializable",
             1,
-            "asks for strict-serializable",
+            "requests strict-serializable",
         ),
         ("--consistency-models eventual", 1, "`eventual`"),
         ("--rate 5", 1, "--model rw-register/LEVEL"),
