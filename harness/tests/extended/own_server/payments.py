@@ -1,45 +1,48 @@
-"""Stores payments, and locks an account or a payment while it calls the store. The argument selects what an error
-leaves behind."""
-
+"""An order service and its ledger, for the tests of shrinking. The argument selects the role and the bug."""
 import json
 import socket
 import sys
+import threading
 import time
-from http.server import BaseHTTPRequestHandler, HTTPServer
 
-mode = sys.argv[1]
-locked_until = {}
-payments = []
+mode, paid, batch, is_warm = sys.argv[1], [], [], False
 
 
-def pay(account, payment):
-    if payment in payments and mode != "append":
-        return 500 if mode == "duplicate-error" else 409
-    name = payment if mode == "stuck-payment" else account
-    if locked_until.get(name, 0) > time.monotonic():
-        return 503
-    try:
-        socket.create_connection(("store", 80), timeout=0.2).close()
-    except OSError:
-        if mode in ("append", "duplicate-error"):
-            payments.append(payment)
-        else:
-            locked_until[name] = time.monotonic() + (200 if mode == "expiring" else 1e9)
-        return 503
-    payments.append(payment)
-    return 200
+def call_ledger(path):
+    with socket.create_connection(("ledger1", 80)) as connection:
+        connection.sendall(b"POST %s HTTP/1.1\r\n\r\n" % path.encode())
+        connection.recv(1000)
 
 
-class Handler(BaseHTTPRequestHandler):
-    def do_POST(self):
-        self.send_response(pay(*self.path.split("/")[1:]))
-        self.end_headers()
+def accept_order(order):
+    global is_warm
+    if mode == "background":
+        # The first request is slow. A crash loses the orders of the last 100 ms.
+        if not is_warm:
+            is_warm = True
+            time.sleep(0.4)
+        call_ledger("/note/" + order)
+        threading.Timer(0.1, call_ledger, ["/pay/" + order]).start()
+    else:
+        # A full batch is paid immediately, except for its first order. Other orders are only late.
+        batch.append(order)
+        if len(batch) == 3:
+            paid.extend(batch[1:])
+            batch.clear()
+        threading.Timer(23, lambda: order in batch and paid.append(order)).start()
 
-    def do_GET(self):
-        self.send_response(200)
-        self.end_headers()
-        self.wfile.write(json.dumps(payments).encode())
+
+def serve(connection):
+    while request := connection.recv(1000):
+        _, action, order = (request.split()[1].decode() + "/").split("/")[:3]
+        if action == "orders":
+            accept_order(order)
+        elif action == "pay":
+            paid.append(order)
+        body = json.dumps(paid if action == "paid" else []).encode()
+        connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
 
 
-HTTPServer.request_queue_size = 128
-HTTPServer(("", 80), Handler).serve_forever()
+listener = socket.create_server(("0.0.0.0", 80))
+while True:
+    threading.Thread(target=serve, args=[listener.accept()[0]]).start()

@@ -71,13 +71,13 @@ fn failed_actions_must_get_a_response_when_they_are_retried() {
         ("append", 0, "requests succeeded again within"),
     ] {
         let config = format!(
-            "nodes = 1\nstart = '1s'\ntimeouts = []\ncommand = '/usr/bin/python3 -I -S payments.py {mode}'
-            services.store.command = '/usr/bin/python3 -I -S payments.py store'
+            "nodes = 1\nstart = '1s'\ntimeouts = []\ncommand = '/usr/bin/python3 -I -S locks.py {mode}'
+            services.store.command = '/usr/bin/python3 -I -S locks.py store'
             actions.pay.post = '/{{1..100000}}/{{unique}}'
             eventually.'payments are stored once' = {{ get = '/', unique = true }}"
         );
         Project::new(&config)
-            .with_file("payments.py", include_str!("payments.py"))
+            .with_file("locks.py", include_str!("locks.py"))
             .with_fault("at = '1500ms'\nfor = '300ms'\ncrash = 'store1'")
             .run(exit_code)
             .assert_output_contains(message);
