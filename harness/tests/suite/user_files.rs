@@ -92,7 +92,7 @@ fn every_command_refuses_to_replace_a_file_of_the_user() {
         }
         #[cfg(unix)]
         assert_refuses(dir, command, names[0], |path| {
-            std::os::unix::fs::symlink(dir.join("target.txt"), path).unwrap()
+            std::os::unix::fs::symlink(dir.join("target.txt"), path).unwrap();
         });
     }
 }

@@ -28,21 +28,21 @@ pub(super) struct Manifest {
 impl Manifest {
     /// Reads the manifest of `dir`. A directory without a manifest gets one that lists the output it is recognized by.
     pub(super) fn read(dir: &Path) -> Manifest {
-        Manifest::read_stored(dir).unwrap_or_else(|| Manifest::reserving(dir, recognize::earlier_output(dir)))
+        Manifest::read_stored(dir).unwrap_or_else(|| {
+            let with_checksum = |name: String| Some((name.clone(), Some(checksum(&dir.join(name)).ok()?)));
+            let checksums = recognize::earlier_output(dir).into_iter().filter_map(with_checksum).collect();
+            Manifest { dir: dir.to_owned(), checksums }
+        })
     }
 
     pub(super) fn read_stored(dir: &Path) -> Option<Manifest> {
         if let Ok(checksums) = untrusted::read_json(&dir.join(MANIFEST_FILE)) {
             return Some(Manifest { dir: dir.to_owned(), checksums });
         }
-        let names = untrusted::read_json(&dir.join(REPLAY_MANIFEST_FILE)).ok()?;
-        Some(Manifest::reserving(dir, names))
-    }
-
-    fn reserving(dir: &Path, names: Vec<String>) -> Manifest {
+        let names: Vec<String> = untrusted::read_json(&dir.join(REPLAY_MANIFEST_FILE)).ok()?;
         let is_entry = |name: &String| Path::new(name).file_name() == Some(name.as_ref());
         let checksums = names.into_iter().filter(is_entry).map(|name| (name, None)).collect();
-        Manifest { dir: dir.to_owned(), checksums }
+        Some(Manifest { dir: dir.to_owned(), checksums })
     }
 
     /// Returns the listed entries of the directory that exist.

@@ -2,6 +2,7 @@
 //!
 //! Older releases wrote no manifest, and CI artifacts often omit hidden files.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::Read;
 use std::path::Path;
@@ -11,44 +12,76 @@ use crate::untrusted;
 /// The first line of a config that netsplit derives from the user's config.
 pub const GENERATED_CONFIG_HEADER: &str = "# `netsplit grade` overwrites this file.";
 
-// The beginnings of files. In a pattern, `*` matches any text and `#` matches a digit.
-const PAGE: &str = "<!DOCTYPE html><html lang=\"en\"><head><meta charset=\"utf-8\"><meta \
+// The beginnings of files. In a pattern, `*` matches any text, `@` matches a number, and `~` matches any spaces.
+pub(super) const PAGE: &str = "<!DOCTYPE html><html lang=\"en\"><head><meta charset=\"utf-8\"><meta \
     http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; script-src";
 const CAPSULE: &str = "{\n  \"what\": \"netsplit capsule\",";
 const CAMPAIGN: &str = "{\n  \"what\": \"netsplit campaign\",";
 
 /// The number of bytes that is enough to match the beginning of any file.
-const HEAD_BYTES: u64 = 256;
+const HEAD_BYTES: u64 = 1024;
 
-/// A file that shows which command wrote in a directory: its name, its beginning, and that command's other files.
-struct Marker(&'static str, &'static str, &'static [&'static str]);
+/// The maximum size of a report that is compared with its page.
+const MAX_REPORT_BYTES: u64 = 64 << 20;
 
-const MARKERS: &[Marker] = &[
-    Marker("capsule.json", CAPSULE, &["results.json", "history.jsonl", "finding.json"]),
-    Marker("report.html", PAGE, &["report.md", "history.csv", "log.txt"]),
+const HISTORY: &str = "{\"index\":@,\"time\":";
+const LOG: &str = "~@.@s * INFO ";
+const JUNIT: &str = "<?xml *\n<testsuites name=";
+const TEXT: &str = "# *netsplit";
+
+/// The files that each command writes, as pairs of a name and a beginning. The files of a command count only if its
+/// first file is present.
+const OUTPUTS: &[&[(&str, &str)]] = &[
+    &[
+        ("capsule.json", CAPSULE),
+        ("results.json", "{\n  \"overall\": "),
+        ("history.jsonl", HISTORY),
+        ("history.csv", "index,time,process,node,type,"),
+        ("finding.json", "{\n  \"signature\": "),
+    ],
+    &[("report.html", PAGE), ("report.md", "")],
     // A run that cannot finish has only its log.
-    Marker("log.txt", "  *#.###s * ", &[]),
-    Marker("index.html", PAGE, &[]),
-    Marker(
-        "campaign.json",
-        CAMPAIGN,
-        &["campaign.lock", "code.json", "junit.xml", "results.json", "runs.jsonl", "summary.md", "triggers.json"],
-    ),
-    Marker("001.md", "# netsplit: ", &["###.md"]),
-    Marker("junit.xml", "<?xml *\n<testsuites name=\"shortener\" ", &[]),
-    Marker("junit.xml", "<?xml *\n<testsuites name=\"ping-pong\" ", &[]),
-    Marker("compare.html", PAGE, &["compare.csv", "metrics.csv", "staleness.csv"]),
-    Marker("runs.csv", "system,seed,", &["#*-*-###.jsonl", "#*-*-####.jsonl"]),
-    Marker("matrix.csv", "system,nemesis,workloads,", &["matrix.html", "matrix.md", "messages.csv"]),
-    Marker("gallery.csv", "exhibit,system,checker,", &["README.md"]),
-    Marker("servers.csv", "system,version,date,faults,", &["servers.md"]),
-    Marker("zoo.csv", "bug,twin,workload,", &["zoo.md"]),
-    Marker("raft.html", PAGE, &["cache.html", "commit.html", "failover.html", "merge.html", "quorum.html"]),
-    Marker(
-        "raft.json",
-        CAPSULE,
-        &["cache*.json", "commit*.json", "failover*.json", "merge*.json", "quorum*.json", "raft*.json"],
-    ),
+    &[("log.txt", LOG)],
+    &[("log.txt", "~@.@s * WARN ")],
+    &[
+        ("campaign.json", CAMPAIGN),
+        ("index.html", PAGE),
+        ("code.json", "{\n  \"commit\": "),
+        ("junit.xml", JUNIT),
+        ("results.json", "{\n  \"what\": \"netsplit campaign results\""),
+        ("runs.jsonl", "{\"number\":"),
+        ("summary.md", TEXT),
+        ("triggers.json", "["),
+    ],
+    &[("001.md", "# netsplit: "), ("@.md", "# netsplit: ")],
+    &[("junit.xml", "<?xml *\n<testsuites name=\"shortener\" ")],
+    &[("junit.xml", "<?xml *\n<testsuites name=\"ping-pong\" ")],
+    &[
+        ("compare.html", PAGE),
+        ("compare.csv", "system,"),
+        ("metrics.csv", "system,region,metric,"),
+        ("staleness.csv", "system,from_ms,"),
+        ("*-*.jsonl", HISTORY),
+    ],
+    &[("runs.csv", "system,seed,"), ("@-*-@.jsonl", HISTORY)],
+    &[
+        ("matrix.csv", "system,nemesis,workloads,"),
+        ("matrix.html", PAGE),
+        ("matrix.md", TEXT),
+        ("messages.csv", "system,nodes,operations,"),
+    ],
+    &[("gallery.csv", "exhibit,system,checker,"), ("README.md", TEXT)],
+    &[("servers.csv", "system,version,date,faults,"), ("servers.md", TEXT)],
+    &[("zoo.csv", "bug,twin,workload,"), ("zoo.md", TEXT)],
+    &[
+        ("raft.html", PAGE),
+        ("cache.html", PAGE),
+        ("commit.html", PAGE),
+        ("failover.html", PAGE),
+        ("merge.html", PAGE),
+        ("quorum.html", PAGE),
+    ],
+    &[("raft.json", CAPSULE), ("*.json", CAPSULE)],
 ];
 
 /// Returns whether a file with this content is netsplit's, whatever its name.
@@ -60,24 +93,39 @@ pub(super) fn file_identifies_itself(file: &Path) -> bool {
     identifies_itself(&read_head(file))
 }
 
-/// Returns the names of the files in `dir` that a marker shows to be netsplit's output.
+/// Returns the names of the files in `dir` that are netsplit's output, according to their names and contents.
 pub(super) fn earlier_output(dir: &Path) -> Vec<String> {
-    let is_present =
-        |Marker(name, beginning, _): &&Marker| matches(format!("{beginning}*").as_bytes(), &read_head(&dir.join(name)));
-    let markers = MARKERS.iter().filter(is_present);
-    let patterns: Vec<&str> =
-        markers.flat_map(|Marker(name, _, others)| others.iter().chain([name])).copied().collect();
+    let starts_with =
+        |name: &str, beginning: &str| matches(format!("{beginning}*").as_bytes(), &read_head(&dir.join(name)));
+    let commands: Vec<_> = OUTPUTS.iter().filter(|files| starts_with(files[0].0, files[0].1)).collect();
+    if commands.is_empty() {
+        return Vec::new();
+    }
 
-    // `compare` stores the history of an example next to the directory of its report.
-    let is_example = |name: &str| {
-        let report_dir = name.strip_suffix(".jsonl").filter(|_| patterns.contains(&"compare.html"));
-        report_dir.is_some_and(|report_dir| file_identifies_itself(&dir.join(report_dir).join("report.html")))
+    let is_output = |name: &str| {
+        let mut files = commands.iter().copied().copied().flatten();
+        files.any(|(pattern, beginning)| matches(pattern.as_bytes(), name.as_bytes()) && starts_with(name, beginning))
+            && (name != "report.md" || repeats_page(dir))
     };
-    let is_output =
-        |name: &String| patterns.iter().any(|pattern| matches(pattern.as_bytes(), name.as_bytes())) || is_example(name);
-    let entries = fs::read_dir(dir).into_iter().flatten().flatten();
-    let files = entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_file()));
-    files.filter_map(|entry| entry.file_name().into_string().ok()).filter(is_output).collect()
+    let mut names = Vec::new();
+    for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
+        let (Ok(name), Ok(metadata)) = (entry.file_name().into_string(), entry.metadata()) else { continue };
+        // A log or a history can be empty, and replacing an empty file loses nothing.
+        if metadata.is_file() && (metadata.len() == 0 || is_output(&name)) {
+            names.push(name);
+        }
+    }
+    names
+}
+
+/// Returns whether `report.md` has no word that `report.html` lacks. Users add their notes to the Markdown version.
+fn repeats_page(dir: &Path) -> bool {
+    let words = |name: &str| -> Option<BTreeSet<Vec<u8>>> {
+        let text = untrusted::read_bytes(&dir.join(name), MAX_REPORT_BYTES).ok()?;
+        Some(text.split(|byte| !byte.is_ascii_alphanumeric()).map(<[u8]>::to_vec).collect())
+    };
+    read_head(&dir.join("report.md")).starts_with(b"# ")
+        && words("report.md").zip(words("report.html")).is_some_and(|(markdown, page)| markdown.is_subset(&page))
 }
 
 /// Returns the beginning of a regular file, or nothing for any other path.
@@ -92,7 +140,9 @@ fn read_head(file: &Path) -> Vec<u8> {
 fn matches(pattern: &[u8], text: &[u8]) -> bool {
     match (pattern, text) {
         ([b'*', rest @ ..], _) => (0..=text.len()).any(|start| matches(rest, &text[start..])),
-        ([b'#', rest @ ..], [b'0'..=b'9', text @ ..]) => matches(rest, text),
+        ([b'@', rest @ ..], [b'0'..=b'9', text @ ..]) => matches(rest, text) || matches(pattern, text),
+        ([b'~', ..], [b' ', text @ ..]) if matches(pattern, text) => true,
+        ([b'~', rest @ ..], _) => matches(rest, text),
         ([expected, rest @ ..], [actual, text @ ..]) => expected == actual && matches(rest, text),
         _ => pattern.is_empty() && text.is_empty(),
     }

@@ -54,19 +54,33 @@ fn the_output_of_a_killed_command_is_replaceable_but_an_unused_name_is_released(
 }
 
 #[test]
-fn a_marker_counts_only_with_its_contents_and_without_a_manifest() {
+fn without_a_manifest_each_file_must_have_the_contents_of_netsplit() {
+    let page = format!("{}'<h1>Lost write</h1>", recognize::PAGE);
+    for (first_file, name, text, is_replaceable) in [
+        (("zoo.csv", "bug,twin,workload,nemesis"), "zoo.md", "# Bugs\n\nnetsplit finds them", true),
+        (("zoo.csv", "bug,twin,workload,nemesis"), "zoo.md", "# My zoo", false),
+        (("zoo.csv", "animal,count"), "zoo.md", "# Bugs\n\nnetsplit finds them", false),
+        (("report.html", &page), "report.md", "# Lost write\n", true),
+        (("report.html", &page), "report.md", "# Lost write\nAsk Kim about this.\n", false),
+        (("report.html", &page), "log.txt", "mine", false),
+        (("other", ""), "log.txt", "    1.800s n1  INFO started", true),
+        (("other", ""), "log.txt", "  build finished in 1.234s on INFO host", false),
+    ] {
+        let temp_dir = tempfile::tempdir().unwrap();
+        put(temp_dir.path(), first_file.0, first_file.1);
+        put(temp_dir.path(), name, text);
+        assert_eq!(conflict(temp_dir.path(), name).is_none(), is_replaceable, "{text}");
+    }
+}
+
+#[test]
+fn the_first_manifest_keeps_the_recognized_output() {
     let temp_dir = tempfile::tempdir().unwrap();
-    let dir = temp_dir.path();
-    put(dir, "zoo.csv", "animal,count\n");
-    put(dir, "zoo.md", "text");
-    assert_eq!(conflict(dir, "zoo.md").as_deref(), Some("zoo.md"));
-
-    put(dir, "zoo.csv", "bug,twin,workload,nemesis\n");
-    write_file(&dir.join("zoo.csv"), "bug,twin,workload,nemesis\n").unwrap();
-    write_file(&dir.join("zoo.md"), "new text").unwrap();
-
-    put(dir, "zoo.md", "mine");
-    assert_eq!(conflict(dir, "zoo.md").as_deref(), Some("zoo.md"));
+    put(temp_dir.path(), "zoo.csv", "bug,twin,workload,nemesis");
+    put(temp_dir.path(), "zoo.md", "# Bugs\n\nnetsplit finds them");
+    for name in ["zoo.csv", "zoo.md"] {
+        write_file(&temp_dir.path().join(name), "new").unwrap();
+    }
 }
 
 #[cfg(unix)]
