@@ -13,6 +13,8 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 
+use serde_json::Value as Json;
+
 use crate::config::ProgramCluster;
 use crate::config::external::{MIN_DISTINCTIVE_CHARS, names_password, names_secret};
 use crate::config::plugin::program_support;
@@ -96,7 +98,11 @@ impl Secrets {
 
 /// Returns the parts of a value that must not be shown. Only a value that is clearly an ordinary setting has none.
 fn secret_parts(name: &str, value: &str) -> Vec<String> {
-    if let Some((_, rest)) = value.split_once("://").filter(|_| !value.contains(char::is_whitespace)) {
+    if let Ok(json @ (Json::Object(_) | Json::Array(_))) = serde_json::from_str(value) {
+        return secret_parts_of_json(name, &json);
+    }
+    let is_scheme = |text: &str| text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+-.:".contains(&byte));
+    if let Some((_, rest)) = value.split_once("://").filter(|(scheme, _)| is_scheme(scheme)) {
         return secret_parts_of_url(rest);
     }
     let is_plain_word = value.bytes().all(|byte| byte.is_ascii_lowercase());
@@ -108,13 +114,31 @@ fn secret_parts(name: &str, value: &str) -> Vec<String> {
         _ if names_secret(name) || !(is_plain_word || is_number) => MIN_DISTINCTIVE_CHARS,
         _ => return Vec::new(),
     };
-    // A log has one entry for each line of a key file. A connection string has a part such as `password=...`.
+    // A log has one entry for each line of a key file.
     let lines = value.lines().map(str::trim).filter(|line| line.len() >= MIN_DISTINCTIVE_CHARS);
-    let settings = value.split([';', ' ']).filter_map(|setting| setting.split_once('='));
-    let passwords = settings.filter(|(name, _)| names_secret(name)).map(|(_, password)| password);
-    let parts = lines.chain(passwords).chain((value.len() >= min_chars).then_some(value));
+    let parts = lines.chain(passwords_in_settings(value)).chain((value.len() >= min_chars).then_some(value));
     let parts: BTreeSet<&str> = parts.filter(|part| part.len() >= MIN_PASSWORD_CHARS).collect();
     parts.into_iter().map(str::to_owned).collect()
+}
+
+/// Returns the parts of the strings in a document, such as the key file of a service account.
+fn secret_parts_of_json(name: &str, json: &Json) -> Vec<String> {
+    match json {
+        Json::Object(members) => members.iter().flat_map(|(name, member)| secret_parts_of_json(name, member)).collect(),
+        Json::Array(items) => items.iter().flat_map(|item| secret_parts_of_json(name, item)).collect(),
+        Json::String(text) => secret_parts(name, text.trim()),
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the values of the settings such as `password=...` in a connection string or a query.
+fn passwords_in_settings(text: &str) -> impl Iterator<Item = &str> {
+    let settings = text.split([';', ' ', '?', '&', '\n']).filter_map(|setting| setting.split_once('='));
+    let is_password = |(name, value): &(&str, &str)| {
+        value.len() >= MIN_DISTINCTIVE_CHARS && names_secret(name)
+            || value.len() >= MIN_PASSWORD_CHARS && (names_password(name) || name.eq_ignore_ascii_case("pwd"))
+    };
+    settings.filter(is_password).map(|(_, value)| value)
 }
 
 /// Returns the credentials of a URL, and each long part of its path and query. `url` has no scheme.
@@ -123,6 +147,7 @@ fn secret_parts_of_url(url: &str) -> Vec<String> {
     let password = credentials.split_once(':').map_or(credentials, |(_, password)| password);
     let is_token = |part: &&str| part.len() >= MIN_DISTINCTIVE_CHARS && part.contains(|c: char| c.is_ascii_digit());
     let tokens = location.split(['/', '?', '&', '=']).skip(1).filter(is_token);
-    let parts = tokens.chain((password.len() >= MIN_PASSWORD_CHARS).then_some(password));
+    let parts =
+        tokens.chain(passwords_in_settings(url)).chain((password.len() >= MIN_PASSWORD_CHARS).then_some(password));
     parts.map(|part| percent_encoding::percent_decode_str(part).decode_utf8_lossy().into_owned()).collect()
 }

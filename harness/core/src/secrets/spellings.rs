@@ -24,6 +24,7 @@ impl Spelling {
         let spelling =
             |text: &str, is_whole_word| Spelling { name: name.to_owned(), bytes: text.into(), is_whole_word };
         let mut encodings: Vec<String> = base64_fragments(secret.as_bytes());
+        encodings.extend((!secret.is_ascii()).then(|| escape_non_ascii(secret)));
         encodings.retain(|encoding| encoding.len() >= MIN_FRAGMENT_BYTES);
         encodings.sort();
         encodings.dedup();
@@ -101,6 +102,15 @@ fn encoded_length(byte: u8, text: &[u8], next: Option<&u8>) -> Option<usize> {
 /// Returns whether `text` ends with a letter or a digit that is not a part of an escape, such as `\n` or `%3A`.
 fn ends_with_word(text: &[u8]) -> bool {
     !matches!(text, [.., b'\\', _] | [.., b'%', _, _]) && text.last().is_some_and(u8::is_ascii_alphanumeric)
+}
+
+/// Spells `text` as a JSON encoder does that writes only ASCII.
+fn escape_non_ascii(text: &str) -> String {
+    let escape = |unit: u16| match u8::try_from(unit) {
+        Ok(byte) if byte.is_ascii() => char::from(byte).to_string(),
+        _ => format!("\\u{unit:04x}"),
+    };
+    text.encode_utf16().map(escape).collect()
 }
 
 /// Returns the Base64 characters that depend only on `secret`, for each of its three possible offsets in a longer text,
