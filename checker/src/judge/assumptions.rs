@@ -37,6 +37,10 @@ pub enum Assumption {
     },
     /// Keys start empty, although this value was observed before any write.
     StartsEmpty(Value),
+    /// This word, which was never written, is a value and not an error or a missing key.
+    WordIsValue(Value),
+    /// The value of an `add` is its amount and not its result.
+    AddsItsValue,
     /// Counters start at 0.
     StartsAtZero,
     /// An `add` without an amount adds 1.
@@ -98,6 +102,15 @@ impl fmt::Display for Assumption {
                     f,
                     "assuming that keys start empty; if they start at {value}, use --init {quote}{value}{quote}"
                 );
+            }
+            Assumption::WordIsValue(value) => {
+                return write!(
+                    f,
+                    "assuming that {value} is a value; record a missing key as nil, and an error as `info`"
+                );
+            }
+            Assumption::AddsItsValue => {
+                "assuming that an increment's value is its amount; if it is the result, omit it"
             }
             Assumption::StartsAtZero => "assuming that counters start at 0; to choose, use --init",
             Assumption::AddsOne => "assuming that `add` without a value adds 1; if not, record the amount",
@@ -195,6 +208,16 @@ pub(super) fn behind_violations(
     if inference::is_counter(model) && operations.iter().any(has_no_amount) {
         assumptions.push(Assumption::AddsOne);
     }
+    if inference::is_counter(model) && has_distinct_amounts(&operations) {
+        assumptions.push(Assumption::AddsItsValue);
+    }
+    if has_anomaly("never-written") && !assumptions.iter().any(|other| matches!(other, Assumption::StartsEmpty(_))) {
+        let results = operations
+            .iter()
+            .filter(|operation| is_culprit(operation))
+            .filter_map(|read| Some(&read.completion?.value));
+        assumptions.extend(results.filter(|result| is_word(result)).take(1).cloned().map(Assumption::WordIsValue));
+    }
     if model == "pn-counter(final reads)" && options.final_from.is_none() {
         assumptions.push(Assumption::FinalReads);
     }
@@ -208,6 +231,21 @@ pub(super) fn behind_violations(
         assumptions.push(Assumption::NoOverdraft);
     }
     assumptions
+}
+
+/// Returns whether there are several increments, and none has the same value as another on its key. The results of Redis's
+/// `INCR` look like that.
+fn has_distinct_amounts(operations: &[Operation<'_>]) -> bool {
+    let adds = || operations.iter().filter(|operation| operation.f() == "add").map(|add| add.invocation);
+    let amounts: BTreeSet<_> = adds().map(|add| (&add.key, &add.value)).collect();
+    amounts.len() == adds().count()
+        && amounts.iter().zip(amounts.iter().skip(1)).any(|(first, second)| first.0 == second.0)
+}
+
+/// Returns whether a result is text without a digit, such as `timeout`, or redis-cli's `(nil)`.
+pub(super) fn is_word(result: &Value) -> bool {
+    result.as_text().is_some_and(|text| !text.contains(|c: char| c.is_ascii_digit()))
+        || result.as_list() == Some(&[Value::Nil])
 }
 
 /// Returns the first successful read of each key.

@@ -9,7 +9,7 @@ pub use crate::compat::in_judge_compact::*;
 use crate::hash::BuildWordHasher;
 use crate::history::compact::{Cell, CompactHistory, NIL};
 use crate::judge::Judgement;
-use crate::judge::assumptions::{compact_ignored_nil_reads, unwritten_first_value};
+use crate::judge::assumptions::{compact_ignored_nil_reads, is_word, unwritten_first_value};
 use crate::linearizable::{Options, by_name};
 use crate::objects::final_set::FinalSet;
 use crate::objects::set_full::SetFull;
@@ -72,7 +72,9 @@ fn needs_interpretation(model: &str, init: Option<&str>, history: &CompactHistor
     let may_start_elsewhere = init.is_none_or(str::is_empty)
         && violations.iter().all(|evidence| evidence.anomaly != "stale-read")
         && unwritten_first_value(history).is_some();
-    may_have_tuples || has_cas_without_key || may_start_elsewhere
+    let may_have_word = violations.iter().any(|evidence| evidence.anomaly == "never-written")
+        && positions(Kind::Ok, "read").any(|position| is_word(&history.cells.decode(history.value(position))));
+    may_have_tuples || has_cas_without_key || may_start_elsewhere || may_have_word
 }
 
 impl CompactHistory {

@@ -58,6 +58,8 @@ fn a_violation_is_reported_with_its_assumption() {
         ("register", "write [:a 1]; write [:b 2]; read -> [:a 1]", "--model independent-register"),
         ("register", "write 1; delete -> true; delete -> true", "whether the key existed"),
         ("counter", "add; read -> 5", "adds 1"),
+        ("counter", "add 1; add 2; add 3; read -> 3", "if it is the result"),
+        ("register", "write 1; read -> \"timeout\"", "an error as `info`"),
         ("total-queue", "enqueue 1; enqueue 2; dequeue -> 1", "--model unordered-queue"),
         ("pn-counter(final reads)", "add 1; read -> 1; read -> 0", "`final?`"),
     ] {
