@@ -17,14 +17,14 @@ def pay(account, payment):
         return 500 if mode == "duplicate-error" else 409
     name = payment if mode == "stuck-payment" else account
     if locked_until.get(name, 0) > time.monotonic():
-        return 503
+        return 409 if mode.endswith("conflict") else 503
     try:
         socket.create_connection(("store", 80), timeout=0.2).close()
     except OSError:
         if mode in ("append", "duplicate-error"):
             payments.append(payment)
         else:
-            locked_until[name] = time.monotonic() + (200 if mode == "expiring" else 1e9)
+            locked_until[name] = time.monotonic() + (200 if mode.startswith("expiring") else 1e9)
         return 503
     payments.append(payment)
     return 200

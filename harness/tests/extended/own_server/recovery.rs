@@ -61,6 +61,25 @@ fn the_first_default_seed_takes_down_the_dependency_unless_the_config_protects_i
 }
 
 #[test]
+fn an_account_that_stays_refused_has_not_recovered() {
+    for (mode, exit_code, message) in [
+        ("conflict", 2, "always succeeded before a fault"),
+        ("expiring-conflict", 0, "some requests kept failing until"),
+    ] {
+        let config = format!(
+            "nodes = 1\nstart = '1s'\ntimeouts = []\ncommand = '/usr/bin/python3 -I -S locks.py {mode}'
+            services.store.command = '/usr/bin/python3 -I -S locks.py store'
+            values.account = '{{1..8}}'\nactions.pay.post = '/{{account}}/{{unique}}'"
+        );
+        Project::new(&config)
+            .with_file("locks.py", include_str!("locks.py"))
+            .with_fault("at = '2500ms'\nfor = '100ms'\ncrash = 'store1'")
+            .run(exit_code)
+            .assert_output_contains(message);
+    }
+}
+
+#[test]
 fn failed_actions_must_get_a_response_when_they_are_retried() {
     for (mode, exit_code, message) in [
         ("stuck-account", 1, "kept failing when netsplit retried it: `POST /"),

@@ -57,6 +57,8 @@ pub(crate) struct Retry {
     pub(crate) started_at: Duration,
     /// The error of the last attempt, or `None` if that attempt got a response.
     pub(crate) error: Option<String>,
+    /// The last response, if it was a refusal that the object had never caused before the fault.
+    pub(crate) refusal: Option<String>,
 }
 
 impl RecoveryEvent {
@@ -82,6 +84,7 @@ impl RecoveryEvent {
                     ("request", text(&retry.request)),
                     ("sent_ms", millis(&retry.started_at)),
                     ("error", retry.error.as_ref().map_or(Value::Nil, text)),
+                    ("refusal", retry.refusal.as_ref().map_or(Value::Nil, text)),
                 ];
                 (RETRY, fields)
             }
@@ -119,6 +122,7 @@ impl RecoveryEvent {
                 request: text("request")?,
                 started_at: sent_at()?,
                 error: text("error"),
+                refusal: text("refusal"),
             })),
             HUNG_REQUEST => {
                 Some(RecoveryEvent::HungRequest { node: text("node")?, request: text("request")?, sent_at: sent_at()? })

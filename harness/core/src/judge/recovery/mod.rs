@@ -29,6 +29,7 @@ use std::time::Duration;
 
 use netsplit_checker::{Evidence, History, Verdict};
 
+use super::checks::describe::code;
 use super::signature::RECOVERY_CHECKER;
 use super::{CheckerResult, Results};
 use crate::config::application::action_record::is_success;
@@ -146,8 +147,26 @@ impl<'r> RecoveryAnalysis<'r> {
         self.retries().filter(is_slow).last().map(|(_, ended_at)| ended_at.saturating_sub(self.healed_at()))
     }
 
-    /// Returns the reason if errors lasted until the end of the load, which came too early to call them a violation.
+    /// Returns the reason if the system has not clearly recovered, but has not clearly failed to either.
     pub(super) fn inconclusive_reason(&self) -> Option<String> {
+        self.describe_lasting_refusal().or_else(|| self.describe_late_errors())
+    }
+
+    /// Only the config can say whether a refusal is the right response or the symptom of a stale lock.
+    fn describe_lasting_refusal(&self) -> Option<String> {
+        self.retries().find_map(|(retry, ended_at)| {
+            Some(format!(
+                "{} always succeeded before a fault, and was still refused {} after it: {}. This is a bug unless the \
+                 response is expected, in which case list it in `refused`",
+                code(&retry.request),
+                format_period(ended_at.saturating_sub(self.healed_at())),
+                code(&retry.refusal?)
+            ))
+        })
+    }
+
+    /// Describes errors that lasted until the end of the load, which came too early to call them a violation.
+    fn describe_late_errors(&self) -> Option<String> {
         let period = *self.periods.last()?;
         let loaded_time = Duration::from_millis(self.plan.length_ms).saturating_sub(period.start);
         let delay = (loaded_time / 2).max(RECONNECTION_TIME + period.start.saturating_sub(period.outage_start));

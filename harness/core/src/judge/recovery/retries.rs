@@ -24,6 +24,9 @@ pub(crate) struct FailedAction<'p> {
     pub(crate) planned_op: &'p PlannedOp,
     /// The last operation of the same action that succeeded.
     pub(crate) acknowledged_op: &'p PlannedOp,
+    /// Whether the action always succeeded on this object before, and never since. A refusal that the config does not
+    /// list is then no recovery either.
+    pub(crate) must_succeed: bool,
 }
 
 /// An operation of the main phase, and its result.
@@ -35,7 +38,7 @@ struct Completed<'p, 'h> {
     is_listed: bool,
 }
 
-/// Returns the distinct failed actions, newest first. An action is left out if it never succeeded, or if it also failed
+/// Returns the distinct failed actions, newest first. An action is skipped if it never succeeded, or if it also failed
 /// before `first_fault`, because its failures then need no fault.
 pub(crate) fn find_failed_actions<'p>(
     scripts: &'p [Script],
@@ -64,9 +67,25 @@ pub(crate) fn find_failed_actions<'p>(
         }
         let request = PlannedAction { number: 0, ..PlannedAction::from_op(&planned_op.op)? }.to_op("", None);
         let is_new = seen_requests.insert((&planned_op.op.f, &planned_op.node, request.args[0].to_string()));
-        is_new.then_some(FailedAction { index, planned_op, acknowledged_op })
+        is_new.then(|| FailedAction {
+            index,
+            planned_op,
+            acknowledged_op,
+            must_succeed: has_stopped_working(&operations, index, &planned_op.op),
+        })
     });
     failed_actions.take(MAX_RETRIED_ACTIONS).collect()
+}
+
+/// Returns whether `op` succeeded repeatedly on its object until the operation at `index` failed, and never again.
+fn has_stopped_working(operations: &[Completed<'_, '_>], index: u64, op: &Op) -> bool {
+    let is_alike = |other: &&Completed<'_, '_>| other.planned_op.op.f == op.f && other.planned_op.op.key == op.key;
+    let responses = operations.iter().filter(is_alike).filter(|other| is_response(other.completion));
+    let (earlier, later): (Vec<_>, Vec<_>) = responses.partition(|other| other.index < index);
+    let is_ok = |other: &&Completed<'_, '_>| other.completion.kind == Kind::Ok;
+    let is_expected = |other: &&Completed<'_, '_>| is_ok(other) || other.is_listed;
+    // One success may have changed the object's state for good, as paying an order does.
+    op.key.is_some() && earlier.len() >= 2 && earlier.iter().all(is_ok) && !later.iter().any(is_expected)
 }
 
 fn find_completed<'p, 'h>(scripts: &'p [Script], history: &'h History) -> Vec<Completed<'p, 'h>> {

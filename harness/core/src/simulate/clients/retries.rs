@@ -52,7 +52,7 @@ impl<'r> Retrier<'r> {
                 return;
             }
             let Some(retry) = self.retry(action).await else { continue };
-            let has_recovered = retry.error.is_none();
+            let has_recovered = retry.error.is_none() && retry.refusal.is_none();
             self.history.record_recovery_event(&RecoveryEvent::Retry(retry));
             if !has_recovered {
                 return;
@@ -64,21 +64,37 @@ impl<'r> Retrier<'r> {
     async fn retry(&mut self, action: &FailedAction<'_>) -> Option<Retry> {
         let (node, op) = (&action.planned_op.node, &action.planned_op.op);
         let started_at = now();
-        self.send(node, op).await?;
+        let has_failed = self.send(node, op).await.is_some();
+        let is_refused = self.new_refusal(action, op).is_some();
+        if !has_failed && !is_refused {
+            return None;
+        }
         let request = ActionRecord::from_value(&self.client.client.invocation_value(op))?.display_request();
 
         // Many applications respond to a duplicate ID with a server error, which says nothing about their recovery.
-        let needs_new_values = with_new_unique_values(op, 0) != *op && !self.accepts_duplicates(action).await;
-        let error = loop {
+        let needs_new_values =
+            with_new_unique_values(op, 0) != *op && (is_refused || !self.accepts_duplicates(action).await);
+        let (error, refusal) = loop {
             sleep(RETRY_DELAY.max(now().saturating_sub(started_at) / 8)).await;
             let is_last = now() >= started_at + self.timeout || is_crash_looping(self.plan, self.history);
             let op = if needs_new_values { self.renew(op) } else { op.clone() };
             let error = self.send(node, &op).await;
-            if error.is_none() || is_last {
-                break error;
+            // With the old unique values, a refusal may only report a duplicate.
+            let refusal =
+                self.new_refusal(action, &op).filter(|_| needs_new_values || with_new_unique_values(&op, 0) == op);
+            if error.is_none() && refusal.is_none() || is_last {
+                break (error, refusal);
             }
         };
-        Some(Retry { index: action.index, node: node.clone(), operation: op.f.clone(), request, started_at, error })
+        Some(Retry {
+            index: action.index,
+            node: node.clone(),
+            operation: op.f.clone(),
+            request,
+            started_at,
+            error,
+            refusal,
+        })
     }
 
     async fn accepts_duplicates(&mut self, FailedAction { acknowledged_op, .. }: &FailedAction<'_>) -> bool {
@@ -90,6 +106,15 @@ impl<'r> Retrier<'r> {
         let accepts = self.send(node, op).await.is_none() && self.send(node, op).await.is_none();
         self.accepts_duplicates.insert(op.f.clone(), accepts);
         accepts
+    }
+
+    /// Returns the response to the last attempt if it is a refusal that `action` must not get.
+    fn new_refusal(&self, action: &FailedAction<'_>, op: &Op) -> Option<String> {
+        let record = ActionRecord::from_value(&self.client.client.failure_value(op))?;
+        let is_new = action.must_succeed && record.refused && !record.listed;
+        // Another action may have deleted the object.
+        let is_deleted = matches!(record.status, Some(404 | 410));
+        record.display_response().filter(|_| is_new && !is_deleted).map(|response| sanitize(&response, MAX_ERROR_CHARS))
     }
 
     fn renew(&mut self, op: &Op) -> Op {
